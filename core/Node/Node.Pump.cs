@@ -185,7 +185,7 @@ public sealed partial class Node
         _installs?.Tick(now);
         if (!_gaps.KeepsAllFiles) SaveIfDue(now);
         ReportResources(now);
-        Archive?.Tick(AppliedIndex, isTrusted: !_condition.IsInDoubt && !_applier.LacksData, now);
+        Archive?.Tick(AppliedIndex, isTrusted: !_condition.IsStateUntrusted && !_applier.LacksData, now);
         if (!_gaps.KeepsAllFiles) _raft.Compact(Archive?.DroppableThrough(AppliedIndex, now) ?? AppliedIndex);
         SettledIndex = AppliedIndex;
         Lag.Tick(AppliedIndex, IsFilling, now);

@@ -15,10 +15,10 @@ internal sealed class ServingCondition(RaftNode raft, Applier applier, DigestCom
     public bool IsStopping { get; private set; }
 
     /// <inheritdoc cref="DigestComparison.IsStateUntrusted"/>
-    public bool IsInDoubt => digests.IsStateUntrusted;
+    public bool IsStateUntrusted => digests.IsStateUntrusted;
 
     /// <summary>Whether the node accepts new requests. A leader checks requests against its store, so it accepts none while the store is released.</summary>
-    public bool Serves => !IsStopping && !IsInDoubt && !(raft.IsLeader && applier.IsStoreReleased);
+    public bool Serves => !IsStopping && !IsStateUntrusted && !(raft.IsLeader && applier.IsStoreReleased);
 
     /// <summary>
     /// Whether the node accepts new requests and can also expect to receive the log. Otherwise, waiting at this node does not help a caller, and another node
@@ -33,7 +33,7 @@ internal sealed class ServingCondition(RaftNode raft, Applier applier, DigestCom
     /// Whether an eventual read may see the state. There must be no unresolved digest mismatch, and the state must not be older than what the node may have
     /// exposed before it restarted (R8).
     /// </summary>
-    public bool MayShow => !IsInDoubt && applier.AppliedIndex >= _shownIndex && raft.MayShow(applier.AppliedIndex);
+    public bool MayShow => !IsStateUntrusted && applier.AppliedIndex >= _shownIndex && raft.MayShow(applier.AppliedIndex);
 
     public void BeginStopping() => IsStopping = true;
 }

@@ -28,22 +28,22 @@ internal static class BackupFileChecker
     public static void CheckCorrupted(Backup backup, Func<IStateMachine> createMachine, ref DeterministicRandom random)
     {
         SnapshotId id = Verify(backup, ref random);
-        byte[] whole = backup.Bytes;
+        byte[] intact = backup.Bytes;
         List<int> borders = [0];
-        new SnapshotVerifier((in chunk, _) => borders.Add((int)chunk.Offset)).Add(whole);
-        borders.Add(whole.Length);
+        new SnapshotVerifier((in chunk, _) => borders.Add((int)chunk.Offset)).Add(intact);
+        borders.Add(intact.Length);
         for (int round = 0; round < Rounds; round++)
         {
             int chunk = (int)random.Next(borders.Count - 1);
             int at = (int)random.Between(borders[chunk], borders[chunk + 1] - 1);
-            byte[] flipped = [.. whole];
+            byte[] flipped = [.. intact];
             flipped[at] ^= (byte)(1 << (int)random.Next(8));
             int length = random.Chance(0.5) ? borders[chunk] : at;
             CheckCorruptedCopy(flipped, $"with a flipped bit in byte {at}", ref random);
-            CheckCorruptedCopy(whole[..length], $"truncated to {length} bytes", ref random);
+            CheckCorruptedCopy(intact[..length], $"truncated to {length} bytes", ref random);
         }
 
-        CheckCorruptedCopy([.. whole, 0], "with an extra byte after its end", ref random);
+        CheckCorruptedCopy([.. intact, 0], "with an extra byte after its end", ref random);
 
         void CheckCorruptedCopy(byte[] corrupted, string how, ref DeterministicRandom random)
         {

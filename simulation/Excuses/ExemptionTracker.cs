@@ -50,7 +50,7 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
     /// <summary>
     /// Returns true if a startup may treat the end of its log as corrupted. That startup marks the record, so the next one does not find it again.
     /// </summary>
-    public bool ExemptsClaim(PastCorruption corruptionKind) => Take(Exemption.TornLikeDamage, corruptionKind.HasFlag(PastCorruption.Doubt));
+    public bool ExemptsClaim(PastCorruption corruptionKind) => Take(Exemption.TornLikeDamage, corruptionKind.HasFlag(PastCorruption.PossiblyTorn));
 
     /// <summary>
     /// Returns true if a node may report its own intact directory as replaced or removed. Until its log lists members, it trusts any node's claims about the

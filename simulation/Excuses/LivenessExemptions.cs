@@ -16,7 +16,7 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
     /// intact disks.
     /// </summary>
     public bool LacksQuorumOfDisks => world.Checker.CommittedMembership is null
-        ? Nodes.Any(node => node.HasOwnDirectory && node.Finding != DiskFinding.Whole)
+        ? Nodes.Any(node => node.HasOwnDirectory && node.Finding != DiskFinding.Intact)
         : Nodes.Any(node => node.HasOwnDirectory && node.Finding == DiskFinding.Unusable)
             && !world.IsQuorumOfAll(node => node.Finding != DiskFinding.Unusable && node.Node is not { Raft.IsAbandoned: true });
 
@@ -59,8 +59,8 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
     /// </summary>
     private bool HasNoSoundState =>
         Nodes.Where(node => node is { Node.Raft.Log.LastIndex: > 0, LacksData: false } && !AwaitsRecovery(node) && world.TakesPart(node) && world.Members.IsVoter(node.Id)
-            && !IsTooFarBehind(node)).ToArray() is [_, ..] whole
-        && Array.TrueForAll(whole, node => node.HasLostValue && LacksWhatNoPeerHas(node));
+            && !IsTooFarBehind(node)).ToArray() is [_, ..] candidates
+        && Array.TrueForAll(candidates, node => node.HasLostValue && LacksWhatNoPeerHas(node));
 
     private SimulatedNode[] Nodes => world.Nodes.ToArray();
 

@@ -56,7 +56,7 @@ internal sealed class LastingFaultRun
     public Ending Run()
     {
         foreach (SimulatedClient client in _world.Clients) client.SetGoal(0);
-        _world.RunUntil(_world.Queue.Now + RecoveryTimeout, IsWhole);
+        _world.RunUntil(_world.Queue.Now + RecoveryTimeout, IsRecovered);
 
         // A member that goes down early falls behind the leader's log. One that goes down late may interrupt a transfer or a repair.
         _isDownDue = Has(LastingFault.MemberDown);
@@ -181,7 +181,7 @@ internal sealed class LastingFaultRun
             // Each fault may restart a transfer, so the deadline is measured from the last fault.
             bool isCalm = DisarmIfCalm();
             if (!isCalm) end = _world.Queue.Now + RecoveryTimeout;
-            bool isWell = !_operator.FollowAdvice() && _world.RunUntil(_world.Queue.Now + Timeout, IsWhole) && isCalm;
+            bool isWell = !_operator.FollowAdvice() && _world.RunUntil(_world.Queue.Now + Timeout, IsRecovered) && isCalm;
 
             // The other fault may be over before the member has gone down.
             if (_isDownDue && (isWell || _random.Chance(0.3)))
@@ -224,7 +224,7 @@ internal sealed class LastingFaultRun
     /// Returns true if the cluster has a leader, is at rest, and has recovered all of its voters except one that is kept down. Only a scrub is certain to find
     /// a corrupted value, so without scrubbing the value need not have been repaired.
     /// </summary>
-    private bool IsWhole() => _world.LeaderOr(-1) >= 0 && Phases.AtRest(_world) && _world.Nodes.ToArray().All(node =>
+    private bool IsRecovered() => _world.LeaderOr(-1) >= 0 && Phases.AtRest(_world) && _world.Nodes.ToArray().All(node =>
         node == _members.Down || (_world.TakesPart(node) && _world.Members.IsVoter(node.Id) && !(_plan.Disk.Scrub is not null && node.HasLostValue)));
 
     private string? FindWaste(long elections, long sentBytes)

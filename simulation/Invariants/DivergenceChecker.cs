@@ -43,7 +43,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     /// Returns true if the node is a diverged learner in a cluster with a single voter. It has no other node to ask, and no process exits on the claim of a
     /// single peer (M2), so it keeps running and serves nothing.
     /// </summary>
-    public static bool StaysInDoubt(SimulatedNode node) =>
+    public static bool HasUnresolvableMismatch(SimulatedNode node) =>
         node is { HasDiverged: true, Node: { DoubtIndex: > 0, Raft.Membership.Voters: [var only] } } && only != node.Id;
 
     /// <summary>Checks a node that stops because it considers its state incorrect.</summary>
@@ -63,7 +63,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
         if (!world.CanCompareDigests) return;
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (!world.TakesPart(node) || node.Node is not { } running || StaysInDoubt(node)) continue;
+            if (!world.TakesPart(node) || node.Node is not { } running || HasUnresolvableMismatch(node)) continue;
             if ((node.HasDiverged || running.DoubtIndex > 0) && cluster.Exemptions.WrongStates.ExemptsUndecided()) continue;
             if (node.HasDiverged) throw new ViolationException($"DIG {node.Id} continues with a diverged state, at entry {running.AppliedIndex}");
             if (running.DoubtIndex > 0)

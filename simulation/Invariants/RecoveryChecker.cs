@@ -68,7 +68,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
     public void OnRecovery(int position, NodeId node, NodeIdentity? directory, RaftLog log, RecoveryEvent happened)
     {
         DurableShadow disk = checker.DiskOf(position);
-        if (!IsMajorityWhole(log)) Array.Fill(_hasLostMajority, true);
+        if (!IsMajorityIntact(log)) Array.Fill(_hasLostMajority, true);
         switch (happened.Stage)
         {
             case RecoveryStage.LossAccepted or RecoveryStage.LossOrdered:
@@ -102,7 +102,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
 
         // The other nodes' responses were true when they were sent, during this node's incarnation. Some of those nodes may have recovered by now.
         bool wasDue = isKnown || _hasLostMajority[position];
-        if (!wasDue && happened.Stage == RecoveryStage.LossAccepted && IsMajorityWhole(log))
+        if (!wasDue && happened.Stage == RecoveryStage.LossAccepted && IsMajorityIntact(log))
             throw new ViolationException($"REC {node} accepts a loss although a majority of the voters has lost nothing");
 
         // The node with the longest log should become leader, and if it holds everything that was committed, nothing is lost after all. A node that got the
@@ -151,12 +151,12 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
     /// <summary>
     /// Returns true if a majority of the voters have lost nothing. The voters are taken from the log, or are all nodes if no membership is known.
     /// </summary>
-    private bool IsMajorityWhole(RaftLog log)
+    private bool IsMajorityIntact(RaftLog log)
     {
         Membership? members = checker.MembershipIn(log)?.Membership ?? checker.Formed;
-        if (members is not null) return Majorities.Agree(members, member => IsWhole((int)member.Id.Value - 1));
-        return Enumerable.Range(0, nodeCount).Count(IsWhole) > nodeCount / 2;
+        if (members is not null) return Majorities.Agree(members, member => IsIntact((int)member.Id.Value - 1));
+        return Enumerable.Range(0, nodeCount).Count(IsIntact) > nodeCount / 2;
     }
 
-    private bool IsWhole(int position) => !checker.DiskOf(position).IsIncomplete;
+    private bool IsIntact(int position) => !checker.DiskOf(position).IsIncomplete;
 }

@@ -19,7 +19,7 @@ internal sealed class WarehouseModel
     /// <summary>Checks that an encoded command has a valid checksum, and omits a parameter that has its default value.</summary>
     public static void CheckEncoded(Warehouse.Movement movement, byte[] command)
     {
-        if (!IsWhole(command) || (command.AsSpan().IndexOf("\"Note\""u8) < 0) != (movement.Note is null))
+        if (!IsIntact(command) || (command.AsSpan().IndexOf("\"Note\""u8) < 0) != (movement.Note is null))
             throw new ViolationException($"MODEL {movement} is encoded as {MachineDefinition.Escape(command)}");
     }
 
@@ -42,12 +42,12 @@ internal sealed class WarehouseModel
         if (applied.Events.Count != (failure is null ? 1 : 0)) throw new InvalidOperationException("only a command that succeeds emits an event");
     }
 
-    private static bool IsWhole(byte[] command) =>
+    private static bool IsIntact(byte[] command) =>
         command.Length - sizeof(uint) is >= 1 and var length && BitConverter.ToUInt32(command, length) == Crc32C.Compute(command.AsSpan(0, length));
 
     private string Apply(byte[] command, long index)
     {
-        if (!IsWhole(command)) throw new InvalidOperationException("a leader must accept only complete commands");
+        if (!IsIntact(command)) throw new InvalidOperationException("a leader must accept only complete commands");
         using JsonDocument movement = JsonDocument.Parse(command.AsMemory(..^sizeof(uint)));
         int item = movement.RootElement.GetProperty("Item").GetInt32();
         int count = _counts[item] + movement.RootElement.GetProperty("Change").GetInt32();

@@ -31,7 +31,7 @@ internal sealed class DiskTruth
                 case ["wal", var number, "log" or "again"]:
                     var segment = new WrittenFile(disk, name);
                     ReadSegment(segment, Convert.ToInt64(number, 16) << 32);
-                    EndsInDoubt = IsInDoubt(segment, name);
+                    EndsPossiblyTorn = IsPossiblyTorn(segment, name);
                     EndsInRecycled = segment.Bytes.Length >= SectorBytes && (segment.U32(56) & 1) != 0;
                     BytesAfterEnd = Log is [.., var last] ? Math.Max(0, segment.UsedBytes - last.Offset - last.Length) : 0;
                     break;
@@ -68,7 +68,7 @@ internal sealed class DiskTruth
     /// Whether the log ends in a recycled segment, with a multi-sector record that is one bit away from valid and that no later record shows to be synced. A
     /// torn write leaves old bytes in such a segment, so no reader can distinguish it from corruption.
     /// </summary>
-    public bool EndsInDoubt { get; private set; }
+    public bool EndsPossiblyTorn { get; private set; }
 
     /// <summary>The number of bytes from the end of the last complete record through the last nonzero byte of the segment.</summary>
     public int BytesAfterEnd { get; }
@@ -136,8 +136,8 @@ internal sealed class DiskTruth
         _ => place.Length <= _repairBytesMax && !place.FollowsLoss ? 1 : 0,
     };
 
-    /// <summary>Returns whether the region is a possibly torn record that makes <see cref="EndsInDoubt"/> true.</summary>
-    public bool IsInDoubt(DiskRegion place) => EndsInDoubt && MayBeTorn(place);
+    /// <summary>Returns whether the region is a possibly torn record that makes <see cref="EndsPossiblyTorn"/> true.</summary>
+    public bool IsPossiblyTorn(DiskRegion place) => EndsPossiblyTorn && MayBeTorn(place);
 
     /// <summary>
     /// Returns whether any segment contains a record of the entry with a valid checksum. Such a record may be missing from <see cref="Log"/>, which ends at a
@@ -191,7 +191,7 @@ internal sealed class DiskTruth
     private bool MayBeTorn(DiskRegion place) =>
         place.File == Log[^1].File && place.WrongBits == 1 && place.Address >= WitnessedBefore && CrossesSectors(place.Offset, place.Length);
 
-    private bool IsInDoubt(WrittenFile file, string name)
+    private bool IsPossiblyTorn(WrittenFile file, string name)
     {
         if (Log is not [.., var last] || last.File != name || (file.U32(56) & 1) == 0) return false;
         if (Log.Exists(MayBeTorn)) return true;

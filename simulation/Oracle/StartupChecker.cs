@@ -20,8 +20,8 @@ internal enum PastCorruption : byte
     /// <summary>Files that are required for startup.</summary>
     Files = 8,
 
-    /// <summary>See <see cref="DiskTruth.EndsInDoubt"/>.</summary>
-    Doubt = 16,
+    /// <summary>See <see cref="DiskTruth.EndsPossiblyTorn"/>.</summary>
+    PossiblyTorn = 16,
 
     /// <summary>See <see cref="DiskTruth.IsReachLost"/>.</summary>
     Reach = 32,
@@ -41,7 +41,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     /// <summary>The corruption or data loss to carry over to the next startup if this one does not complete.</summary>
     public PastCorruption Corruption { get; } =
         past | (before.IsLogCorrupted ? PastCorruption.Log : 0) | (before.IsSnapshotCorrupted ? PastCorruption.Snapshot : 0) | (before.IsCopyCorrupted ? PastCorruption.Copy : 0)
-        | (before.EndsInDoubt ? PastCorruption.Doubt : 0) | (before.IsReachLost ? PastCorruption.Reach : 0) | (before.IsIncarnationRecordCorrupted ? PastCorruption.IncarnationRecord : 0);
+        | (before.EndsPossiblyTorn ? PastCorruption.PossiblyTorn : 0) | (before.IsReachLost ? PastCorruption.Reach : 0) | (before.IsIncarnationRecordCorrupted ? PastCorruption.IncarnationRecord : 0);
 
     /// <summary>
     /// Returns whether the node may report that it lost data to corruption. A corrupted snapshot does not justify that if an older snapshot and the log
@@ -82,8 +82,8 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
         foreach (LogPosition entry in isOvertaken ? [] : Readable(owed))
         {
             // A record that may be torn is neither trusted nor silently dropped. The node reports it as lost.
-            bool isAskedBack = before.EndsInDoubt && found.Storage.Recovery == RecoveryReason.Damaged
-                && before.Log.Exists(place => place.Position == entry && before.IsInDoubt(place));
+            bool isAskedBack = before.EndsPossiblyTorn && found.Storage.Recovery == RecoveryReason.Damaged
+                && before.Log.Exists(place => place.Position == entry && before.IsPossiblyTorn(place));
             if (entry.Index > found.Snapshot.Last.Index && !found.Log.Contains(entry) && !given.Contains(entry) && !isAskedBack)
                 throw Wrong($"does not recover entry {entry}, whose record can be read; its log ends at {found.Log.Last}");
         }

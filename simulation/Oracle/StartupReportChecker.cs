@@ -63,12 +63,12 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastCo
     private void CheckCommitted(NodeRecovery found)
     {
         LogRecovery report = found.Storage;
-        bool isWhole = report.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost;
-        if (!isWhole && report.Committed > 0) throw Wrong($"is recovering, but considers {report.Committed} entries committed");
+        bool isIntact = report.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost;
+        if (!isIntact && report.Committed > 0) throw Wrong($"is recovering, but considers {report.Committed} entries committed");
         if (before.Copy is not { } copy) return;
 
         // A log that this startup has written back was opened as recovering, so the copy's commit index was not used.
-        bool mustKnow = isWhole && report.CompleteThroughBeforeTruncation == 0 && corruptionKind == PastCorruption.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
+        bool mustKnow = isIntact && report.CompleteThroughBeforeTruncation == 0 && corruptionKind == PastCorruption.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
         long known = Math.Min(copy.Committed, found.Log.LastIndex);
         if (report.Committed > known || (mustKnow && report.Committed < known))
             throw Wrong($"considers {report.Committed} entries committed; its vote copy has {copy.Committed}, and its log ends at {found.Log.Last}");

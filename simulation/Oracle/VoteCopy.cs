@@ -14,24 +14,24 @@ namespace DEngine.Simulation.Oracle;
 internal readonly record struct VoteCopy(HardState Vote, byte Standing, long Reach, ulong Owner, uint IncarnationNumber, long Committed)
 {
     public const string File = "hard-state";
-    public const byte Whole = 1, MayBeFilled = 2, Incomplete = 3, WholeInMemory = 4, MayBeFilledInMemory = 5;
+    public const byte Intact = 1, MayBeFilled = 2, Incomplete = 3, IntactInMemory = 4, MayBeFilledInMemory = 5;
 
     private const int PlaceBytes = 512, HalfBytes = 256, CommonBytes = 56;
 
-    public bool IsMarkedIntact => Standing is Whole or WholeInMemory;
+    public bool IsMarkedIntact => Standing is Intact or IntactInMemory;
 
     /// <summary>Reads the newer of the file's two slots. Returns null if the file is missing or corrupted, or if a write to it was torn.</summary>
     public static VoteCopy? Read(SimulatedDisk disk)
     {
         Span<byte> bytes = stackalloc byte[2 * PlaceBytes];
         if (disk.Peek(File, 0, bytes) < bytes.Length || disk.FlipsOf(File).Count > 0) return null;
-        if (!IsWhole(bytes) || !IsWhole(bytes[PlaceBytes..])) return null;
+        if (!IsIntact(bytes) || !IsIntact(bytes[PlaceBytes..])) return null;
         ReadOnlySpan<byte> stored = bytes[(I64(bytes, 8) > I64(bytes, PlaceBytes + 8) ? HalfBytes : PlaceBytes + HalfBytes)..];
         var vote = new HardState(I64(stored, 16), new NodeId(U32(stored, 24)));
         return new VoteCopy(vote, stored[28], I64(stored, 32), (ulong)I64(stored, 40), U32(stored, 48), I64(stored, CommonBytes));
     }
 
-    private static bool IsWhole(ReadOnlySpan<byte> place)
+    private static bool IsIntact(ReadOnlySpan<byte> place)
     {
         ReadOnlySpan<byte> second = place[HalfBytes..];
         if (I64(place, 0) == 0 || !place[..CommonBytes].SequenceEqual(second[..CommonBytes])) return false;

@@ -37,7 +37,7 @@ internal static class DigestComparisonChecker
 
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (node.LacksData || !world.TakesPart(node) || world.Network.IsCut(leader, node.Position) || DivergenceChecker.StaysInDoubt(node)) continue;
+            if (node.LacksData || !world.TakesPart(node) || world.Network.IsCut(leader, node.Position) || DivergenceChecker.HasUnresolvableMismatch(node)) continue;
             if (node.Node is { } running && running.ConfirmedDigestIndex < running.AppliedIndex) return running;
         }
 

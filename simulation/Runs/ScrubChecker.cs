@@ -36,7 +36,7 @@ internal static class ScrubChecker
             (DiskFinding finding, string left) = node.TryStart();
 
             // A startup may repair a bit in a dropped segment before it removes the file.
-            if (left.Length > 0 && !(finding == DiskFinding.Whole && truth.Dropped.Any(place => place.WrongBits > 0)))
+            if (left.Length > 0 && !(finding == DiskFinding.Intact && truth.Dropped.Any(place => place.WrongBits > 0)))
                 return $"SCRUB {node.Id} has reread all its data on disk, but corruption remains: {left}";
             if (truth.Places.Except(truth.Dropped).FirstOrDefault(place => place.WrongBits > 0) is { } missed)
                 return $"SCRUB {node.Id} has reread all its data on disk, but has missed {missed}";

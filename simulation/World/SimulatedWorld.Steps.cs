@@ -288,7 +288,7 @@ internal sealed partial class SimulatedWorld
             // A node that is missing acknowledged data, or would be if it restarted now, does not count toward a quorum. A node that could not even start
             // counts as permanently down.
             node.LookAtDisk();
-            bool isLacking = node.IsIncomplete || node.IsGivenUp || node.Finding != DiskFinding.Whole;
+            bool isLacking = node.IsIncomplete || node.IsGivenUp || node.Finding != DiskFinding.Intact;
             if (node.Finding == DiskFinding.Unusable) node.Aftermath = Aftermath.Down;
 
             // A node that has stopped because its state diverged is permanently down too.
@@ -297,7 +297,7 @@ internal sealed partial class SimulatedWorld
 
         foreach (SimulatedNode node in _nodes)
         {
-            if (node.Aftermath == Aftermath.Down || node.Finding != DiskFinding.Whole || node.IsIncomplete) continue;
+            if (node.Aftermath == Aftermath.Down || node.Finding != DiskFinding.Intact || node.IsIncomplete) continue;
             if (_left[node.Position] == Aftermath.Whole || mayBreak-- <= 0) continue;
             node.Aftermath = _left[node.Position];
         }

@@ -23,13 +23,13 @@ internal static partial class UnixSync
         if (OperatingSystem.IsWindows()) return;
         using SafeFileHandle directory = UnixLock.OpenToRead(path, out _);
         if (directory.IsInvalid) throw Failed("open", path);
-        Whole(directory, path);
+        DataAndMetadata(directory, path);
     }
 
     /// <summary>Makes a file's bytes and length durable. On Linux it skips the modification time, which would cost a journal commit every time.</summary>
     public static void Data(SafeFileHandle file, string path)
     {
-        if (!OperatingSystem.IsLinux()) Whole(file, path);
+        if (!OperatingSystem.IsLinux()) DataAndMetadata(file, path);
         else if (!Succeeds(FDataSync, file)) throw Failed("fdatasync", path);
     }
 
@@ -41,7 +41,7 @@ internal static partial class UnixSync
         ? Advise(file, 0, 0, AdviceDontNeed)
         : AdviseLong(file, 0, 0, AdviceDontNeed);
 
-    private static void Whole(SafeFileHandle file, string path)
+    private static void DataAndMetadata(SafeFileHandle file, string path)
     {
         if (OperatingSystem.IsMacOS())
         {

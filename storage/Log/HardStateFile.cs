@@ -32,7 +32,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public const int SlotBytes = 512;
 
     private const ulong Magic = 0x5453_4844_474E_4544; // "DENGDHST", little-endian
-    private const int StandingOffset = 28;
+    private const int CompletenessOffset = 28;
     private const int ReachOffset = 32;
     private const int OwnerOffset = 40;
     private const int IncarnationOffset = 48;
@@ -61,7 +61,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public static LogAddress LostReach => new(int.MaxValue, 0);
 
     /// <summary>The log's status as the copy records it, or as the next write will record it.</summary>
-    public LogCompleteness Standing { get; private set; }
+    public LogCompleteness Completeness { get; private set; }
 
     /// <summary>Everything in the log before this address was durable when the copy was written. The default value means that this is unknown.</summary>
     public LogAddress Reach { get; private set; }
@@ -101,7 +101,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// </summary>
     public HardState? Read()
     {
-        (_version, Standing, Reach, Newest, Owner, IncarnationNumber, Exists, Committed) = (0, LogCompleteness.Unknown, default, default, default, 0, false, 0);
+        (_version, Completeness, Reach, Newest, Owner, IncarnationNumber, Exists, Committed) = (0, LogCompleteness.Unknown, default, default, default, 0, false, 0);
         string name = disk.Exists(Name) ? Name : AgainName;
         if (!disk.Exists(name)) return null;
         using IDiskFile file = disk.Open(name);
@@ -116,7 +116,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
             readable++;
             if (found.Version <= _version) continue;
             _version = found.Version;
-            (Newest, Standing, Reach, Owner, IncarnationNumber) = (found.HardState, found.Standing, found.Reach, found.Owner, found.Life);
+            (Newest, Completeness, Reach, Owner, IncarnationNumber) = (found.HardState, found.Completeness, found.Reach, found.Owner, found.Life);
             Committed = found.Committed;
         }
 
@@ -131,7 +131,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         }
 
         // The unreadable slot may have been newer, and may have recorded that the log lacks more. Opening the log writes its incarnation into both slots.
-        (Standing, Committed) = (LogCompleteness.Unknown, 0);
+        (Completeness, Committed) = (LogCompleteness.Unknown, 0);
         return null;
     }
 
@@ -140,13 +140,13 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
 
     /// <summary>Opens the file, and durably makes the copy match the log. The caller must sync the directory.</summary>
     /// <param name="hardState">Term and vote.</param>
-    /// <param name="standing">The log's status.</param>
+    /// <param name="completeness">The log's status.</param>
     /// <param name="reach">How far the log is known to be durable, or to have been durable once.</param>
     /// <param name="committed">How far the log is known to be committed, or 0 if that is unknown.</param>
-    public void Open(HardState hardState, LogCompleteness standing, LogAddress reach, long committed = 0)
+    public void Open(HardState hardState, LogCompleteness completeness, LogAddress reach, long committed = 0)
     {
         Read();
-        (Standing, Reach, Committed) = (standing, reach, committed);
+        (Completeness, Reach, Committed) = (completeness, reach, committed);
         NameAgain();
         bool isNew = !disk.Exists(Name);
         _file = isNew ? disk.Create(Name) : disk.Open(Name);
@@ -201,18 +201,18 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public long BytesAhead(LogAddress reach) => reach.Packed - _durableReach.Packed;
 
     /// <summary>Records a new status of the log, which is durable after <see cref="Sync"/>.</summary>
-    public void Write(LogCompleteness standing)
+    public void Write(LogCompleteness completeness)
     {
-        if (standing == Standing && !_isRejected) return;
-        LogCompleteness before = Standing;
-        Standing = standing;
+        if (completeness == Completeness && !_isRejected) return;
+        LogCompleteness before = Completeness;
+        Completeness = completeness;
         try
         {
             Put(Written);
         }
         catch (DiskFullException)
         {
-            Standing = before;
+            Completeness = before;
             throw;
         }
     }
@@ -226,7 +226,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         BinaryPrimitives.WriteInt64LittleEndian(bytes[8..], version);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[16..], hardState.Term);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[24..], hardState.VotedFor.Value);
-        bytes[StandingOffset] = (byte)Standing;
+        bytes[CompletenessOffset] = (byte)Completeness;
         BinaryPrimitives.WriteInt64LittleEndian(bytes[ReachOffset..], Reach.Packed);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[OwnerOffset..], owner.Value);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[IncarnationOffset..], IncarnationToWrite);
@@ -315,23 +315,23 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         }
 
         int newest = (int)(_version & 1);
-        var expected = new Copy(_version, Written, Standing, Reach, owner, IncarnationToWrite, Committed);
-        return TryRead(slots, newest, out Copy found, out bool isWhole) && isWhole && found == expected
-            && TryRead(slots, 1 - newest, out _, out isWhole) && isWhole;
+        var expected = new Copy(_version, Written, Completeness, Reach, owner, IncarnationToWrite, Committed);
+        return TryRead(slots, newest, out Copy found, out bool isIntact) && isIntact && found == expected
+            && TryRead(slots, 1 - newest, out _, out isIntact) && isIntact;
     }
 
     /// <summary>
     /// Reads a slot, using the newer of its valid halves. The version determines which slot it was written to, so a misdirected write makes the slot
     /// unreadable. In that case <paramref name="copy"/> is what has landed there. It is the default if neither half is valid.
     /// </summary>
-    private static bool TryRead(ReadOnlySpan<byte> slots, int slot, out Copy copy, out bool isWhole)
+    private static bool TryRead(ReadOnlySpan<byte> slots, int slot, out Copy copy, out bool isIntact)
     {
         ReadOnlySpan<byte> place = slots.Slice(slot * SlotBytes, SlotBytes);
         bool isFirst = TryReadHalf(place[..HalfBytes], mayHaveCommitted: false, out copy);
         bool isSecond = TryReadHalf(place[HalfBytes..], mayHaveCommitted: true, out Copy second);
         if (isSecond && (!isFirst || second.Version >= copy.Version)) copy = second;
         if (!isFirst && !isSecond) copy = default;
-        isWhole = isFirst && isSecond;
+        isIntact = isFirst && isSecond;
         return (isFirst || isSecond) && (copy.Version & 1) == slot;
     }
 
@@ -342,7 +342,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
         copy = new Copy(
             BinaryPrimitives.ReadInt64LittleEndian(bytes[8..]),
             new HardState(BinaryPrimitives.ReadInt64LittleEndian(bytes[16..]), new NodeId(BinaryPrimitives.ReadUInt32LittleEndian(bytes[24..]))),
-            (LogCompleteness)bytes[StandingOffset],
+            (LogCompleteness)bytes[CompletenessOffset],
             LogAddress.Unpack(BinaryPrimitives.ReadInt64LittleEndian(bytes[ReachOffset..])),
             new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(bytes[OwnerOffset..])),
             BinaryPrimitives.ReadUInt32LittleEndian(bytes[IncarnationOffset..]),
@@ -355,5 +355,5 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     }
 
     private readonly record struct Copy(
-        long Version, HardState HardState, LogCompleteness Standing, LogAddress Reach, NodeIdentity Owner, uint Life, long Committed);
+        long Version, HardState HardState, LogCompleteness Completeness, LogAddress Reach, NodeIdentity Owner, uint Life, long Committed);
 }

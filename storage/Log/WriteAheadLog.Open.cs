@@ -33,17 +33,17 @@ public sealed partial class WriteAheadLog
         // The copy of the term and vote is durable before the first segment exists. Without the copy, a log that looks empty may have had a vote.
         if (!_hardStates.Exists && !_options.IsForReading) throw LogErrors.CopyGone();
         HardState hardState = Newer(replay, copy);
-        bool isMissed = replay.IsCorrupted && !(replay.IsWhole && LackedNothing(replay, orUnsynced: true));
+        bool isMissed = replay.IsCorrupted && !(replay.IsComplete && LackedNothing(replay, orUnsynced: true));
         LogIncarnation incarnation = replay.Incarnation.Next(_options, isMissed || replay.MayLackEnd, _lossNote.IsThere);
 
         // Only the copy shows that this log is from an earlier incarnation, so the copy keeps that incarnation until the log itself records the fact (Z8).
         bool isOlder = _hardStates.IncarnationNumber > 0 && _hardStates.IncarnationNumber < _options.LifeKnown;
         if (isOlder) (incarnation, _hardStates.IncarnationToWrite) = (incarnation with { Recovery = RecoveryReason.Superseded }, _hardStates.IncarnationNumber);
-        LogCompleteness standing = StandingOf(replay, incarnation);
+        LogCompleteness completeness = CompletenessOf(replay, incarnation);
         _committed = copy is null ? 0 : CommittedIn(replay, incarnation);
         try
         {
-            Resume(replay, hardState, standing);
+            Resume(replay, hardState, completeness);
         }
         catch (IOException error) when (error is not DiskFullException)
         {
@@ -63,7 +63,7 @@ public sealed partial class WriteAheadLog
         long firstSegment = replay.Segments[0].Sequence > replay.FirstNeeded ? replay.Segments[0].Sequence : 0;
 
         // The records after the corruption no longer count. The log has to record that, because the corrupted segment may be deleted before them.
-        bool isCut = isMissed && !IsFillable(standing);
+        bool isCut = isMissed && !IsFillable(completeness);
         if (isNews || isVoteNews || firstSegment > 0)
             Begin(incarnation, isVoteNews ? hardState : null, replay.CoveredBefore, Math.Max(firstSegment, replay.CoveredBefore > 0 ? replay.FirstNeeded : 0), isCut);
 
@@ -76,10 +76,10 @@ public sealed partial class WriteAheadLog
         int repairs = replay.Repairs.Count + replay.Headers.Count;
         string corruption = LogErrors.Of(replay);
         return new LogRecovery(
-            hardState, last, isNew, replay.TornBytes, incarnation.Recovery, repairs, corruption, replay.Pieces, IsFillable(standing), replay.DroppedBefore,
+            hardState, last, isNew, replay.TornBytes, incarnation.Recovery, repairs, corruption, replay.Pieces, IsFillable(completeness), replay.DroppedBefore,
             _committed)
         {
-            CompleteThroughBeforeTruncation = replay.WholeBeforeCut,
+            CompleteThroughBeforeTruncation = replay.CompleteThroughBeforeTruncation,
         };
     }
 
@@ -105,7 +105,7 @@ public sealed partial class WriteAheadLog
         replay.Run(needed);
         return replay;
 
-        LogReplay NewReplay() => new(_disk, _hardStates.Reach, _options) { IsReachInDoubt = copy is null && _hardStates.Exists, Snapshot = snapshot };
+        LogReplay NewReplay() => new(_disk, _hardStates.Reach, _options) { IsReachUncertain = copy is null && _hardStates.Exists, Snapshot = snapshot };
     }
 
     /// <summary>Creates a new log in a directory that has none.</summary>
@@ -152,9 +152,9 @@ public sealed partial class WriteAheadLog
     /// </summary>
     private long CommittedIn(LogReplay replay, LogIncarnation incarnation)
     {
-        bool isWhole = !replay.IsCorrupted && !replay.IsTailLost && replay.Corruptions.Count == 0;
+        bool isComplete = !replay.IsCorrupted && !replay.IsTailLost && replay.Corruptions.Count == 0;
         long last = replay.Entries.IsEmpty ? 0 : replay.Entries[^1].Index;
-        if (!isWhole || incarnation.Recovery is not (RecoveryReason.None or RecoveryReason.UnsyncedLost)) return 0;
+        if (!isComplete || incarnation.Recovery is not (RecoveryReason.None or RecoveryReason.UnsyncedLost)) return 0;
         return Math.Min(_hardStates.Committed, Math.Max(last, replay.DroppedBefore - 1));
     }
 
@@ -162,7 +162,7 @@ public sealed partial class WriteAheadLog
     /// Returns what the log lacks in the new incarnation. It lacks no more than a gap only if, according to both the log and the copy, it lacked nothing before
     /// (Y5).
     /// </summary>
-    private LogCompleteness StandingOf(LogReplay replay, LogIncarnation incarnation)
+    private LogCompleteness CompletenessOf(LogReplay replay, LogIncarnation incarnation)
     {
         if (incarnation.Recovery == RecoveryReason.None) return incarnation.AcknowledgesUnsynced ? LogCompleteness.WholeInMemory : LogCompleteness.Whole;
         if (!LackedNothing(replay, orUnsynced: false) || replay.AfterLastGap.IsEmpty) return LogCompleteness.Incomplete;
@@ -174,7 +174,7 @@ public sealed partial class WriteAheadLog
     /// <param name="orUnsynced">
     /// Whether to also allow for unsynced entries at the end that were lost in a power failure. The new incarnation records that loss separately.
     /// </param>
-    private bool LackedNothing(LogReplay replay, bool orUnsynced) => (_hardStates.Standing, replay.Incarnation.Recovery) switch
+    private bool LackedNothing(LogReplay replay, bool orUnsynced) => (_hardStates.Completeness, replay.Incarnation.Recovery) switch
     {
         (LogCompleteness.Whole, RecoveryReason.None) => true,
 
@@ -192,9 +192,9 @@ public sealed partial class WriteAheadLog
     private bool IsInMemory(LogIncarnation incarnation, bool orUnsynced) =>
         incarnation.AcknowledgesUnsynced && (orUnsynced || (incarnation.BootId == _options.BootId && !_lossNote.IsThere));
 
-    private static bool IsFillable(LogCompleteness standing) => standing is LogCompleteness.MayBeFilled or LogCompleteness.MayBeFilledInMemory;
+    private static bool IsFillable(LogCompleteness completeness) => completeness is LogCompleteness.MayBeFilled or LogCompleteness.MayBeFilledInMemory;
 
-    private void Resume(LogReplay replay, HardState hardState, LogCompleteness standing)
+    private void Resume(LogReplay replay, HardState hardState, LogCompleteness completeness)
     {
         _hardState = replay.HardState;
         _isReachWithheld = true;
@@ -213,7 +213,7 @@ public sealed partial class WriteAheadLog
         _segment.HighestIndex = replay.Segments[^1].HighestIndex;
 
         // Entries after a gap that may still be filled are beyond the log's end, but are needed.
-        if (!IsFillable(standing)) ForgetFrom(_segment, _extent.Last + 1);
+        if (!IsFillable(completeness)) ForgetFrom(_segment, _extent.Last + 1);
         Repair(replay);
         Rewrite(file, replay.SyncedThrough, end);
         Cut(file, end.Offset);
@@ -226,7 +226,7 @@ public sealed partial class WriteAheadLog
 
         // Only now is the log durable up to the address that the copy records. If the log may lack its end, the copy records that until the log does. It cannot
         // keep the old address for this, because a new segment or the first control record written while opening may pass it (D10).
-        _hardStates.Open(hardState, standing, replay.MayLackEnd ? HardStateFile.LostReach : end, _committed);
+        _hardStates.Open(hardState, completeness, replay.MayLackEnd ? HardStateFile.LostReach : end, _committed);
         _files.SyncDirectory();
     }
 

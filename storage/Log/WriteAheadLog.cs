@@ -138,7 +138,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             // A truncation without new entries frees space, like a drop. And a node that starts on a full disk has to be able to record that it is recovering.
             bool isNote = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
             if (isNote ? !segment.HasSpaceForControlRecord(bytes) : !segment.HasSpaceFor(bytes) || ShouldCloseForSpace(segment)) segment = Rotate(segment);
-            LeaveStandingFor(batch);
+            MarkIncompleteBefore(batch);
             LogExtent extent = Encode(batch, segment, bytes);
             Append(segment, isNote);
             _extent = extent;
@@ -405,10 +405,10 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// Durably marks the log as incomplete before a batch after which peers can no longer fill it. That is the case if a leader's entries replace those after a
     /// gap, or if a recovery begins, which is based on more than the log shows.
     /// </summary>
-    private void LeaveStandingFor(PersistBatch batch)
+    private void MarkIncompleteBefore(PersistBatch batch)
     {
         bool changesLog = batch.EntryCount > 0 || batch.TruncateFrom is not null;
-        bool isReplaced = changesLog && batch.Fills.Count == 0 && IsFillable(_hardStates.Standing);
+        bool isReplaced = changesLog && batch.Fills.Count == 0 && IsFillable(_hardStates.Completeness);
         bool isRecovering = batch.Recovery is not (null or RecoveryReason.None);
         if (!isReplaced && !isRecovering) return;
         if (isRecovering)

@@ -166,11 +166,11 @@ internal static class DirectoryMigration
     }
 
     /// <summary>Returns the name of the newest snapshot, or null if there is none. The names sort by index.</summary>
-    private static string? FindNewestSnapshot(IDisk disk) => disk.List().LastOrDefault(IsWholeSnapshot);
+    private static string? FindNewestSnapshot(IDisk disk) => disk.List().LastOrDefault(IsCompleteSnapshot);
 
-    private static bool IsWholeSnapshot(string name) => SnapshotName.TryParse(name, out _) || SnapshotName.TryParseAgain(name, out _);
+    private static bool IsCompleteSnapshot(string name) => SnapshotName.TryParse(name, out _) || SnapshotName.TryParseAgain(name, out _);
 
     private static bool IsOfOldRelease(string name) =>
-        IsWholeSnapshot(name) || SnapshotName.IsPart(name) || SegmentName.TryParse(name, out _) || SegmentName.IsLeftover(name)
+        IsCompleteSnapshot(name) || SnapshotName.IsPart(name) || SegmentName.TryParse(name, out _) || SegmentName.IsLeftover(name)
         || name is SnapshotName.New or HardStateFile.Name || name.StartsWith("faster-log.", StringComparison.Ordinal);
 }

@@ -67,10 +67,10 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
         Span<byte> copy = stackalloc byte[36];
         foreach (int offset in (ReadOnlySpan<int>)[0, 512])
         {
-            bool isWhole = file.Read(offset, copy) == copy.Length && BinaryPrimitives.ReadUInt64LittleEndian(copy) == HardStateMagic
+            bool isIntact = file.Read(offset, copy) == copy.Length && BinaryPrimitives.ReadUInt64LittleEndian(copy) == HardStateMagic
                 && BinaryPrimitives.ReadUInt32LittleEndian(copy[32..]) == Crc32C.Compute(copy[..32]);
             var found = new HardState(BinaryPrimitives.ReadInt64LittleEndian(copy[16..]), new NodeId(BinaryPrimitives.ReadUInt32LittleEndian(copy[24..])));
-            if (isWhole && newest.IsOlderThan(found)) newest = found;
+            if (isIntact && newest.IsOlderThan(found)) newest = found;
         }
 
         return newest;

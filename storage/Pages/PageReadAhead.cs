@@ -49,13 +49,13 @@ internal sealed class PageReadAhead(PageFiles files, PageVolume volume, Readers 
 
     public LoadedRow Take()
     {
-        LoadedRow whole = _window[_taken++];
-        if (_taken < _window.Count) return whole;
+        LoadedRow loaded = _window[_taken++];
+        if (_taken < _window.Count) return loaded;
         _window.Clear();
         _cold.Clear();
         _runs.Clear();
         (_bytes, _nextRun, _taken) = (0, 0, 0);
-        return whole;
+        return loaded;
     }
 
     private void PlanRuns()

@@ -59,7 +59,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
             if (!IsRejected(failed))
             {
                 _volume.Failed.Remove(failed);
-                SaveIfWhole(failed.Page);
+                SaveIfRepaired(failed.Page);
                 yield return failed.Record?.ValueLength ?? failed.Page.Head.SummaryLength;
                 continue;
             }
@@ -95,7 +95,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
         }
 
         if (!_volume.HasLostIn(page)) Rewritten ??= failed.Error;
-        SaveIfWhole(page);
+        SaveIfRepaired(page);
     }
 
     private bool IsLost(FailedRead failed) => failed.Record is { } record && _volume.Lost.Has(record);
@@ -120,7 +120,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
     /// <returns>The I/O error, or null if the read returned bytes. If those bytes are wrong, the volume has recorded the corruption.</returns>
     private string? ErrorOf(Page page, in Row record) => _volume.TryVerify(page, record, files.Reads, out string? rejection) ? rejection : null;
 
-    private void SaveIfWhole(Page page)
+    private void SaveIfRepaired(Page page)
     {
         if (page.IsCorrupted && !_volume.HasLostIn(page)) _volume.WantsSave = true;
     }

@@ -116,9 +116,9 @@ public sealed class BackupTests : IDisposable
             Assert.Equal(0, (await cluster.Run("snapshot", "save", File)).ExitCode);
         }
 
-        Session whole = await Session.Run("snapshot", "inspect", File, "--chunks");
-        Assert.Equal(0, whole.ExitCode);
-        Assert.Contains("all checksums match", whole.Out, StringComparison.Ordinal);
+        Session intact = await Session.Run("snapshot", "inspect", File, "--chunks");
+        Assert.Equal(0, intact.ExitCode);
+        Assert.Contains("all checksums match", intact.Out, StringComparison.Ordinal);
         byte[] bytes = await System.IO.File.ReadAllBytesAsync(File);
         bytes[^100] ^= 1;
         await System.IO.File.WriteAllBytesAsync(File, bytes);

@@ -67,8 +67,8 @@ public sealed class LostPartsTests
         }
 
         using ILogStorage healed = Make();
-        NodeRecovery whole = Read(healed, disk);
-        Assert.Equal((new LogPosition(4, 60), RecoveryReason.None), (whole.Log.Last, whole.Storage.Recovery));
+        NodeRecovery intact = Read(healed, disk);
+        Assert.Equal((new LogPosition(4, 60), RecoveryReason.None), (intact.Log.Last, intact.Storage.Recovery));
 
         ILogStorage Make() => isFaster ? new FasterLogStorage(disk, FasterLogHarness.Tiny) : new WriteAheadLog(disk);
     }

@@ -50,7 +50,7 @@ internal sealed class LeaderState
         _replicator = new Replicator(state, _log, followers, Snapshots, _transfer, time);
         Reads = new LeaderReads(state, _log, followers, _replicator, _transfer);
         Members = new MembershipChanger(state, host, _log, followers, Reads, _transfer, time);
-        Standing = new FollowerStatus(state, host, followers);
+        FollowerStatus = new FollowerStatus(state, host, followers);
         Successors = new SuccessorPolicy(state, host, followers, Members);
         state.Commitment.BeginTerm(firstIndex: state.Log.LastIndex + 1);
 
@@ -65,7 +65,7 @@ internal sealed class LeaderState
 
     public MembershipChanger Members { get; }
 
-    public FollowerStatus Standing { get; }
+    public FollowerStatus FollowerStatus { get; }
 
     public SuccessorPolicy Successors { get; }
 
@@ -147,7 +147,7 @@ internal sealed class LeaderState
         }
         else if (!_state.Backlog.Contains(match))
         {
-            Standing.OnContradiction(follower, match);
+            FollowerStatus.OnContradiction(follower, match);
         }
         else if (follower.Believes(response))
         {
@@ -174,7 +174,7 @@ internal sealed class LeaderState
             if (_time.RecordDate(from, response.DateMs, sentAt)) OnFirstVoterDate();
         }
 
-        if (response.Round > 0) Standing.SendRecoveryTarget(follower);
+        if (response.Round > 0) FollowerStatus.SendRecoveryTarget(follower);
         _replicator.RetryLostMessages(follower);
     }
 
@@ -194,7 +194,7 @@ internal sealed class LeaderState
         }
         else if (notice.Step == RecoveryStep.Request)
         {
-            Standing.OnRecoveryRequest(follower, notice);
+            FollowerStatus.OnRecoveryRequest(follower, notice);
         }
         else if (follower.Recovery?.Id == notice.Id)
         {
@@ -314,8 +314,8 @@ internal sealed class LeaderState
     {
         long receivedRound = Math.Abs(round);
         if (_followers.Find(from) is not { } follower) return null;
-        Standing.LearnDirectory(follower, directory, receivedRound);
-        if (!Standing.IsFromMember(follower, directory, receivedRound)) return null;
+        FollowerStatus.LearnDirectory(follower, directory, receivedRound);
+        if (!FollowerStatus.IsFromMember(follower, directory, receivedRound)) return null;
         bool countsAgain = follower.IsReplaced;
         follower.Identify(directory);
         if (countsAgain) AdvanceCommit();

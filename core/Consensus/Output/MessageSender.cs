@@ -86,7 +86,7 @@ internal sealed class MessageSender(RaftNode raft, INetwork network, AddressBook
         for (int i = 1; i <= append.EntryCount; i++)
         {
             Entry entry = raft.Log[append.Previous.Index + i];
-            _omitted.Add(RaftNode.IsWitnessedWhole(entry) ? entry : entry with { Kind = EntryKind.Omitted, Payload = default });
+            _omitted.Add(RaftNode.IsSentToWitnessInFull(entry) ? entry : entry with { Kind = EntryKind.Omitted, Payload = default });
         }
 
         return new Attachment(CollectionsMarshal.AsSpan(_omitted));

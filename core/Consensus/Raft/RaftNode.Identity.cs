@@ -132,7 +132,7 @@ public sealed partial class RaftNode
             return false;
         }
 
-        if (before != Incarnation.None && before != sender.Incarnation) _leadership?.Standing.OnRestarted(from);
+        if (before != Incarnation.None && before != sender.Incarnation) _leadership?.FollowerStatus.OnRestarted(from);
         return true;
     }
 
@@ -145,7 +145,7 @@ public sealed partial class RaftNode
             Effects.Outbox.Send(from, new IdentityNotice(Term, sender.Directory, incarnation, _state.Committed));
 
             // The peer now runs on a copy of its data directory, which may lack entries that it acknowledged.
-            if (Gate.IsNewFork(from, sender)) _leadership?.Standing.OnForked(from);
+            if (Gate.IsNewFork(from, sender)) _leadership?.FollowerStatus.OnForked(from);
 
             // Delayed frames from an earlier incarnation soon stop arriving, so only lasting rejections indicate a stale copy.
             if (Gate.RecordRejection(from, sender, now, Options.ElectionTimeoutMax)) ReportPeer(MembershipStage.PeerOlderImage, from);
@@ -153,11 +153,11 @@ public sealed partial class RaftNode
         else if (decision == SenderCheckResult.PreviousIncarnationRunning)
         {
             // Entries that the previous incarnation acknowledged may be gone. If that incarnation is still running, it will acknowledge them again.
-            if (_leadership is not null && Gate.TryRecordNextIncarnation(from, sender)) _leadership.Standing.OnForked(from);
+            if (_leadership is not null && Gate.TryRecordNextIncarnation(from, sender)) _leadership.FollowerStatus.OnForked(from);
         }
         else if (decision == SenderCheckResult.OtherDirectory)
         {
-            _leadership?.Standing.OnOtherDirectory(from);
+            _leadership?.FollowerStatus.OnOtherDirectory(from);
             NotifyIfNotMember(from, sender.Directory);
         }
     }

@@ -43,7 +43,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>Whether an entry is sent to a witness in full. Such an entry holds no command.</summary>
-    internal static bool IsWitnessedWhole(in Entry entry) =>
+    internal static bool IsSentToWitnessInFull(in Entry entry) =>
         entry.Kind == EntryKind.Membership || (entry.Kind == EntryKind.Noop && entry.Stamp.Level >= FeatureLevel.Second);
 
     /// <summary>
@@ -59,7 +59,7 @@ public sealed partial class RaftNode
         if (entries.IsEmpty || previous != Log.Last || entries[^1].Term > Term) return false;
         foreach (ref readonly Entry entry in entries)
         {
-            if (!IsWitnessedWhole(entry)) return false;
+            if (!IsSentToWitnessInFull(entry)) return false;
         }
 
         if (!ValidateFill(from, entries)) return false;
@@ -77,7 +77,7 @@ public sealed partial class RaftNode
     private void RespondToShorterCandidate(NodeId candidate, LogPosition last)
     {
         bool canGive = Membership.Level >= FeatureLevel.Second && IsMember && !IsRecovering && !IsOutdated(candidate) && Log.Contains(last);
-        for (long index = last.Index + 1; canGive && index <= Log.LastIndex; index++) canGive = IsWitnessedWhole(Log[index]);
+        for (long index = last.Index + 1; canGive && index <= Log.LastIndex; index++) canGive = IsSentToWitnessInFull(Log[index]);
         if (!canGive)
         {
             Effects.Outbox.Send(candidate, Notice(RecoveryStep.Witnessed, 0, Log.Last));

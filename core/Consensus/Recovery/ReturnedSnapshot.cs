@@ -46,7 +46,7 @@ internal static class ReturnedSnapshot
         IReadOnlyList<Entry>? piece = found.Pieces?.MaxBy(static piece => piece[^1].Position);
         if (piece is not null && !Continues(piece, last)) return found;
         Queue<Entry> behind = new((piece ?? []).Where(entry => entry.Index > last.Index));
-        bool isWhole = found.CompleteThroughBeforeTruncation == last.Index + behind.Count;
+        bool isComplete = found.CompleteThroughBeforeTruncation == last.Index + behind.Count;
         try
         {
             while (behind.Count > 0)
@@ -58,17 +58,17 @@ internal static class ReturnedSnapshot
             }
 
             // In an empty log, only the truncation record says which snapshot the log depends on.
-            if (isWhole && entries.Count == 0) log.Write(new PersistBatch { TruncateFrom = 1, RestartsBehind = snapshot.Index });
-            if (isWhole) log.Write(new PersistBatch { Recovery = RecoveryReason.None });
+            if (isComplete && entries.Count == 0) log.Write(new PersistBatch { TruncateFrom = 1, RestartsBehind = snapshot.Index });
+            if (isComplete) log.Write(new PersistBatch { Recovery = RecoveryReason.None });
         }
         catch (DiskFullException)
         {
             // The node continues to recover, and the entries stay readable where they are.
-            isWhole = false;
+            isComplete = false;
         }
 
-        if (isWhole || entries.Count > 0) log.Sync();
-        return isWhole ? found with { Recovery = RecoveryReason.None, Pieces = null } : found;
+        if (isComplete || entries.Count > 0) log.Sync();
+        return isComplete ? found with { Recovery = RecoveryReason.None, Pieces = null } : found;
     }
 
     private static PersistBatch NextPart(Queue<Entry> entries)

@@ -152,7 +152,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     {
         try
         {
-            return IsWhole(command) && Decode(command) is not null && _commandJson.IsReadableAt(Level, command[..^sizeof(uint)]);
+            return HasValidChecksum(command) && Decode(command) is not null && _commandJson.IsReadableAt(Level, command[..^sizeof(uint)]);
         }
         catch (InvalidDataException)
         {
@@ -167,7 +167,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     /// <exception cref="InvalidDataException">Another version of the application wrote the command, and this version cannot deserialize it.</exception>
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        if (!IsWhole(command))
+        if (!HasValidChecksum(command))
         {
             reply.Write([Failed, .. "FormatException"u8]);
             return;
@@ -197,7 +197,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
 
     void IVersionedStateMachine.OnVersionRaised(int previousVersion, in ApplyContext context) => _service.OnVersionRaised(previousVersion, context, OnVersionRaised);
 
-    bool IStateMachine.Shrinks(ReadOnlySpan<byte> command) => IsWhole(command) && Shrinks(Decode(command));
+    bool IStateMachine.Shrinks(ReadOnlySpan<byte> command) => HasValidChecksum(command) && Shrinks(Decode(command));
 
     MemberDefaults IDescribedStateMachine.FindDefaults() => new(_service.Format.First, _service);
 
@@ -238,7 +238,7 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     /// Returns whether a command's checksum is valid. The checksum distinguishes garbage, which gets an error reply, from a command of another version, which
     /// must not be skipped.
     /// </summary>
-    private static bool IsWhole(ReadOnlySpan<byte> command) =>
+    private static bool HasValidChecksum(ReadOnlySpan<byte> command) =>
         command.Length > sizeof(uint) && BinaryPrimitives.ReadUInt32LittleEndian(command[^sizeof(uint)..]) == Crc32C.Compute(command[..^sizeof(uint)]);
 
     private (TState State, byte[] Reply) ApplyAndWriteReply(TState state, TCommand command, ApplyContext context)

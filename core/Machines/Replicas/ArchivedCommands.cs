@@ -11,7 +11,7 @@ internal sealed class ArchivedCommands
 {
     private readonly long _lastIndex;
     private readonly int _newestVersion;
-    private (long Index, string Reason) _doubt;
+    private (long Index, string Reason) _mismatch;
     private long _confirmedIndex;
 
     /// <param name="steps">
@@ -28,8 +28,8 @@ internal sealed class ArchivedCommands
     }
 
     /// <summary>The reason why the state may differ from the old cluster's, or null if it does not. Read it after all steps have been executed.</summary>
-    public MachineFault? Fault => _doubt.Index <= _confirmedIndex ? null
-        : FaultAt(_doubt.Index, $"{_doubt.Reason}, and {(_confirmedIndex == 0 ? "no comparison of the old cluster confirms the result"
+    public MachineFault? Fault => _mismatch.Index <= _confirmedIndex ? null
+        : FaultAt(_mismatch.Index, $"{_mismatch.Reason}, and {(_confirmedIndex == 0 ? "no comparison of the old cluster confirms the result"
             : $"the old cluster's comparisons confirm the result only up to entry {_confirmedIndex}")}");
 
     public bool Has(long index) => index <= _lastIndex;
@@ -43,9 +43,9 @@ internal sealed class ArchivedCommands
     {
         if (!Has(step.Index)) return;
         if (step.Kind == StepKind.Adopt)
-            Doubt(step.Index, $"an operator has adopted a node's state at entry {step.Index}, which the archive's log does not hold");
+            RecordMismatch(step.Index, $"an operator has adopted a node's state at entry {step.Index}, which the archive's log does not hold");
         else if (step.RunsCode && step.OldestVersion < codeVersion)
-            Doubt(step.Index, $"entry {step.Index} needs the behaviour of version {step.OldestVersion}, which this program of version {codeVersion} may have dropped");
+            RecordMismatch(step.Index, $"entry {step.Index} needs the behaviour of version {step.OldestVersion}, which this program of version {codeVersion} may have dropped");
     }
 
     /// <summary>
@@ -55,11 +55,11 @@ internal sealed class ArchivedCommands
     public void OnCompared(long checkIndex, bool isEqual)
     {
         if (isEqual) _confirmedIndex = Math.Max(_confirmedIndex, checkIndex);
-        else Doubt(checkIndex, $"this program has another type of state, and writes the state at entry {checkIndex} differently");
+        else RecordMismatch(checkIndex, $"this program has another type of state, and writes the state at entry {checkIndex} differently");
     }
 
-    private void Doubt(long index, string reason)
+    private void RecordMismatch(long index, string reason)
     {
-        if (index > _doubt.Index) _doubt = (index, reason);
+        if (index > _mismatch.Index) _mismatch = (index, reason);
     }
 }

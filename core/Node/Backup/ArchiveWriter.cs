@@ -335,11 +335,11 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (Progress.Tip is null) BeginHistory(job);
         else _opening = null;
 
-        bool isWhole = found?.RestorableIndex >= requiredIndex;
-        if (isWhole) Fulls.OnListed(found!.Value.NewestFull, found.Value.BytesSinceFull);
+        bool isComplete = found?.RestorableIndex >= requiredIndex;
+        if (isComplete) Fulls.OnListed(found!.Value.NewestFull, found.Value.BytesSinceFull);
         else Fulls.OnHole();
         _merges.OnListed(found?.RunsSinceFull ?? [], found is null ? long.MaxValue : job.Tip?.Point.Index ?? 0);
-        Progress.RestorableIndex = Math.Max(isWhole ? Progress.Tip!.Value.Point.Index : 0, found?.RestorableIndex ?? 0);
+        Progress.RestorableIndex = Math.Max(isComplete ? Progress.Tip!.Value.Point.Index : 0, found?.RestorableIndex ?? 0);
     }
 
     private bool IsBeingWritten(ArchiveTip end) => _short is ArchiveJob.Run run && run.Begun.Term == _term && run.LastIndex == end.Point.Index;

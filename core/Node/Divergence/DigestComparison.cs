@@ -16,8 +16,8 @@ namespace DEngine.Core.Divergence;
 internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSender sender, INodeObserver observer, ReadGate gate, NodeOptions options)
 {
     private readonly DigestPoll _poll = new();
-    private PeerDigestStatus[] _standings = [];
-    private long _standingsTerm;
+    private PeerDigestStatus[] _peerStatuses = [];
+    private long _peerStatusesTerm;
     private TimeSpan _nextDigestAt;
     private long _noticedIndex;
     private long _previousNoticedIndex;
@@ -43,7 +43,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     public TimeSpan? NextDeadline => raft.IsLeader ? _nextDigestAt : null;
 
     /// <summary>Whether this node is the leader, and the comparison results belong to its current term.</summary>
-    private bool IsComparing => raft.IsLeader && _standingsTerm == raft.Term;
+    private bool IsComparing => raft.IsLeader && _peerStatusesTerm == raft.Term;
 
     /// <summary>
     /// Gets the digest that a voter last reported to this leader. Returns false if the voter has reported nothing in this term, or if this node is not the
@@ -51,15 +51,15 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     /// </summary>
     public bool TryGetReported(NodeId peer, out long index, out ulong digest)
     {
-        PeerDigestStatus? standing = IsComparing ? StandingOf(peer) : null;
-        index = standing?.ReportedIndex ?? 0;
-        digest = standing?.ReportedDigest ?? 0;
+        PeerDigestStatus? status = IsComparing ? StatusOf(peer) : null;
+        index = status?.ReportedIndex ?? 0;
+        digest = status?.ReportedDigest ?? 0;
         return index > 0;
     }
 
     /// <summary>Whether a peer has applied what this leader had applied one comparison before the latest, with the same result.</summary>
     public bool IsUpToDate(NodeId peer) =>
-        IsComparing && StandingOf(peer) is { DiffersFrom: 0, AgreedIndex: > 0 and var agreed } && agreed >= _previousNoticedIndex;
+        IsComparing && StatusOf(peer) is { DiffersFrom: 0, AgreedIndex: > 0 and var agreed } && agreed >= _previousNoticedIndex;
 
     /// <summary>
     /// Resets the confirmation after a snapshot has replaced the state, because the majority confirmed the old state. An unresolved mismatch remains until a
@@ -72,20 +72,20 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     {
         if (!raft.IsLeader || now < _nextDigestAt) return;
         _nextDigestAt = now + options.DigestInterval;
-        PrepareStandings();
+        PreparePeerStatuses();
 
         // A leader that is a majority by itself gets no responses that could confirm its digest.
         Confirm(AgreedByMajority());
         long index = IndexToCompare();
         if (!applier.TryGetDigest(index, out ulong digest)) return;
         (_previousNoticedIndex, _noticedIndex) = (_noticedIndex, index);
-        foreach (PeerDigestStatus standing in _standings)
+        foreach (PeerDigestStatus status in _peerStatuses)
         {
-            sender.Send(standing.Peer, new DigestNotice(raft.Term, index, digest, ByMajority: index <= ConfirmedIndex));
+            sender.Send(status.Peer, new DigestNotice(raft.Term, index, digest, ByMajority: index <= ConfirmedIndex));
 
             // Both may have forgotten the index at which the peer first differed. Digests are chains, so it also differs at the confirmed index.
-            if (IsOdd(standing)) SendMajorityDigest(standing.Peer, standing.DiffersFrom);
-            if (ConfirmedIndex < index) SendMajorityDigest(standing.Peer, ConfirmedIndex);
+            if (IsOdd(status)) SendMajorityDigest(status.Peer, status.DiffersFrom);
+            if (ConfirmedIndex < index) SendMajorityDigest(status.Peer, ConfirmedIndex);
         }
     }
 
@@ -103,15 +103,15 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     /// Resets the comparison results if the term or the peers have changed. A report from an earlier term may have come from an earlier incarnation of the
     /// peer.
     /// </summary>
-    private void PrepareStandings()
+    private void PreparePeerStatuses()
     {
         ReadOnlySpan<PeerProgress> peers = raft.Peers;
-        bool isAsBefore = IsComparing && peers.Length == _standings.Length;
-        for (int i = 0; isAsBefore && i < peers.Length; i++) isAsBefore = peers[i].Id == _standings[i].Peer;
+        bool isAsBefore = IsComparing && peers.Length == _peerStatuses.Length;
+        for (int i = 0; isAsBefore && i < peers.Length; i++) isAsBefore = peers[i].Id == _peerStatuses[i].Peer;
         if (isAsBefore) return;
-        _standings = new PeerDigestStatus[peers.Length];
-        for (int i = 0; i < peers.Length; i++) _standings[i] = new PeerDigestStatus(peers[i].Id);
-        _standingsTerm = raft.Term;
+        _peerStatuses = new PeerDigestStatus[peers.Length];
+        for (int i = 0; i < peers.Length; i++) _peerStatuses[i] = new PeerDigestStatus(peers[i].Id);
+        _peerStatusesTerm = raft.Term;
         (_previousNoticedIndex, _noticedIndex) = (0, 0);
     }
 
@@ -167,7 +167,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         }
         else
         {
-            Doubt(raft.Leader, notice.Index, own, notice.Digest);
+            RecordMismatch(raft.Leader, notice.Index, own, notice.Digest);
         }
 
         if (!WithholdsReports) Report(raft.Leader, notice.Index, own);
@@ -181,7 +181,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     /// </summary>
     private void AskOthers(in DigestNotice notice, ulong own)
     {
-        Doubt(raft.Leader, notice.Index, own, notice.Digest);
+        RecordMismatch(raft.Leader, notice.Index, own, notice.Digest);
         _poll.Begin(notice.Index);
         _poll.Add(raft.Id, own);
         _poll.Add(raft.Leader, notice.Digest);
@@ -207,17 +207,17 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     {
         if (report.Term == raft.Term && !raft.IsLeader) OnPollResponse(from, report);
         if (!IsComparing || report.Term != raft.Term) return;
-        if (StandingOf(from) is not { } standing || !applier.TryGetDigest(report.Index, out ulong own)) return;
+        if (StatusOf(from) is not { } status || !applier.TryGetDigest(report.Index, out ulong own)) return;
         long confirmed = ConfirmedIndex;
-        bool wasOdd = IsOdd(standing);
-        standing.OnReport(report.Index, report.Digest, report.Digest == own);
+        bool wasOdd = IsOdd(status);
+        status.OnReport(report.Index, report.Digest, report.Digest == own);
         if (report.Digest != own) CheckOwnDigest(report, own);
         Confirm(AgreedByMajority());
-        if (!IsOdd(standing) && standing.DiffersFrom > 0) Doubt(from, report.Index, own, report.Digest);
-        foreach (PeerDigestStatus other in _standings)
+        if (!IsOdd(status) && status.DiffersFrom > 0) RecordMismatch(from, report.Index, own, report.Digest);
+        foreach (PeerDigestStatus other in _peerStatuses)
         {
             // A peer that has already been notified is notified again at the next comparison, and not after every response.
-            bool isNews = ConfirmedIndex > confirmed || (other == standing && !wasOdd);
+            bool isNews = ConfirmedIndex > confirmed || (other == status && !wasOdd);
             if (isNews && IsOdd(other)) SendMajorityDigest(other.Peer, other.DiffersFrom);
         }
     }
@@ -227,14 +227,14 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     {
         (long index, ulong digest) = (report.Index, report.Digest);
         bool isMajority = raft.Membership.IsQuorum(
-            voter => StandingOf(voter) is { } standing && standing.ReportedIndex == index && standing.ReportedDigest == digest);
+            voter => StatusOf(voter) is { } status && status.ReportedIndex == index && status.ReportedDigest == digest);
         if (isMajority) throw StateDivergedException.FromMajority(raft.Id, index, own, digest);
     }
 
     private long AgreedByMajority() => raft.Membership.ReachedByQuorum(
         this, static (comparison, voter) => comparison.AgreedIndexOf(voter));
 
-    private long AgreedIndexOf(NodeId voter) => voter == raft.Id ? applier.AppliedIndex : StandingOf(voter)?.AgreedIndex ?? 0;
+    private long AgreedIndexOf(NodeId voter) => voter == raft.Id ? applier.AppliedIndex : StatusOf(voter)?.AgreedIndex ?? 0;
 
     /// <summary>Records that a majority has this node's digest at an index. Because digests are chains, that also confirms all earlier indexes.</summary>
     private void Confirm(long index)
@@ -246,7 +246,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         observer.OnEvent(new StateConfirmed(index));
     }
 
-    private void Doubt(NodeId other, long index, ulong own, ulong others)
+    private void RecordMismatch(NodeId other, long index, ulong own, ulong others)
     {
         // A majority has confirmed this node's digests up to the confirmed index. A mismatch with a learner decides nothing.
         if (index <= ConfirmedIndex || !raft.Membership.IsVoter(other)) return;
@@ -256,18 +256,18 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     }
 
     /// <summary>Returns whether a peer has a different digest at an index where a majority is known to have the leader's.</summary>
-    private bool IsOdd(PeerDigestStatus standing) => standing.DiffersFrom > 0 && standing.DiffersFrom <= ConfirmedIndex;
+    private bool IsOdd(PeerDigestStatus status) => status.DiffersFrom > 0 && status.DiffersFrom <= ConfirmedIndex;
 
     private void SendMajorityDigest(NodeId peer, long index)
     {
         if (applier.TryGetDigest(index, out ulong digest)) sender.Send(peer, new DigestNotice(raft.Term, index, digest, ByMajority: true));
     }
 
-    private PeerDigestStatus? StandingOf(NodeId peer)
+    private PeerDigestStatus? StatusOf(NodeId peer)
     {
-        foreach (PeerDigestStatus standing in _standings)
+        foreach (PeerDigestStatus status in _peerStatuses)
         {
-            if (standing.Peer == peer) return standing;
+            if (status.Peer == peer) return status;
         }
 
         return null;

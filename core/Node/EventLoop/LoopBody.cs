@@ -203,9 +203,9 @@ internal sealed class LoopBody : IPassPort, IStopView
         Incarnation responding = _network.AnsweringAt(from);
         for (int at = 0; at < length;)
         {
-            int whole = FrameFormat.HeaderBytes + (int)BinaryPrimitives.ReadUInt32LittleEndian(frames.AsSpan(at));
-            _node.Deliver(from, sender, frames.AsSpan(at, whole), now, responding);
-            at += whole;
+            int totalBytes = FrameFormat.HeaderBytes + (int)BinaryPrimitives.ReadUInt32LittleEndian(frames.AsSpan(at));
+            _node.Deliver(from, sender, frames.AsSpan(at, totalBytes), now, responding);
+            at += totalBytes;
         }
 
         _pool.Return(frames);

@@ -166,7 +166,7 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
         else _waitingForApply.Enqueue(new ConfirmedBatch(index, batch.Tokens, now + options.ForwardTimeout));
     }
 
-    private void ReleaseApplied(List<ulong> tokens) => Release(tokens, condition.IsInDoubt || !raft.IsMember ? ReadStatus.NoLeader : ReadStatus.Ready);
+    private void ReleaseApplied(List<ulong> tokens) => Release(tokens, condition.IsStateUntrusted || !raft.IsMember ? ReadStatus.NoLeader : ReadStatus.Ready);
 
     private void Release(List<ulong> tokens, ReadStatus status)
     {

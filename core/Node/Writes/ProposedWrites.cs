@@ -61,7 +61,7 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
         Invariant.Holds(proposal.Position == position, "a proposal is completed by its own entry (X1)", proposal.Position, position);
 
         // A state that may differ from the cluster's may also produce a wrong reply.
-        bool isCertain = !condition.IsInDoubt && !IsRejectionOfOneCopy(status, proposal);
+        bool isCertain = !condition.IsStateUntrusted && !IsRejectionOfOneCopy(status, proposal);
         _applied.Add(isCertain ? new(proposal.Target, ToCommandStatus(status), _replyBytes.Add(reply)) : new(proposal.Target, CommandStatus.Unknown, default));
     }
 

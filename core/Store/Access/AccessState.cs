@@ -126,12 +126,12 @@ internal sealed class AccessState
         };
     }
 
-    private AccessView View(IEnumerable<Account> users, IEnumerable<StoreRole> roles, AccessCheckResult whole) => new(
+    private AccessView View(IEnumerable<Account> users, IEnumerable<StoreRole> roles, AccessCheckResult fullAccess) => new(
         new StoreAuthStatus(IsEnabled, Revision),
         [.. users.Select(static user => user.Describe())],
         [.. roles.Select(static role => role with { Permissions = [.. role.Permissions], ServicePermissions = [.. role.ServicePermissions] })])
     {
-        FullAccess = whole,
+        FullAccess = fullAccess,
     };
 
     private Encoded Encode()

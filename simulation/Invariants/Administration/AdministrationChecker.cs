@@ -33,7 +33,7 @@ internal sealed class AdministrationChecker(
 
     private readonly AdminRequestClientChecker _client = new(node.Raft, options);
     private readonly PromotionChecker _promotions = new(node.Raft, options);
-    private readonly MembershipStatusChecker _standing = new(node.Raft, options);
+    private readonly MembershipStatusChecker _membershipStatus = new(node.Raft, options);
     private readonly RouteChecker? _routes = routes is null ? null : new RouteChecker(node.Raft, options, routes);
     private TimeSpan _now = startedAt;
     private int _eventsBefore;
@@ -47,9 +47,9 @@ internal sealed class AdministrationChecker(
         (_now, _eventsBefore) = (now, _raft.Effects.Events.Count);
         _routes?.NoteMembers();
         _isPlain = kind is not (MessageKind.OrderRequest or MessageKind.OrderResponse or MessageKind.JoinProbe or MessageKind.PreVoteRequest
-            or MessageKind.IdentityNotice) && _standing.IsFamiliar(from, sender);
+            or MessageKind.IdentityNotice) && _membershipStatus.IsFamiliar(from, sender);
         if (_isPlain) return;
-        _standing.BeforeFrame(from, sender);
+        _membershipStatus.BeforeFrame(from, sender);
         if (kind == MessageKind.OrderRequest) _server.BeforeRequest();
         if (kind is MessageKind.OrderRequest or MessageKind.OrderResponse) _routes?.OnAdminRequest();
     }
@@ -57,9 +57,9 @@ internal sealed class AdministrationChecker(
     public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame)
     {
         if (_isPlain) return;
-        var received = new ReceivedFrame(from, frame, sender, _standing.IsAdmitted(from, sender));
+        var received = new ReceivedFrame(from, frame, sender, _membershipStatus.IsAdmitted(from, sender));
         List<NodeEvent> reported = _raft.Effects.Events[_eventsBefore..];
-        _standing.OnFrame(received, reported);
+        _membershipStatus.OnFrame(received, reported);
         if (!received.IsValid) return;
         if (received.Kind == MessageKind.OrderRequest) _server.OnRequest(received.As<OrderRequest>(), reported, _now);
         if (received.Kind == MessageKind.OrderRequest) _routes?.AfterAdminRequest(received.As<OrderRequest>().Order);
@@ -74,7 +74,7 @@ internal sealed class AdministrationChecker(
         if (kind == MessageKind.OrderRequest) _client.OnSent(target, ReceivedFrame.Read<OrderRequest>(frame), _now);
         else if (kind == MessageKind.OrderResponse) _server.OnSent(ReceivedFrame.Read<OrderResponse>(frame));
         else if (kind == MessageKind.JoinProbe) _server.OnSent(target, ReceivedFrame.Read<JoinProbe>(frame));
-        else if (kind == MessageKind.IdentityNotice) _standing.OnNoticeSent(target);
+        else if (kind == MessageKind.IdentityNotice) _membershipStatus.OnNoticeSent(target);
     }
 
     public void OnAdminRequest(PendingOrder adminRequest) => _client.OnGiven(adminRequest);
@@ -82,7 +82,7 @@ internal sealed class AdministrationChecker(
     public void OnEvent(NodeEvent happened)
     {
         _promotions.OnEvent(happened, _now);
-        _standing.OnEvent(happened);
+        _membershipStatus.OnEvent(happened);
     }
 
     public void BeforePass(TimeSpan now)
@@ -97,7 +97,7 @@ internal sealed class AdministrationChecker(
     {
         _client.OnPass(_now);
         _promotions.OnPass(_now);
-        _standing.OnPass(_now);
+        _membershipStatus.OnPass(_now);
         _routes?.OnPass(_now);
         Changes.OnPass(_now);
     }

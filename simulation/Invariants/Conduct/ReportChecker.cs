@@ -24,7 +24,7 @@ internal sealed class ReportChecker(Node node)
     private bool _isRecovering;
     private bool _isLossAccepted;
     private bool _isAbandoned;
-    private bool _isInDoubt;
+    private bool _hasUnresolvedMismatch;
     private bool _reliesOnWitness;
 
     public void OnEvent(NodeEvent happened)
@@ -37,8 +37,8 @@ internal sealed class ReportChecker(Node node)
             MembersCommitted committed => !ReferenceEquals(_committed, _committed = committed.Membership),
             WitnessEvent { Stage: WitnessStage.ReliedOn } => _reliesOnWitness = true,
             WitnessEvent { Stage: WitnessStage.Relieved } => Turn(ref _reliesOnWitness, false),
-            StateDiffers differs => Turn(ref _isInDoubt, true) && differs.Own != differs.Others,
-            StateConfirmed => Turn(ref _isInDoubt, false) || _raft.IsWitness || _raft.IsAbandoned,
+            StateDiffers differs => Turn(ref _hasUnresolvedMismatch, true) && differs.Own != differs.Others,
+            StateConfirmed => Turn(ref _hasUnresolvedMismatch, false) || _raft.IsWitness || _raft.IsAbandoned,
             _ => true,
         };
         if (!isNews) throw new ViolationException($"TOLD {node.Id} reports {happened}, which does not follow from its earlier reports");
@@ -55,7 +55,7 @@ internal sealed class ReportChecker(Node node)
         Hold("whether it is abandoned", _isAbandoned, _raft.IsAbandoned);
         if (_raft.IsAbandoned) return;
         Hold("its standing", _standing, _raft.Standing);
-        if (!_raft.IsWitness) Hold("whether it has an unresolved digest mismatch", _isInDoubt, node.DoubtIndex > 0);
+        if (!_raft.IsWitness) Hold("whether it has an unresolved digest mismatch", _hasUnresolvedMismatch, node.DoubtIndex > 0);
         Hold("whether it relies on a witness", _reliesOnWitness, _raft.ReliesOnWitness);
         if (_raft.Recovery == RecoveryReason.Superseded) return;
         Hold("whether it is recovering", _isRecovering, _raft.IsRecovering);

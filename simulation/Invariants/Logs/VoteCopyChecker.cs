@@ -55,8 +55,8 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
     /// <param name="end">The address after the last record, or null if it is unknown.</param>
     public void OnSynced(VoteCopy stored, long? end)
     {
-        byte whole = _isInMemory ? VoteCopy.WholeInMemory : VoteCopy.Whole;
-        VoteCopy due = _due with { Reach = end ?? stored.Reach, Standing = _isRecovering ? _due.Standing : whole };
+        byte intact = _isInMemory ? VoteCopy.IntactInMemory : VoteCopy.Intact;
+        VoteCopy due = _due with { Reach = end ?? stored.Reach, Standing = _isRecovering ? _due.Standing : intact };
         if (stored != due) throw new ViolationException($"COPY {node} has synced its log, but the vote copy contains {stored}; it should contain {due}");
     }
 }

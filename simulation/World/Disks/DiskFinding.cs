@@ -4,7 +4,7 @@ namespace DEngine.Simulation.World.Disks;
 internal enum DiskFinding : byte
 {
     /// <summary>Everything that was synced is readable.</summary>
-    Whole,
+    Intact,
 
     /// <summary>Part of the data is unreadable. The node starts, and is recovering.</summary>
     Corrupted,

@@ -146,8 +146,8 @@ internal sealed partial class SimulatedNode
     public void LookAtDisk()
     {
         // A torn write may have been mistaken for corruption.
-        Finding = IsBroken || _truth.Owner != Position ? DiskFinding.Unusable : DiskFinding.Whole;
-        if ((IsCorrupted || Durable.IsMarkedRecovering) && Finding == DiskFinding.Whole) Finding = TryStart().Finding;
+        Finding = IsBroken || _truth.Owner != Position ? DiskFinding.Unusable : DiskFinding.Intact;
+        if ((IsCorrupted || Durable.IsMarkedRecovering) && Finding == DiskFinding.Intact) Finding = TryStart().Finding;
     }
 
     /// <summary>Tries a startup on a copy of the disk. Returns a description of the corruption that it finds, or an empty string if there is none.</summary>
@@ -177,7 +177,7 @@ internal sealed partial class SimulatedNode
             string corruption = found.Storage.Damage;
             int repairs = found.Storage.Repairs + (isRepaired ? 1 : 0);
             if (repairs > 0) corruption = $"{repairs} regions to repair; {corruption}";
-            return (found.Storage.Recovery == RecoveryReason.Damaged ? DiskFinding.Corrupted : DiskFinding.Whole, corruption);
+            return (found.Storage.Recovery == RecoveryReason.Damaged ? DiskFinding.Corrupted : DiskFinding.Intact, corruption);
         }
         catch (StorageDamagedException unusable)
         {

@@ -43,7 +43,7 @@ internal sealed partial class SimulatedNode
     public void CorruptNamed(NamedDamageStep step)
     {
         string file = step.IsIdentity ? DirectoryIdentity.FileName : HardStateFile.Name;
-        if ((step.Entry is { } index ? FindRecordOf(index) : FindWhole(file)) is not { } place || step.Offset >= place.Length) return;
+        if ((step.Entry is { } index ? FindRecordOf(index) : FindWholeFile(file)) is not { } place || step.Offset >= place.Length) return;
         OnCorrupted(place.File);
         int bits = Math.Max(1, 8 * Math.Min(step.Bytes, place.Length - step.Offset));
         for (int bit = 0; bit < bits; bit++) Disk.FlipBit(place.File, place.Offset + step.Offset + (bit / 8), bit % 8);
@@ -54,7 +54,7 @@ internal sealed partial class SimulatedNode
         : _putOff.FindIndex(job => TakesIn(job)
             && (job.Kind, part) is (EventKind.DiskDone or EventKind.FlushDue, not DiskPart.Snapshots) or (EventKind.SnapshotStep, not DiskPart.Log));
 
-    private Found? FindWhole(string file) => Disk.Shown().Contains(file, StringComparer.Ordinal) ? new Found(file, 0, Disk.Peek(file).Length) : null;
+    private Found? FindWholeFile(string file) => Disk.Shown().Contains(file, StringComparer.Ordinal) ? new Found(file, 0, Disk.Peek(file).Length) : null;
 
     /// <summary>Returns the newest record with this index, which has replaced any older ones.</summary>
     private Found? FindRecordOf(long index)

@@ -48,11 +48,11 @@ internal sealed class LostKeys
     {
         CommandKeys? command = _keys.Count > 0 || UnnamedVersions > 0 ? CommandKeys.Of(entry) : null;
         KeyLoss[] read = [.. (command?.Read ?? []).SelectMany(LossesIn)];
-        bool isInDoubt = read.Length > 0 || (UnnamedVersions > 0 && command?.Read.Exists(keys => !keys.IsSingleKey || store.Keys.Live.Find(keys.Start.Span) is null) == true);
-        byte[][] inDoubt = isInDoubt ? [.. command!.Written.SelectMany(keys => KeysIn(keys, store))] : [];
+        bool isUncertain = read.Length > 0 || (UnnamedVersions > 0 && command?.Read.Exists(keys => !keys.IsSingleKey || store.Keys.Live.Find(keys.Start.Span) is null) == true);
+        byte[][] uncertainKeys = isUncertain ? [.. command!.Written.SelectMany(keys => KeysIn(keys, store))] : [];
         _ = applier.Apply(read.Contains(KeyLoss.Lost) ? command!.WithoutEffect(entry) : entry, out _);
         if (_keys.Count > 0) ForgetChanged(store.Keys.Changes, entry);
-        foreach (byte[] key in inDoubt)
+        foreach (byte[] key in uncertainKeys)
         {
             if (store.Keys.Live.Find(key) is not null) _keys[key] = KeyLoss.MayBeOld;
             else _keys.TryAdd(key, KeyLoss.MayBeLost);

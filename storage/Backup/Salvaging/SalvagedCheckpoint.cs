@@ -93,7 +93,7 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
         restore.Read(SnapshotSection.Digest, _piece.WrittenSpan);
     }
 
-    private void Give(LoadedRow whole) => Give(StoreItem.Base, item => StoreCapture.WriteVersion(item, StoreItem.Base, whole.Row, whole.Value.Span));
+    private void Give(LoadedRow loaded) => Give(StoreItem.Base, item => StoreCapture.WriteVersion(item, StoreItem.Base, loaded.Row, loaded.Value.Span));
 
     private void Give(StoreItem kind, Action<FieldWriter> write)
     {

@@ -43,7 +43,7 @@ internal sealed class SurvivingKeys
         {
             _newest.Remove(version.Record.Key.ToArray());
             if (!version.Exists && version.Position < _lastGap) _lost.Add(version.Record.KeyBytes, KeyLoss.MayBeLost);
-            if (version.Exists && Load(version) is { } whole) yield return whole;
+            if (version.Exists && Load(version) is { } loaded) yield return loaded;
         }
     }
 

@@ -61,7 +61,7 @@ internal sealed class DirectoryChange : IDisposable
         if (unfinished is { } other and not ChangeKind.Restore) throw new IOException($"Nothing was restored. {Describe(other, directory)}");
         if (unfinished is null && FilesOfNode(disk) is { Length: > 0 } files)
         {
-            throw new IOException($"{directory} is not empty, and nothing was restored: " + (files is [var only] && NodeFiles.IsWholeSnapshot(only)
+            throw new IOException($"{directory} is not empty, and nothing was restored: " + (files is [var only] && NodeFiles.IsCompleteSnapshot(only)
                 ? $"an earlier restore completed in this directory, and created {only}. Start the node, or empty the directory with 'dengine reset' to restore "
                     + "another backup."
                 : "restoring a backup creates a new cluster, which needs new data directories. Specify another directory, or move this one elsewhere."));
@@ -128,7 +128,7 @@ internal sealed class DirectoryChange : IDisposable
         // The new snapshot gets its name only after all old files have been moved, and its pages get theirs after that. So if the snapshot has its name, no old
         // file is left.
         using var staged = new StagedFiles(disk, StagedPrefix);
-        if (staged.List().FirstOrDefault(NodeFiles.IsWholeSnapshot) is { } snapshot)
+        if (staged.List().FirstOrDefault(NodeFiles.IsCompleteSnapshot) is { } snapshot)
         {
             moveAway(FilesOfNode(disk));
             disk.SyncDirectory();

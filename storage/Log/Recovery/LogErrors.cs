@@ -18,7 +18,7 @@ internal static class LogErrors
         $"{file} is corrupted at offset {offset}: {Range(firstIndex, lastIndex)} cannot be read ({witness})";
 
     /// <summary>Describes everything that a replay could not read, in one line, or returns an empty string if it read everything.</summary>
-    public static string Of(LogReplay replay) => string.Join("; ", replay.IsReachInDoubt
+    public static string Of(LogReplay replay) => string.Join("; ", replay.IsReachUncertain
         ? [.. replay.Corruptions, $"{HardStateFile.Name} is corrupted, so the node cannot verify that the log has lost no entries after index {replay.Extent.Last}"]
         : replay.Corruptions);
 

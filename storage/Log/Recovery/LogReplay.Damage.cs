@@ -49,7 +49,7 @@ internal sealed partial class LogReplay
     /// Whether the log may lack its end. A lost end leaves no trace in the log itself, and an unreadable part of the copy may have recorded that the log went
     /// further (D10).
     /// </summary>
-    public bool MayLackEnd => IsTailLost || IsReachInDoubt;
+    public bool MayLackEnd => IsTailLost || IsReachUncertain;
 
     /// <summary>
     /// The entries after the last gap, if no unreadable data can have followed them, so that they were the end of the log. It is empty if there is no gap, or
@@ -61,7 +61,7 @@ internal sealed partial class LogReplay
     public IReadOnlyList<IReadOnlyList<Entry>> Pieces => _entries.PiecesAfterGap(_extent.First);
 
     /// <summary>Whether the unreadable data is not needed, because every entry is present, except for those that the snapshot covers.</summary>
-    public bool IsWhole => !IsTailLost && !_isAfterCorruption && _entries.IsWhole(_extent.First) && _extent.First <= Snapshot.Index + 1;
+    public bool IsComplete => !IsTailLost && !_isAfterCorruption && _entries.IsComplete(_extent.First) && _extent.First <= Snapshot.Index + 1;
 
     /// <summary>
     /// Some or all entries before this index are missing, but are not needed because the snapshot covers them. It is 0 if there are no such entries.
@@ -75,7 +75,7 @@ internal sealed partial class LogReplay
     /// Whether the writer may have had a different log, durability mode or recovery reason at this point than the replay has. This also holds after corruption
     /// in segments that have since been dropped.
     /// </summary>
-    private bool IsInDoubt => IsCorrupted || _isAfterCorruption;
+    private bool IsUncertain => IsCorrupted || _isAfterCorruption;
 
     private SegmentHeader? ReadHeader(long sequence)
     {
@@ -106,7 +106,7 @@ internal sealed partial class LogReplay
 
             // A rebuilt header is trusted once the earlier segments are gone, so its index, durability mode and recovery reason have to be certain too.
             bool isVoteCertain = !isFirst && chain is not null && IsHardStateCertain;
-            if (isVoteCertain && !IsInDoubt)
+            if (isVoteCertain && !IsUncertain)
             {
                 _headers.Add(follows);
                 return follows;
@@ -125,7 +125,7 @@ internal sealed partial class LogReplay
 
         // After a region with lost records, the header is the first source for the state of the log, so only its checksum is compared with the replay.
         bool isRight = begins.PreviousChecksum == Chain
-            && (IsInDoubt || begins.IsGuess || (begins.NextIndex == follows.NextIndex && begins.HardState == HardState && begins.Incarnation == Incarnation));
+            && (IsUncertain || begins.IsGuess || (begins.NextIndex == follows.NextIndex && begins.HardState == HardState && begins.Incarnation == Incarnation));
         if (!isRight) throw LogErrors.Chain(name, follows.NextIndex);
         if (begins.IsGuess)
         {
@@ -187,7 +187,7 @@ internal sealed partial class LogReplay
                 payload = _repaired.AsSpan(RecordHeader.Bytes, record.PayloadLength);
                 return true;
             case RecordCorruption.BitOrTorn:
-                PassOverDoubtful(ref address);
+                SkipAmbiguousRecord(ref address);
                 return TryReadNext(reader, ref address, end, isRecycled, out record, out payload);
             default:
                 return wasDurable && TryPassOver(reader, ref address, end, out record, out payload);
@@ -198,7 +198,7 @@ internal sealed partial class LogReplay
     /// Skips a record at the end that either has one flipped bit, or is torn and was never acknowledged. It is neither accepted nor dropped: it counts as lost,
     /// and a peer that has it restores it.
     /// </summary>
-    private void PassOverDoubtful(ref LogAddress address)
+    private void SkipAmbiguousRecord(ref LogAddress address)
     {
         RecordHeader.TryRead(_repaired, address.Sequence, out RecordHeader record);
         bool isEntry = record.Kind is RecordKind.Entry or RecordKind.Restart or RecordKind.Fill;

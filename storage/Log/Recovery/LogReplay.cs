@@ -43,7 +43,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     public long DroppedBefore => IsCorrupted || FirstNeeded == 1 ? _dropped.Before : Math.Max(_dropped.Before, _extent.First);
 
     /// <inheritdoc cref="LogRecovery.CompleteThroughBeforeTruncation"/>
-    public long WholeBeforeCut => IsCorrupted || MayLackEnd ? 0 : _cut.LastIndex;
+    public long CompleteThroughBeforeTruncation => IsCorrupted || MayLackEnd ? 0 : _cut.LastIndex;
 
     public HardState HardState { get; private set; }
 
@@ -70,7 +70,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     /// Whether a part of the copy is corrupted, and may have recorded that the log was durable further on. What looks like a torn end of the log may then have
     /// been a vote.
     /// </summary>
-    public bool IsReachInDoubt { get; init; }
+    public bool IsReachUncertain { get; init; }
 
     /// <summary>Where the newest intact snapshot ends, or the origin if there is none.</summary>
     public LogPosition Snapshot { get; init; }
@@ -108,8 +108,8 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
             header = next;
         }
 
-        bool isEndInDoubt = End.Packed < reach.Packed || (IsReachInDoubt && TornBytes > 0);
-        if (isEndInDoubt && !IsTailLost) LoseTail(End);
+        bool isEndUncertain = End.Packed < reach.Packed || (IsReachUncertain && TornBytes > 0);
+        if (isEndUncertain && !IsTailLost) LoseTail(End);
         MarkAgain();
         DateGuesses();
 
@@ -154,11 +154,11 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         TornBytes = IsTailLost ? 0 : Math.Max(0, _behind.TornEnd - address.Offset);
 
         // Only the lost header could show that the data after the end is from the file's previous use, and is not a vote.
-        if (IsReachInDoubt && found is null && !IsTailLost && TailScan.Run(reader, address, isRecycled: false).TornEnd > address.Offset) LoseTail(address);
+        if (IsReachUncertain && found is null && !IsTailLost && TailScan.Run(reader, address, isRecycled: false).TornEnd > address.Offset) LoseTail(address);
 
         // A segment that is not full has space after its last record. Without that space, the file was truncated, and a vote may be lost.
         long nextEnd = address.Offset + RecordHeader.Bytes;
-        if (IsReachInDoubt && !IsTailLost && reader.Length < nextEnd && nextEnd + OpenSegment.NoteBytes <= options.SegmentBytes) LoseTail(address);
+        if (IsReachUncertain && !IsTailLost && reader.Length < nextEnd && nextEnd + OpenSegment.NoteBytes <= options.SegmentBytes) LoseTail(address);
 
         // The header was synced before the segment became visible, so everything in a segment without records is known to be synced.
         if (address.Offset == SegmentHeader.Bytes) SyncedThrough = address;

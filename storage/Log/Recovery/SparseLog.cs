@@ -77,14 +77,14 @@ internal sealed class SparseLog
         _isEndKnown = IsCertain(from - 1);
         _isFilled = false;
         if (_isEndKnown) _last = from - 1;
-        else DoubtAll();
+        else MarkAllUncertain();
     }
 
     /// <summary>Records an unreadable region, which may have changed any earlier entry.</summary>
     public void OnUnreadableRegion()
     {
         Settle();
-        DoubtAll();
+        MarkAllUncertain();
         _isEndKnown = false;
     }
 
@@ -108,7 +108,7 @@ internal sealed class SparseLog
     {
         Settle();
         if (IsSeen) (_from, _last) = (first, first + CountSound(first) - 1);
-        else DoubtAll();
+        else MarkAllUncertain();
     }
 
     /// <summary>Drops the entries before an index, because a snapshot covers them.</summary>
@@ -185,7 +185,7 @@ internal sealed class SparseLog
 
     /// <summary>Returns true if there is no gap, and no unreadable data followed the last entry.</summary>
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
-    public bool IsWhole(long first)
+    public bool IsComplete(long first)
     {
         Settle();
         return _isEndKnown && CountSound(first) == _entries.Count;
@@ -273,7 +273,7 @@ internal sealed class SparseLog
 
     private bool IsInLog(long index) => index >= _from && index <= _last;
 
-    private void DoubtAll() => (_from, _last) = (long.MaxValue, 0);
+    private void MarkAllUncertain() => (_from, _last) = (long.MaxValue, 0);
 
     /// <summary>Returns the position of the first entry with this index or a higher one.</summary>
     private int Find(long index)

@@ -119,7 +119,7 @@ internal sealed class ComparedCluster
 
         public List<ReadStatus> Reads { get; } = [];
 
-        public int Doubts { get; private set; }
+        public int Mismatches { get; private set; }
 
         public int Confirmations { get; private set; }
 
@@ -161,7 +161,7 @@ internal sealed class ComparedCluster
         public void OnEvent(NodeEvent happened)
         {
             Assert.IsNotType<UndecodableFrame>(happened);
-            if (happened is StateDiffers) Doubts++;
+            if (happened is StateDiffers) Mismatches++;
             if (happened is StateConfirmed) Confirmations++;
         }
     }

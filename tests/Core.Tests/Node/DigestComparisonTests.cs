@@ -24,7 +24,7 @@ public sealed class DigestComparisonTests
         Assert.Empty(cluster.Stopped);
         foreach (ComparedCluster.Member member in (ComparedCluster.Member[])[cluster.Leader, .. cluster.Followers])
         {
-            Assert.Equal(0, member.Doubts);
+            Assert.Equal(0, member.Mismatches);
             Assert.Equal(cluster.Leader.Node.Digest, member.Node.Digest);
             if (nodes > 1) Assert.Equal(cluster.Leader.Node.AppliedIndex, member.Node.ConfirmedDigestIndex);
         }
@@ -64,7 +64,7 @@ public sealed class DigestComparisonTests
         ComparedCluster.Member follower = cluster.Followers[0];
         Node node = follower.Node;
         cluster.Send(cluster.Leader, follower, new DigestNotice(node.Raft.Term, node.AppliedIndex, node.Digest ^ 1, ByMajority: true));
-        Assert.Equal((1, node.AppliedIndex), (follower.Doubts, node.DoubtIndex));
+        Assert.Equal((1, node.AppliedIndex), (follower.Mismatches, node.DoubtIndex));
         cluster.Run(TimeSpan.FromMilliseconds(5));
         Assert.Empty(cluster.Stopped);
         Assert.Equal((1, 0L), (follower.Confirmations, node.DoubtIndex));
@@ -123,7 +123,7 @@ public sealed class DigestComparisonTests
         foreach (ComparedCluster.Member member in (ComparedCluster.Member[])[cluster.Leader, cluster.Followers[0]])
         {
             Assert.True(member.Node.DoubtIndex > 0);
-            Assert.Equal(1, member.Doubts);
+            Assert.Equal(1, member.Mismatches);
             foreach (ReadConsistency consistency in Enum.GetValues<ReadConsistency>())
             {
                 member.Node.SubmitRead(1, consistency);
@@ -207,16 +207,16 @@ public sealed class DigestComparisonTests
     [Fact]
     public void Agreement_at_a_later_index_overrides_an_earlier_mismatch()
     {
-        var standing = new PeerDigestStatus(new NodeId(2));
-        standing.OnReport(10, 1, isSame: false);
-        Assert.Equal(10, standing.DiffersFrom);
-        standing.OnReport(14, 2, isSame: true);
-        Assert.Equal(0, standing.DiffersFrom);
-        standing.OnReport(10, 1, isSame: false);
-        Assert.Equal(0, standing.DiffersFrom);
-        Assert.Equal((14, 14), (standing.AgreedIndex, standing.ReportedIndex));
-        standing.OnReport(20, 1, isSame: false);
-        standing.OnReport(18, 1, isSame: false);
-        Assert.Equal(18, standing.DiffersFrom);
+        var status = new PeerDigestStatus(new NodeId(2));
+        status.OnReport(10, 1, isSame: false);
+        Assert.Equal(10, status.DiffersFrom);
+        status.OnReport(14, 2, isSame: true);
+        Assert.Equal(0, status.DiffersFrom);
+        status.OnReport(10, 1, isSame: false);
+        Assert.Equal(0, status.DiffersFrom);
+        Assert.Equal((14, 14), (status.AgreedIndex, status.ReportedIndex));
+        status.OnReport(20, 1, isSame: false);
+        status.OnReport(18, 1, isSame: false);
+        Assert.Equal(18, status.DiffersFrom);
     }
 }

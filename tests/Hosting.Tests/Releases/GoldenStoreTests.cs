@@ -26,7 +26,7 @@ public sealed class GoldenStoreTests
 
         // The release was killed within this key's time to live.
         await EngineCluster.UntilAsync(async () => await engine.Client.GetAsync("expiring") is null);
-        long last = await AssertWholeAsync(golden, cluster);
+        long last = await AssertIntactAsync(golden, cluster);
         IEnumerable<KeyEventType> events = await engine.Client.WatchAsync(KeyRange.Prefix("expiring"), new() { FromRevision = last })
             .SelectMany(batch => batch.Events).Select(change => change.Type).Take(2).ToArrayAsync().AsTask().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal([KeyEventType.Put, KeyEventType.Delete], events);
@@ -37,7 +37,7 @@ public sealed class GoldenStoreTests
         await EngineCluster.UntilAsync(async () => (await engine.GetStatusAsync()).SnapshotIndex > upgraded);
         await cluster.StopNodeAsync(1);
         await StartAsync(cluster);
-        await AssertWholeAsync(golden, cluster);
+        await AssertIntactAsync(golden, cluster);
     }
 
     /// <summary>A node that could not read its newest checkpoint might get the same state from an older one and the log.</summary>
@@ -53,7 +53,7 @@ public sealed class GoldenStoreTests
 
         await cluster.UntilLoggedAsync($"snapshot up to {newest},");
         await EngineCluster.UntilAsync(async () => await engine.Client.GetAsync("expiring") is null);
-        await AssertWholeAsync(golden, cluster);
+        await AssertIntactAsync(golden, cluster);
         Assert.False(engine.Metrics.WasDamaged);
     }
 
@@ -65,7 +65,7 @@ public sealed class GoldenStoreTests
         await using var cluster = new EngineCluster(1, options => GoldenSet.Configure(options, name, isStateOnFaster: !GoldenSet.IsFaster(name)));
         using (FileStream backup = File.OpenRead(golden.PathOf("store.snap"))) await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
         await StartAsync(cluster);
-        await AssertWholeAsync(golden, cluster);
+        await AssertIntactAsync(golden, cluster);
     }
 
     private static async Task<EmbeddedEngine> StartAsync(EngineCluster cluster)
@@ -76,7 +76,7 @@ public sealed class GoldenStoreTests
     }
 
     /// <returns>The last revision that was recorded.</returns>
-    private static async Task<long> AssertWholeAsync(GoldenSet golden, EngineCluster cluster)
+    private static async Task<long> AssertIntactAsync(GoldenSet golden, EngineCluster cluster)
     {
         string[] recorded = await File.ReadAllLinesAsync(golden.PathOf("store.txt"));
         long[] revisions = [.. recorded[0].Split(' ')[1..].Select(number => long.Parse(number, CultureInfo.InvariantCulture))];

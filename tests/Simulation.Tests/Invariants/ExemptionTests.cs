@@ -88,7 +88,7 @@ public sealed class ExemptionTests
     public void Only_an_ambiguous_record_may_be_mistaken_for_corruption()
     {
         ExemptionTracker book = new Stage().World.Exemptions;
-        Assert.Equal((false, true), (book.ExemptsClaim(~PastCorruption.Doubt), book.ExemptsClaim(PastCorruption.Doubt)));
+        Assert.Equal((false, true), (book.ExemptsClaim(~PastCorruption.PossiblyTorn), book.ExemptsClaim(PastCorruption.PossiblyTorn)));
     }
 
     [Theory]

@@ -112,7 +112,7 @@ public sealed class StartupCheckerTests : IDisposable
     [InlineData(600, 1, true)]
     [InlineData(600, 3, false)]
     [InlineData(8, 1, false)]
-    public void The_end_of_the_log_is_ambiguous_if_a_multi_sector_record_in_a_recycled_segment_is_one_bit_from_valid(int bytes, byte bits, bool isInDoubt)
+    public void The_end_of_the_log_is_ambiguous_if_a_multi_sector_record_in_a_recycled_segment_is_one_bit_from_valid(int bytes, byte bits, bool isAmbiguous)
     {
         using (var log = new WriteAheadLog(_disk, Options))
         {
@@ -127,9 +127,9 @@ public sealed class StartupCheckerTests : IDisposable
         }
 
         DiskRegion last = Truth.Log[^1];
-        Assert.False(Truth.EndsInDoubt);
+        Assert.False(Truth.EndsPossiblyTorn);
         _disk.Poke(last.File, last.Offset + last.Length - 1, [bits]);
-        Assert.Equal(isInDoubt, Truth.EndsInDoubt);
+        Assert.Equal(isAmbiguous, Truth.EndsPossiblyTorn);
 
         bool IsRecycled() => (_disk.Peek(Truth.Log[^1].File)[56] & 1) != 0;
     }

@@ -229,7 +229,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     private void CheckClaim(NodeRecovery found, StartupChecker checker, IReadOnlyList<LogPosition> settled)
     {
         LogRecovery report = found.Storage;
-        bool mayClaim = checker.MayClaimCorruption(settled) || checker.Corruption.HasFlag(PastCorruption.Doubt);
+        bool mayClaim = checker.MayClaimCorruption(settled) || checker.Corruption.HasFlag(PastCorruption.PossiblyTorn);
         if (report.Recovery != RecoveryReason.None && !owed.IsMarkedRecovering && !mayClaim)
             throw Wrong($"is recovering ({report.Recovery}), and has lost nothing that it cannot repair: {report.Damage}");
         if (report.Recovery == RecoveryReason.None && (_claimed != RecoveryReason.None || found.Log.LastIndex < owed.SnapshotBackedIndex))
@@ -242,7 +242,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     /// last are readable (Y5).</summary>
     private static bool HasPlainGap(DiskTruth truth)
     {
-        if (truth.Copy is not { IsMarkedIntact: true } || truth.IsSnapshotCorrupted || truth.EndsInDoubt) return false;
+        if (truth.Copy is not { IsMarkedIntact: true } || truth.IsSnapshotCorrupted || truth.EndsPossiblyTorn) return false;
         if (truth.Log.Exists(place => place.Role is RegionRole.Cut or RegionRole.Restart or RegionRole.Lost or RegionRole.Fill)) return false;
         DiskRegion[] entries = [.. truth.Log.Where(place => place.HoldsEntry)];
         DiskRegion[] lost = [.. truth.Log.Where(place => place.WrongBits > 0)];

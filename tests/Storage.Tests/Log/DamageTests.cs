@@ -35,7 +35,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
         List<(string File, long Offset)> used = UsedBytes(disk, out long lastGroup);
         Assert.True(SegmentHeader.TryRead(disk.Peek(used[^1].File), out SegmentHeader last));
         var random = new DeterministicRandom(seed);
-        int repaired = 0, isolated = 0, inDoubt = 0;
+        int repaired = 0, isolated = 0, ambiguous = 0;
         for (int i = 0; i < 1000; i++)
         {
             (string file, long offset) = i < 200 ? used[^(1 + (i % 40))] : used[(int)random.Next(used.Count)];
@@ -53,7 +53,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
                 Assert.True(LogHarness.Recover(copy, out LogRecovery healed).IsSameAs(after), $"bit at {file}:{offset}");
                 Assert.Equal(RecoveryReason.None, healed.Recovery);
                 if (isLong) isolated++;
-                else inDoubt++;
+                else ambiguous++;
                 continue;
             }
 
@@ -64,7 +64,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
             repaired++;
         }
 
-        output.WriteLine($"{repaired} put right, {isolated} isolated in long records, {inDoubt} in doubt");
+        output.WriteLine($"{repaired} put right, {isolated} isolated in long records, {ambiguous} in doubt");
         Assert.True(repaired > 500);
         Assert.True(repaired + isolated > 700);
     }
@@ -106,9 +106,9 @@ public sealed class CorruptionTests(ITestOutputHelper output)
             Assert.Contains(file, recovery.Damage, StringComparison.Ordinal);
             Assert.Equal(RecoveryReason.Damaged, Reopen(copy).Recovery);
             GiveBack(copy, found, after);
-            LogState whole = LogHarness.Recover(copy, out LogRecovery healed);
+            LogState intact = LogHarness.Recover(copy, out LogRecovery healed);
             Assert.Equal((RecoveryReason.None, ""), (healed.Recovery, healed.Damage));
-            Assert.True(whole.IsSameAs(after), $"{garbage.Length} bytes at {file}:{offset}");
+            Assert.True(intact.IsSameAs(after), $"{garbage.Length} bytes at {file}:{offset}");
         }
 
         output.WriteLine($"{isolated} isolated, {harmless} without harm");
@@ -418,18 +418,18 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     }
 
     /// <summary>Writes the missing entries and ends the recovery, as happens when a leader sends them.</summary>
-    private static void GiveBack(SimulatedDisk disk, LogState found, LogState whole)
+    private static void GiveBack(SimulatedDisk disk, LogState found, LogState intact)
     {
         using WriteAheadLog log = LogHarness.Open(disk);
         var batch = new PersistBatch { Ticket = 1 };
         long last = found.Entries.Count == 0 ? 0 : found.Entries[^1].Index;
-        if (found.Entries.Count == 0 || found.Entries[0].Index != whole.Entries[0].Index)
+        if (found.Entries.Count == 0 || found.Entries[0].Index != intact.Entries[0].Index)
         {
             batch.TruncateFrom = 1;
             last = 0;
         }
 
-        Entry[] missing = [.. whole.Entries.SkipWhile(entry => entry.Index <= last && found.Entries.Any(known => known.Position == entry.Position))];
+        Entry[] missing = [.. intact.Entries.SkipWhile(entry => entry.Index <= last && found.Entries.Any(known => known.Position == entry.Position))];
         if (batch.TruncateFrom is null && missing.Length > 0 && missing[0].Index <= last) batch.TruncateFrom = missing[0].Index;
         foreach (Entry entry in missing) batch.Add(entry);
 

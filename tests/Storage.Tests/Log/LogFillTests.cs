@@ -195,7 +195,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
     public void A_log_that_was_already_recovering_when_it_was_corrupted_cannot_be_repaired_by_peers()
     {
         var random = new DeterministicRandom(23);
-        SimulatedDisk disk = Whole();
+        SimulatedDisk disk = Intact();
         using (WriteAheadLog log = LogHarness.Open(disk, LogHarness.Tiny))
         {
             log.Write(new PersistBatch { Ticket = 1, Recovery = RecoveryReason.Damaged });
@@ -221,7 +221,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
         output.WriteLine(report.ToString());
     }
 
-    private static SimulatedDisk Whole()
+    private static SimulatedDisk Intact()
     {
         var disk = new SimulatedDisk();
         Fill(disk);
@@ -245,7 +245,7 @@ public sealed class LogFillTests(ITestOutputHelper output)
 
     private static SimulatedDisk Corrupted(ref DeterministicRandom random)
     {
-        SimulatedDisk disk = Whole();
+        SimulatedDisk disk = Intact();
         Corrupt(disk, ref random);
         return disk;
     }

@@ -49,8 +49,8 @@ public sealed class LogInspectionTests
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk)) LogHarness.Append(log, term: 1, firstIndex: 1, count: 5);
-        LogInspection whole = LogInspection.Read(disk);
-        disk.Poke(whole.End.File, whole.End.Offset, [1, 2, 3, 4, 5, 6, 7, 8]);
+        LogInspection intact = LogInspection.Read(disk);
+        disk.Poke(intact.End.File, intact.End.Offset, [1, 2, 3, 4, 5, 6, 7, 8]);
         LogInspection torn = LogInspection.Read(disk);
         Assert.Equal((5, 8, ""), (torn.LastIndex, torn.TornBytes, torn.Damage));
         Assert.Equal(torn, LogInspection.Read(disk) with { Segments = torn.Segments });

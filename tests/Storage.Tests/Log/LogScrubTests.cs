@@ -223,7 +223,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
     public void Corruption_in_addition_to_an_unrepaired_gap_does_not_make_the_log_grow(int segment)
     {
         var disk = new SimulatedDisk();
-        using (WriteAheadLog whole = LogHarness.Open(disk, LogHarness.Tiny)) LogHarness.Append(whole, 1, 1, 300);
+        using (WriteAheadLog intact = LogHarness.Open(disk, LogHarness.Tiny)) LogHarness.Append(intact, 1, 1, 300);
         byte[] garbage = new byte[200];
         garbage.AsSpan().Fill(0xA5);
         disk.Poke(SegmentName.Of(1), SegmentHeader.Bytes + 8, garbage);
@@ -275,9 +275,9 @@ public sealed class LogScrubTests(ITestOutputHelper output)
 
         using (WriteAheadLog log = LogHarness.Open(disk))
         {
-            PersistBatch whole = LogHarness.Batch(StorageUnderTest.MakeEntry(2, 31, 40));
-            whole.Recovery = RecoveryReason.None;
-            log.Write(whole);
+            PersistBatch intact = LogHarness.Batch(StorageUnderTest.MakeEntry(2, 31, 40));
+            intact.Recovery = RecoveryReason.None;
+            log.Write(intact);
             log.Sync();
         }
 

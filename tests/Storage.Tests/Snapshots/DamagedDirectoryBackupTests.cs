@@ -48,10 +48,10 @@ public sealed class CorruptedDirectoryBackupTests
     private static string BackUp(SimulatedDisk disk, out long last)
     {
         var verifier = new SnapshotVerifier();
-        string doubt = new DirectoryBackup(disk, bootId: 1) { Log = LogCorruptor.OneSegment }.Write(new KeyValueStore(), bytes => verifier.Add(bytes.Span));
+        string warning = new DirectoryBackup(disk, bootId: 1) { Log = LogCorruptor.OneSegment }.Write(new KeyValueStore(), bytes => verifier.Add(bytes.Span));
         verifier.Complete();
         Assert.True(verifier.IsWhole);
         last = verifier.Last.Index;
-        return doubt;
+        return warning;
     }
 }

@@ -249,12 +249,12 @@ internal sealed class NativeConnection : IAsyncDisposable
         _hasManyCallers = Interlocked.Exchange(ref _requestsSinceResponse, 0) > 1 || (verified > 0 && FrameWalk.LengthAt(reader.Buffer, 0) < verified);
         for (int at = 0; at < verified;)
         {
-            int whole = FrameWalk.LengthAt(reader.Buffer, at);
+            int frameLength = FrameWalk.LengthAt(reader.Buffer, at);
             var handler = new ResponseHandler(_receiver);
-            DecodeError rejected = MessageDecoder.DecodeClientResponse(reader.Buffer.AsSpan(at, whole), ref handler);
-            if (rejected == DecodeError.UnexpectedKind && _store is not null) rejected = MessageDecoder.DecodeStoreResponse(reader.Buffer.AsSpan(at, whole), _store);
+            DecodeError rejected = MessageDecoder.DecodeClientResponse(reader.Buffer.AsSpan(at, frameLength), ref handler);
+            if (rejected == DecodeError.UnexpectedKind && _store is not null) rejected = MessageDecoder.DecodeStoreResponse(reader.Buffer.AsSpan(at, frameLength), _store);
             if (rejected != DecodeError.None) return $"a response could not be decoded ({rejected})";
-            at += whole;
+            at += frameLength;
         }
 
         reader.Consume(verified);

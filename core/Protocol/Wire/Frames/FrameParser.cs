@@ -117,8 +117,8 @@ public static class FrameParser
 
         uint length = BinaryPrimitives.ReadUInt32LittleEndian(front);
         if (length < FrameFormat.BodyOffset - FrameFormat.KindOffset) return FrameResult.Invalid(FrameError.Empty);
-        long whole = FrameFormat.HeaderBytes + (long)length;
-        return whole > frameBytesMax ? FrameResult.Invalid(FrameError.TooLarge) : FrameResult.NeedMore((int)whole);
+        long totalBytes = FrameFormat.HeaderBytes + (long)length;
+        return totalBytes > frameBytesMax ? FrameResult.Invalid(FrameError.TooLarge) : FrameResult.NeedMore((int)totalBytes);
     }
 
     private static FrameResult Finish(bool intact, byte kind, int length)

@@ -212,15 +212,15 @@ public static class Handshake
         if (!buffer[..compared].SequenceEqual(Magic[..compared])) return HelloStatus.NotOurs;
         if (buffer.Length < PrefixBytes) return HelloStatus.NeedMore;
 
-        int whole = PrefixBytes + BinaryPrimitives.ReadUInt16LittleEndian(buffer[4..]);
-        if (whole is > HelloBytesMax or <= PrefixBytes + ChecksumBytes) return HelloStatus.Invalid;
-        if (buffer.Length < whole) return HelloStatus.NeedMore;
+        int totalBytes = PrefixBytes + BinaryPrimitives.ReadUInt16LittleEndian(buffer[4..]);
+        if (totalBytes is > HelloBytesMax or <= PrefixBytes + ChecksumBytes) return HelloStatus.Invalid;
+        if (buffer.Length < totalBytes) return HelloStatus.NeedMore;
 
-        ReadOnlySpan<byte> covered = buffer[..(whole - ChecksumBytes)];
+        ReadOnlySpan<byte> covered = buffer[..(totalBytes - ChecksumBytes)];
         if (Crc32C.Compute(covered) != BinaryPrimitives.ReadUInt32LittleEndian(buffer[covered.Length..])) return HelloStatus.Invalid;
         fields = new BodyReader(covered[PrefixBytes..]);
         if (fields.Byte() != type) return HelloStatus.Invalid;
-        length = whole;
+        length = totalBytes;
         return HelloStatus.Ok;
     }
 

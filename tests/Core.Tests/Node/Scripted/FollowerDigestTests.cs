@@ -147,12 +147,12 @@ public sealed class FollowerDigestTests
     [InlineData(1, 0)]
     [InlineData(2, 0)]
     [InlineData(3, 3)]
-    public void An_index_that_a_majority_has_confirmed_stays_confirmed(long differsAt, long doubt)
+    public void An_index_that_a_majority_has_confirmed_stays_confirmed(long differsAt, long mismatch)
     {
         ScriptedNode node = Following(entries: 3);
         foreach (long index in (long[])[2, 1]) node.Receive(2, new DigestNotice(1, index, node.DigestAt(index), ByMajority: true));
         node.Receive(2, new DigestNotice(1, differsAt, Other, ByMajority: false));
-        Assert.Equal((2L, doubt), (node.Node.ConfirmedDigestIndex, node.Node.DoubtIndex));
+        Assert.Equal((2L, mismatch), (node.Node.ConfirmedDigestIndex, node.Node.DoubtIndex));
     }
 
     [Fact]

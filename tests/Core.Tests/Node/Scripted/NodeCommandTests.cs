@@ -171,7 +171,7 @@ public sealed class NodeCommandTests
     public void A_node_with_an_unresolved_digest_mismatch_rejects_a_command()
     {
         ScriptedNode follower = Following(entries: 1);
-        follower.Doubt();
+        follower.CauseDigestMismatch();
         AssertRejects(follower, CommandStatus.NoLeader);
     }
 

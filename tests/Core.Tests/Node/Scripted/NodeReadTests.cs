@@ -20,7 +20,7 @@ public sealed class NodeReadTests
     public void A_node_with_an_unresolved_digest_mismatch_serves_no_read_and_keeps_its_gate_closed()
     {
         ScriptedNode follower = Following(entries: 1);
-        follower.Doubt();
+        follower.CauseDigestMismatch();
         AssertRespondsImmediately(follower, eventual: ReadStatus.NoLeader, others: ReadStatus.NoLeader);
         follower.Pump();
         Assert.False(follower.Node.Gate.Admits(ReadConsistency.Eventual, follower.Now));
@@ -108,11 +108,11 @@ public sealed class NodeReadTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_confirmed_read_is_rejected_if_the_node_has_since_found_a_digest_mismatch_or_been_removed(bool isInDoubt)
+    public void A_confirmed_read_is_rejected_if_the_node_has_since_found_a_digest_mismatch_or_been_removed(bool hasMismatch)
     {
         ScriptedNode follower = Following(entries: 1);
         follower.Receive(2, new ReadIndexResponse(Ask(follower), 1));
-        if (isInDoubt) follower.Doubt();
+        if (hasMismatch) follower.CauseDigestMismatch();
         else follower.Remove();
         follower.Pump();
         Assert.Equal([(1, ReadStatus.NoLeader)], follower.Reads);

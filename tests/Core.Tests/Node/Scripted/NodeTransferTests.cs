@@ -31,7 +31,7 @@ public sealed class NodeTransferTests
     {
         ScriptedNode follower = Following(entries: 2);
         follower.Receive(2, new DigestNotice(1, 1, follower.DigestAt(1), ByMajority: true));
-        follower.Doubt();
+        follower.CauseDigestMismatch();
         follower.Install(Given.Last, time: TimeSpan.FromHours(1));
         Assert.Equal((5L, 5L, 0), (follower.Node.AppliedIndex, follower.Machine.PublishedIndex, follower.Machine.OpenRestores));
         Assert.Equal((TimeSpan.FromHours(1), 0L, 2L), (follower.Raft.ClusterTime, follower.Node.ConfirmedDigestIndex, follower.Node.DoubtIndex));

@@ -104,7 +104,7 @@ internal sealed partial class ScriptedNode
     }
 
     /// <summary>Has the leader report a different digest, on which no majority has decided.</summary>
-    public void Doubt()
+    public void CauseDigestMismatch()
     {
         Receive(Raft.Leader.Value, new DigestNotice(Raft.Term, Node.AppliedIndex, Node.Digest ^ 1, ByMajority: false));
         Assert.Equal(Node.AppliedIndex, Node.DoubtIndex);

@@ -196,8 +196,8 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
     {
         LogPosition start = LogTree.LastOf(_own.Path), end = _end[^1].Position;
         bool isOvertaken = _end[0].Index <= _own.SnapshotIndex || !LogTree.Has(_tree.UpTo(end), Log.Base);
-        bool hasWholePeer = _peers.Any(peer => peer.SnapshotIndex == 0 && peer.Contains(_end[0].Position));
-        if (_given is not null || mustJoin(_end) || (isPatient && hasWholePeer))
+        bool hasIntactPeer = _peers.Any(peer => peer.SnapshotIndex == 0 && peer.Contains(_end[0].Position));
+        if (_given is not null || mustJoin(_end) || (isPatient && hasIntactPeer))
             Holds(!_node.IsFilling, "a node stops asking when no answer can help any more");
         if (_given is null && mustJoin(_end))
             Same("where a log ends, and whether it is whole", (_mayBeFilled || end > start ? end : start, _mayBeFilled), (Log.Last, !_node.Raft.IsRecovering));

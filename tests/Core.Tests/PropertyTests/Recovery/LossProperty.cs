@@ -9,7 +9,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Tests.Shared;
 using static DEngine.Core.Tests.PropertyTests.Recovery.LoneNode;
 using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
-using Standing = DEngine.Core.Tests.PropertyTests.Recovery.PollRecord.Standing;
+using Standing = DEngine.Core.Tests.PropertyTests.Recovery.PollRecord.MemberStatus;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
@@ -91,7 +91,7 @@ internal sealed class LossProperty
 
     /// <summary>The position that a candidate's log must reach to get this node's vote.</summary>
     private LogPosition Required =>
-        _acceptance is null ? default : PollRecord.Longest(_poll.Standings().Where(standing => standing.MayLead || _acceptance == RecoveryStage.LossAccepted));
+        _acceptance is null ? default : PollRecord.Longest(_poll.Statuses().Where(status => status.MayLead || _acceptance == RecoveryStage.LossAccepted));
 
     public static void Run(DeterministicRandom random)
     {
@@ -188,21 +188,21 @@ internal sealed class LossProperty
     /// <returns>The members that the node is then waiting for.</returns>
     private NodeId[] Conclude()
     {
-        Standing[] all = _poll.Standings();
+        MemberStatus[] all = _poll.Statuses();
         bool waits = _reason != RecoveryReason.None && !KnowsLeader && !_isAbandoned;
         if (waits && _acceptance != RecoveryStage.LossOrdered) Decide(all);
         NodeId[] missing = !waits || !IsSound || _reason == RecoveryReason.None ? []
             : _acceptance is null ? _poll.Missing(all)
-            : [.. all.Where(standing => !standing.IsThere && standing.Held > _last).Select(standing => standing.Member.Id)];
+            : [.. all.Where(status => !status.IsThere && status.Held > _last).Select(status => status.Member.Id)];
         SameList("the missing members", missing, Raft.MissingMembers);
         return missing;
     }
 
-    private void Decide(Standing[] all)
+    private void Decide(MemberStatus[] all)
     {
         if (_acceptance is null)
         {
-            bool isEmpty = PollRecord.IsQuorum(all, standing => standing is { HasNoLeader: true, Notice: { Reason: RecoveryReason.None, Last.Index: 0 } });
+            bool isEmpty = PollRecord.IsQuorum(all, status => status is { HasNoLeader: true, Notice: { Reason: RecoveryReason.None, Last.Index: 0 } });
             if (isEmpty && IsSound && !Raft.Membership.IsInitial)
             {
                 Report(RecoveryStage.Ended);
@@ -212,12 +212,12 @@ internal sealed class LossProperty
 
             if (!PollRecord.IsMajorityLost(all)) return;
             if (_reported.Add(RecoveryStage.MajorityLost)) Report(RecoveryStage.MajorityLost);
-            bool haveAllSpoken = all.All(standing => standing is { HasNoLeader: true, Notice.Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost });
+            bool haveAllSpoken = all.All(status => status is { HasNoLeader: true, Notice.Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost });
             if (!haveAllSpoken || !IsSound || !(_mayCampaign || Raft.Membership.IsVoter(Self))) return;
         }
 
         LogPosition held = PollRecord.Longest(all);
-        if (held > PollRecord.Longest(all.Where(standing => standing.MayLead)))
+        if (held > PollRecord.Longest(all.Where(status => status.MayLead)))
         {
             if (_reported.Add(RecoveryStage.HeldByLearner)) _due.Add(new RecoveryEvent(RecoveryStage.HeldByLearner, _reason, _last, held));
         }
@@ -232,20 +232,20 @@ internal sealed class LossProperty
         if (_isAbandoned) return;
         double share = _dice.OneOf(0, 0.5, 1);
         NodeId[] named = [.. Enumerable.Range(1, _peers.Length).Where(_ => _dice.Chance(share)).Select(number => new NodeId((uint)number))];
-        Standing[] all = _poll.Standings();
-        Standing[] kept = [.. all.Where(standing => standing is { MayLead: true, IsThere: true })];
-        LogPosition longest = kept.Select(standing => standing.Notice.Last).DefaultIfEmpty().Max();
-        Standing[] atRisk = [.. all.Where(standing => !named.Contains(standing.Member.Id) && (standing.Age is null || standing.Notice.Last > longest))];
+        MemberStatus[] all = _poll.Statuses();
+        MemberStatus[] kept = [.. all.Where(status => status is { MayLead: true, IsThere: true })];
+        LogPosition longest = kept.Select(status => status.Notice.Last).DefaultIfEmpty().Max();
+        MemberStatus[] atRisk = [.. all.Where(status => !named.Contains(status.Member.Id) && (status.Age is null || status.Notice.Last > longest))];
         bool isOpen = _reason != RecoveryReason.None && IsSound;
         if (IsSound && _dice.Chance(0.3)) Same("whether an order would be followed", isOpen && atRisk.Length == 0, Raft.WouldAcceptLoss(named));
         LossAnswer response = default;
         _node.Pass(() => response = Raft.AcceptLoss(_node.Now, named));
         LossOutcome due = !isOpen ? LossOutcome.NothingToAccept : atRisk.Length > 0 ? LossOutcome.WouldGiveUpMore : LossOutcome.Accepted;
         Same("the outcome of an order", due, response.Outcome);
-        bool IsNamed(Standing standing) => standing.Member.Id == response.Longest && standing.Notice.Last == response.Last;
+        bool IsNamed(MemberStatus status) => status.Member.Id == response.Longest && status.Notice.Last == response.Last;
         if (response.Outcome == LossOutcome.WouldGiveUpMore)
         {
-            Holds(atRisk.Any(IsNamed) && atRisk.All(standing => standing.Notice.Last <= response.Last), "a refusal names the longest log that would be given up");
+            Holds(atRisk.Any(IsNamed) && atRisk.All(status => status.Notice.Last <= response.Last), "a refusal names the longest log that would be given up");
         }
         else if (response.Outcome == LossOutcome.Accepted)
         {

@@ -21,9 +21,9 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
     public long Asked { get; set; }
 
     /// <summary>Each member with its newest response.</summary>
-    public Standing[] Standings()
+    public MemberStatus[] Statuses()
     {
-        var standings = new Standing[members.Length];
+        var standings = new MemberStatus[members.Length];
         for (int i = 0; i < members.Length; i++)
         {
             List<PollResponse> responses = members[i].Id == LoneNode.Self ? [new PollResponse(Asked, own())] : _responses[i];
@@ -31,7 +31,7 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
             // What a node held before its disk was corrupted still counts.
             LogPosition held = responses.Skip(responses.FindLastIndex(response => response.Notice.Reason != RecoveryReason.Damaged)).Select(response => response.Notice.Last)
                 .DefaultIfEmpty().Max();
-            standings[i] = responses is [.., var newest] ? new Standing(members[i], Asked - newest.Question, newest.Notice, held) : new Standing(members[i]);
+            standings[i] = responses is [.., var newest] ? new MemberStatus(members[i], Asked - newest.Question, newest.Notice, held) : new MemberStatus(members[i]);
         }
 
         return standings;
@@ -58,28 +58,28 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
         }
     }
 
-    public static LogPosition Longest(IEnumerable<Standing> of) => of.Select(standing => standing.Held).DefaultIfEmpty().Max();
+    public static LogPosition Longest(IEnumerable<MemberStatus> of) => of.Select(status => status.Held).DefaultIfEmpty().Max();
 
-    public static bool IsQuorum(Standing[] all, Func<Standing, bool> agrees) =>
-        all.Count(standing => standing.Member.IsVoter && agrees(standing)) * 2 > all.Count(standing => standing.Member.IsVoter);
+    public static bool IsQuorum(MemberStatus[] all, Func<MemberStatus, bool> agrees) =>
+        all.Count(status => status.Member.IsVoter && agrees(status)) * 2 > all.Count(status => status.Member.IsVoter);
 
-    public static bool IsMajorityLost(Standing[] all) =>
-        !all.Any(standing => standing is { IsFresh: true, Member.IsVoter: true, Notice.KnowsLeader: true })
-        && !IsQuorum(all, standing => !standing.IsFresh || standing.Notice.Reason == RecoveryReason.None);
+    public static bool IsMajorityLost(MemberStatus[] all) =>
+        !all.Any(status => status is { IsFresh: true, Member.IsVoter: true, Notice.KnowsLeader: true })
+        && !IsQuorum(all, status => !status.IsFresh || status.Notice.Reason == RecoveryReason.None);
 
     /// <summary>The members that a node is waiting for while it does not count toward a quorum.</summary>
-    public NodeId[] Missing(Standing[] all)
+    public NodeId[] Missing(MemberStatus[] all)
     {
         if (Asked - _askedBeforeLeader < SilentQuestions) return [];
-        if (IsQuorum(all, standing => standing is { IsThere: true, Notice.Reason: RecoveryReason.None })) return [];
-        return [.. all.Where(standing => !standing.IsThere && (standing.Member.IsVoter || IsMajorityLost(all))).Select(standing => standing.Member.Id)];
+        if (IsQuorum(all, status => status is { IsThere: true, Notice.Reason: RecoveryReason.None })) return [];
+        return [.. all.Where(status => !status.IsThere && (status.Member.IsVoter || IsMajorityLost(all))).Select(status => status.Member.Id)];
     }
 
     /// <param name="Member">The member.</param>
     /// <param name="Age">The number of questions asked since the one the member last responded to, or null if it has not responded.</param>
     /// <param name="Notice">The member's newest response.</param>
     /// <param name="Held">The end of the part of the member's log that the nodes may not give up on their own.</param>
-    public sealed record Standing(Member Member, long? Age = null, RecoveryNotice Notice = default, LogPosition Held = default)
+    public sealed record MemberStatus(Member Member, long? Age = null, RecoveryNotice Notice = default, LogPosition Held = default)
     {
         public bool IsFresh => Age < FreshQuestions;
 

@@ -55,8 +55,8 @@ internal sealed class ReturnProperty
         long remembered = dice.Chance(0.4) ? 0 : dice.Between(_snapshotIndex, _log.Length);
         _committed = Math.Max(_snapshotIndex, remembered);
         _reason = (RecoveryReason)dice.OneOf(0, 0, 1, 1, 1, 2, 2, 2, 3);
-        bool isWhole = _reason is RecoveryReason.None or RecoveryReason.UnsyncedLost;
-        _shownFrom = remembered > 0 || (isWhole && _log.Length == _snapshotIndex) ? 0 : null;
+        bool isIntact = _reason is RecoveryReason.None or RecoveryReason.UnsyncedLost;
+        _shownFrom = remembered > 0 || (isIntact && _log.Length == _snapshotIndex) ? 0 : null;
         _omittedShare = dice.Chance(0.25) ? 0.4 : 0;
         (bool isListed, bool isNamed, bool isKnown) = (dice.Chance(_omittedShare), dice.Chance(_omittedShare), dice.Chance(0.6));
         _isAgreedWitness = isListed || (isNamed && isKnown);

@@ -78,12 +78,12 @@ internal sealed class LogBench : IDisposable
     }
 
     /// <summary>Ends the process, and changes the content of the hard-state file.</summary>
-    public void ChangeCopy(HardState? vote = null, LogCompleteness? standing = null, long? committed = null)
+    public void ChangeCopy(HardState? vote = null, LogCompleteness? completeness = null, long? committed = null)
     {
         _log?.Dispose();
         using var copy = new HardStateFile(Disk);
         copy.Read();
-        copy.Open(vote ?? copy.Newest, standing ?? copy.Standing, copy.Reach, committed ?? copy.Committed);
+        copy.Open(vote ?? copy.Newest, completeness ?? copy.Completeness, copy.Reach, committed ?? copy.Committed);
         Disk.SyncDirectory();
     }
 

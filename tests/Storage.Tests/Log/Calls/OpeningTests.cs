@@ -124,7 +124,7 @@ public sealed class OpeningTests : IDisposable
     {
         var header = new SegmentHeader(2, 1, default, 0, 600, new LogIncarnation(0, RecoveryReason.Damaged), IsRecycled: false, default);
         new SegmentFiles(Disk, LogHarness.Tiny).Create(header).Dispose();
-        _bench.ChangeCopy(standing: LogCompleteness.Incomplete);
+        _bench.ChangeCopy(completeness: LogCompleteness.Incomplete);
         Assert.False(_bench.Open().IsNew);
     }
 

@@ -17,14 +17,14 @@ public sealed class StandingTests : IDisposable
     [Theory]
     [InlineData(0, "Whole")]
     [InlineData(1, "WholeInMemory")]
-    public void Each_Open_durably_marks_an_intact_log_as_complete(long boot, string standing)
+    public void Each_Open_durably_marks_an_intact_log_as_complete(long boot, string completeness)
     {
         _bench.Options = LogBench.MemoryFirst(boot);
         _bench.Open();
-        Assert.Equal(standing, Durable());
-        _bench.ChangeCopy(standing: LogCompleteness.Unknown);
+        Assert.Equal(completeness, Durable());
+        _bench.ChangeCopy(completeness: LogCompleteness.Unknown);
         _bench.Open();
-        Assert.Equal(standing, Durable());
+        Assert.Equal(completeness, Durable());
     }
 
     [Theory]
@@ -78,7 +78,7 @@ public sealed class StandingTests : IDisposable
     public void A_recovering_log_records_that_a_snapshot_now_covers_its_gap()
     {
         _bench.BeginWithGap(10, lost: 3);
-        _bench.ChangeCopy(standing: LogCompleteness.Incomplete);
+        _bench.ChangeCopy(completeness: LogCompleteness.Incomplete);
         Assert.Equal(6, _bench.Open(snapshot: 5).DroppedBefore);
         Assert.Equal(6, _bench.Open().DroppedBefore);
     }
@@ -119,23 +119,23 @@ public sealed class StandingTests : IDisposable
         Assert.Equal(("Incomplete", 0), (Durable(), _bench.Copy(isDurable: true).Committed));
         _bench.Log.Sync();
         _bench.Log.Write(new PersistBatch { Recovery = RecoveryReason.None });
-        Assert.Equal((LogCompleteness.Incomplete, 0), (_bench.Copy().Standing, _bench.Copy().Committed));
+        Assert.Equal((LogCompleteness.Incomplete, 0), (_bench.Copy().Completeness, _bench.Copy().Committed));
 
         // If the disk is too full to write the hard-state file, a later sync writes the status.
         DiskJournal.Failing(_bench.Disk, "write hard-state", DiskFaultKind.Full);
         _bench.Log.Sync();
         _bench.Disk.Faults = null;
         _bench.Log.Sync();
-        Assert.Equal(whole, $"{_bench.Copy().Standing}");
+        Assert.Equal(whole, $"{_bench.Copy().Completeness}");
     }
 
     [Theory]
     [InlineData("MayBeFilled")]
     [InlineData("Incomplete")]
-    public void Abandoned_entries_after_a_gap_do_not_keep_a_segment_from_being_dropped(string standing)
+    public void Abandoned_entries_after_a_gap_do_not_keep_a_segment_from_being_dropped(string completeness)
     {
         _bench.Begin(100);
-        _bench.ChangeCopy(standing: Enum.Parse<LogCompleteness>(standing));
+        _bench.ChangeCopy(completeness: Enum.Parse<LogCompleteness>(completeness));
         LogCorruptor.Garble(_bench.Disk, 3);
         _bench.Open();
         LogHarness.Append(_bench.Log, 2, 3, 40);
@@ -154,13 +154,13 @@ public sealed class StandingTests : IDisposable
 
     public void Dispose() => _bench.Dispose();
 
-    private string Durable() => $"{_bench.Copy(isDurable: true).Standing}";
+    private string Durable() => $"{_bench.Copy(isDurable: true).Completeness}";
 
-    private void Corrupt(long boot, string standing)
+    private void Corrupt(long boot, string completeness)
     {
         _bench.Options = LogBench.MemoryFirst(boot);
         _bench.Begin(10);
-        _bench.ChangeCopy(standing: Enum.Parse<LogCompleteness>(standing));
+        _bench.ChangeCopy(completeness: Enum.Parse<LogCompleteness>(completeness));
         LogCorruptor.Garble(_bench.Disk, 3);
     }
 }

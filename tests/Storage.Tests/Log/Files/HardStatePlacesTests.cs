@@ -39,7 +39,7 @@ public sealed class HardStatePlacesTests : IDisposable
         Assert.Equal(default, reader.Newest);
 
         (LogCompleteness, LogAddress, ulong, uint, bool, long) Fields() =>
-            (reader.Standing, reader.Reach, reader.Owner.Value, reader.IncarnationNumber, reader.Exists, reader.Committed);
+            (reader.Completeness, reader.Reach, reader.Owner.Value, reader.IncarnationNumber, reader.Exists, reader.Committed);
     }
 
     [Fact]
@@ -79,19 +79,19 @@ public sealed class HardStatePlacesTests : IDisposable
     [InlineData(3, 600, 9, true)]
     public void A_change_of_any_one_value_is_written_and_can_be_retried_after_a_full_disk(long term, long offset, long committed, bool isIncomplete)
     {
-        LogCompleteness standing = isIncomplete ? LogCompleteness.Incomplete : LogCompleteness.Whole;
+        LogCompleteness completeness = isIncomplete ? LogCompleteness.Incomplete : LogCompleteness.Whole;
         (HardState vote, LogAddress reach) = (new HardState(term, Vote.VotedFor), new LogAddress(1, offset));
         DiskJournal.Failing(_disk, "write", DiskFaultKind.Full);
         Assert.Throws<DiskFullException>(Write);
-        Assert.Equal((Vote, Reach, 9, LogCompleteness.Whole), (_copy.Written, _copy.Reach, _copy.Committed, _copy.Standing));
+        Assert.Equal((Vote, Reach, 9, LogCompleteness.Whole), (_copy.Written, _copy.Reach, _copy.Committed, _copy.Completeness));
         _disk.Faults = null;
         Write();
-        Assert.Equal((vote, reach, committed, standing), Read());
+        Assert.Equal((vote, reach, committed, completeness), Read());
 
         void Write()
         {
             _copy.Write(vote, reach, committed);
-            _copy.Write(standing);
+            _copy.Write(completeness);
         }
     }
 
@@ -202,6 +202,6 @@ public sealed class HardStatePlacesTests : IDisposable
     private (HardState? Vote, LogAddress Reach, long Committed, LogCompleteness Standing) Read()
     {
         using var reader = new HardStateFile(_disk);
-        return (reader.Read(), reader.Reach, reader.Committed, reader.Standing);
+        return (reader.Read(), reader.Reach, reader.Committed, reader.Completeness);
     }
 }

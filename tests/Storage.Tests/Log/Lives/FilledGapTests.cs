@@ -45,8 +45,8 @@ public sealed class FilledGapTests
             log.Finish();
         }
 
-        using WriteAheadLog again = Open(disk, Long, out LogRecovery whole, out int all);
-        Assert.Equal((RecoveryReason.None, 20), (whole.Recovery, all));
+        using WriteAheadLog again = Open(disk, Long, out LogRecovery intact, out int all);
+        Assert.Equal((RecoveryReason.None, 20), (intact.Recovery, all));
     }
 
     /// <summary>Entries 31 to 35 were acknowledged with the repair, and a power loss has removed them all, so more than the gap is missing.</summary>

@@ -21,8 +21,8 @@ public sealed class LostFirstSegmentTests
         using var bench = new LogBench();
         BeginWithVotesInSecondSegment(bench);
         Recover(bench, offset, bytes);
-        LogRecovery whole = bench.Open();
-        Assert.Equal((RecoveryReason.None, 10), (whole.Recovery, whole.LastPosition.Index));
+        LogRecovery intact = bench.Open();
+        Assert.Equal((RecoveryReason.None, 10), (intact.Recovery, intact.LastPosition.Index));
 
         bench.Log.Dispose();
         bench.Disk.Lose(SegmentName.Of(1));

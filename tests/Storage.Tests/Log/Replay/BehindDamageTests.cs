@@ -24,7 +24,7 @@ public sealed class AfterCorruptionTests
     [InlineData(4, 3, 2, true)]
     [InlineData(4, 3, 3, false)]
     [InlineData(8, 2, 2, false)]
-    public void A_snapshot_compensates_for_corruption_only_if_the_later_entries_provably_follow_it(long lost, long termBehind, long termOfSnapshot, bool isWhole)
+    public void A_snapshot_compensates_for_corruption_only_if_the_later_entries_provably_follow_it(long lost, long termBehind, long termOfSnapshot, bool isIntact)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, LogCorruptor.OneSegment))
@@ -36,7 +36,7 @@ public sealed class AfterCorruptionTests
 
         LogCorruptor.Garble(disk, lost);
         LogRecovery found = LogCorruptor.Reopen(disk, out _, new LogPosition(termOfSnapshot, 6));
-        Assert.Equal(isWhole ? (RecoveryReason.None, 10L) : (RecoveryReason.Damaged, lost - 1), (found.Recovery, found.LastPosition.Index));
+        Assert.Equal(isIntact ? (RecoveryReason.None, 10L) : (RecoveryReason.Damaged, lost - 1), (found.Recovery, found.LastPosition.Index));
     }
 
     [Theory]
@@ -132,7 +132,7 @@ public sealed class AfterCorruptionTests
         log.Add(StorageUnderTest.MakeEntry(2, 6));
         if (isFilled) log.Fill(StorageUnderTest.MakeEntry(1, 6));
         log.Add(StorageUnderTest.MakeEntry(3, 4));
-        Assert.Equal((sound, isFilled), (log.BeforeFirstGap(1).Length, log.IsWhole(1)));
+        Assert.Equal((sound, isFilled), (log.BeforeFirstGap(1).Length, log.IsComplete(1)));
     }
 
     [Fact]
@@ -157,10 +157,10 @@ public sealed class AfterCorruptionTests
     [Fact]
     public void A_corrupted_log_needs_as_many_reads_as_an_intact_one()
     {
-        using SimulatedDisk whole = VotingAfterEntryTen(LogHarness.Tiny, entries: 80);
-        using SimulatedDisk corrupted = whole.Copy();
+        using SimulatedDisk intact = VotingAfterEntryTen(LogHarness.Tiny, entries: 80);
+        using SimulatedDisk corrupted = intact.Copy();
         LogCorruptor.Garble(corrupted, 50);
-        Assert.Equal(ReadsOfFirstSegment(whole), ReadsOfFirstSegment(corrupted));
+        Assert.Equal(ReadsOfFirstSegment(intact), ReadsOfFirstSegment(corrupted));
 
         static int ReadsOfFirstSegment(SimulatedDisk disk)
         {

@@ -21,10 +21,10 @@ public sealed class ReplayedCorruptionTests
     [InlineData("1:1 1:2? 1:3", "1:2", true)]
     [InlineData("|? 1:3", "1:2", true)]
     [InlineData("|? 1:3", "1:1", false)]
-    public void A_corrupted_log_is_complete_if_it_ends_in_an_entry_and_lacks_only_entries_that_the_snapshot_covers(string script, string snapshot, bool isWhole)
+    public void A_corrupted_log_is_complete_if_it_ends_in_an_entry_and_lacks_only_entries_that_the_snapshot_covers(string script, string snapshot, bool isIntact)
     {
         using var log = new ScriptedSegments(script);
-        Assert.Equal(isWhole, log.Replay(snapshot: EntryText.Position(snapshot)).IsWhole);
+        Assert.Equal(isIntact, log.Replay(snapshot: EntryText.Position(snapshot)).IsComplete);
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class ReplayedCorruptionTests
         using var log = new ScriptedSegments("1:1! @ well drop=2=1 | 1:2? 1:3 1:4");
         log.Write(log.Headers[0] with { GuessedAt = 1 });
         LogReplay replay = log.Replay(snapshot: new LogPosition(1, 3));
-        Assert.Equal((true, 4L), (replay.IsWhole, replay.CoveredBefore));
+        Assert.Equal((true, 4L), (replay.IsComplete, replay.CoveredBefore));
     }
 
     [Theory]
@@ -157,7 +157,7 @@ public sealed class ReplayedCorruptionTests
         using var log = new ScriptedSegments("1:1 1:2?");
         if (isCut) log.CutFile(log.Places[1].Address);
         LogReplay replay = log.Replay(reach: log.End);
-        Assert.Equal((true, false, log.Places[1].Address, 0L, 0), (replay.IsTailLost, replay.IsWhole, replay.End, replay.TornBytes, replay.Lost.Count));
+        Assert.Equal((true, false, log.Places[1].Address, 0L, 0), (replay.IsTailLost, replay.IsComplete, replay.End, replay.TornBytes, replay.Lost.Count));
         Assert.Contains("durable up to offset 608", Assert.Single(replay.Corruptions), StringComparison.Ordinal);
     }
 
@@ -165,10 +165,10 @@ public sealed class ReplayedCorruptionTests
     [InlineData("1:1 1:2?", false, false)]
     [InlineData("1:1 1:2?", true, true)]
     [InlineData("1:1", true, false)]
-    public void A_torn_end_is_a_lost_tail_only_if_the_hard_state_file_may_have_recorded_it_as_durable(string script, bool isReachInDoubt, bool isLost)
+    public void A_torn_end_is_a_lost_tail_only_if_the_hard_state_file_may_have_recorded_it_as_durable(string script, bool isReachUncertain, bool isLost)
     {
         using var log = new ScriptedSegments(script);
-        LogReplay replay = log.Replay(reach: LogAddress.At(1, 560), isReachInDoubt: isReachInDoubt);
+        LogReplay replay = log.Replay(reach: LogAddress.At(1, 560), isReachUncertain: isReachUncertain);
         Assert.Equal((isLost, isLost, "1:1"), (replay.IsTailLost, replay.IsCorrupted, EntryText.Of(replay.Entries)));
     }
 

@@ -48,9 +48,9 @@ internal sealed class ScriptedSegments : IDisposable
 
     public IReadOnlyList<SegmentHeader> Headers => _headers;
 
-    public LogReplay Replay(LogAddress reach = default, LogPosition snapshot = default, bool isReachInDoubt = false)
+    public LogReplay Replay(LogAddress reach = default, LogPosition snapshot = default, bool isReachUncertain = false)
     {
-        var replay = new LogReplay(Disk, reach, LogHarness.Tiny) { Snapshot = snapshot, IsReachInDoubt = isReachInDoubt };
+        var replay = new LogReplay(Disk, reach, LogHarness.Tiny) { Snapshot = snapshot, IsReachUncertain = isReachUncertain };
         replay.Run([.. _headers.Select(header => header.Sequence).Where(sequence => Disk.Exists(SegmentName.Of(sequence)))]);
         return replay;
     }

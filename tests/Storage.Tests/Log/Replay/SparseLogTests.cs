@@ -118,7 +118,7 @@ public sealed class SparseLogTests
     [InlineData("1:1 1:2 unseen clear 2:3 cut=3", false, "")]
     public void A_log_is_complete_or_has_a_last_piece_only_if_its_end_is_known(string script, bool isWhole, string behindGaps)
     {
-        Assert.Equal(isWhole, Play(script).IsWhole(1));
+        Assert.Equal(isWhole, Play(script).IsComplete(1));
         Assert.Equal(behindGaps, EntryText.Of(Play(script).AfterLastGap(1)));
     }
 

@@ -130,7 +130,7 @@ internal sealed class VoteCopyProperty : IDisposable
 
         if (!isWhole) due = due with { Standing = 0, Committed = 0 };
         HardState? certain = _file.Read();
-        var found = new VoteCopy(_file.Newest, (byte)_file.Standing, _file.Reach.Packed, _file.Owner.Value, _file.IncarnationNumber, _file.Committed);
+        var found = new VoteCopy(_file.Newest, (byte)_file.Completeness, _file.Reach.Packed, _file.Owner.Value, _file.IncarnationNumber, _file.Committed);
         if (found != due || certain != (isWhole ? due.Vote : null) || _file.Exists != (_disk.UsedBytes == 2 * PlaceBytes))
             throw Broken($"has the halves {string.Join(", ", halves)}, and is read as {found}, for certain {certain}");
 
@@ -193,7 +193,7 @@ internal sealed class VoteCopyProperty : IDisposable
                 isUnsynced &= isRejected;
             }
 
-            var kept = new VoteCopy(_file.Written, (byte)_file.Standing, _file.Reach.Packed, _owner, IncarnationNumber, _file.Committed);
+            var kept = new VoteCopy(_file.Written, (byte)_file.Completeness, _file.Reach.Packed, _owner, IncarnationNumber, _file.Committed);
             if (kept != due || (!isRejected && VoteCopy.Read(_disk) != due)) throw Broken($"is to say {due}; it keeps {kept}, and says {VoteCopy.Read(_disk)}");
             if (_cost != price) throw Broken($"takes {_cost} writes and syncs for what takes {price}");
         }

@@ -45,7 +45,7 @@ internal sealed partial class LogLifecycleProperty
         _faults.Chance = 0;
         Sync();
         _faults.Chance = _faultChance;
-        if (_watch.HasLeftover || _watch.IsCopyInDoubt) return;
+        if (_watch.HasLeftover || _watch.IsCopyUncertain) return;
         Corruption corruption = _random.Chance(0.2) ? GenerateLostEnd() : GenerateLostRecord();
         if (corruption.Place is not { } place) return;
         Stop(_random.Chance(0.2) ? PowerLossPolicy.KeepEverything : null);

@@ -91,7 +91,7 @@ internal sealed partial class LogLifecycleProperty
         if (copy is { } reported) CheckTrustInCopy(found, reported, before, isCorrupted, mayHaveLost);
         CheckStartupWrites(before, corruption, isCorrupted);
         (_hasLost, _mayBeFilled, _committed, _owesDrop) = (false, found.MayBeFilled, (found.Committed, found.Committed), default);
-        _standing = !found.MayBeFilled ? VoteCopy.Incomplete : State.BootId == 0 ? VoteCopy.MayBeFilled : VoteCopy.MayBeFilledInMemory;
+        _completeness = !found.MayBeFilled ? VoteCopy.Incomplete : State.BootId == 0 ? VoteCopy.MayBeFilled : VoteCopy.MayBeFilledInMemory;
         if (_before.Count > 0) CheckCopy();
         long closedIn = FindHealing()?.Segment ?? (found.Pieces?.Count > 0 ? NotClosed : _journal.Last.Segment);
         _tie = HasScar ? (_scar!.Segment, closedIn) : corruption.Kind == CorruptionKind.End ? (corruption.Place!.Segment, closedIn) : default;

@@ -20,7 +20,7 @@ internal sealed partial class LogLifecycleProperty
     private bool _mayBeFilled;
 
     /// <summary>The expected status in the hard-state file during a recovery, or null if a rejected batch may have changed it.</summary>
-    private byte? _standing;
+    private byte? _completeness;
 
     /// <summary>The two commit indexes that the hard-state file may have, because a rejected batch may have begun a recovery.</summary>
     private (long Low, long High) _committed;
@@ -89,10 +89,10 @@ internal sealed partial class LogLifecycleProperty
     {
         bool begins = batch.Recovery is not (null or RecoveryReason.None);
         bool replaces = batch.Fills.Count == 0 && (batch.EntryCount > 0 || batch.TruncateFrom is not null);
-        bool leavesStanding = begins || (replaces && _mayBeFilled), hadLeftover = _watch.HasLeftover, wasSure = _standing is not null;
+        bool marksIncomplete = begins || (replaces && _mayBeFilled), hadLeftover = _watch.HasLeftover, wasSure = _completeness is not null;
         Outcome outcome = Call(() => _log!.Write(batch), mayBeRejected: true);
         if (outcome == Outcome.Ended) return outcome;
-        if (leavesStanding) (_mayBeFilled, _standing) = (false, outcome == Outcome.Done ? VoteCopy.Incomplete : null);
+        if (marksIncomplete) (_mayBeFilled, _completeness) = (false, outcome == Outcome.Done ? VoteCopy.Incomplete : null);
         if (begins) _committed = (0, outcome == Outcome.Done ? 0 : _committed.High);
         if (outcome == Outcome.Rejected)
         {
@@ -101,20 +101,20 @@ internal sealed partial class LogLifecycleProperty
         }
 
         int count = CheckRecordsOf(batch);
-        if (leavesStanding && (_watch.IsCopyUnsynced || VoteCopy.Read(_disk) is { Standing: not VoteCopy.Incomplete } || (begins && CopyRecordsCommitted())))
+        if (marksIncomplete && (_watch.IsCopyUnsynced || VoteCopy.Read(_disk) is { Standing: not VoteCopy.Incomplete } || (begins && CopyRecordsCommitted())))
             throw Broken("gives up what peers could fill, or begins a recovery, and its copy does not say so durably (Y5, D11)");
         if (batch.DropBefore is { } index) CheckDropped(index, isAlone: count == 0);
-        else if (count > 0) CheckCost(batch, mayWriteCopy: leavesStanding || !wasSure, hadLeftover);
+        else if (count > 0) CheckCost(batch, mayWriteCopy: marksIncomplete || !wasSure, hadLeftover);
         if (batch.EntryCount > 0 || batch.Recovery == RecoveryReason.None) CloseGap();
 
         // The hard-state file records the end of the recovery with the next sync.
-        if (batch.Recovery == RecoveryReason.None && _mayBeFilled) (_mayBeFilled, _standing) = (false, null);
+        if (batch.Recovery == RecoveryReason.None && _mayBeFilled) (_mayBeFilled, _completeness) = (false, null);
         if (count > 0) _acknowledged = _journal.Count;
         _committed = (Math.Max(_committed.Low, batch.Committed), Math.Max(_committed.High, batch.Committed));
         return outcome;
     }
 
-    private bool CopyRecordsCommitted() => !_watch.IsCopyInDoubt && VoteCopy.Read(_disk) is { Committed: > 0 };
+    private bool CopyRecordsCommitted() => !_watch.IsCopyUncertain && VoteCopy.Read(_disk) is { Committed: > 0 };
 
     /// <returns>The number of records in the batch, excluding its drop record.</returns>
     private int CheckRecordsOf(PersistBatch batch)
@@ -185,11 +185,11 @@ internal sealed partial class LogLifecycleProperty
     /// <summary>Checks that the hard-state file matches the log after a sync (D4, D10, D11).</summary>
     private void CheckCopy()
     {
-        if (_watch.IsCopyInDoubt || Seen.IsCopyRejected) return;
+        if (_watch.IsCopyUncertain || Seen.IsCopyRejected) return;
         VoteCopy reported = VoteCopy.Read(_disk) ?? throw Broken("has a copy of its vote that cannot be read");
-        byte standing = State.Recovery != RecoveryReason.None ? _standing ?? reported.Standing : State.BootId == 0 ? VoteCopy.Whole : VoteCopy.WholeInMemory;
+        byte completeness = State.Recovery != RecoveryReason.None ? _completeness ?? reported.Standing : State.BootId == 0 ? VoteCopy.Whole : VoteCopy.WholeInMemory;
         long committed = reported.Committed == _committed.Low ? _committed.Low : _committed.High;
-        var due = new VoteCopy(State.Vote, standing, _journal.Last.EndAddress, _options.Owner.Value, _options.Life, committed);
+        var due = new VoteCopy(State.Vote, completeness, _journal.Last.EndAddress, _options.Owner.Value, _options.Life, committed);
         if (reported != due) throw Broken($"has synced, and its copy says {reported}; it is to say {due}");
         if (due.Reach - _watch.DurableReach >= UnsyncedReachBytes) throw Broken("is durable for a MiB more than its copy says durably (D10)");
     }

@@ -38,7 +38,7 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
     public bool HasLeftover { get; private set; }
 
     /// <summary>Whether the last write of the hard-state file was rejected.</summary>
-    public bool IsCopyInDoubt { get; private set; }
+    public bool IsCopyUncertain { get; private set; }
 
     public bool IsCopyUnsynced { get; private set; }
 
@@ -141,7 +141,7 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
         else if (isAtEnd) _isLeftoverZeroed = true;
         else if (handle.Segment > 0 && (handle.Segment << 32) + offset < journal.Last.EndAddress) Call.Overwrites++;
         if (!isCopy) return;
-        (_copyReach, IsCopyUnsynced, IsCopyInDoubt) = (BitConverter.ToInt64(bytes[32..]), true, false);
+        (_copyReach, IsCopyUnsynced, IsCopyUncertain) = (BitConverter.ToInt64(bytes[32..]), true, false);
         Call.CopyWrites++;
     }
 
@@ -188,7 +188,7 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
         if (error is not DiskFullException) return;
         Call.Rejections++;
         Call.IsCopyRejected |= name == VoteCopy.File;
-        IsCopyInDoubt |= name == VoteCopy.File;
+        IsCopyUncertain |= name == VoteCopy.File;
         HasRejected = true;
         HasStrayFile |= kind == DiskOperationKind.Delete && SegmentOf(name) == 0;
     }

@@ -46,11 +46,11 @@ internal sealed class PlainSparseLog
         if (setsAside) _aside.AddRange(Pieces(from));
         else if (from == 1) _emptiedOf = Pieces(from);
         CutAt(from);
-        if (!IsSeen && !IsCurrent(from - 1)) Doubt();
+        if (!IsSeen && !IsCurrent(from - 1)) MarkEndUnknown();
         else (_current.Through, IsEndKnown) = (from - 1, true);
     }
 
-    public void Doubt() => (_current, IsEndKnown) = ((long.MaxValue, 0), false);
+    public void MarkEndUnknown() => (_current, IsEndKnown) = ((long.MaxValue, 0), false);
 
     /// <summary>A writer that continues after its fill records has joined them with the entries that it had there.</summary>
     public void EndFill()

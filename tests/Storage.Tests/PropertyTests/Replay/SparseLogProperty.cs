@@ -57,7 +57,7 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
                 _first = Math.Min(_first, from);
                 break;
             case < 15:
-                Do("loss", 0, log.OnUnreadableRegion, _plain.Doubt);
+                Do("loss", 0, log.OnUnreadableRegion, _plain.MarkEndUnknown);
                 See(dice.Chance(0.1));
                 break;
             case < 17:
@@ -122,7 +122,7 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
         bool isRight = question switch
         {
             0 => Positions(log.BeforeFirstGap(_first).ToArray()).SequenceEqual(_plain.Sound(_first)),
-            1 => log.IsWhole(_first) == (_plain.IsEndKnown && behind.Count == 0),
+            1 => log.IsComplete(_first) == (_plain.IsEndKnown && behind.Count == 0),
             2 => Positions(log.AfterLastGap(_first).ToArray()).SequenceEqual(_plain.IsEndKnown && behind.Count > 0 ? behind[^1] : []),
             3 => AreSame(log.PiecesAfterGap(_first), _plain.PiecesBehind(_first)),
             _ => log.ContinuesFrom(snapshot, _first) == _plain.GoesOnFrom(snapshot, _first),

@@ -32,11 +32,11 @@ internal sealed partial class EndUserErrorMiddleware(ILogger logger, bool showsD
 
     private ApiError ToApiError(DEngineException error)
     {
-        ApiError whole = ApiError.From(error);
+        ApiError detailed = ApiError.From(error);
 
         // The end user would mistake these codes for a problem with their own credentials.
-        if (whole.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden) whole = new ApiError(StatusCodes.Status500InternalServerError, "internal", whole.Message);
-        bool isVisitors = error is InvalidRequestException { IsConfidential: false } && whole.Status is StatusCodes.Status400BadRequest or StatusCodes.Status413PayloadTooLarge;
-        return showsDetails || isVisitors ? whole : whole with { Message = PublicMessageFor(whole.Status), Leader = null };
+        if (detailed.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden) detailed = new ApiError(StatusCodes.Status500InternalServerError, "internal", detailed.Message);
+        bool isVisitors = error is InvalidRequestException { IsConfidential: false } && detailed.Status is StatusCodes.Status400BadRequest or StatusCodes.Status413PayloadTooLarge;
+        return showsDetails || isVisitors ? detailed : detailed with { Message = PublicMessageFor(detailed.Status), Leader = null };
     }
 }

@@ -49,7 +49,7 @@ internal static class ForeignData
 
     /// <summary>Returns whether a node has run in the directory, or a backup was restored into it.</summary>
     public static bool IsDataDirectory(string directory) => Entries(() => Directory.GetFiles(directory))
-        .Select(path => Path.GetFileName(path)).Any(name => name == DirectoryIdentity.FileName || NodeFiles.IsWholeSnapshot(name));
+        .Select(path => Path.GetFileName(path)).Any(name => name == DirectoryIdentity.FileName || NodeFiles.IsCompleteSnapshot(name));
 
     /// <summary>
     /// Detects an interrupted recovery by release 0.3.0, and returns a complete error message, or null if there is none. That release recovered into a sibling

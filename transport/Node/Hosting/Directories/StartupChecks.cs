@@ -38,7 +38,7 @@ internal static class StartupChecks
         string directory = disk.DirectoryPath;
         if (DirectoryChange.FindUnfinished(disk) is { } unfinished) throw new UnusableDirectoryException(DirectoryChange.Describe(unfinished, directory));
         IReadOnlyList<string> names = disk.List();
-        if (hasLog || names.Any(NodeFiles.IsWholeSnapshot) || names.Any(name => name.StartsWith(StagedFiles.Prefix, StringComparison.Ordinal))) return;
+        if (hasLog || names.Any(NodeFiles.IsCompleteSnapshot) || names.Any(name => name.StartsWith(StagedFiles.Prefix, StringComparison.Ordinal))) return;
         if (names.FirstOrDefault(name => PageName.TryParse(name, out _) || SnapshotName.IsCorrupted(name)) is { } part)
         {
             throw new UnusableDirectoryException(

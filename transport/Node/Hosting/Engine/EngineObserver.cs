@@ -56,7 +56,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 OnRecovery(recovery);
                 break;
             case MembershipEvent membership:
-                board.SetStanding(new NodeId(node), membership.Stage);
+                board.SetMembershipStage(new NodeId(node), membership.Stage);
                 OnMembership(membership);
                 break;
             case AuthenticationReenabled again:

@@ -83,7 +83,7 @@ internal sealed class NodeCondition(
             + $"Otherwise, if this node's volume can hold one copy of the data, you can also {ToReplace}.";
 
     /// <summary>The message that explains why there is no data loss to accept on this node.</summary>
-    public string WhyNoLossToAccept => Advise(OfStanding(counters.Standing) is { } standing
+    public string WhyNoLossToAccept => Advise(DescribeDirectoryStatus(counters.Standing) is { } standing
         ? $"There is no data loss to accept on this node, because the cluster does not recognize it as a member. {standing}"
         : "There is no data loss to accept on this node, because it has every entry that it acknowledged. Accept the loss on the nodes that are recovering. "
             + "This node becomes their leader as soon as a majority can vote.");
@@ -129,9 +129,9 @@ internal sealed class NodeCondition(
     /// <summary>Describes the problem that keeps the node from serving until an operator acts, or returns null if there is none.</summary>
     private string? WhatIsWrong(NodeHealth health) => health.Advice switch
     {
-        Advice.StartAllNodes => Doubt(counters[NodeNumber.DoubtIndex]),
-        Advice.FreeDiskSpace when health.Standing != DirectoryStanding.Member => health.LacksSpaceForState ? NoSpaceForState : OfStanding(health.Standing),
-        Advice.Replace or Advice.ResetAndReplace or Advice.Join => OfStanding(health.Standing),
+        Advice.StartAllNodes => DescribeDigestMismatch(counters[NodeNumber.DoubtIndex]),
+        Advice.FreeDiskSpace when health.Standing != DirectoryStanding.Member => health.LacksSpaceForState ? NoSpaceForState : DescribeDirectoryStatus(health.Standing),
+        Advice.Replace or Advice.ResetAndReplace or Advice.Join => DescribeDirectoryStatus(health.Standing),
         Advice.RestoreMajority => MajorityLost,
         Advice.None or Advice.AwaitLeader or Advice.FreeDiskSpace => OfLostValue,
         _ => throw new InvariantViolationException($"unknown advice {health.Advice}"),
@@ -219,11 +219,11 @@ internal sealed class NodeCondition(
     private string? OfWayTo(LeaderInfo known) =>
         known.NodeId == node ? OfMajority : Reaches(new NodeId(known.NodeId)) ? null : OfMajority ?? $"This node has no connection to its leader, node {known.NodeId}.";
 
-    private static string Doubt(long index) =>
+    private static string DescribeDigestMismatch(long index) =>
         $"This node's state at entry {index} differs from another node's, and no majority has decided yet which is correct. The node serves no requests until "
         + "then. Make sure that all nodes are running.";
 
-    private string? OfStanding(DirectoryStanding standing) => standing switch
+    private string? DescribeDirectoryStatus(DirectoryStanding standing) => standing switch
     {
         DirectoryStanding.Member => null,
 

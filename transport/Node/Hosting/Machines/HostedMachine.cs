@@ -21,7 +21,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     private readonly ILogger _log;
     private readonly RunningCalls? _calls;
     private volatile bool _hasEnded;
-    private volatile Availability _standing = new(null);
+    private volatile Availability _availability = new(null);
     private TaskCompletionSource? _nextEvents;
 
     public HostedMachine(string name, Func<IStateMachine> create, ILogger log, RunningCalls? calls)
@@ -63,7 +63,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     /// The state machine's current availability. Each change creates a new object, so a reader can tell whether the state machine was available throughout its
     /// query.
     /// </summary>
-    public Availability CurrentAvailability => _standing;
+    public Availability CurrentAvailability => _availability;
 
     public IDisposable? Enter(string member, long index = 0) => _calls?.Enter(new MachineCall(member, Name, index));
 
@@ -79,7 +79,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
 
     public void OnOutage(string? reason)
     {
-        _standing = new Availability(reason);
+        _availability = new Availability(reason);
         WakeReaders();
         if (reason is not null) EndWatchers("The state machine has halted on this node");
     }

@@ -28,7 +28,7 @@ internal sealed class ClusterBoard(Func<NodeId, string> addressOf)
     }
 
     /// <summary>Updates whether this node is listed for clients. It is left out while the cluster does not recognize its data directory.</summary>
-    public void SetStanding(NodeId self, MembershipStage stage)
+    public void SetMembershipStage(NodeId self, MembershipStage stage)
     {
         if (stage == MembershipStage.Recognised) _outsider = NodeId.None;
         else if (stage is MembershipStage.Removed or MembershipStage.Replaced or MembershipStage.OlderImage or MembershipStage.OtherCluster) _outsider = self;

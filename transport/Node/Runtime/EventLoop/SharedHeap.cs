@@ -22,7 +22,7 @@ internal sealed class SharedHeap : IDisposable
     private static int _nodes;
 
     private readonly MemoryBudgetCheck _memory;
-    private readonly MemoryBudget _whole;
+    private readonly MemoryBudget _fullBudget;
     private int _collections;
     private long _lastFull;
     private long _rejections;
@@ -35,13 +35,13 @@ internal sealed class SharedHeap : IDisposable
     /// </summary>
     private (long DataBytes, TimeSpan LookAt)? _awaited;
 
-    public SharedHeap(MemoryBudgetCheck memory, MemoryBudget whole)
+    public SharedHeap(MemoryBudgetCheck memory, MemoryBudget fullBudget)
     {
-        (_memory, _whole) = (memory, whole);
+        (_memory, _fullBudget) = (memory, fullBudget);
         Interlocked.Increment(ref _nodes);
     }
 
-    private bool IsCrowdedOut => _memory.Budget!.DataBytes is var limit && limit < _whole.DataBytes && limit - _memory.DataBytes < FreeBytesMin;
+    private bool IsCrowdedOut => _memory.Budget!.DataBytes is var limit && limit < _fullBudget.DataBytes && limit - _memory.DataBytes < FreeBytesMin;
 
     public static GCMemoryInfo LastFullCollection()
     {
@@ -69,10 +69,10 @@ internal sealed class SharedHeap : IDisposable
     {
         GCMemoryInfo full = LastFullCollection();
         if (_lastFull == (_lastFull = full.Index)) return false;
-        MemoryBudget measured = _whole with
+        MemoryBudget measured = _fullBudget with
         {
-            Bytes = Math.Min(_whole.Bytes, Math.Max(BudgetBytesMin, 2 * FreeBytesUpTo(UsableShare))),
-            DataBytes = Math.Clamp(dataBytes + FreeBytesUpTo(DataShare), 0, _whole.DataBytes),
+            Bytes = Math.Min(_fullBudget.Bytes, Math.Max(BudgetBytesMin, 2 * FreeBytesUpTo(UsableShare))),
+            DataBytes = Math.Clamp(dataBytes + FreeBytesUpTo(DataShare), 0, _fullBudget.DataBytes),
             BufferFactor = _memory.Budget!.BufferFactor,
         };
         if (measured != _memory.Budget) _memory.Budget = measured;

@@ -42,7 +42,7 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     public RangeResponse Range(RangeRequest request, RangeResult page)
     {
         if (page.Unread is not { } unread) return RangeOf(page.Entries, page.More, page.Count);
-        RangeResponse rpcResponse = Whole(request, unread, page.Count);
+        RangeResponse rpcResponse = ReadFullRange(request, unread, page.Count);
         _long?.AttachTo(context, isWrite: false);
         return rpcResponse;
     }
@@ -67,7 +67,7 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     private ListPart AddEntries(IMessage owner, int field, UnreadPage unread, long countMax = long.MaxValue) =>
         Long.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(scope, unread.Query, context.CancellationToken), countMax);
 
-    private RangeResponse Whole(RangeRequest request, UnreadPage unread, long? count)
+    private RangeResponse ReadFullRange(RangeRequest request, UnreadPage unread, long? count)
     {
         RangeResponse rpcResponse = new();
         ListPart part = AddEntries(rpcResponse, RangeResponse.KvsFieldNumber, unread, Requests.LimitOf(request));
@@ -96,7 +96,7 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
 
     private RangeResponse Get(RangeRequest request, TxnResponse response)
     {
-        RangeResponse rpcResponse = response.Unread is { } unread ? Whole(request, unread, response.Count) : RangeOf(response.Entries, response.More, response.Count);
+        RangeResponse rpcResponse = response.Unread is { } unread ? ReadFullRange(request, unread, response.Count) : RangeOf(response.Entries, response.More, response.Count);
         rpcResponse.Header = Header();
         return rpcResponse;
     }

@@ -22,8 +22,8 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
         get
         {
             if (plan.Progress.Reverted + plan.KeysInDoubt == 0) return "Nothing was changed.";
-            string doubt = plan.KeysInDoubt == 0 ? "" : $", and {plan.KeysInDoubt} more may have been";
-            return $"{plan.Progress.Reverted} of {Keys(plan.Count)} were reverted{doubt}.\nto continue: {again}\nto undo: {undo}";
+            string uncertainNote = plan.KeysInDoubt == 0 ? "" : $", and {plan.KeysInDoubt} more may have been";
+            return $"{plan.Progress.Reverted} of {Keys(plan.Count)} were reverted{uncertainNote}.\nto continue: {again}\nto undo: {undo}";
         }
     }
 
