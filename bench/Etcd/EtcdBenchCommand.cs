@@ -59,6 +59,6 @@ internal static class EtcdBenchCommand
         File.WriteAllText(Path.Combine(options.Output, "ratios.svg"), SummaryPlot.Render(results));
         TerminalReport.WriteRatios(results);
         Console.WriteLine($"The plots are in {page}, next to ratios.json and results.json.");
-        return results.Failed == 0 && !results.BesideRelease.Any(line => line.Comparison.IsWorse is true) ? 0 : 1;
+        return results.Failed == 0 && !results.ComparedWithRelease.Any(line => line.Comparison.IsWorse is true) ? 0 : 1;
     }
 }

@@ -6,7 +6,7 @@ namespace DEngine.Bench.Large;
 internal sealed class BulkLoad(LargeStoreClient client, WrittenKeys ledger)
 {
     /// <summary>The number of concurrent puts, which is one transaction for each writer.</summary>
-    public const int PutsAtOnce = Writers * TransactionPuts;
+    public const int ConcurrentPuts = Writers * TransactionPuts;
 
     private const int TransactionPuts = 50, Writers = 4, Readers = 32;
 
@@ -29,7 +29,7 @@ internal sealed class BulkLoad(LargeStoreClient client, WrittenKeys ledger)
         new ParallelOptions { MaxDegreeOfParallelism = Writers, CancellationToken = cancellationToken },
         async (writer, stop) =>
         {
-            for (int done = writer * TransactionPuts; done < puts; done += PutsAtOnce)
+            for (int done = writer * TransactionPuts; done < puts; done += ConcurrentPuts)
             {
                 // etcd rejects a transaction that puts a key twice.
                 var keys = new HashSet<int>();

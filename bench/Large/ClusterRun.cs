@@ -6,7 +6,7 @@ namespace DEngine.Bench.Large;
 /// <summary>Operates three nodes under steady writes: one follower is down for a while, the other is replaced, and a backup is saved and restored.</summary>
 internal sealed class ClusterRun : IDisposable
 {
-    private const int Nodes = 3, Leader = 0, Away = 1, Replaced = 2;
+    private const int Nodes = 3, Leader = 0, Killed = 1, Replaced = 2;
 
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(20), Undisturbed = TimeSpan.FromSeconds(5);
 
@@ -105,8 +105,8 @@ internal sealed class ClusterRun : IDisposable
     private async Task<WrittenKeys> OperateAsync(CancellationToken cancellationToken)
     {
         await StepAsync("steady writes", stop => Task.Delay(Undisturbed, stop), cancellationToken);
-        await StepAsync($"node {Away + 1} is killed and stays down", KillAsync, cancellationToken);
-        await StepAsync($"node {Away + 1} starts and catches up", ReturnAsync, cancellationToken);
+        await StepAsync($"node {Killed + 1} is killed and stays down", KillAsync, cancellationToken);
+        await StepAsync($"node {Killed + 1} starts and catches up", ReturnAsync, cancellationToken);
         await StepAsync($"node {Replaced + 1} is emptied and replaced", ReplaceAsync, cancellationToken);
         return await _ledger.AroundAsync(
             () => StepAsync("save a backup", stop => _cluster.CommandAsync("snapshot save", [Backup, .. _cluster.AtLeader], stop), cancellationToken));
@@ -114,16 +114,16 @@ internal sealed class ClusterRun : IDisposable
 
     private Task KillAsync(CancellationToken cancellationToken)
     {
-        _group.Kill(Away);
+        _group.Kill(Killed);
         return Task.Delay(TimeSpan.FromSeconds(_options.DownSeconds), cancellationToken);
     }
 
     private async Task ReturnAsync(CancellationToken cancellationToken)
     {
-        int transfers = _cluster.TransfersTo(Away);
+        int transfers = _cluster.TransfersTo(Killed);
         await _cluster.StartAsync(cancellationToken);
-        await _cluster.CatchUpAsync(Away, cancellationToken);
-        if (_cluster.TransfersTo(Away) > transfers) Fail("The node received a snapshot instead of catching up from the log.");
+        await _cluster.CatchUpAsync(Killed, cancellationToken);
+        if (_cluster.TransfersTo(Killed) > transfers) Fail("The node received a snapshot instead of catching up from the log.");
     }
 
     private async Task ReplaceAsync(CancellationToken cancellationToken)

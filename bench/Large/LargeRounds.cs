@@ -15,7 +15,7 @@ internal static class LargeRounds
     public static async Task RunAsync(IReadOnlyList<NodeFigures> columns, int dataMb, DirectoryInfo data, CancellationToken cancellationToken)
     {
         int keys = WrittenKeys.OfLargeValues(dataMb).Keys, fillTurns = TurnsFor(keys), quarterTurns = TurnsFor(keys / 4);
-        int puts = (int)Math.Ceiling(keys / 4.0 / quarterTurns / BulkLoad.PutsAtOnce) * BulkLoad.PutsAtOnce;
+        int puts = (int)Math.Ceiling(keys / 4.0 / quarterTurns / BulkLoad.ConcurrentPuts) * BulkLoad.ConcurrentPuts;
         SingleNodeRun[] runs = [.. columns.Select(figures => new SingleNodeRun(figures, dataMb, data))];
         try
         {

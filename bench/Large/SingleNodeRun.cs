@@ -34,7 +34,7 @@ internal sealed class SingleNodeRun : IDisposable
     public Task FillAsync(int first, int end, CancellationToken cancellationToken) =>
         TakeTurnAsync(end - first, () => _load.FillAsync(first, end, cancellationToken), cancellationToken);
 
-    /// <param name="puts">A multiple of <see cref="BulkLoad.PutsAtOnce"/>.</param>
+    /// <param name="puts">A multiple of <see cref="BulkLoad.ConcurrentPuts"/>.</param>
     /// <param name="compacts">Whether to compact all history afterward, within the same turn.</param>
     /// <param name="cancellationToken">Ends the run.</param>
     public Task OverwriteAsync(int puts, bool compacts, CancellationToken cancellationToken) => TakeTurnAsync(

@@ -60,10 +60,10 @@ internal sealed class LibraryCluster : IDisposable
         };
         _acknowledged = 0;
         await AskAllAsync(node => new NodeRequest(new NodeSetup(kind, node, Path.Combine(_directory, $"{node}"), addresses[node], members)), cancellationToken);
-        await LeadAtFirstAsync(cancellationToken);
+        await MakeFirstNodeLeaderAsync(cancellationToken);
     }
 
-    public async Task LeadAtFirstAsync(CancellationToken cancellationToken)
+    public async Task MakeFirstNodeLeaderAsync(CancellationToken cancellationToken)
     {
         for (var clock = Stopwatch.StartNew(); clock.Elapsed < WaitTimeout; await Task.Delay(PollInterval, cancellationToken))
         {

@@ -41,7 +41,7 @@ internal sealed class LibraryRun(LibraryOptions options, IReadOnlyList<LibraryCl
         {
             foreach (LibraryCluster cluster in cold.ToArray())
             {
-                await cluster.LeadAtFirstAsync(cancellationToken);
+                await cluster.MakeFirstNodeLeaderAsync(cancellationToken);
                 double jitBefore = await cluster.GetJitSecondsAsync(cancellationToken), step = Math.Min(left, WarmUpStepSeconds);
                 LibraryCase[] own = [.. cases.Where(line => cluster.System.Runs(line))];
                 foreach (LibraryCase line in own) await cluster.LoadAsync(line, step / own.Length, isWarmUp: true, cancellationToken);
@@ -51,7 +51,7 @@ internal sealed class LibraryRun(LibraryOptions options, IReadOnlyList<LibraryCl
 
         if (cold.Count > 0)
             WriteProgress($"WARNING: The JIT is still busy in: {string.Join(", ", cold.Select(cluster => cluster.System.Title()))}. Raise --warm-up.");
-        await Task.WhenAll(active.Select(cluster => cluster.LeadAtFirstAsync(cancellationToken)));
+        await Task.WhenAll(active.Select(cluster => cluster.MakeFirstNodeLeaderAsync(cancellationToken)));
         await Task.WhenAll(active.Select(cluster => cluster.SettleAsync(cancellationToken)));
     }
 

@@ -11,9 +11,9 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
     private const int Concurrency = 200, CallsPerTurn = 4_000, Turns = 5, Waiting = 100_000, CallsPerCommand = 500;
 
     /// <summary>The number of the call that always fails.</summary>
-    private const int Cursed = -1;
+    private const int FailingCall = -1;
 
-    private static readonly TimeSpan CallTime = TimeSpan.FromMilliseconds(200), LookPause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan CallTime = TimeSpan.FromMilliseconds(200), PollInterval = TimeSpan.FromMilliseconds(5);
 
     private volatile bool _isDown;
     private volatile bool _isSlow;
@@ -23,7 +23,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
     public async Task<int> CallAsync(Charge request, CallAttempt attempt, CancellationToken cancellationToken)
     {
         if (_isSlow) await Task.Delay(CallTime, cancellationToken);
-        if (!_isDown && request.Number != Cursed) return request.Number;
+        if (!_isDown && request.Number != FailingCall) return request.Number;
         Interlocked.Increment(ref _failures);
         throw new IOException("The bank is not responding.");
     }
@@ -38,25 +38,25 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
         EmbeddedEngine leader = cluster.Engines[0];
         string[] rest = await Pairing.CompareAsync(
             $"idle CPU in ms per second, with {Waiting:N0} calls waiting for a bank that is down, relative to none", warmUps: 1, rounds: 3, Enumerable.Average,
-            () => figures.RestInOutageAsync(leader, cancellationToken), () => figures.RestAsync(leader, cancellationToken), cancellationToken);
+            () => figures.MeasureIdleInOutageAsync(leader, cancellationToken), () => figures.MeasureIdleAsync(leader, cancellationToken), cancellationToken);
         return (rest, await figures.MeasureRateAsync(leader, cancellationToken));
     }
 
-    private async Task<double> RestInOutageAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
+    private async Task<double> MeasureIdleInOutageAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
     {
         if (!_isDown)
         {
             long begun = Stopwatch.GetTimestamp();
             (_isDown, _failures) = (true, 0);
             await BillAsync(leader, Waiting, cancellationToken);
-            while (Volatile.Read(ref _failures) < Waiting) await Task.Delay(LookPause, cancellationToken);
+            while (Volatile.Read(ref _failures) < Waiting) await Task.Delay(PollInterval, cancellationToken);
             Console.WriteLine($"  {Waiting:N0} calls were made and had failed after {Stopwatch.GetElapsedTime(begun).TotalSeconds:F1} s");
         }
 
         return await Rest.MeasureAsync(cancellationToken);
     }
 
-    private async Task<double> RestAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
+    private async Task<double> MeasureIdleAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
     {
         if (_isDown)
         {
@@ -72,7 +72,7 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
     {
         await WaitForCallsAsync(leader, cancellationToken);
         _isSlow = true;
-        await leader.Service(Name).SendAsync(new Bill(Cursed, 1), cancellationToken);
+        await leader.Service(Name).SendAsync(new Bill(FailingCall, 1), cancellationToken);
         List<double> rates = [];
         for (int turn = 0; turn < Turns; turn++)
         {
@@ -93,6 +93,6 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
     private async Task WaitForCallsAsync(EmbeddedEngine leader, CancellationToken cancellationToken)
     {
         _isDown = false;
-        for (BillingService local = leader.StateMachine<BillingService>().Local; local.State < _made;) await Task.Delay(LookPause, cancellationToken);
+        for (BillingService local = leader.StateMachine<BillingService>().Local; local.State < _made;) await Task.Delay(PollInterval, cancellationToken);
     }
 }

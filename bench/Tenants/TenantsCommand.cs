@@ -55,18 +55,18 @@ internal static class TenantsCommand
             await quiet.GrantLeaseAsync(TimeSpan.FromHours(1), cancellationToken: cancellationToken);
             int[] unlimited = await MeasureAsync(quiet, cancellationToken);
             foreach (string[] arguments in AdminCommands) await RunAdminCommandAsync(executable, endpoint, arguments, cancellationToken);
-            (List<int[]> alone, List<int[]> beside) = ([], []);
+            (List<int[]> alone, List<int[]> duringFlood) = ([], []);
             for (int round = 0; round < Rounds; round++)
             {
                 flood.Pause();
                 alone.Add(await MeasureAsync(quiet, cancellationToken));
                 flood.Continue();
-                beside.Add(await MeasureAsync(quiet, cancellationToken));
+                duringFlood.Add(await MeasureAsync(quiet, cancellationToken));
             }
 
             node.ThrowIfEnded();
             await RunAdminCommandAsync(executable, endpoint, ["quota", "list"], cancellationToken);
-            return Report(alone, [unlimited], beside);
+            return Report(alone, [unlimited], duringFlood);
         }
         finally
         {
@@ -112,12 +112,12 @@ internal static class TenantsCommand
         return latencies.Take();
     }
 
-    private static int Report(List<int[]> alone, List<int[]> unlimited, List<int[]> beside)
+    private static int Report(List<int[]> alone, List<int[]> unlimited, List<int[]> duringFlood)
     {
         MarkdownTable.Write(
             ["the quiet tenant's puts", "p50 ms", "p99 ms"],
-            [Row("alone", alone), Row("during the flood, without quotas", unlimited), Row("during the flood, with quotas", beside)], textColumns: 1);
-        double ratio = LatencyCounts.PercentileMs(beside, 99) / LatencyCounts.PercentileMs(alone, 99);
+            [Row("alone", alone), Row("during the flood, without quotas", unlimited), Row("during the flood, with quotas", duringFlood)], textColumns: 1);
+        double ratio = LatencyCounts.PercentileMs(duringFlood, 99) / LatencyCounts.PercentileMs(alone, 99);
         Console.WriteLine($"\nWith quotas the p99 is {ratio:0.00} times the p99 without the flood; the limit is {RatioMax}.");
         return ratio <= RatioMax ? 0 : 1;
 

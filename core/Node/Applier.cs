@@ -126,7 +126,7 @@ public sealed class Applier
         _reply.ResetWrittenCount();
         ApplyStatus status = Execute(entry, out reply);
         if (Date is not null && _store is not null && !LacksData) Times.OnApplied(entry.Index, _store.Engine.Header.Revision, expectedMs, DateMs);
-        _digests.Add(IsMigratedEntry ? 0 : Chain(entry, status, IsComparedApart(entry) ? default : reply));
+        _digests.Add(IsMigratedEntry ? 0 : Chain(entry, status, IsComparedSeparately(entry) ? default : reply));
         return status;
     }
 
@@ -161,7 +161,7 @@ public sealed class Applier
     /// Returns whether an entry's reply is excluded from the node's digest. From feature level 0.2, each named state machine is compared separately, so that
     /// its fault stops nothing else (U5).
     /// </summary>
-    private bool IsComparedApart(in Entry entry)
+    private bool IsComparedSeparately(in Entry entry)
     {
         if (Level < FeatureLevel.Second || entry.Kind != EntryKind.Command || entry.Payload.Length <= SessionEnvelope.HeaderSize) return false;
         ReadOnlySpan<byte> command = entry.Payload.Span[SessionEnvelope.HeaderSize..];
@@ -324,7 +324,7 @@ public sealed class Applier
             return ApplyStatus.Applied;
         }
 
-        if (IsOfAnother(envelope.SessionId, caller))
+        if (BelongsToAnotherUser(envelope.SessionId, caller))
         {
             // Every copy of a command with a caller mark is rejected in the same way. A command without a mark may have been applied before authentication was
             // enabled.
@@ -365,7 +365,7 @@ public sealed class Applier
     /// Returns whether a session belongs to a user other than the caller. Session IDs can be guessed, so a user's session and its replies must appear not to
     /// exist to any other caller.
     /// </summary>
-    private bool IsOfAnother(ulong id, CallerMark caller) => caller.Kind switch
+    private bool BelongsToAnotherUser(ulong id, CallerMark caller) => caller.Kind switch
     {
         CallerKind.SessionOwner => _sessions.Find(id) is { } session && session.Owner != caller.LoginId,
         CallerKind.Anonymous => Access.State.IsEnabled && _sessions.Find(id) is { Owner: not 0 },

@@ -45,7 +45,7 @@ public sealed partial class Node
                 case StateWanted m: node._raft.OnStateWanted(from, m, now); break;
                 case ValueRequest m:
                     node.Preference.OnValueRequest(from);
-                    node._donor?.OnRequest(from, m, attachment.Bytes);
+                    node._repairSource?.OnRequest(from, m, attachment.Bytes);
                     break;
                 case ValueAnswer m: node._pages?.OnValueResponse(m, attachment.Bytes); break;
                 case FillRequest m: node._gaps.OnRequest(from, m); break;

@@ -93,7 +93,7 @@ public sealed partial class Node
     {
         ApplyCommitted(isStarting: false);
         RespondToCallers(now);
-        TendParts(now);
+        TickComponents(now);
         CheckInvariants();
     }
 
@@ -175,12 +175,12 @@ public sealed partial class Node
     }
 
     /// <summary>Lets each component act on the new state. A component may propose its own entries, begin a save, or release what is no longer needed.</summary>
-    private void TendParts(TimeSpan now)
+    private void TickComponents(TimeSpan now)
     {
         _proposer.OnApplied(now);
-        TendMachines(now);
+        TickMachines(now);
         if (!_gaps.KeepsAllFiles) _pages?.SweepIfDue(now);
-        TendStore(now);
+        TickStore(now);
         _freeSpace.Tick(now);
         _installs?.Tick(now);
         if (!_gaps.KeepsAllFiles) SaveIfDue(now);
@@ -193,24 +193,24 @@ public sealed partial class Node
         if (committed != _reportedMembers && !committed.IsInitial) _ports.Observer.OnEvent(new MembersCommitted(_reportedMembers = committed));
     }
 
-    private void TendMachines(TimeSpan now)
+    private void TickMachines(TimeSpan now)
     {
         if (Machines is null) return;
         if (Machines.NextToCatchUp is { } replica) _timer.CatchUp(replica, AppliedIndex);
         Machines.Tick(_applier.Applied, now);
         if (Machines.Set.Replicas.IsEmpty) return;
-        bool mayAddData = _condition.MayPropose && !_freeSpace.BlocksGrowth(_ledger.Bytes) && !IsOutgrown;
+        bool mayAddData = _condition.MayPropose && !_freeSpace.BlocksGrowth(_pendingWrites.Bytes) && !IsOutgrown;
         _services!.Tick(_applier.Applied, mayAddData, _machineHolder!.SkippedTime is { } skipped ? ServiceTimeAt(now).Add(skipped) : null, now);
     }
 
-    private void TendStore(TimeSpan now)
+    private void TickStore(TimeSpan now)
     {
         Authentication.Tick(_condition.MayPropose && !_freeSpace.IsUnwritable(now), now);
         _fullDisks.Tick(_freeSpace.IsOwnDiskFull(0), _freeSpace.IsUnwritable(now), Memory.Budget, now);
         CredentialSharing.Tick(now);
         Memory.Tick(IsOutgrown, now);
         _quotas.Tick();
-        _upkeep?.Tick(_freeSpace.IsOwnDiskFull(0), now);
+        _memoryTrimmer?.Tick(_freeSpace.IsOwnDiskFull(0), now);
         _pages?.Tick(now);
         _storeMaintenance?.Tick(_applier.Applied, _condition.MayPropose, Memory.HistoryBytesMax, _freeSpace.HistoryBytesMax, now);
     }
@@ -241,7 +241,7 @@ public sealed partial class Node
         Invariant.Holds(AppliedIndex <= _raft.CommitIndex, "only committed entries are applied", AppliedIndex, _raft.CommitIndex);
         Invariant.Holds(_raft.Log.Base.Index <= AppliedIndex, "only applied entries are compacted (K3)", _raft.Log.Base, AppliedIndex);
         int waiting = _proposer.Count + _forwarder.Count + _proposed.Count;
-        Invariant.Holds(_ledger.Count == waiting, "each pending write is queued, forwarded or proposed (S3)", _ledger.Count, waiting);
+        Invariant.Holds(_pendingWrites.Count == waiting, "each pending write is queued, forwarded or proposed (S3)", _pendingWrites.Count, waiting);
     }
 
     /// <returns>True if the role, the term or the leader has changed.</returns>

@@ -67,7 +67,7 @@ public sealed partial class Node
                 read.Bytes.Release();
                 break;
             case SnapshotResult.ReadGoesOn:
-                _raft.OnSnapshotReadGoesOn(now);
+                _raft.OnSnapshotReadProgress(now);
                 break;
             case SnapshotResult.Damaged corrupted:
                 _raft.MaySendSnapshot(corrupted.Request, 0, now);
@@ -139,7 +139,7 @@ public sealed partial class Node
     {
         if (job is ValueFetch fetch) _pages!.OnFetched(fetch, now);
         if (job is ReadRecheck recheck) _pages!.OnRechecked(recheck, now);
-        if (job is VersionRead version) _donor!.OnRead(version);
+        if (job is VersionRead version) _repairSource!.OnRead(version);
         if (job is BacklogRead read) _raft.OnBacklogRead(read, now);
         if (job is StateOffer offer) _offers!.OnMeasured(offer, now);
     }

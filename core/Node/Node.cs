@@ -85,7 +85,7 @@ public sealed partial class Node
     private readonly Forwarder _forwarder;
     private readonly Proposer _proposer;
     private readonly ProposedWrites _proposed;
-    private readonly PendingWriteTracker _ledger;
+    private readonly PendingWriteTracker _pendingWrites;
     private readonly WriteResponder _responder;
     private readonly RejectionCounter _rejections;
     private readonly CommandChecks _jsonChecks;
@@ -110,8 +110,8 @@ public sealed partial class Node
 
     // The key-value store and its pages, if the node has them.
     private readonly StoreMaintenance? _storeMaintenance;
-    private readonly StoreMemoryTrimmer? _upkeep;
-    private readonly ValueRepairSource? _donor;
+    private readonly StoreMemoryTrimmer? _memoryTrimmer;
+    private readonly ValueRepairSource? _repairSource;
     private readonly PageManager? _pages;
     private readonly OfferScheduler? _offers;
 
@@ -158,7 +158,7 @@ public sealed partial class Node
         _condition = new ServingCondition(_raft, _applier, _digests);
         _gaps = new GapFiller(_raft, _sender, start, now);
         _reader = new Reader(_raft, _applier, _condition, _sender, ports.Replies, _options, firstReadId);
-        _ledger = new PendingWriteTracker(_options);
+        _pendingWrites = new PendingWriteTracker(_options);
 
         LeaderServices = new LeaderServices(_raft, barredTime: _options.Raft.ElectionTimeoutMax);
         _promotion = new LearnerPromotion(_raft, _options.Raft);
@@ -170,7 +170,7 @@ public sealed partial class Node
 
         // Pinned slabs are freed only by a full collection, so a node that runs only the key-value store keeps its smaller heap.
         _raft.Log.Slabs.IsPinned = _decoder.Slabs.IsPinned = !_applier.HasStore || Machines is { Set.LocalMachines.Count: > 0 };
-        Memory = new MemoryBudgetCheck(_raft, () => Store, _ledger, _options, _sender);
+        Memory = new MemoryBudgetCheck(_raft, () => Store, _pendingWrites, _options, _sender);
         _fullDisks = new FullDisks(_raft, ports.Network, _sender, _options.Raft.ElectionTimeoutMin);
         _raft.HealthOfPeer = peer => new PeerHealth(!_ports.Network.IsConnected(peer), _fullDisks.IsFull(peer), Machines?.CountUnavailableOn(peer) ?? 0);
 
@@ -181,8 +181,8 @@ public sealed partial class Node
 
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeMaintenance = new StoreMaintenance(store, _raft, _options.Store);
         _storeMaintenance?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
-        if (_storeMaintenance is not null) _donor = new ValueRepairSource(_storeMaintenance.Store, ports.Snapshots, _sender);
-        if (_storeMaintenance is not null) _upkeep = new StoreMemoryTrimmer(_storeMaintenance.Store, Memory);
+        if (_storeMaintenance is not null) _repairSource = new ValueRepairSource(_storeMaintenance.Store, ports.Snapshots, _sender);
+        if (_storeMaintenance is not null) _memoryTrimmer = new StoreMemoryTrimmer(_storeMaintenance.Store, Memory);
         if (_storeMaintenance?.Store is IPagedStore paged) _pages = new PageManager(paged, _raft, _applier, ports, _sender, _options.Raft);
         _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeMaintenance, _pages) { HasDeferredWrites = Machines?.HasDeferredWrites == true };
         if (_pages is not null)
@@ -214,20 +214,20 @@ public sealed partial class Node
         CredentialSharing = new CredentialSharing(_raft, _applier.Access, _sender, ports.Network);
 
         var copies = new ForwardedCopies();
-        var backlog = new LeaderBacklog(_raft, _applier, _ledger, _options);
-        var values = new ValueCheck(_raft, _applier, _condition, _ledger, _storeMaintenance, _pages);
-        _rejections = new RejectionCounter(_ledger, ports.Observer, _options.Raft.ElectionTimeoutMin);
+        var backlog = new LeaderBacklog(_raft, _applier, _pendingWrites, _options);
+        var values = new ValueCheck(_raft, _applier, _condition, _pendingWrites, _storeMaintenance, _pages);
+        _rejections = new RejectionCounter(_pendingWrites, ports.Observer, _options.Raft.ElectionTimeoutMin);
         _ownSession = new OwnSession(_raft, _condition, Access, _timer, ports.Replies, _rejections, Submit, _options, sessionSeed);
         _responder = new WriteResponder(_raft, ports.Replies, _sender, _ownSession, _rejections);
-        _forwarder = new Forwarder(_raft, _condition, _ledger, _responder, _sender, ports.Network, _options.ForwardTimeout, firstWriteId);
-        _proposed = new ProposedWrites(_raft, _condition, Access, _ledger, _responder, copies);
-        _proposer = new Proposer(_raft, _condition, _ledger, _responder, _proposed, copies, _options)
+        _forwarder = new Forwarder(_raft, _condition, _pendingWrites, _responder, _sender, ports.Network, _options.ForwardTimeout, firstWriteId);
+        _proposed = new ProposedWrites(_raft, _condition, Access, _pendingWrites, _responder, copies);
+        _proposer = new Proposer(_raft, _condition, _pendingWrites, _responder, _proposed, copies, _options)
         {
             Checks =
             [
                 values,
                 new SessionCheck(_raft, Access),
-                _diskCheck = new DiskCheck(_raft, _freeSpace, _fullDisks, _ledger, hasStore: _storeMaintenance is not null, Machines),
+                _diskCheck = new DiskCheck(_raft, _freeSpace, _fullDisks, _pendingWrites, hasStore: _storeMaintenance is not null, Machines),
                 new LevelCheck(_raft, _storeMaintenance),
                 new MachineCheck(Id, _applier, _timer, backlog, Machines),
                 _quorum = new QuorumCheck(_raft, ports.Network),
@@ -313,10 +313,10 @@ public sealed partial class Node
     internal bool IsStopping => _condition.IsStopping;
 
     /// <summary>The number of proposed or forwarded commands that are pending. It never exceeds its limit (S3).</summary>
-    public int PendingWrites => _ledger.Count;
+    public int PendingWrites => _pendingWrites.Count;
 
     /// <summary>The total size of the pending commands, in bytes. It exceeds its limit only if a single command is pending (S3).</summary>
-    public long PendingWriteBytes => _ledger.Bytes;
+    public long PendingWriteBytes => _pendingWrites.Bytes;
 
     /// <summary>The number of command attempts that this node has rejected since startup.</summary>
     public long RefusedWrites => _rejections.Total;
@@ -358,8 +358,8 @@ public sealed partial class Node
 
     internal TimelineRecorder Times => _applier.Times;
 
-    /// <inheritdoc cref="MemoryCheck.IsHistoryInTheWay"/>
-    internal bool IsHistoryInTheWay => _memoryCheck.IsHistoryInTheWay;
+    /// <inheritdoc cref="MemoryCheck.IsBlockedByHistory"/>
+    internal bool IsBlockedByHistory => _memoryCheck.IsBlockedByHistory;
 
     /// <summary>The manager of the application's state machines, or null if the node's state machine is not a <see cref="StateMachineSet"/>.</summary>
     internal MachineManager? Machines { get; }
@@ -371,7 +371,7 @@ public sealed partial class Node
     internal IPagedStore? Pages => _pages?.Store;
 
     /// <summary>The budget for read views, or null if the node has no key-value store.</summary>
-    internal ViewBudget? ViewBudget => _upkeep?.ViewBudget;
+    internal ViewBudget? ViewBudget => _memoryTrimmer?.ViewBudget;
 
     /// <summary>Whether the next entry cannot be applied until values have been read from pages, or a released store has been replaced.</summary>
     internal bool WaitsForValues => _pages is { IsWaiting: true } || IsStoreReleased;
@@ -413,7 +413,7 @@ public sealed partial class Node
     public void SubmitCommand(ulong token, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         Write write = Unwrap(ReplyTarget.Sink(token), kind, payload, _raft.Term, _now = now);
-        if (_options.Requests?.RejectionOfTransaction(write.Command, Store?.Parser) is { } mistake) _responder.Explain(write.Target, mistake, now);
+        if (_options.Requests?.RejectionOfTransaction(write.Command, Store?.Parser) is { } error) _responder.Explain(write.Target, error, now);
         else Route(write, now);
     }
 

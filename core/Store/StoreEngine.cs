@@ -155,7 +155,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
             HistoryBytes = Keys.HistoryBytes,
             Recent = Keys.Recent,
             Shared = Keys.Shared,
-            Wear = Keys.Wear,
+            Churn = Keys.Churn,
             Limits = Limits,
         };
     }

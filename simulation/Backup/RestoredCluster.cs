@@ -29,9 +29,9 @@ internal sealed class RestoredCluster
     private const int RestoreOperations = 20;
 
     /// <summary>The maximum number of commands missing from the backup that callers may retry.</summary>
-    private const int RepeatsMax = 24;
+    private const int RetriesMax = 24;
 
-    private const double RepeatChance = 0.8;
+    private const double RetryChance = 0.8;
 
     private readonly IEnumerable<byte[]> _lost;
     private readonly Backup _backup;
@@ -61,12 +61,12 @@ internal sealed class RestoredCluster
         _world = new SimulatedWorld(_plan, new RunScript());
         if (oldBooks is not null) _world.Machine!.Inherit(oldBooks);
         _lost = (oldBooks?.Committed ?? []).Where(step => step is { Kept: null, IsQuery: false } && step.Context.Index > backup.Last.Index)
-            .Take(RepeatsMax).Select(step => step.Command);
+            .Take(RetriesMax).Select(step => step.Command);
         _world.Checker.Inherit(backup.Entries);
         _world.Floods.Expect(backup.Entries.Count);
         var store = new OnceOnlyStore(backup.Of, _plan.TreeFill);
-        IStateMachine machine = _world.Machine is not { } books ? store
-            : new WatchedMachine(backup.Of, store, books, [.. books.All.Select(each => new WatchedReplica(backup.Of, each, each.Create()))]);
+        IStateMachine machine = _world.Machine is not { } machineChecker ? store
+            : new WatchedMachine(backup.Of, store, machineChecker, [.. machineChecker.All.Select(each => new WatchedReplica(backup.Of, each, each.Create()))]);
         _reference = new Applier(machine, _plan.Node.Sessions);
         foreach (Entry entry in backup.Entries) _ = _reference.Apply(entry, out _);
         _reference.Publish();
@@ -152,10 +152,10 @@ internal sealed class RestoredCluster
     /// </summary>
     public void EndCalls()
     {
-        if (_world.Machine is not { Own.Responders.IsEmpty: false } books) return;
+        if (_world.Machine is not { Own.Responders.IsEmpty: false } machineChecker) return;
         foreach (byte[] command in _lost)
         {
-            if (_world.LeaderOr(-1) is >= 0 and var leader && _random.Chance(RepeatChance)) _world.Nodes[leader].Call(books.CallOf(command, _random.NextUInt64()));
+            if (_world.LeaderOr(-1) is >= 0 and var leader && _random.Chance(RetryChance)) _world.Nodes[leader].Call(machineChecker.CallOf(command, _random.NextUInt64()));
             _world.RunUntil(_world.Queue.Now + _plan.Node.Raft.HeartbeatInterval);
         }
 

@@ -5,7 +5,7 @@ internal sealed partial class LinearizationSearch
 {
     // Maps a value that a read observed to the classes of optional overwrites whose result can grow into that value.
     private readonly Dictionary<int, int[]> _overwritesFor = [];
-    private ObserverCounts? _lookouts;
+    private ObserverCounts? _observers;
     private int[] _classOfText = [];
 
     // The most urgent read: the one that completes first, among the reads that may be placed next and the first read after them. -1 if no read is left.
@@ -13,18 +13,18 @@ internal sealed partial class LinearizationSearch
 
     private void PrepareAppends()
     {
-        _lookouts = new ObserverCounts(_values);
+        _observers = new ObserverCounts(_values);
         foreach (SearchStep step in _required)
         {
             if (step.Kind is HistoryStepKind.Read or HistoryStepKind.Cas)
-                _lookouts.Add(step.First, 1);
+                _observers.Add(step.First, 1);
         }
 
         // An optional compare-and-set can be placed at any later point, so it always counts as a possible observer.
         foreach (SearchStep step in _optional)
         {
             if (step.Kind == HistoryStepKind.Cas)
-                _lookouts.Add(step.First, 1);
+                _observers.Add(step.First, 1);
         }
 
         _classOfText = new int[_problem.ClassCount];
@@ -36,9 +36,9 @@ internal sealed partial class LinearizationSearch
         }
     }
 
-    private int ResultWithAppends(in SearchStep step) => Living(step.Kind == HistoryStepKind.Append ? _values.Append(_state, step.First) : step.Result);
+    private int ResultWithAppends(in SearchStep step) => StateOrDead(step.Kind == HistoryStepKind.Append ? _values.Append(_state, step.First) : step.Result);
 
-    private int Living(int state) => _lookouts!.AnyFor(state) ? state : ValueTable.Dead;
+    private int StateOrDead(int state) => _observers!.AnyFor(state) ? state : ValueTable.Dead;
 
     private void FindTarget()
     {

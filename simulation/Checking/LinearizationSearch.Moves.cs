@@ -236,7 +236,7 @@ internal sealed partial class LinearizationSearch
         if (HasAppends)
         {
             if (step.Kind is HistoryStepKind.Read or HistoryStepKind.Cas)
-                _lookouts!.Add(step.First, by);
+                _observers!.Add(step.First, by);
             return;
         }
 

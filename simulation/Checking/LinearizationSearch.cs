@@ -106,7 +106,7 @@ internal sealed partial class LinearizationSearch
         if (_left == 0)
             return true;
         if (HasAppends)
-            _state = Living(_state);
+            _state = StateOrDead(_state);
 
         int first = _next[_head] >> 1;
         FurthestPosition = Math.Max(FurthestPosition, FirstCompletion());

@@ -15,19 +15,19 @@ internal sealed class DivergedStateExemption(SimulatedWorld world)
     /// <summary>
     /// Whether it remains undecided which state is correct, because the correct voters are not a majority without those that diverged or stopped.
     /// </summary>
-    public bool LacksRightMajority => world.Checker.PossibleMemberships.Any(members =>
-        !Majorities.Agree(members, voter => IsRight(voter, members)) && members.Members.ToArray().Any(IsWrongVoter));
+    public bool LacksCorrectMajority => world.Checker.PossibleMemberships.Any(members =>
+        !Majorities.Agree(members, voter => IsCorrect(voter, members)) && members.Members.ToArray().Any(IsWrongVoter));
 
     /// <summary>Returns true if a node may stop although its state is correct, because a majority of its voters have had an incorrect state.</summary>
     public bool ExemptsStop(SimulatedNode node) =>
         world.Exemptions.Take(Exemption.WrongStateSpread, Majorities.Agree(node.Node!.Raft.Membership, voter => world.Divergence.WasWrong(NodeOf(voter))));
 
-    public bool ExemptsUndecided() => world.Exemptions.Take(Exemption.WrongStateSpread, LacksRightMajority);
+    public bool ExemptsUndecided() => world.Exemptions.Take(Exemption.WrongStateSpread, LacksCorrectMajority);
 
     private bool IsWrongVoter(Member member) => member.Role != MembershipRole.Learner && NodeOf(member) is var node && world.Divergence.WasWrong(node)
         && (node.HasDiverged || node.Aftermath == Aftermath.Down);
 
-    private bool IsRight(Member voter, Membership members) =>
+    private bool IsCorrect(Member voter, Membership members) =>
         world.IsIntact(voter.Id, members) && NodeOf(voter) is { HasDiverged: false, IsBroken: false, Aftermath: not Aftermath.Down } node
         && node.Node is not { Raft.IsAbandoned: true };
 

@@ -15,7 +15,7 @@ internal static class DurableStateExemption
     /// <param name="plan">The plan of the run.</param>
     /// <param name="failure">The message of the liveness failure.</param>
     public static bool Applies(SimulatedWorld world, RunPlan plan, string failure) =>
-        world.Machine?.All.Any(books => Applies(world, plan, failure, books.Name)) == true;
+        world.Machine?.All.Any(machineChecker => Applies(world, plan, failure, machineChecker.Name)) == true;
 
     private static bool Applies(SimulatedWorld world, RunPlan plan, string failure, string machine)
     {

@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Excuses;
 internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
 {
     /// <summary>The maximum number of terms that may begin in the ten fault-free election timeouts. Votes may split repeatedly by chance.</summary>
-    private const int TermsAtPeaceMax = 12;
+    private const int FaultFreeTermsMax = 12;
 
     private const int SurplusSnapshotsMax = 2;
 
@@ -21,9 +21,9 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
 
     public AcceptedLossExemption Losses { get; } = new(world);
 
-    public DivergedStateExemption WrongStates { get; } = new(world);
+    public DivergedStateExemption DivergedStates { get; } = new(world);
 
-    public LivenessExemptions DeadEnds { get; } = new(world, plan);
+    public LivenessExemptions Liveness { get; } = new(world, plan);
 
     /// <summary>Records the exemption if it applies, and returns whether it does.</summary>
     public bool Take(Exemption exemption, bool applies)
@@ -34,7 +34,7 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
 
     /// <summary>Returns true if this many terms may begin while no fault is injected.</summary>
     public bool ExemptsElections(long terms) =>
-        terms <= TermsAtPeaceMax && (Take(Exemption.SlowDisk, DisksMayHang(plan)) || Take(Exemption.SlowLink, LinksMaySeemCut(plan)));
+        terms <= FaultFreeTermsMax && (Take(Exemption.SlowDisk, DisksMayHang(plan)) || Take(Exemption.SlowLink, LinksMaySeemCut(plan)));
 
     /// <summary>
     /// Returns true if a leader may count voters toward an entry that they have lost. It may count each such voter until it has been notified of that voter's

@@ -60,7 +60,7 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
     private bool HasNoSoundState =>
         Nodes.Where(node => node is { Node.Raft.Log.LastIndex: > 0, LacksData: false } && !AwaitsRecovery(node) && world.TakesPart(node) && world.Members.IsVoter(node.Id)
             && !IsTooFarBehind(node)).ToArray() is [_, ..] candidates
-        && Array.TrueForAll(candidates, node => node.HasLostValue && LacksWhatNoPeerHas(node));
+        && Array.TrueForAll(candidates, node => node.HasLostValue && HasUnrecoverableValue(node));
 
     private SimulatedNode[] Nodes => world.Nodes.ToArray();
 
@@ -69,7 +69,7 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
     /// <returns>A description of the exemption, or null if none applies.</returns>
     public string? Take(string failure) =>
         world.Exemptions.Take(Exemption.NoQuorumOfDisks, LacksQuorumOfDisks) ? "too few nodes can start to form a quorum"
-        : world.Exemptions.WrongStates.ExemptsUndecided() ? "a diverged state has spread, and the other nodes are not a quorum"
+        : world.Exemptions.DivergedStates.ExemptsUndecided() ? "a diverged state has spread, and the other nodes are not a quorum"
         : world.Exemptions.Take(Exemption.OnlyWitnessLeft, failure.StartsWith("LIVE no progress", StringComparison.Ordinal) && IsOnlyWitnessLeft)
             ? "the nodes that stored the last entries that a witness has seen are gone"
         : world.Exemptions.Take(Exemption.VotersWiped, AreTooManyVotersWiped || HaveAllLostTheirLogs)
@@ -83,11 +83,11 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
     /// Returns true if the leader is postponing this follower's repair. Only a full state transfer would repair the follower, which stores no entries during a
     /// transfer, and the quorum needs it while another voter is down. Meanwhile the follower stores every entry, but applies none.
     /// </summary>
-    public bool IsRepairPostponed(SimulatedNode node) => node is { IsLeader: false, HasLostValue: true } && LacksWhatNoPeerHas(node)
+    public bool IsRepairPostponed(SimulatedNode node) => node is { IsLeader: false, HasLostValue: true } && HasUnrecoverableValue(node)
         && world.Members.IsQuorum(voter => voter != node.Id) && !world.Members.IsQuorum(voter => voter != node.Id && world.TakesPart(Nodes[(int)voter.Value - 1]));
 
     /// <summary>Returns true if the node knows that it has lost a value that every other running member either does not have or has lost too.</summary>
-    private bool LacksWhatNoPeerHas(SimulatedNode node) => node.Pages!.Store.Lost.Any(
+    private bool HasUnrecoverableValue(SimulatedNode node) => node.Pages!.Store.Lost.Any(
         lost => !Nodes.Any(peer => peer != node && world.TakesPart(peer) && node.Node!.Raft.Membership.IsMember(peer.Id) && HasSoundCopy(peer, lost)));
 
     private static bool HasSoundCopy(SimulatedNode node, Row version) => node.Node?.Store?.Keys is { } keys

@@ -39,7 +39,7 @@ internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
         long number = ++_number;
         int length = (int)new RandomStreams(plan.Seed).Of(Concern.Hardship, 1, number).Between(plan.Workload.ValueLengthMax / 2, plan.Workload.ValueLengthMax);
         var put = new OperationStep(0, number, ClientFunction.Write, $"kept/{number}") { Value = $"{number}".PadRight(length, '.') };
-        ClientOperation done = Carry(put);
+        ClientOperation done = Execute(put);
         WasRejectedForSpace = done.Response == OperationOutcome.StorageFull;
         if (IsOk(done)) _acknowledged.Add((put.Key, put.Value, world.States.LastIndex));
         return IsOk(done);
@@ -54,12 +54,12 @@ internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
         client.Restart();
         for (int at = Count - 1; at >= 0; at -= 2)
         {
-            ClientOperation done = Carry(new OperationStep(client.Index, ++_number, ClientFunction.Delete, _acknowledged[at].Key));
+            ClientOperation done = Execute(new OperationStep(client.Index, ++_number, ClientFunction.Delete, _acknowledged[at].Key));
             if (done.Outcome != nameof(HistoryEventType.Fail)) _acknowledged.RemoveAt(at);
             if (!IsOk(done)) break;
         }
 
-        Carry(OperationStep.OfStore(client.Index, ++_number, StoreAction.CompactAll));
+        Execute(OperationStep.OfStore(client.Index, ++_number, StoreAction.CompactAll));
     }
 
     /// <summary>Stops expecting the values written after <paramref name="revision"/>, because the operator was warned that they will be lost.</summary>
@@ -90,9 +90,9 @@ internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
 
     private static bool IsOk(ClientOperation operation) => operation.Outcome == nameof(HistoryEventType.Ok);
 
-    private ClientOperation Read(string key, int node) => Carry(new OperationStep(0, ++_number, ClientFunction.Read, key) { Via = node });
+    private ClientOperation Read(string key, int node) => Execute(new OperationStep(0, ++_number, ClientFunction.Read, key) { Via = node });
 
-    private ClientOperation Carry(OperationStep step)
+    private ClientOperation Execute(OperationStep step)
     {
         SimulatedClient client = world.Clients[step.Client];
         client.Begin(step with { Timeout = Timeout });

@@ -82,7 +82,7 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
 
     private void RestoreMajority()
     {
-        SimulatedNode[] lacking = Array.FindAll(world.Nodes.ToArray(), node => HasFiles && node.HasPageAway);
+        SimulatedNode[] lacking = Array.FindAll(world.Nodes.ToArray(), node => HasFiles && node.HasMovedPage);
         foreach (SimulatedNode node in lacking) world.Restart(node, node.PutPageBack);
         if (lacking.Length > 0)
         {

@@ -76,15 +76,15 @@ internal sealed class LastingFaultRun
         bool serves = ServesAgain(progress, putsOwed: Has(LastingFault.FullDisks) ? Math.Max(1, filled / 8) : 1);
         if (_operator.HasDeclinedEmptyStore)
             return new Ending(RunVerdict.Unrecoverable, "files are permanently lost, and the operator was warned that accepting the loss would empty the store");
-        if (!serves) return NoWayOut("the cluster does not serve again with all its nodes");
+        if (!serves) return StuckEnding("the cluster does not serve again with all its nodes");
         if (_members.Down is { } down)
         {
-            if (_values.FindUnreadable() is { } unavailable) return NoWayOut($"{unavailable} cannot be read while {down.Id} is down");
+            if (_values.FindUnreadable() is { } unavailable) return StuckEnding($"{unavailable} cannot be read while {down.Id} is down");
             _members.BringBack();
-            if (!ServesAgain(progress, putsOwed: 1)) return NoWayOut($"{down.Id} does not catch up when it returns");
+            if (!ServesAgain(progress, putsOwed: 1)) return StuckEnding($"{down.Id} does not catch up when it returns");
         }
 
-        if (_values.FindUnreadable() is { } key) return NoWayOut($"{key} cannot be read");
+        if (_values.FindUnreadable() is { } key) return StuckEnding($"{key} cannot be read");
         if (_plan is { LastingFault: LastingFault.LostDisk, BackgroundFaultCount: 0 }
             && FindWaste(_world.HighestTerm() - term, follower!.BulkBytesReceived - received) is { } waste)
         {
@@ -117,7 +117,7 @@ internal sealed class LastingFaultRun
         if (Has(LastingFault.LostDisk)) _world.Empty(follower!);
         if (Has(LastingFault.SmallerDisk)) ShrinkDisk(follower!);
         if (Has(LastingFault.CorruptedState)) _members.CorruptOne();
-        if (Has(LastingFault.MissingPages)) MovePagesAway();
+        if (Has(LastingFault.MissingPages)) MovePagesOut();
         if (Has(LastingFault.FailingReads)) FailReads();
         Wait(Timeout);
     }
@@ -149,10 +149,10 @@ internal sealed class LastingFaultRun
         follower.Disk.CapacityBytes = _values.Bytes * _random.Between(6, 9) / 10;
     }
 
-    private void MovePagesAway()
+    private void MovePagesOut()
     {
         int spared = _random.Chance(0.75) ? -1 : (int)_random.Next(_plan.NodeCount);
-        foreach (SimulatedNode node in _world.Nodes) _world.Restart(node, node.Position == spared ? null : () => node.MovePageAway(_random.Next(int.MaxValue)));
+        foreach (SimulatedNode node in _world.Nodes) _world.Restart(node, node.Position == spared ? null : () => node.MovePageOut(_random.Next(int.MaxValue)));
         _operator.HasFiles = _random.Chance(0.7);
     }
 
@@ -242,5 +242,5 @@ internal sealed class LastingFaultRun
         _world.AdvanceTo(end);
     }
 
-    private Ending NoWayOut(string what) => Ending.StuckIf($"OUT {what} after {_plan.LastingFault}; the operator's actions: {_operator.Steps}. {Phases.Describe(_world)}");
+    private Ending StuckEnding(string what) => Ending.StuckIf($"OUT {what} after {_plan.LastingFault}; the operator's actions: {_operator.Steps}. {Phases.Describe(_world)}");
 }

@@ -17,7 +17,7 @@ namespace DEngine.Simulation.Hardships;
 internal sealed class QuorumProgressChecker(SimulatedWorld world, RunPlan plan, MemberFaults faults, TimeSpan limit)
 {
     private TimeSpan? _since;
-    private long _indexOwed;
+    private long _requiredIndex;
     private bool _hasWritten;
 
     public bool IsQuorumHealthy => (plan.LastingFault & (LastingFault.FullDisks | LastingFault.MissingPages)) == 0
@@ -28,14 +28,14 @@ internal sealed class QuorumProgressChecker(SimulatedWorld world, RunPlan plan, 
     public void OnWrite(bool isAcknowledged)
     {
         _hasWritten |= isAcknowledged;
-        SimulatedNode? lagging = Array.Find(world.Nodes.ToArray(), node => IsHealthy(node) && !(node.Node?.AppliedIndex >= _indexOwed));
+        SimulatedNode? lagging = Array.Find(world.Nodes.ToArray(), node => IsHealthy(node) && !(node.Node?.AppliedIndex >= _requiredIndex));
         if (_since is null || !world.BackgroundFaults.AreOver || !IsQuorumHealthy || (_hasWritten && lagging is null))
         {
-            (_since, _indexOwed, _hasWritten) = (world.Queue.Now, world.States.LastIndex, false);
+            (_since, _requiredIndex, _hasWritten) = (world.Queue.Now, world.States.LastIndex, false);
         }
         else if (world.Queue.Now - _since > limit)
         {
-            string failure = _hasWritten ? $"{lagging!.Id} has not applied entry {_indexOwed}" : "no write has succeeded";
+            string failure = _hasWritten ? $"{lagging!.Id} has not applied entry {_requiredIndex}" : "no write has succeeded";
             throw new ViolationException(
                 $"OUT {failure} within {limit.TotalSeconds:F3} s, although a quorum is healthy during {plan.LastingFault}: {Phases.Describe(world)}");
         }

@@ -48,7 +48,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
     {
         foreach (SimulatedClient client in world.Clients) client.SetGoal(0);
         if (world.Machine is null) return Ending.StuckIf("SLOW the run needs the setting \"own-machine yes\"");
-        if (!ComesToRest()) return Ending.StuckIf($"LIVE not at rest before the commands: {Phases.Describe(world)}");
+        if (!WaitUntilIdle()) return Ending.StuckIf($"LIVE not at rest before the commands: {Phases.Describe(world)}");
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Hardship, 6);
         SimulatedNode[] all = [.. world.Nodes.ToArray().Where(world.TakesPart)];
         SimulatedNode[] first = _traffic.Senders == Senders.All ? all : [all[random.Next(all.Length)]];
@@ -59,7 +59,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
         CheckBacklog((_traffic with { Senders = Senders.OthersJoin }).Promise.Backlog);
         SlowDown(_traffic.Senders == Senders.One ? first : all);
         CheckRecovery(first, rate);
-        if (!ComesToRest()) return Ending.StuckIf($"LIVE not at rest after slow commands: {Phases.Describe(world)}");
+        if (!WaitUntilIdle()) return Ending.StuckIf($"LIVE not at rest after slow commands: {Phases.Describe(world)}");
         if (plan.IsForming) SendBatchAfterSlowCommands(first[0]);
         CheckTerm();
         Phases.CompareDigests(world);
@@ -117,13 +117,13 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
     {
         world.CommandTime = TimeSpan.FromMilliseconds(5);
         for (int i = 0; i < 20; i++) Send(node, commands: 1);
-        ComesToRest();
+        WaitUntilIdle();
         world.CommandTime = null;
         Send(node, CommandBatch.CommandsMax);
-        ComesToRest();
+        WaitUntilIdle();
     }
 
-    private bool ComesToRest() => world.RunUntil(
+    private bool WaitUntilIdle() => world.RunUntil(
         world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => _inFlight.Sum() == 0 && world.LeaderOr(-1) >= 0 && Phases.AtRest(world));
 
     private void SendAndWait(SimulatedNode[] senders, int operationsMax)

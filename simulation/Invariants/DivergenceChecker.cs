@@ -10,19 +10,19 @@ namespace DEngine.Simulation.Invariants;
 internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
 {
     private readonly bool[] _wasWrong = new bool[nodeCount];
-    private bool _isToGoWrong;
+    private bool _willDiverge;
 
     public int WrongCount => _wasWrong.Count(wasWrong => wasWrong);
 
     public bool WasWrong(SimulatedNode node) => _wasWrong[node.Position];
 
     /// <summary>Records that a command is going to have a different effect on some node.</summary>
-    public void OnGoingWrong() => _isToGoWrong = true;
+    public void OnDiverging() => _willDiverge = true;
 
     /// <summary>Checks a node after it has processed an event.</summary>
-    public void Look(SimulatedNode node)
+    public void Observe(SimulatedNode node)
     {
-        if (_isToGoWrong && node.HasDiverged) _wasWrong[node.Position] = true;
+        if (_willDiverge && node.HasDiverged) _wasWrong[node.Position] = true;
         if (node.Node is { DoubtIndex: > 0 } running && running.Gate.Admits(Protocol.Messages.ReadConsistency.Eventual, node.Now))
             throw new ViolationException($"DIG {node.Id} shows its state to callers' threads although it differs from another node at entry {running.DoubtIndex}");
     }
@@ -30,7 +30,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     /// <summary>Called when a node finds that its digest differs from another node's. The node serves nothing until the mismatch is resolved.</summary>
     public void OnDigestMismatch(SimulatedNode node)
     {
-        if (!_isToGoWrong) throw new ViolationException($"DIG {node.Id} has an unresolved digest mismatch although nothing has gone wrong anywhere");
+        if (!_willDiverge) throw new ViolationException($"DIG {node.Id} has an unresolved digest mismatch although nothing has gone wrong anywhere");
     }
 
     /// <summary>Checks that a node that returns part of its state to a client has no unresolved digest mismatch.</summary>
@@ -50,7 +50,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     public void OnStopped(SimulatedNode node, string reason)
     {
         _wasWrong[node.Position] |= node.HasDiverged;
-        if (!node.HasDiverged && !cluster.Exemptions.WrongStates.ExemptsStop(node))
+        if (!node.HasDiverged && !cluster.Exemptions.DivergedStates.ExemptsStop(node))
             throw new ViolationException($"DIG {node.Id} stops although its state is correct: {reason}");
     }
 
@@ -64,7 +64,7 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node.Node is not { } running || HasUnresolvableMismatch(node)) continue;
-            if ((node.HasDiverged || running.DoubtIndex > 0) && cluster.Exemptions.WrongStates.ExemptsUndecided()) continue;
+            if ((node.HasDiverged || running.DoubtIndex > 0) && cluster.Exemptions.DivergedStates.ExemptsUndecided()) continue;
             if (node.HasDiverged) throw new ViolationException($"DIG {node.Id} continues with a diverged state, at entry {running.AppliedIndex}");
             if (running.DoubtIndex > 0)
                 throw new ViolationException($"DIG {node.Id} still has an unresolved digest mismatch at entry {running.DoubtIndex} although a majority is correct");

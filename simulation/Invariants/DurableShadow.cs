@@ -219,8 +219,8 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     /// </param>
     public void OnSnapshot(LogPosition last, bool isOwn)
     {
-        bool isBesideLog = _log.Count == 0 || last.Index < _first || (last.Index > LogEnd && last.Term >= _log[^1].Term);
-        if (!isBesideLog && !HoldsInLog(last))
+        bool isOutsideLog = _log.Count == 0 || last.Index < _first || (last.Index > LogEnd && last.Term >= _log[^1].Term);
+        if (!isOutsideLog && !HoldsInLog(last))
         {
             _contradicted = last;
             return;

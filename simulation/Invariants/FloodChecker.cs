@@ -36,7 +36,7 @@ internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
     public void Expect(int count) => _unexplained -= count;
 
     /// <summary>Checks the growth of the log after each event. A quiet period earns no credit for a later flood.</summary>
-    public void Look()
+    public void Observe()
     {
         if (world.States.LastIndex == _seen.Entries) return;
         (long Entries, long Causes, TimeSpan At) now = (world.States.LastIndex, Causes, world.Queue.Now);

@@ -20,7 +20,7 @@ namespace DEngine.Simulation.Invariants;
 internal sealed class LevelChecker(SafetyChecker checker)
 {
     private readonly Dictionary<LogPosition, FeatureLevel> _levels = [];
-    private readonly Dictionary<(NodeId Node, Incarnation Life), FeatureLevel> _programs = [];
+    private readonly Dictionary<(NodeId Node, Incarnation Life), FeatureLevel> _releases = [];
     private readonly HashSet<NodeId> _reported = [];
 
     /// <summary>The highest level of any entry, committed or not.</summary>
@@ -38,23 +38,23 @@ internal sealed class LevelChecker(SafetyChecker checker)
 
     public bool IsReported(SimulatedNode node) => _reported.Contains(node.Id);
 
-    public bool HasRunBelow(NodeId node, FeatureLevel level) => _programs.Any(program => program.Key.Node == node && program.Value < level);
+    public bool HasRunBelow(NodeId node, FeatureLevel level) => _releases.Any(program => program.Key.Node == node && program.Value < level);
 
-    public bool HasAnyRunBelow(FeatureLevel level) => _programs.Values.Any(known => known < level);
+    public bool HasAnyRunBelow(FeatureLevel level) => _releases.Values.Any(known => known < level);
 
     public void OnStarted(NodeId node, Incarnation incarnation, FeatureLevel known)
     {
-        _programs[(node, incarnation)] = known;
+        _releases[(node, incarnation)] = known;
         _reported.Remove(node);
     }
 
     public void OnStartRejected(SimulatedNode node, string message)
     {
         FeatureLevel needed = node.HasForeignDirectory ? FeatureLevel.Newest : Highest;
-        if (node.Program.Level >= needed || !message.Contains($"Install DEngine {needed}", StringComparison.Ordinal))
+        if (node.Release.Level >= needed || !message.Contains($"Install DEngine {needed}", StringComparison.Ordinal))
         {
             throw new ViolationException(
-                $"LVL {node.Id} supports level {node.Program.Level}, and its data needs at most {needed}, but it does not start: {message}");
+                $"LVL {node.Id} supports level {node.Release.Level}, and its data needs at most {needed}, but it does not start: {message}");
         }
         _reported.Add(node.Id);
     }
@@ -125,7 +125,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
         // Only the voters form a cluster, at the newest level that all of them support.
         bool isForming = checker.Formed is null && before == FeatureLevel.None;
         FeatureLevel common = members.Members.ToArray().Where(member => member.IsVoter || !isForming)
-            .Min(member => _programs.GetValueOrDefault((member.Id, member.Incarnation), FeatureLevel.First));
+            .Min(member => _releases.GetValueOrDefault((member.Id, member.Incarnation), FeatureLevel.First));
         if (isForming ? level != common : level > common)
             throw new ViolationException($"LVL {leader} sets level {level} with {entry.Position}, but the releases of {members} have level {common} in common");
     }

@@ -24,23 +24,23 @@ internal sealed class LimitsChecker(RunPlan plan)
     private const int RecordMarginBytes = 1024;
 
     private readonly Pace[] _paces = new Pace[plan.NodeCount];
-    private readonly RoundCountingPeriod[] _reigns = new RoundCountingPeriod[plan.NodeCount];
+    private readonly RoundCountingPeriod[] _periods = new RoundCountingPeriod[plan.NodeCount];
     private readonly long[] _roundsMax = [.. Enumerable.Range(0, plan.NodeCount).Select(position => RoundsMax(plan.OptionsOf(position).Raft))];
     private long _longestEntry;
 
     /// <summary>Checks a node after it has processed an event.</summary>
-    public void Look(Node node)
+    public void Observe(Node node)
     {
-        Hold(node, "write requests are pending", node.PendingWrites, RenewalReserve.With(plan.Node.PendingWritesMax));
-        if (node.PendingWrites > 1) Hold(node, "bytes of write requests are pending", node.PendingWriteBytes, RenewalReserve.With(plan.Node.PendingWriteBytesMax));
-        Hold(node, "read requests are pending", node.PendingReads, plan.Node.PendingReadsMax);
+        CheckLimit(node, "write requests are pending", node.PendingWrites, RenewalReserve.With(plan.Node.PendingWritesMax));
+        if (node.PendingWrites > 1) CheckLimit(node, "bytes of write requests are pending", node.PendingWriteBytes, RenewalReserve.With(plan.Node.PendingWriteBytesMax));
+        CheckLimit(node, "read requests are pending", node.PendingReads, plan.Node.PendingReadsMax);
         if (!node.Raft.IsLeader) return;
-        HoldRounds(node, ref _reigns[(int)node.Id.Value - 1]);
+        CheckRounds(node, ref _periods[(int)node.Id.Value - 1]);
         foreach (PeerProgress peer in node.Raft.Peers)
         {
-            Hold(node, "messages are in flight to a peer", peer.Inflight.Count, plan.Node.Raft.InflightMessagesMax);
-            if (peer.Inflight.Count == 0) Hold(node, "bytes are counted as in flight to a peer without any message", Math.Abs(peer.Inflight.Bytes), 0);
-            if (peer.Transfer is { } transfer) Hold(node, "bytes of a snapshot are in flight to a peer", transfer.Next - transfer.Confirmed, Window);
+            CheckLimit(node, "messages are in flight to a peer", peer.Inflight.Count, plan.Node.Raft.InflightMessagesMax);
+            if (peer.Inflight.Count == 0) CheckLimit(node, "bytes are counted as in flight to a peer without any message", Math.Abs(peer.Inflight.Bytes), 0);
+            if (peer.Transfer is { } transfer) CheckLimit(node, "bytes of a snapshot are in flight to a peer", transfer.Next - transfer.Confirmed, Window);
         }
     }
 
@@ -48,7 +48,7 @@ internal sealed class LimitsChecker(RunPlan plan)
     public void OnPass(Node node)
     {
         long writes = node.Raft.LastTicket - node.Raft.DurableTicket;
-        Hold(node, "promises wait for the disk", node.HeldPromises, PromisesMax * (plan.NodeCount - 1) * writes);
+        CheckLimit(node, "promises wait for the disk", node.HeldPromises, PromisesMax * (plan.NodeCount - 1) * writes);
     }
 
     /// <summary>Checks the size of one write to the log, and of the buffers that the log retains afterwards.</summary>
@@ -58,11 +58,11 @@ internal sealed class LimitsChecker(RunPlan plan)
         foreach (Entry fill in write.Fills) bytes += fill.Size;
         foreach (ref readonly Entry entry in write.Entries) bytes += entry.Size;
         foreach (ref readonly Entry entry in write.Entries) _longestEntry = Math.Max(_longestEntry, entry.Size);
-        if (write.Fills.Count + write.EntryCount > 1) Hold(node, "bytes of entries are in one write", bytes, plan.Disk.WriteBytesMax);
+        if (write.Fills.Count + write.EntryCount > 1) CheckLimit(node, "bytes of entries are in one write", bytes, plan.Disk.WriteBytesMax);
 
         // A write reserves more space than it uses, for note records that it may need.
         (int used, int kept) = log.BufferBytes;
-        if (used > 0 && used <= plan.Disk.KeptBytesMax / 2) Hold(node, "bytes are kept after a short write", kept, plan.Disk.KeptBytesMax);
+        if (used > 0 && used <= plan.Disk.KeptBytesMax / 2) CheckLimit(node, "bytes are kept after a short write", kept, plan.Disk.KeptBytesMax);
     }
 
     /// <summary>
@@ -70,14 +70,14 @@ internal sealed class LimitsChecker(RunPlan plan)
     /// meantime.
     /// </summary>
     public void OnLogScrubbed(NodeId node, long bytes) =>
-        Hold(node, "bytes of the log are scrubbed in one step", bytes, plan.Disk.Scrub!.PieceBytes + _longestEntry + RecordMarginBytes);
+        CheckLimit(node, "bytes of the log are scrubbed in one step", bytes, plan.Disk.Scrub!.PieceBytes + _longestEntry + RecordMarginBytes);
 
     /// <summary>Checks an append request that a leader sends.</summary>
     public void OnAppend(Node node, NodeId target, in AppendRequest request, ReadOnlySpan<Entry> entries)
     {
-        Hold(node, "entries are in one message", request.EntryCount, plan.Node.Raft.AppendEntriesMax);
+        CheckLimit(node, "entries are in one message", request.EntryCount, plan.Node.Raft.AppendEntriesMax);
         OnEntries(node, entries);
-        if (!entries.IsEmpty && node.Raft.ProgressOf(target) is { State: ReplicationState.Replicate, IsWitness: false } piped) HoldWindow(node, piped, entries);
+        if (!entries.IsEmpty && node.Raft.ProgressOf(target) is { State: ReplicationState.Replicate, IsWitness: false } piped) CheckWindow(node, piped, entries);
     }
 
     /// <summary>Checks the size of the entries that a node sends, either as the leader or to repair a gap in a peer's log.</summary>
@@ -85,11 +85,11 @@ internal sealed class LimitsChecker(RunPlan plan)
     {
         long bytes = 0;
         foreach (ref readonly Entry entry in entries) bytes += entry.Size;
-        if (entries.Length > 1) Hold(node, "bytes of entries are in one message", bytes, plan.Node.Raft.AppendBytesMax);
+        if (entries.Length > 1) CheckLimit(node, "bytes of entries are in one message", bytes, plan.Node.Raft.AppendBytesMax);
     }
 
     /// <summary>Checks the size of a snapshot chunk that a leader sends.</summary>
-    public void OnChunk(Node node, int bytes) => Hold(node, "bytes of a snapshot are in one message", bytes, plan.Node.Snapshots.ChunkBytes);
+    public void OnChunk(Node node, int bytes) => CheckLimit(node, "bytes of a snapshot are in one message", bytes, plan.Node.Snapshots.ChunkBytes);
 
     /// <summary>
     /// Checks the transfer rate when a leader requests a snapshot chunk from its disk. The rate is checked here, because a disk that was hanging returns many
@@ -118,33 +118,33 @@ internal sealed class LimitsChecker(RunPlan plan)
     private static long RoundsMax(RaftOptions options) => 40 * (2 + (long)(options.ElectionTimeoutMax / options.HeartbeatInterval));
 
     /// <summary>Checks that the last message of a pass is counted as in flight, and that the window had space before it was sent.</summary>
-    private void HoldWindow(Node node, PeerProgress peer, ReadOnlySpan<Entry> entries)
+    private void CheckWindow(Node node, PeerProgress peer, ReadOnlySpan<Entry> entries)
     {
         if (entries[^1].Index != peer.Next - 1 || entries[^1].Index <= peer.Match) return;
         long bytes = 0;
         foreach (ref readonly Entry entry in entries) bytes += entry.Size;
-        Hold(node, "bytes of entries are sent to a peer beyond those counted as in flight", bytes - peer.Inflight.Bytes, 0);
-        Hold(node, "bytes are already in flight to a peer when a message is sent", peer.Inflight.Bytes - bytes, plan.Node.Raft.InflightBytesMax - 1);
+        CheckLimit(node, "bytes of entries are sent to a peer beyond those counted as in flight", bytes - peer.Inflight.Bytes, 0);
+        CheckLimit(node, "bytes are already in flight to a peer when a message is sent", peer.Inflight.Bytes - bytes, plan.Node.Raft.InflightBytesMax - 1);
     }
 
     /// <summary>Checks the number of rounds that wait for confirmation.</summary>
-    private void HoldRounds(Node node, ref RoundCountingPeriod reign)
+    private void CheckRounds(Node node, ref RoundCountingPeriod period)
     {
         RaftNode raft = node.Raft;
-        if (reign.Node != node || reign.Term != raft.Term || reign.Membership != raft.MembershipIndex)
-            reign = new RoundCountingPeriod(node, raft.Term, raft.MembershipIndex, raft.Round);
+        if (period.Node != node || period.Term != raft.Term || period.Membership != raft.MembershipIndex)
+            period = new RoundCountingPeriod(node, raft.Term, raft.MembershipIndex, raft.Round);
         long max = _roundsMax[(int)node.Id.Value - 1];
-        if (raft.Round - reign.Confirmed <= max) return;
-        reign = reign with { Confirmed = Math.Max(raft.ConfirmedRound, reign.Confirmed) };
-        Hold(node, "rounds wait for a quorum", raft.Round - reign.Confirmed, max);
+        if (raft.Round - period.Confirmed <= max) return;
+        period = period with { Confirmed = Math.Max(raft.ConfirmedRound, period.Confirmed) };
+        CheckLimit(node, "rounds wait for a quorum", raft.Round - period.Confirmed, max);
     }
 
     /// <summary>The maximum number of snapshot bytes in flight to one peer. A chunk is sent as long as the window has any space left.</summary>
     private long Window => plan.Node.Snapshots.WindowBytes + plan.Node.Snapshots.ChunkBytes - 1;
 
-    private static void Hold(Node node, string what, long count, long max) => Hold(node.Id, what, count, max);
+    private static void CheckLimit(Node node, string what, long count, long max) => CheckLimit(node.Id, what, count, max);
 
-    private static void Hold(NodeId node, string what, long count, long max)
+    private static void CheckLimit(NodeId node, string what, long count, long max)
     {
         if (count > max) throw new ViolationException($"LIM at {node} {count} {what}; {max} are allowed");
     }

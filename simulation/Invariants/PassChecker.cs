@@ -13,7 +13,7 @@ internal sealed class PassChecker(RunPlan plan)
     /// The allowance for what an idle node does in addition to heartbeats: digest comparisons, elections of nodes that cannot win, and requests to peers that
     /// do not respond.
     /// </summary>
-    private const int Besides = 40;
+    private const int IdleAllowance = 40;
 
     private readonly State[] _states = new State[plan.NodeCount];
 
@@ -55,7 +55,7 @@ internal sealed class PassChecker(RunPlan plan)
     public string FindBusy(TimeSpan time)
     {
         double beats = 1 + (time / plan.Node.Raft.HeartbeatInterval) + (time / plan.Node.DigestInterval);
-        long framesMax = (long)(beats * plan.NodeCount * 12) + (Besides * plan.NodeCount);
+        long framesMax = (long)(beats * plan.NodeCount * 12) + (IdleAllowance * plan.NodeCount);
         long passesMax = framesMax * 2;
         for (int i = 0; i < _states.Length; i++)
         {

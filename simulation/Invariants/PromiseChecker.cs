@@ -131,11 +131,11 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         private void OnVoteRequest(in VoteRequest message)
         {
             Count("asks for votes", message.Term);
-            Owe(_disk.HardState.Term > message.Term || _disk.HardState == new HardState(message.Term, node.Id), "asks for votes", message.Term);
+            CheckPromise(_disk.HardState.Term > message.Term || _disk.HardState == new HardState(message.Term, node.Id), "asks for votes", message.Term);
 
             // If that entry has been truncated in the meantime, the node is a follower by now, and counts no votes.
             if (message.LastLog != LogPosition.Origin && node.Raft.Log.Contains(message.LastLog))
-                Owe(_disk.Holds(message.LastLog), $"asks for votes with a log up to {message.LastLog}", message.Term);
+                CheckPromise(_disk.Holds(message.LastLog), $"asks for votes with a log up to {message.LastLog}", message.Term);
             if (!node.Raft.Membership.IsInitial) owner._formed.Add((message.Candidate, message.Term));
             owner.OnVote(node, message.Term, node.Id, message.Candidate);
 
@@ -155,7 +155,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         {
             if (!message.Granted) return;
             Count($"votes for {target}", message.Term);
-            Owe(_disk.HardState.Term > message.Term || _disk.HardState == new HardState(message.Term, target), $"votes for {target}", message.Term);
+            CheckPromise(_disk.HardState.Term > message.Term || _disk.HardState == new HardState(message.Term, target), $"votes for {target}", message.Term);
             owner.OnVote(node, message.Term, target, message.Candidate);
             owner._granted.Add((node.Id, node.Raft.Identity, message.Term, message.Candidate));
             owner._granted.Add((node.Id, NodeIdentity.None, message.Term, message.Candidate));
@@ -164,15 +164,15 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         private void OnAppendAccepted(in AppendAccepted message)
         {
             if (message.Recovery == 0) Count("acknowledges entries", message.Term);
-            Owe(_disk.HardState.Term >= message.Term, "acknowledges entries", message.Term);
+            CheckPromise(_disk.HardState.Term >= message.Term, "acknowledges entries", message.Term);
             if (message.Match.Index == 0 || message.Term != node.Raft.Term) return;
-            if (!_disk.Holds(message.Match)) Owe(isHeld: false, $"acknowledges entries up to {message.Match}", message.Term);
+            if (!_disk.Holds(message.Match)) CheckPromise(isHeld: false, $"acknowledges entries up to {message.Match}", message.Term);
         }
 
         private void OnHeartbeatResponse(in HeartbeatResponse message)
         {
             if (message.Round > 0) Count("confirms a leader", message.Term);
-            Owe(_disk.HardState.Term >= message.Term, "confirms a leader", message.Term);
+            CheckPromise(_disk.HardState.Term >= message.Term, "confirms a leader", message.Term);
         }
 
         private void OnSnapshotChunk(in SnapshotChunk message, ReadOnlySpan<byte> bytes)
@@ -208,7 +208,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
                 throw new ViolationException($"REC {node.Id} {promise} in term {term}, although it has lost entries that it acknowledged");
         }
 
-        private void Owe(bool isHeld, string promise, long term)
+        private void CheckPromise(bool isHeld, string promise, long term)
         {
             if (!isHeld)
                 throw new ViolationException($"PRM {node.Id} {promise} in term {term}, but its disk holds {_disk.HardState} and {_disk.LastIndex} entries");

@@ -8,7 +8,7 @@ internal sealed class TenureChecker
     private long _term;
     private TimeSpan _until;
 
-    public void Look(SimulatedNode node, TimeSpan now)
+    public void Observe(SimulatedNode node, TimeSpan now)
     {
         if (node.Node is not { Raft: var raft } || raft.TenureUntil(node.Now) is not { } until) return;
         if (raft.Term < _term || (raft.Term > _term && now < _until))

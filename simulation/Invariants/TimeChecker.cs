@@ -23,7 +23,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
 
     private readonly Dictionary<LogPosition, Written> _entries = [];
     private readonly Dictionary<(long Index, TimeSpan Stamp), TimeSpan> _commandTimes = [];
-    private readonly Dictionary<long, LeadershipTerm> _reigns = [];
+    private readonly Dictionary<long, LeadershipTerm> _leadershipTerms = [];
     private readonly ReceivedHeartbeat[] _heartbeats = new ReceivedHeartbeat[plan.NodeCount];
 
     /// <summary>For each election term and candidate, the earliest of the last heartbeats that the candidate's voters had received.</summary>
@@ -35,7 +35,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
     /// <summary>Checks a node after an input or a pass.</summary>
     /// <param name="node">A running node.</param>
     /// <param name="at">The true time at which the node read its clock.</param>
-    public void Look(SimulatedNode node, TimeSpan at)
+    public void Observe(SimulatedNode node, TimeSpan at)
     {
         RaftNode raft = node.Node!.Raft;
         if (raft.IsLeader) CheckLeadershipTerm(node, raft, at);
@@ -47,15 +47,15 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
 
     private void CheckLeadershipTerm(SimulatedNode node, RaftNode raft, TimeSpan at)
     {
-        if (!_reigns.TryGetValue(raft.Term, out LeadershipTerm? reign) || reign.Leader != (node.Position, node.IncarnationNumber))
+        if (!_leadershipTerms.TryGetValue(raft.Term, out LeadershipTerm? leadership) || leadership.Leader != (node.Position, node.IncarnationNumber))
         {
             long first = raft.Log.LastIndex;
             while (first > raft.Log.FirstIndex && raft.Log[first - 1].Term == raft.Term) first--;
-            _reigns[raft.Term] = reign = new LeadershipTerm((node.Position, node.IncarnationNumber), raft.Log[first].Stamp.Time, at) { NextIndex = first };
+            _leadershipTerms[raft.Term] = leadership = new LeadershipTerm((node.Position, node.IncarnationNumber), raft.Log[first].Stamp.Time, at) { NextIndex = first };
         }
 
-        reign.RoundStarts.TryAdd(raft.Round, at);
-        for (; reign.NextIndex <= raft.Log.LastIndex; reign.NextIndex++) CheckEntry(node, raft.Log[reign.NextIndex], at);
+        leadership.RoundStarts.TryAdd(raft.Round, at);
+        for (; leadership.NextIndex <= raft.Log.LastIndex; leadership.NextIndex++) CheckEntry(node, raft.Log[leadership.NextIndex], at);
     }
 
     /// <summary>Records a heartbeat that a node has processed.</summary>
@@ -64,7 +64,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         RaftNode raft = node.Node!.Raft;
         bool isFollowed = raft.Term == heartbeat.Term && raft.Log.Last.Term == heartbeat.Term && raft.Membership.Level >= FeatureLevel.Fourth;
         if (!isFollowed || heartbeat.Time == TimeSpan.Zero || heartbeat.Round == 0) return;
-        if (_reigns.TryGetValue(heartbeat.Term, out LeadershipTerm? reign) && reign.RoundStarts.TryGetValue(heartbeat.Round, out TimeSpan sentAt))
+        if (_leadershipTerms.TryGetValue(heartbeat.Term, out LeadershipTerm? leadership) && leadership.RoundStarts.TryGetValue(heartbeat.Round, out TimeSpan sentAt))
             _heartbeats[node.Position] = new ReceivedHeartbeat(node.IncarnationNumber, heartbeat.Term, sentAt);
     }
 
@@ -105,7 +105,7 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         ReceivedHeartbeat own = LastHeartbeatOf(leader, previousTerm), voted = _votes.GetValueOrDefault((first.Term, leader.Id));
         ReceivedHeartbeat lastHeartbeat = voted.Term == previousTerm && voted.SentAt > own.SentAt ? voted : own;
         if (lastHeartbeat.Term == 0) return;
-        LeadershipTerm before = _reigns[previousTerm];
+        LeadershipTerm before = _leadershipTerms[previousTerm];
         TimeSpan lost = before.FirstStamp + ((lastHeartbeat.SentAt - before.BeganAt) * (1 - plan.Clocks.Drift)) - first.Stamp.Time;
         if (lost.TotalMilliseconds > RoundingMs && first.Stamp.Time < EntryStamp.TimeMax && !world.HasClockFault)
         {

@@ -37,7 +37,7 @@ public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCo
     internal bool IsQuery { get; init; }
 
     /// <summary>The simulated external system that the service calls.</summary>
-    internal ExternalSystem? Outside { get; init; }
+    internal ExternalSystem? ExternalSystem { get; init; }
 
     /// <summary>Compares the context, command, reply and state with those of another instance. Events and timers are not compared.</summary>
     public bool Equals(Applied<TState, TCommand, TReply>? other) =>

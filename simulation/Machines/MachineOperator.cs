@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Machines;
 /// A simulated operator who follows docs/guides/releases.md: it raises the version, skips a command that fails on every node, and adopts a state. It adopts a
 /// state only if no member could help, so a replica that fails to recover by itself is noticed.
 /// </summary>
-internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateMachineChecker books)
+internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateMachineChecker machineChecker)
 {
     private readonly TimeSpan _pause = plan.Node.Raft.ElectionTimeoutMax;
     private TimeSpan _nextAt;
@@ -20,7 +20,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
     private TimeSpan? _raisableSince;
     private int _adoptions;
 
-    public string MachineName => books.Name;
+    public string MachineName => machineChecker.Name;
 
     /// <summary>Whether the operator has requested a skip or an adoption.</summary>
     public bool HasOverruled { get; private set; }
@@ -29,7 +29,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
     /// Whether a version upgrade should wait for work to be in progress, where it is most likely to cause trouble. The operator waits briefly for a pending
     /// call or, in a service without calls, for a timer.
     /// </summary>
-    private bool AwaitsWork => books.Own.IsService && !world.IsSettled && (books.Own.Responders.IsEmpty ? books.Data.Timers.Count : books.Data.PendingCalls.Count) == 0;
+    private bool AwaitsWork => machineChecker.Own.IsService && !world.IsSettled && (machineChecker.Own.Responders.IsEmpty ? machineChecker.Data.Timers.Count : machineChecker.Data.PendingCalls.Count) == 0;
 
     /// <summary>Returns the admin command to send to the leader now, or null if there is none.</summary>
     public MachineControl? Decide(SimulatedNode leader)
@@ -41,11 +41,11 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
 
         // An unreachable member may still be recorded as halted on an entry that has since been skipped.
         bool NeedsSkip(MachineFault fault) =>
-            fault.Kind == HaltKind.Command && books.IsPoison(fault.Index) && !record.Skipped.Contains(fault.Index) && fault.Index > record.Comparison.AgreedIndex;
+            fault.Kind == HaltKind.Command && machineChecker.IsPoison(fault.Index) && !record.Skipped.Contains(fault.Index) && fault.Index > record.Comparison.AgreedIndex;
         if (record.Halts.Values.FirstOrDefault(halt => NeedsSkip(halt.Fault)) is { } poisoned)
         {
             HasOverruled = true;
-            return new MachineControl.Skip(books.Name, poisoned.Fault.Index);
+            return new MachineControl.Skip(machineChecker.Name, poisoned.Fault.Index);
         }
 
         // A leader whose durable replica has halted sends no snapshot, so a member that needs one can never offer a current state.
@@ -61,10 +61,10 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
         if (now - _helplessSince > 6 * _pause && members.Length > 0)
         {
             (_helplessSince, HasOverruled) = (null, true);
-            return new MachineControl.Adopt(books.Name, members[_adoptions++ % members.Length].Id);
+            return new MachineControl.Adopt(machineChecker.Name, members[_adoptions++ % members.Length].Id);
         }
 
-        int Announced(NodeId member) => manager.Set.Registry.CodeOf(member, books.Name)?.Version ?? 0;
+        int Announced(NodeId member) => manager.Set.Registry.CodeOf(member, machineChecker.Name)?.Version ?? 0;
         bool isDue = leader.Node.Raft.Membership.Members.ToArray().All(member => member.IsWitness || Announced(member.Id) > record.Code.Version);
 
         _raisableSince = isDue ? _raisableSince ?? now : null;
@@ -75,7 +75,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
         }
 
         // While faults are injected, the operator also requests upgrades too early, and those must be rejected.
-        return isDue || (!world.IsSettled && now.Ticks / _pause.Ticks % 4 == 0) ? new MachineControl.Raise(books.Name) : null;
+        return isDue || (!world.IsSettled && now.Ticks / _pause.Ticks % 4 == 0) ? new MachineControl.Raise(machineChecker.Name) : null;
     }
 
     /// <summary>Whether a node's state machines run, and the node has nothing more to find out or report about them.</summary>
@@ -109,7 +109,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
             && !(node.IsLeader && replica.Record.Comparison is var comparison
                 && (comparison.AreRepliesUnchecked || (comparison.IsStateUnchecked && replica.HasShape))));
 
-    private Replica? ReplicaOn(SimulatedNode node) => node.Node?.Machines?.Set.Find(books.Name);
+    private Replica? ReplicaOn(SimulatedNode node) => node.Node?.Machines?.Set.Find(machineChecker.Name);
 
     private bool IsLinked(SimulatedNode one, SimulatedNode other) =>
         one == other || (!world.Network.IsCut(one.Position, other.Position) && !world.Network.IsCut(other.Position, one.Position));

@@ -150,7 +150,7 @@ public sealed class MachineSimulation
                 CallKey = applied.Kept is { IsTimer: false } result ? result.Key : null,
                 Outcome = applied.Kept?.Outcome,
                 PendingCalls = [.. ((IServiceHolder)applied.State).Service.Applied.PendingCalls.All.Select(call => call.Id.Key)],
-                Effects = applied.Outside!.Effects,
+                Effects = applied.ExternalSystem!.Effects,
             };
     }
 

@@ -26,8 +26,8 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
 
     private const byte NewCommand = (byte)'N';
 
-    private LocalFault _mishap;
-    private int _commandsToMishap;
+    private LocalFault _fault;
+    private int _commandsUntilFault;
 
     /// <summary>The variant in which nodes are upgraded and rolled back, and the state machine has no other faults.</summary>
     public static MachineDefinition Releases { get; } = new(() => new Meter(2), dice => [Generate(dice)], () => Check) { CreateOld = () => new Meter(1) };
@@ -41,7 +41,7 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
     /// <param name="allDiffer">
     /// Whether every process diverges at a command that it picks independently, so that no majority agrees and an operator has to adopt a state.
     /// </param>
-    public void Arm(ref DeterministicRandom random, bool allDiffer) => (_mishap, _commandsToMishap) =
+    public void Arm(ref DeterministicRandom random, bool allDiffer) => (_fault, _commandsUntilFault) =
         (allDiffer ? LocalFault.WrongReply : random.Chance(0.5) ? (LocalFault)(1 + random.Next(4)) : LocalFault.None, 1 + (int)random.Next(allDiffer ? 5 : 20));
 
     public override IStateMachine With(MachineForms forms) => new Meter(version, forms);
@@ -59,7 +59,7 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
         ulong correction = version >= 2 && context.Version >= 2 ? 7UL : 0;
         foreach (byte value in command) Current.Sum = (Current.Sum * 31) + value + correction + (ulong)context.Time.Ticks;
         if (context.BatchPosition > 0) Current.Sum += (ulong)context.NextRandom(int.MaxValue);
-        LocalFault mishap = context.Level >= FeatureLevel.Second && --_commandsToMishap == 0 ? _mishap : LocalFault.None;
+        LocalFault mishap = context.Level >= FeatureLevel.Second && --_commandsUntilFault == 0 ? _fault : LocalFault.None;
         if (mishap == LocalFault.Throws || IsPoison(context, command)) throw new InvalidOperationException("The meter is broken.");
         Current.IsTainted |= mishap is LocalFault.WrongReply or LocalFault.WrongState;
         if (mishap == LocalFault.WrongReply) Current.Sum++;
@@ -68,8 +68,8 @@ internal sealed class Meter(int version, MachineForms forms = default) : CustomM
 
     public override IStateCapture Capture()
     {
-        bool fails = _mishap == LocalFault.CannotSave && _commandsToMishap <= 0;
-        if (fails) _mishap = LocalFault.None;
+        bool fails = _fault == LocalFault.CannotSave && _commandsUntilFault <= 0;
+        if (fails) _fault = LocalFault.None;
         return Capture(fails);
     }
 

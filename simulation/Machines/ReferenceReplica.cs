@@ -206,7 +206,7 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
     private Applied<IStateMachine, byte[], byte[]> Describe(in ApplyContext context, byte[] command, byte[] reply) => new(context, command, reply, machine)
     {
         Timers = Data.Timers.Count == 0 ? [] : new TimerList(Data.Timers, _service!, ServiceTime.Of(context)),
-        Outside = outside,
+        ExternalSystem = outside,
     };
 
     private void Check(Applied<IStateMachine, byte[], byte[]> applied)

@@ -82,7 +82,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     /// <summary>Whether the cluster was started from a backup of another cluster.</summary>
     public bool IsRestored { get; private set; }
 
-    public ExternalSystem Outside { get; private set; } = new(own);
+    public ExternalSystem ExternalSystem { get; private set; } = new(own);
 
     /// <summary>The timers and calls that are pending on the current branch.</summary>
     public ServiceData Data => _replicas.GetValueOrDefault(branches.Current)?.Data ?? ServiceData.Blank;
@@ -142,7 +142,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     /// </summary>
     public void Inherit(StateMachineChecker old)
     {
-        (Clock, _keys, Backlog, Outside) = (old.Clock, old._keys, old.Backlog, old.Outside.Copy());
+        (Clock, _keys, Backlog, ExternalSystem) = (old.Clock, old._keys, old.Backlog, old.ExternalSystem.Copy());
         IsRestored = true;
         Deliveries.Inherit(old.Deliveries);
         Reader.Inherit(old.Reader);
@@ -335,7 +335,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     private ReferenceReplica ReplicaOf(CommittedStates branch)
     {
         if (_replicas.TryGetValue(branch, out ReferenceReplica? replica)) return replica;
-        _replicas.Add(branch, replica = new ReferenceReplica(Create(), own.CreateModel(), _keys, Outside));
+        _replicas.Add(branch, replica = new ReferenceReplica(Create(), own.CreateModel(), _keys, ExternalSystem));
         foreach (LogPosition position in branch.Positions.Where(_steps.ContainsKey)) _ = replica.Take(_steps[position]);
         return replica;
     }

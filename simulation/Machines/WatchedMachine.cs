@@ -16,19 +16,19 @@ namespace DEngine.Simulation.Machines;
 [SuppressMessage("Design", "CA1001", Justification = "Simulated state machines hold only memory.")]
 internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
 {
-    private readonly StateMachineChecker _books;
+    private readonly StateMachineChecker _machineChecker;
     private readonly IStateMachine _store;
     private readonly WatchedReplica[] _watched;
     private long _published;
 
-    public WatchedMachine(NodeId node, IStateMachine store, StateMachineChecker books, params WatchedReplica[] watched)
-        : this(node, store, books, [.. watched.Select(replica => replica.Code), .. UncheckedPartnerOf(books)], watched)
+    public WatchedMachine(NodeId node, IStateMachine store, StateMachineChecker machineChecker, params WatchedReplica[] watched)
+        : this(node, store, machineChecker, [.. watched.Select(replica => replica.Code), .. UncheckedPartnerOf(machineChecker)], watched)
     {
     }
 
-    private WatchedMachine(NodeId node, IStateMachine store, StateMachineChecker books, NamedStateMachine[] machines, WatchedReplica[] watched)
+    private WatchedMachine(NodeId node, IStateMachine store, StateMachineChecker machineChecker, NamedStateMachine[] machines, WatchedReplica[] watched)
     {
-        (_store, _books, _watched) = (store, books, watched);
+        (_store, _machineChecker, _watched) = (store, machineChecker, watched);
 
         // Every second node has an additional state machine, which is never used (U2).
         Set = new StateMachineSet(store, node.Value % 2 == 0 ? [.. machines, new NamedStateMachine("unused", new Ledger())] : machines);
@@ -39,19 +39,19 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
 
     public StateMachineSet Set { get; }
 
-    public TimeSpan? SkippedTime => _watched.Length > 0 && !_books.MayRunTimersAndCalls ? null : _books.Clock.SkippedBefore(_published + 1);
+    public TimeSpan? SkippedTime => _watched.Length > 0 && !_machineChecker.MayRunTimersAndCalls ? null : _machineChecker.Clock.SkippedBefore(_published + 1);
 
     /// <summary>Returns the state machines without checks, for a tool that works on entries which need not be committed.</summary>
-    public static IStateMachine Unwatched(IStateMachine store, StateMachineChecker? books)
+    public static IStateMachine Unwatched(IStateMachine store, StateMachineChecker? machineChecker)
     {
-        if (books is null) return store;
-        IEnumerable<NamedStateMachine> machines = books.All.Select(each => new NamedStateMachine(each.Name, each.Create(), new SilentObserver()));
-        return new WatchedMachine(new NodeId(1), store, books, [.. machines, .. UncheckedPartnerOf(books)], []);
+        if (machineChecker is null) return store;
+        IEnumerable<NamedStateMachine> machines = machineChecker.All.Select(each => new NamedStateMachine(each.Name, each.Create(), new SilentObserver()));
+        return new WatchedMachine(new NodeId(1), store, machineChecker, [.. machines, .. UncheckedPartnerOf(machineChecker)], []);
     }
 
     /// <summary>Like <see cref="Unwatched"/>, but for a tool that lacks the application's code, as the standalone server does.</summary>
-    public static IStateMachine WithoutCode(IStateMachine store, StateMachineChecker books) =>
-        new WatchedMachine(new NodeId(1), store, books, [new NamedStateMachine("other", new Ledger())], []);
+    public static IStateMachine WithoutCode(IStateMachine store, StateMachineChecker machineChecker) =>
+        new WatchedMachine(new NodeId(1), store, machineChecker, [new NamedStateMachine("other", new Ledger())], []);
 
     public bool CanApply(ReadOnlySpan<byte> command) => Set.CanApply(command);
 
@@ -66,7 +66,7 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
         if (control is MachineControl.Adopt adopt) target?.OnAdopting(adopt.Node);
 
         if (control is not (null or MachineControl.Raise)) Set.Apply(context, command, reply);
-        else if (target is null) Set.Apply(name == MachineDefinition.Name ? _books.Clock.Shift(context) : context, command, reply);
+        else if (target is null) Set.Apply(name == MachineDefinition.Name ? _machineChecker.Clock.Shift(context) : context, command, reply);
         else if (control is null) target.Apply(kind, context, command, NamePrefix.After(named).ToArray(), reply);
         else target.Raise(context, command, reply);
     }
@@ -75,7 +75,7 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
     {
         foreach (WatchedReplica replica in _watched) replica.OnPublishing(appliedIndex);
         Set.Publish(_published = appliedIndex);
-        Set.TimeAhead = _books.Clock.SkippedBefore(appliedIndex + 1);
+        Set.TimeAhead = _machineChecker.Clock.SkippedBefore(appliedIndex + 1);
         foreach (WatchedReplica replica in _watched) replica.OnPublished();
     }
 
@@ -93,10 +93,10 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
     }
 
     /// <summary>A halted replica has an outdated state, so in a run that allows halts only <see cref="StateMachineChecker"/> compares the state machines.</summary>
-    public ulong ComputeDigest() => _books.MayHalt && _watched.Length > 0 ? _store.ComputeDigest() : Set.ComputeDigest();
+    public ulong ComputeDigest() => _machineChecker.MayHalt && _watched.Length > 0 ? _store.ComputeDigest() : Set.ComputeDigest();
 
-    private static NamedStateMachine[] UncheckedPartnerOf(StateMachineChecker books) =>
-        books.Own.CreatePartner is { } create ? [new NamedStateMachine(MachineDefinition.PartnerName, create())] : [];
+    private static NamedStateMachine[] UncheckedPartnerOf(StateMachineChecker machineChecker) =>
+        machineChecker.Own.CreatePartner is { } create ? [new NamedStateMachine(MachineDefinition.PartnerName, create())] : [];
 
     /// <summary>A session keeps the message of a command's exception only if the state machine has an observer, as it does on every node.</summary>
     private sealed class SilentObserver : IStateMachineObserver

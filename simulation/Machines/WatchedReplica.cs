@@ -14,7 +14,7 @@ namespace DEngine.Simulation.Machines;
 internal sealed class WatchedReplica : IStateMachineObserver
 {
     private readonly NodeId _node;
-    private readonly StateMachineChecker _books;
+    private readonly StateMachineChecker _machineChecker;
     private readonly IStateMachine _machine;
 
     /// <summary>The event checker, or null if the node runs the previous release, which may emit different events.</summary>
@@ -28,10 +28,10 @@ internal sealed class WatchedReplica : IStateMachineObserver
     private (long Index, Exception? Exception) _failure;
     private int _restores;
 
-    public WatchedReplica(NodeId node, StateMachineChecker books, IStateMachine machine, bool isOldCode = false)
+    public WatchedReplica(NodeId node, StateMachineChecker machineChecker, IStateMachine machine, bool isOldCode = false)
     {
-        (_node, _books, _machine, _events) = (node, books, machine, isOldCode ? null : new EventChecker(node));
-        Code = new NamedStateMachine(books.Name, machine, this);
+        (_node, _machineChecker, _machine, _events) = (node, machineChecker, machine, isOldCode ? null : new EventChecker(node));
+        Code = new NamedStateMachine(machineChecker.Name, machine, this);
     }
 
     public NamedStateMachine Code { get; }
@@ -56,8 +56,8 @@ internal sealed class WatchedReplica : IStateMachineObserver
     /// <summary>Applies a command, a batch or an entry for a service, and checks the reply.</summary>
     public void Apply(StepKind kind, in ApplyContext context, ReadOnlySpan<byte> command, byte[] body, IBufferWriter<byte> reply)
     {
-        if (kind == StepKind.Service) _books.Aim(context, body);
-        ApplyContext shifted = _books.Clock.Shift(context);
+        if (kind == StepKind.Service) _machineChecker.Aim(context, body);
+        ApplyContext shifted = _machineChecker.Clock.Shift(context);
         bool wasReplaying = Replica.IsReplaying;
         var kept = new ArrayBufferWriter<byte>();
         Set.Apply(shifted, command, kept);
@@ -67,7 +67,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
         bool isFromReceipt = wasReplaying && Replica is { IsReplaying: true } or { IsRunning: true };
         if (isFromReceipt) Count?.Invoke(Quantity.ReplayedReceipts);
         if (step.IsBatch) Count?.Invoke(Quantity.CommandBatches);
-        if (kind == StepKind.Command || step.IsBatch) _books.Proposals.OnApplied(new LogPosition(context.Term, context.Index), command, kept.WrittenSpan);
+        if (kind == StepKind.Command || step.IsBatch) _machineChecker.Proposals.OnApplied(new LogPosition(context.Term, context.Index), command, kept.WrittenSpan);
         Check(step, kept.WrittenMemory, isFromReceipt);
         if (!Replica.IsRunning || isFromReceipt) return;
         Applied?.Invoke(step);
@@ -81,7 +81,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
     /// <summary>Applies an admin request to raise the version.</summary>
     public void Raise(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
-        (int before, ApplyContext shifted) = (Version, _books.Clock.Shift(context));
+        (int before, ApplyContext shifted) = (Version, _machineChecker.Clock.Shift(context));
         Set.Apply(shifted, command, reply);
         if (Version > before) Check(new MachineStep(StepKind.Version, shifted with { Version = Version }, Subject: before + 1), default, isFromReceipt: false);
     }
@@ -90,14 +90,14 @@ internal sealed class WatchedReplica : IStateMachineObserver
     public void OnAdopting(NodeId adopted)
     {
         if (adopted != _node || _machine is not DurableMachine { Directory: { } directory } durable) return;
-        if (Replica.IsReplaying || Replica.Fault?.Kind == HaltKind.Overruled || DurableHost.IsOfFiles(Replica.Fault)) durable.Disk.Unmatched.Add(directory);
+        if (Replica.IsReplaying || Replica.Fault?.Kind == HaltKind.Overruled || DurableHost.IsFileFault(Replica.Fault)) durable.Disk.Unmatched.Add(directory);
     }
 
     public void OnPublishing(long appliedIndex) => _published = appliedIndex;
 
     public void OnPublished()
     {
-        if (_hasChanged && Replica.IsRunning) _books.OnPublished(_node, _published, _machine);
+        if (_hasChanged && Replica.IsRunning) _machineChecker.OnPublished(_node, _published, _machine);
         if (Replica.IsRunning) _events?.OnPublished();
         _hasChanged = false;
     }
@@ -119,7 +119,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
         if (!_hasChanged) return;
 
         // A watcher must be able to read the effect of an event.
-        _books.OnPublished(_node, _published, _machine);
+        _machineChecker.OnPublished(_node, _published, _machine);
         _hasChanged = false;
     }
 
@@ -127,16 +127,16 @@ internal sealed class WatchedReplica : IStateMachineObserver
     public void OnRestored()
     {
         _restores++;
-        if (_books.HasVariedForms) Count?.Invoke(Quantity.VariedRestores);
+        if (_machineChecker.HasVariedForms) Count?.Invoke(Quantity.VariedRestores);
         _events?.Clear();
-        if (!IsWitness) _books.OnPublished(_node, Math.Max(_published, _applied), _machine);
+        if (!IsWitness) _machineChecker.OnPublished(_node, Math.Max(_published, _applied), _machine);
     }
 
     public void OnFailed(long index, Exception failure) => _failure = (index, failure);
 
     private void Check(in MachineStep step, ReadOnlyMemory<byte> kept, bool isFromReceipt)
     {
-        _books.OnApplying(step, kept);
+        _machineChecker.OnApplying(step, kept);
         if (!Replica.IsRunning && !isFromReceipt) return;
         _hasChanged = true;
         if (CustomMachine.In(_machine) is { IsTainted: true })
@@ -145,7 +145,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
             return;
         }
 
-        IReadOnlyList<StateMachineEvent> events = _books.OnApplied(_node, step, kept, _failure.Index == step.Index ? _failure.Exception : null);
+        IReadOnlyList<StateMachineEvent> events = _machineChecker.OnApplied(_node, step, kept, _failure.Index == step.Index ? _failure.Exception : null);
         if (!isFromReceipt) _events?.Expect(events);
     }
 }

@@ -150,11 +150,11 @@ internal sealed record ModelState
 
         ModelRecord[] all = In(keys);
         if (options.CountOnly) return Page([], more: false, all.Length);
-        ModelRecord[] passing = Array.FindAll(all, record =>
+        ModelRecord[] matching = Array.FindAll(all, record =>
             IsWithin(record.Modified, options.MinRevision, options.MaxRevision) && IsWithin(record.Created, options.MinCreateRevision, options.MaxCreateRevision));
-        IEnumerable<ModelRecord> ordered = options.Descending ? passing.OrderByDescending(RankOf, StringComparer.Ordinal) : passing.OrderBy(RankOf, StringComparer.Ordinal);
+        IEnumerable<ModelRecord> ordered = options.Descending ? matching.OrderByDescending(RankOf, StringComparer.Ordinal) : matching.OrderBy(RankOf, StringComparer.Ordinal);
         return Page(
             ordered.Take(options.Limit).Select(record => options.KeysOnly ? record with { Value = "" } : record),
-            passing.Length > options.Limit, options.WithCount ? all.Length : null);
+            matching.Length > options.Limit, options.WithCount ? all.Length : null);
     }
 }

@@ -26,12 +26,12 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
     /// Whether the service makes external calls and has only one release. Such runs take backups, because a restore is what makes a service repeat a call with
     /// another key.
     /// </summary>
-    private bool CallsOutside => plan.Machine is { Responders.IsEmpty: false, CreateOld: null };
+    private bool MakesExternalCalls => plan.Machine is { Responders.IsEmpty: false, CreateOld: null };
 
     public void Begin()
     {
         DeterministicRandom random = _streams.Of(Concern.Backups);
-        if (plan.Faults.TotalWeight == 0 || !(MixesDirectories || CallsOutside || random.Chance(Share))) return;
+        if (plan.Faults.TotalWeight == 0 || !(MixesDirectories || MakesExternalCalls || random.Chance(Share))) return;
         _leftAfterFaults = 2;
         ScheduleNext(ref random);
     }

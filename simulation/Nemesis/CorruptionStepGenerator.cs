@@ -10,12 +10,12 @@ namespace DEngine.Simulation.Nemesis;
 /// <summary>Generates corruption that targets a place by its role in the files, on a node that the others can do without.</summary>
 internal sealed class CorruptionStepGenerator(RunPlan plan, SimulatedWorld world)
 {
-    private static readonly DiskOperationKind[] OfNames =
+    private static readonly DiskOperationKind[] NameOperations =
         [DiskOperationKind.Create, DiskOperationKind.Rename, DiskOperationKind.Delete, DiskOperationKind.SyncDirectory];
 
     /// <summary>Returns a step that ends the process between two operations on the file names in its directory.</summary>
     public static DiskFaultStep CrashAtName(int node, TimeSpan down, ref DeterministicRandom random) => new(
-        node, random.Chance(0.5) ? DiskFaultKind.CrashBefore : DiskFaultKind.CrashAfter, OfNames[random.Next(OfNames.Length)],
+        node, random.Chance(0.5) ? DiskFaultKind.CrashBefore : DiskFaultKind.CrashAfter, NameOperations[random.Next(NameOperations.Length)],
         (int)random.Between(1, 3), 0, down);
 
     /// <summary>Corrupts one or more places. The scrub then finds the corruption, or a startup does, and that startup may be interrupted.</summary>

@@ -27,7 +27,7 @@ internal sealed class DirectoryStepGenerator(RunPlan plan, SimulatedWorld world)
         SimulatedNode subject = world.Nodes[node];
         if (!subject.HasOwnDirectory)
         {
-            PutRight(subject, generateDowntime, ref random);
+            HandleWrongDirectory(subject, generateDowntime, ref random);
             return;
         }
 
@@ -79,7 +79,7 @@ internal sealed class DirectoryStepGenerator(RunPlan plan, SimulatedWorld world)
     }
 
     /// <summary>Handles a node that has the wrong directory: it is restarted yet again, gets its own directory back, or is wiped.</summary>
-    private void PutRight(SimulatedNode node, PartLossGenerator.DowntimeGenerator generateDowntime, ref DeterministicRandom random)
+    private void HandleWrongDirectory(SimulatedNode node, PartLossGenerator.DowntimeGenerator generateDowntime, ref DeterministicRandom random)
     {
         SimulatedNode owner = world.Nodes[node.Truth.Owner];
         if (random.Chance(0.4)) world.Perform(new CrashStep(node.Position, Unsynced.Stays, generateDowntime(ref random)));

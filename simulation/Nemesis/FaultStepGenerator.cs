@@ -23,7 +23,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     private readonly CorruptionStepGenerator _corruption = new(plan, world);
     private readonly LossGenerator _losses = new(plan, world);
     private readonly SuccessorCrashGenerator _successors = new(plan, world);
-    private int? _wrong;
+    private int? _divergedNode;
     private int? _cutOff;
     private int? _unnamed;
 
@@ -61,7 +61,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 break;
             case FaultKind.WrongEffect:
                 // Only one node diverges in a run, because two might be as many as the remaining nodes.
-                if (world.CanDoWithout(_wrong ?? node)) world.Perform(new WrongEffectStep(_wrong ??= node));
+                if (world.CanDoWithout(_divergedNode ?? node)) world.Perform(new WrongEffectStep(_divergedNode ??= node));
                 break;
             case FaultKind.Membership:
                 if (_members.Generate(ref random) is { } change) world.Perform(change);

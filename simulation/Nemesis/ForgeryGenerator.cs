@@ -15,19 +15,19 @@ internal sealed class ForgeryGenerator(RunPlan plan, SimulatedWorld world)
     private static readonly int Kinds = Enum.GetValues<Forgery>().Length;
 
     private long _generatedCount;
-    private int _liar;
+    private int _forger;
 
     public void Perform()
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Forgery, ++_generatedCount);
 
         // A leader's messages have the most effect.
-        if (_generatedCount == 1 || random.Chance(0.1)) _liar = (int)random.Next(plan.NodeCount);
-        if (random.Chance(0.3)) _liar = world.LeaderOr(_liar);
+        if (_generatedCount == 1 || random.Chance(0.1)) _forger = (int)random.Next(plan.NodeCount);
+        if (random.Chance(0.3)) _forger = world.LeaderOr(_forger);
         for (int tries = 12; tries > 0; tries--)
         {
             int receiver = random.Chance(0.4) ? world.LeaderOr(0) : (int)random.Next(plan.NodeCount);
-            var step = new ForgeStep(receiver, _liar, (Forgery)random.Next(Kinds), random.Chance(0.7) ? 1 : random.Between(1, 1000));
+            var step = new ForgeStep(receiver, _forger, (Forgery)random.Next(Kinds), random.Chance(0.7) ? 1 : random.Between(1, 1000));
             if (!world.CanForge(step)) continue;
             world.Perform(step);
             return;

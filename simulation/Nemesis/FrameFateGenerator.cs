@@ -9,15 +9,15 @@ namespace DEngine.Simulation.Nemesis;
 internal static class FrameFateGenerator
 {
     /// <summary>For the message kind that is targeted by faults, the fraction of frames that are duplicated, and the fraction that are delayed.</summary>
-    private const double OfHarried = 0.35;
+    private const double TargetedKindShare = 0.35;
 
     public static FrameFate Generate(NetworkPlan plan, MessageKind? kind, ref DeterministicRandom random)
     {
         double pick = random.NextDouble();
         bool isHarried = kind is not null && kind == plan.Harried;
         if ((pick -= plan.Loss) < 0) return new FrameFate(FateKind.Lost);
-        if ((pick -= isHarried ? OfHarried : plan.Duplicate) < 0) return new FrameFate(FateKind.Copied, DrawExtraDelay(plan, ref random));
-        double late = isHarried && !plan.KeepsOrder ? OfHarried : plan.Late;
+        if ((pick -= isHarried ? TargetedKindShare : plan.Duplicate) < 0) return new FrameFate(FateKind.Copied, DrawExtraDelay(plan, ref random));
+        double late = isHarried && !plan.KeepsOrder ? TargetedKindShare : plan.Late;
         if ((pick -= late) < 0) return new FrameFate(FateKind.Late, random.Between(TimeSpan.Zero, plan.LateMax));
         if (pick - plan.Corruption < 0) return new FrameFate(FateKind.Corrupted, Bit: (int)random.Next(int.MaxValue));
         return FrameFate.Arrives;

@@ -52,15 +52,15 @@ internal sealed class LossGenerator(RunPlan plan, SimulatedWorld world)
 
         if (world.LeaderOr(-1) < 0) return;
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
-        TimeSpan away = timeout * random.Between(4, 20);
+        TimeSpan downtime = timeout * random.Between(4, 20);
         if (nodes[node].IsLeader) world.Perform(new ProposeStep(node, 1));
         world.Perform(random.Next(4) switch
         {
-            0 => new CrashStep(node, Unsynced.Stays, away),
+            0 => new CrashStep(node, Unsynced.Stays, downtime),
 
             // The events that a pause has delayed arrive when it ends, which must happen before the cluster is checked at rest.
-            1 => new PauseStep(node, away * 0.4),
-            _ => new CutStep(Shapes.Isolate(plan.NodeCount, node), away),
+            1 => new PauseStep(node, downtime * 0.4),
+            _ => new CutStep(Shapes.Isolate(plan.NodeCount, node), downtime),
         });
         foreach (SimulatedNode other in nodes.Where(other => other.Position != node))
         {

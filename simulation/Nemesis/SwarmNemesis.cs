@@ -47,7 +47,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
 
         // Wait at least one tick, because faults are injected between events.
         TimeSpan delay = random.Chance(0.5) ? new TimeSpan(1) : random.Between(new TimeSpan(1), plan.Network.DelayMax * 4);
-        world.Queue.FirstAfter(delay, new SimulationEvent(EventKind.Mishap, Number: node, From: (int)term));
+        world.Queue.FirstAfter(delay, new SimulationEvent(EventKind.NewLeaderFault, Number: node, From: (int)term));
         return null;
     }
 
@@ -91,7 +91,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     }
 
     /// <summary>Injects a fault at a node that was elected a moment ago.</summary>
-    public void OnMishap(int node, long term)
+    public void OnNewLeaderFault(int node, long term)
     {
         if (world.IsSettled) return;
         DeterministicRandom random = _streams.Of(Concern.NewLeader, node, -term);

@@ -58,7 +58,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     public void OnRejected(string reason)
     {
         if (before.IsIdentityLost && before.Log.Count > 0) return;
-        if (!Corruption.HasFlag(PastCorruption.Files) && !Corruption.HasFlag(PastCorruption.Log | PastCorruption.Copy)) throw Wrong($"does not start: {reason}");
+        if (!Corruption.HasFlag(PastCorruption.Files) && !Corruption.HasFlag(PastCorruption.Log | PastCorruption.Copy)) throw Violation($"does not start: {reason}");
     }
 
     /// <param name="found">What the startup recovered.</param>
@@ -67,15 +67,15 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     public void OnStarted(NodeRecovery found, IReadOnlyList<LogPosition> owed, DiskTruth after)
     {
         if (Corruption.HasFlag(PastCorruption.Reach) && found.Storage.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost)
-            throw Wrong("trusts the end of its log, although it has lost the record of how far the log reached (D10)");
-        if (before.IsIdentityLost && before.Log.Count > 0) throw Wrong("starts on a log whose owner it cannot know");
+            throw Violation("trusts the end of its log, although it has lost the record of how far the log reached (D10)");
+        if (before.IsIdentityLost && before.Log.Count > 0) throw Violation("starts on a log whose owner it cannot know");
 
         // A snapshot that the log contradicts was never acknowledged (K4).
         LogPosition readable = before.ReadableSnapshot;
         bool isContradicted = before.Log.Exists(place => place.HoldsEntry && place.Position != readable
             && (place.Position.Index == readable.Index || (place.Position.Index < readable.Index && place.Position.Term > readable.Term)));
         if (found.Snapshot.Last.Index < readable.Index && !isContradicted)
-            throw Wrong($"starts from {found.Snapshot}, although it has a snapshot up to {readable}");
+            throw Violation($"starts from {found.Snapshot}, although it has a snapshot up to {readable}");
 
         HashSet<LogPosition> given = [.. (found.Storage.Pieces ?? []).SelectMany(piece => piece).Select(entry => entry.Position)];
         bool isOvertaken = owed.Any(entry => entry.Index == found.Snapshot.Last.Index && entry != found.Snapshot.Last);
@@ -85,17 +85,17 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
             bool isAskedBack = before.EndsPossiblyTorn && found.Storage.Recovery == RecoveryReason.Damaged
                 && before.Log.Exists(place => place.Position == entry && before.IsPossiblyTorn(place));
             if (entry.Index > found.Snapshot.Last.Index && !found.Log.Contains(entry) && !given.Contains(entry) && !isAskedBack)
-                throw Wrong($"does not recover entry {entry}, whose record can be read; its log ends at {found.Log.Last}");
+                throw Violation($"does not recover entry {entry}, whose record can be read; its log ends at {found.Log.Last}");
         }
 
         // Also check the opposite direction, so that a bug in the oracle's own parser is noticed. A write that is torn at its last bit is repaired.
         bool isAsWritten = found.Storage.Repairs == 0 && found.Log.LastIndex > found.Log.Base.Index;
         bool hasRecord = before.Log.Exists(place => place.HoldsEntry && place.Position == found.Log.Last);
         if (isAsWritten && !hasRecord && !(past != PastCorruption.None && before.HasRecordOf(found.Log.Last)))
-            throw Wrong($"recovers entry {found.Log.Last}, of which there is no record");
+            throw Violation($"recovers entry {found.Log.Last}, of which there is no record");
 
         IEnumerable<DiskRegion> used = after.Log.Concat(after.Copies).Concat(after.Snapshots.LastOrDefault() ?? []);
-        if (used.FirstOrDefault(place => place.WrongBits > 0) is { } left) throw Wrong($"has started, but has neither repaired nor marked {left}");
+        if (used.FirstOrDefault(place => place.WrongBits > 0) is { } left) throw Violation($"has started, but has neither repaired nor marked {left}");
         new StartupReportChecker(node, before, Corruption, past).OnStarted(found, after);
     }
 
@@ -121,5 +121,5 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
         return Readable(owed).Count(entry => entry.Index > from && entry.Index <= to) == to - from;
     }
 
-    private ViolationException Wrong(string what) => new($"ROT {node} {what}. Corrupted: {before}");
+    private ViolationException Violation(string what) => new($"ROT {node} {what}. Corrupted: {before}");
 }

@@ -14,7 +14,7 @@ namespace DEngine.Simulation.Oracle;
 internal readonly record struct VoteCopy(HardState Vote, byte Standing, long Reach, ulong Owner, uint IncarnationNumber, long Committed)
 {
     public const string File = "hard-state";
-    public const byte Intact = 1, MayBeFilled = 2, Incomplete = 3, IntactInMemory = 4, MayBeFilledInMemory = 5;
+    public const byte Intact = 1, MayBeRepaired = 2, Incomplete = 3, IntactInMemory = 4, MayBeRepairedInMemory = 5;
 
     private const int PlaceBytes = 512, HalfBytes = 256, CommonBytes = 56;
 

@@ -8,9 +8,9 @@ namespace DEngine.Simulation.Plans;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FaultPlan
 {
-    private static readonly ImmutableArray<FaultKind> OfWildClocks = [FaultKind.ClockJump, FaultKind.ClockRate];
+    private static readonly ImmutableArray<FaultKind> ClockFaults = [FaultKind.ClockJump, FaultKind.ClockRate];
 
-    private static readonly ImmutableArray<FaultKind> ThatEndProcesses =
+    private static readonly ImmutableArray<FaultKind> ProcessEndingFaults =
     [
         FaultKind.Crash, FaultKind.PowerLoss, FaultKind.PowerLossOfAll, FaultKind.CrashInPass, FaultKind.CrashAtDisk, FaultKind.WriteError, FaultKind.SyncError,
         FaultKind.Stop,
@@ -105,7 +105,7 @@ public sealed record FaultPlan
     internal FaultPlan Sparing()
     {
         FaultPlan sparing = this with { SparesProcesses = true };
-        foreach (FaultKind kind in ThatEndProcesses) sparing = sparing.With(kind, 0);
+        foreach (FaultKind kind in ProcessEndingFaults) sparing = sparing.With(kind, 0);
         return sparing;
     }
 
@@ -155,7 +155,7 @@ public sealed record FaultPlan
         for (int kind = 0; kind < (int)FaultKind.WrongEffect; kind++) weights[kind] = random.Chance(0.45) ? 0 : (int)random.Between(1, 10);
         if (clocks.IsBounded)
         {
-            foreach (FaultKind kind in OfWildClocks) weights[(int)kind] = 0;
+            foreach (FaultKind kind in ClockFaults) weights[(int)kind] = 0;
         }
 
         if (nodes < 3) weights[(int)FaultKind.BitRot] = 0;

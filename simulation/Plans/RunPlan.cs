@@ -113,7 +113,7 @@ public sealed record RunPlan
 
     internal MemberAttributes AttributesOf(int position) => position is 2 or 4 && position <= 2 * Witnesses ? MemberAttributes.Witness : default;
 
-    internal NodeRelease FirstProgramOf(int position) => position < OldNodes ? new NodeRelease(OldLevel) : NodeRelease.New;
+    internal NodeRelease FirstReleaseOf(int position) => position < OldNodes ? new NodeRelease(OldLevel) : NodeRelease.New;
 
     /// <summary>Whether leaders replace empty members automatically.</summary>
     internal bool ReplacesEmpty => Node.Raft.ReplaceEmptyAfter > TimeSpan.Zero;

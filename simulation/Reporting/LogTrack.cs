@@ -18,7 +18,7 @@ internal sealed class LogTrack
     public IReadOnlyList<long> Terms => _terms;
 
     /// <summary>Compares the log with its previously recorded state, and records the difference.</summary>
-    public void Look(int row, RaftLog log)
+    public void Observe(int row, RaftLog log)
     {
         // Two logs that agree on the last entry agree on all entries. That property is checked elsewhere.
         if (log.LastIndex == _terms.Count && (_terms.Count == 0 || _terms[^1] == log.Last.Term)) return;

@@ -28,7 +28,7 @@ internal sealed class NodeTrack
     public long ValueOf(NodeField field) => _last[(int)field];
 
     /// <summary>Inspects the node, and records what has changed since the last call.</summary>
-    public void Look(int row, TimeSpan now, SimulatedNode node)
+    public void Observe(int row, TimeSpan now, SimulatedNode node)
     {
         Node = node;
         _last.CopyTo(_now.AsSpan());
@@ -36,7 +36,7 @@ internal sealed class NodeTrack
         if (node.Node is { } running)
         {
             ReadProcess(node, running);
-            Log.Look(row, running.Raft.Log);
+            Log.Observe(row, running.Raft.Log);
         }
         else
         {

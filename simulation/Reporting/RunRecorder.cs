@@ -65,7 +65,7 @@ internal sealed class RunRecorder : IWorldWatcher
 
         _arriving = -1;
         Frames.SetRow(_rows.Count - 1);
-        _nodes[node.Position].Look(_rows.Count - 1, now, node);
+        _nodes[node.Position].Observe(_rows.Count - 1, now, node);
     }
 
     public void OnBegun(TimeSpan now, OperationStep operation) => Add(now, RowKind.Begun, -1, Operations.Begin(_rows.Count, operation));
@@ -84,7 +84,7 @@ internal sealed class RunRecorder : IWorldWatcher
         Frames.SetRow(_rows.Count - 1);
         foreach (NodeTrack track in _nodes)
         {
-            if (track.Node is { } node) track.Look(_rows.Count - 1, now, node);
+            if (track.Node is { } node) track.Observe(_rows.Count - 1, now, node);
         }
     }
 
@@ -96,7 +96,7 @@ internal sealed class RunRecorder : IWorldWatcher
         EventKind.DiskDone or EventKind.FlushDue or EventKind.LogScrub => RowKind.DiskDone,
         EventKind.Wake or EventKind.StopPoll or EventKind.Checked or EventKind.PeerResets => RowKind.Wake,
         EventKind.Pump => RowKind.Pass,
-        EventKind.RequestArrives or EventKind.WireGreets => RowKind.Request,
+        EventKind.RequestArrives or EventKind.WireHandshake => RowKind.Request,
         EventKind.Restart => RowKind.Start,
         EventKind.SnapshotStep or EventKind.SnapshotResult or EventKind.SnapshotScrub or EventKind.ArchiveResponds => RowKind.Snapshot,
         EventKind.ClockHeals or EventKind.DiskSpaceRestored => RowKind.Mended,

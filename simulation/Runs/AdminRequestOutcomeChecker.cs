@@ -20,7 +20,7 @@ internal static class AdminRequestOutcomeChecker
     public static string FindUnsettled(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
     {
         SimulatedNode[] nodes = world.Nodes.ToArray();
-        bool CanJoin(SimulatedNode node) => IsWell(world, node) && nodes.SkipLast(plan.Spares).Any(world.TakesPart)
+        bool CanJoin(SimulatedNode node) => IsHealthy(world, node) && nodes.SkipLast(plan.Spares).Any(world.TakesPart)
             && !world.Members.IsMember(node.Id) && !world.Members.WasRemoved(node.Id) && node.Node is { Raft.Membership.IsInitial: true };
         bool AwaitsVote(SimulatedNode node) => world.Members.Find(node.Id) is { Attributes: MemberAttributes.Promotable }
             && (world.TakesPart(node) || plan.Node.Raft.StaleLearnerTimeout * 2 < timeout);
@@ -44,7 +44,7 @@ internal static class AdminRequestOutcomeChecker
         SimulatedNode leader = world.Nodes[world.LeaderOr(-1)];
         SimulatedNode[] voters = [.. world.Nodes.ToArray().Where(node => world.Members.IsVoter(node.Id))];
         if (voters.Length < 3 || voters.Count(node => node.IsWitness) * 2 >= voters.Length
-            || !voters.All(node => world.TakesPart(node) && IsWell(world, node))) return "";
+            || !voters.All(node => world.TakesPart(node) && IsHealthy(world, node))) return "";
 
         // A witness stores no users, so it accepts no admin requests while authentication is on.
         SimulatedNode follower = voters.Last(node => node != leader && !(node.IsWitness && world.States.Access.IsEnabled));
@@ -60,7 +60,7 @@ internal static class AdminRequestOutcomeChecker
     }
 
     /// <summary>Returns whether the node is running on its own data directory, and its file has its current address.</summary>
-    private static bool IsWell(SimulatedWorld world, SimulatedNode node) =>
+    private static bool IsHealthy(SimulatedWorld world, SimulatedNode node) =>
         node is { Aftermath: Aftermath.Whole, HasOwnDirectory: true, Node: not null }
         && world.Addresses.OwnEntryOf(node.Position).Address == world.Addresses.Of(node.Position);
 }

@@ -33,7 +33,7 @@ public static class BitFlipRun
             world.RunUntil(TimeSpan.FromMilliseconds(random.Between(300, 1200)));
             SimulatedNode node = world.Nodes[(int)random.Next(world.Nodes.Length)];
             file = FlipBit(node, ref random);
-            if (file.Length > 0) outcome = WhatBecomesOf(node);
+            if (file.Length > 0) outcome = OutcomeOf(node);
 
             // The bit is found by an immediate restart, by the scrubber, or by the restart at the end. Meanwhile, the other nodes crash and restart.
             if (random.Chance(0.5)) Crash(node, ref random);
@@ -81,7 +81,7 @@ public static class BitFlipRun
         return file;
     }
 
-    private static BitFlipOutcome WhatBecomesOf(SimulatedNode node)
+    private static BitFlipOutcome OutcomeOf(SimulatedNode node)
     {
         (DiskFinding finding, string corruption) = node.TryStart();
         return finding switch

@@ -43,8 +43,8 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         bool isHealthy = voters.Length >= 3 && voters.All(node => world.TakesPart(node) && node is { IsIncomplete: false, IsWitness: false });
         if (!isQuick || !isHealthy || Array.Find(voters, node => node.IsLeader) is not { } leader) return null;
         SimulatedNode follower = voters.First(node => node != leader);
-        return FindSlowRequest(leader) ?? FindSlowRequest(follower) ?? FindDearAbsence(leader, follower) ?? FindLostLease(follower, voters)
-            ?? FindDearTransfer(leader, follower) ?? FindDearElection(follower);
+        return FindSlowRequest(leader) ?? FindSlowRequest(follower) ?? FindCostlyAbsence(leader, follower) ?? FindLostLease(follower, voters)
+            ?? FindCostlyTransfer(leader, follower) ?? FindCostlyElection(follower);
     }
 
     /// <summary>
@@ -74,7 +74,7 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
     /// Checks that isolating a follower causes no new term, and that the follower then receives its missing entries only once. Alternatively it may receive a
     /// snapshot, and a second one that replaces the first in the meantime.
     /// </summary>
-    private string? FindDearAbsence(SimulatedNode leader, SimulatedNode follower)
+    private string? FindCostlyAbsence(SimulatedNode leader, SimulatedNode follower)
     {
         long term = world.HighestTerm();
         int cut = world.Network.Cut(Shapes.Isolate(world.Nodes.Length, follower.Position));
@@ -121,7 +121,7 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         return isRevoked ? Rest() : "a lease that was released is not revoked";
     }
 
-    private string? FindDearTransfer(SimulatedNode leader, SimulatedNode follower)
+    private string? FindCostlyTransfer(SimulatedNode leader, SimulatedNode follower)
     {
         long term = world.HighestTerm();
         leader.TransferLeadership(follower.Id);
@@ -129,7 +129,7 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
     }
 
     /// <summary>Checks that an isolated leader is replaced, steps down, and causes no new term when it reconnects.</summary>
-    private string? FindDearElection(SimulatedNode leader)
+    private string? FindCostlyElection(SimulatedNode leader)
     {
         long term = world.HighestTerm();
         long committed = world.Checker.CommittedCount;

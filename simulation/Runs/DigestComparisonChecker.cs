@@ -32,7 +32,7 @@ internal static class DigestComparisonChecker
         foreach (SimulatedNode node in world.Nodes)
         {
             // Skip the check if the majority may need the digest of a follower that applies nothing.
-            if (world.TakesPart(node) && world.Exemptions.DeadEnds.IsRepairPostponed(node)) return null;
+            if (world.TakesPart(node) && world.Exemptions.Liveness.IsRepairPostponed(node)) return null;
         }
 
         foreach (SimulatedNode node in world.Nodes)

@@ -19,7 +19,7 @@ internal sealed class LeaseWatch(SimulatedWorld world, RunPlan plan)
     private TimeSpan _held;
 
     /// <summary>Samples the lease after an event. Always returns false, so that it never ends the run.</summary>
-    public bool Look()
+    public bool Observe()
     {
         TimeSpan now = world.Queue.Now;
         int leader = world.LeaderOr(-1);

@@ -26,7 +26,7 @@ namespace DEngine.Simulation.Runs;
 /// </summary>
 internal static class Phases
 {
-    private const int SuccessesOwed = 3;
+    private const int SuccessesRequired = 3;
 
     /// <summary>Ends the safety phase, and runs the remaining phases.</summary>
     public static Ending Finish(SimulatedWorld world, RunPlan plan)
@@ -39,7 +39,7 @@ internal static class Phases
 
         // Lost data can justify a lack of progress. It does not justify an excessive cost, leftover data or unrepaired corruption.
         if (!stuck.StartsWith("LIVE", StringComparison.Ordinal)) return Ending.StuckIf(stuck);
-        if (world.Exemptions.DeadEnds.Take(stuck) is not { } reason) return Ending.StuckIf(stuck);
+        if (world.Exemptions.Liveness.Take(stuck) is not { } reason) return Ending.StuckIf(stuck);
 
         // By design, no node can continue. The responses that were given up to this point are still checked.
         CompareDigests(world);
@@ -59,10 +59,10 @@ internal static class Phases
     /// <summary>Runs the phases in which a quorum is healthy. Returns a description of what the cluster failed to do, or an empty string.</summary>
     private static string Recover(SimulatedWorld world, RunPlan plan)
     {
-        foreach (SimulatedClient client in world.Clients) client.SetGoal(SuccessesOwed);
+        foreach (SimulatedClient client in world.Clients) client.SetGoal(SuccessesRequired);
 
         // Allow time for an election, for an earlier operation that is abandoned at its deadline, and for the required operations.
-        TimeSpan bound = (plan.Node.Raft.ElectionTimeoutMax * 60) + (plan.Workload.ThinkTimeMax * SuccessesOwed * 2) + plan.Faults.DurationMax
+        TimeSpan bound = (plan.Node.Raft.ElectionTimeoutMax * 60) + (plan.Workload.ThinkTimeMax * SuccessesRequired * 2) + plan.Faults.DurationMax
             + (BacklogTime(world, plan) * 3);
         bool isDone = world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => AllDone(world));
         if (!isDone && world.LeaderOr(-1) < 0) world.AcceptLosses();
@@ -72,8 +72,8 @@ internal static class Phases
 
         // No node can become the leader in this state, so there is no backlog to wait for.
         ExemptionTracker exemptions = world.Exemptions;
-        if (!isDone && (exemptions.DeadEnds.LacksQuorumOfDisks || exemptions.WrongStates.LacksRightMajority
-            || (exemptions.DeadEnds.IsOnlyWitnessLeft && !world.HasAcceptedLoss)))
+        if (!isDone && (exemptions.Liveness.LacksQuorumOfDisks || exemptions.DivergedStates.LacksCorrectMajority
+            || (exemptions.Liveness.IsOnlyWitnessLeft && !world.HasAcceptedLoss)))
             bound = plan.Node.Raft.ElectionTimeoutMax * 60;
         if (!isDone && !world.RunUntil(world.Queue.Now + bound, () => AllDone(world)))
             return $"LIVE no progress within {bound.TotalSeconds:F3} s after healing: {Describe(world)}";
@@ -85,12 +85,12 @@ internal static class Phases
             * (ExemptionTracker.DisksMayHang(plan) ? 4 : 1);
 
         // States are compared at a rate that depends on the disk, and a halted replica polls its peers with increasing backoff.
-        if (world.Machine is { } books)
-            quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (books.MayHalt ? 150 : 0));
+        if (world.Machine is { } machineChecker)
+            quiet += (plan.Node.DigestInterval * 8) + (plan.Disk.LatencyMax * 1000) + (plan.Node.Raft.ElectionTimeoutMax * (machineChecker.MayHalt ? 150 : 0));
         if (EmptyMemberOutcomeChecker.FindUnreplaced(world, plan, quiet * 3) is { Length: > 0 } empty) return empty;
         if (plan.HasAddresses && AdminRequestOutcomeChecker.FindUnsettled(world, plan, quiet * 3) is { Length: > 0 } unsettled) return unsettled;
         if (ServiceLivenessChecker.FindUndone(world, quiet) is { Length: > 0 } undone) return undone;
-        if (StoreMaintenanceChecker.FindUntended(world, plan, quiet) is { Length: > 0 } untended) return untended;
+        if (StoreMaintenanceChecker.FindUnexpired(world, plan, quiet) is { Length: > 0 } untended) return untended;
         if (!world.RunUntil(world.Queue.Now + quiet, () => AtRest(world)))
             return $"LIVE not at rest within {quiet.TotalSeconds:F3} s of quiet: {Describe(world)}";
 
@@ -107,7 +107,7 @@ internal static class Phases
         TimeSpan peace = plan.Node.Raft.ElectionTimeoutMax * 10;
         world.Passes.OnIdlePeriodStarted();
         var leases = new LeaseWatch(world, plan);
-        world.RunUntil(world.Queue.Now + peace, leases.Look);
+        world.RunUntil(world.Queue.Now + peace, leases.Observe);
         string busy = world.Passes.FindBusy(peace);
         bool isPeace = world.HighestTerm() <= term + (mayHandOver ? 1 : 0) || world.Exemptions.ExemptsElections(world.HighestTerm() - term);
         if (!isPeace || !world.RunUntil(world.Queue.Now + (isPeace ? quiet : TimeSpan.Zero), () => AtRest(world)))
@@ -127,7 +127,7 @@ internal static class Phases
         world.CheckResponses();
         world.Divergence.CheckEnd(world);
         string uncompared = DigestComparisonChecker.FindUncompared(world, quiet);
-        if (uncompared.Length > 0 && !world.Exemptions.WrongStates.ExemptsUndecided()) return uncompared;
+        if (uncompared.Length > 0 && !world.Exemptions.DivergedStates.ExemptsUndecided()) return uncompared;
         string corruption = ScrubChecker.FindCorruption(world, plan);
         if (corruption.Length > 0) return corruption;
         return Operate(world, plan, bound, quiet);
@@ -229,7 +229,7 @@ internal static class Phases
 
         TimeSpan perMessage = (plan.Network.DelayMax * 2) + (plan.Disk.LatencyMax * 4) + (plan.Disk.LatencyMax * (20 * plan.Disk.Stall));
         perMessage += TransferTime(world, plan) / Math.Max(1, last - first);
-        long owed = plan.Workload.ClientCount * (SuccessesOwed + 2);
+        long owed = plan.Workload.ClientCount * (SuccessesRequired + 2);
         return perMessage * (Math.Max(0, last - first) + owed);
     }
 
@@ -270,7 +270,7 @@ internal static class Phases
             if (!world.TakesPart(node) || (leader >= 0 && world.Network.IsCut(leader, node.Position))) continue;
             if (node.Node is not { } running) return false;
             if (last < 0) last = running.Raft.LastIndexOfLog();
-            if (running.Raft.LastIndexOfLog() != last || (running.AppliedIndex != last && !world.Exemptions.DeadEnds.IsRepairPostponed(node))) return false;
+            if (running.Raft.LastIndexOfLog() != last || (running.AppliedIndex != last && !world.Exemptions.Liveness.IsRepairPostponed(node))) return false;
             if (running.PendingWrites != 0 || running.PendingReads != 0 || !MachineOperator.IsAtRest(node)) return false;
         }
 
@@ -283,7 +283,7 @@ internal static class Phases
         MachineOperator.CompareReplicas(world);
 
         // A session keeps the reply of its own node's replica. If one was halted or wrong at the time, only the stores can be compared.
-        bool maySessionsDiffer = world.Machine?.All.Any(books => books.HaveRepliesDiffered) == true;
+        bool maySessionsDiffer = world.Machine?.All.Any(machineChecker => machineChecker.HaveRepliesDiffered) == true;
         var digests = new Dictionary<LogPosition, (NodeId Node, ulong Digest)>();
         foreach (SimulatedNode node in world.Nodes)
         {

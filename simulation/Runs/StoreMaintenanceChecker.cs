@@ -13,24 +13,24 @@ namespace DEngine.Simulation.Runs;
 /// </summary>
 internal static class StoreMaintenanceChecker
 {
-    private const int ReignsMax = 40;
+    private const int TransfersMax = 40;
 
     /// <summary>
     /// The time between leadership transfers. It is shorter than the longer leases, which would never expire if each new leader restarted them.
     /// </summary>
-    private static readonly TimeSpan Reign = TimeSpan.FromMilliseconds(600);
+    private static readonly TimeSpan TransferInterval = TimeSpan.FromMilliseconds(600);
 
     /// <summary>The longest history age limit that a run waits for.</summary>
     private static readonly TimeSpan AwaitedAgeMax = TimeSpan.FromSeconds(10);
 
     /// <returns>A description of the lease or history that remains, or an empty string if there is none.</returns>
-    public static string FindUntended(SimulatedWorld world, RunPlan plan, TimeSpan waitLimit)
+    public static string FindUnexpired(SimulatedWorld world, RunPlan plan, TimeSpan waitLimit)
     {
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
         bool HaveEnded() => Newest(world.States).Leases.IsEmpty;
-        for (int reign = 0; !HaveEnded() && !world.RunUntil(world.Queue.Now + Reign + (timeout * 2), HaveEnded); reign++)
+        for (int transfers = 0; !HaveEnded() && !world.RunUntil(world.Queue.Now + TransferInterval + (timeout * 2), HaveEnded); transfers++)
         {
-            if (reign == ReignsMax) return $"LIVE a lease that no client renews does not end: {Phases.Describe(world)}";
+            if (transfers == TransfersMax) return $"LIVE a lease that no client renews does not end: {Phases.Describe(world)}";
             if (world.LeaderOr(-1) is >= 0 and var leader && !ExemptionTracker.DisksMayHang(plan) && Phases.SuccessorOf(world, world.Nodes[leader]) is { } next)
                 world.Nodes[leader].TransferLeadership(next.Id);
         }

@@ -16,7 +16,7 @@ internal static class ApplicationMachine
     public static Scenario ReadWithout(string name, string text)
     {
         Scenario scenario = ScenarioParser.Read(name, text);
-        if (LineThatNeedsIt(scenario, text) is not { } line) return scenario;
+        if (FindRequiringLine(scenario, text) is not { } line) return scenario;
         throw new ScenarioSyntaxException(
             name,
             line,
@@ -27,7 +27,7 @@ internal static class ApplicationMachine
     /// Returns the line that requires the application's state machine, or null. Older recordings say only <c>own-machine yes</c>, so their commands are
     /// inspected: the built-in state machine's commands are one letter long.
     /// </summary>
-    private static int? LineThatNeedsIt(Scenario scenario, string text)
+    private static int? FindRequiringLine(Scenario scenario, string text)
     {
         if (scenario.Plan.Machine == Missing)
             return 1 + Array.FindIndex(text.Split('\n'), line => line.Split('#')[0].Contains("own-machine", StringComparison.Ordinal));

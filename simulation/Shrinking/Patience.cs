@@ -9,14 +9,14 @@ namespace DEngine.Simulation.Shrinking;
 /// <param name="isTimeUp">Returns whether the shrinker's total time is used up.</param>
 internal sealed class RunBudget(long eventsMax, bool onlySafetyPhase, Func<bool> isTimeUp) : IWorldWatcher
 {
-    private const int EventsBetweenLooks = 1024;
+    private const int EventsBetweenChecks = 1024;
 
     /// <summary>The number of node events so far.</summary>
     public long Events { get; private set; }
 
     public void OnNode(TimeSpan now, SimulatedNode node, EventKind happened)
     {
-        if (++Events > eventsMax || (Events % EventsBetweenLooks == 0 && isTimeUp())) throw new RunBudgetExceededException();
+        if (++Events > eventsMax || (Events % EventsBetweenChecks == 0 && isTimeUp())) throw new RunBudgetExceededException();
     }
 
     public void OnSettled(TimeSpan now)

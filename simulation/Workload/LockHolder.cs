@@ -85,7 +85,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
     /// <summary>Ends the process, and leaves its leases to expire.</summary>
     public void Stop()
     {
-        Disbelieve();
+        ForgetLock();
         _isStopped = true;
         _router.Stop(Now);
     }
@@ -247,7 +247,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         if (read.Poller.IsGone) _world.Contents.Add(Quantity.PolledDeletions);
     }
 
-    private void Disbelieve()
+    private void ForgetLock()
     {
         if (HeldKey is not null) _world.Holders.Checker.OnLockEnded(Name);
         (HeldKey, _poller) = (null, null);
@@ -295,7 +295,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         LeaseSteps steps = scheduler.Tick(Now);
         if (steps.HasFlag(LeaseSteps.Lose))
         {
-            Disbelieve();
+            ForgetLock();
             scheduler.Release(Now);
             Later(Grant);
         }

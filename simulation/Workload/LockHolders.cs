@@ -46,9 +46,9 @@ internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
     }
 
     /// <summary>Updates the checker and the holders' watches after a node may have committed and applied entries.</summary>
-    public void Look(SimulatedNode node)
+    public void Observe(SimulatedNode node)
     {
-        Checker.Look();
+        Checker.Observe();
         if (BrokenLocks == 0 || node.IsWitness || RejectsWatches(node)) return;
         foreach (LockHolder holder in _holders) holder.OnWatched(node);
     }

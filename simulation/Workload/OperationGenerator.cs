@@ -8,7 +8,7 @@ using DEngine.Simulation.Scenarios.Steps;
 namespace DEngine.Simulation.Workload;
 
 /// <summary>Generates a client's operations. Each operation depends only on its number, except for the commands of an application's workload.</summary>
-internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineChecker? books = null)
+internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineChecker? machineChecker = null)
 {
     private static readonly StoreAction[] StoreMix =
     [
@@ -93,7 +93,7 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
     {
         if (plan.Application.BatchPercent == 0) return null;
         DeterministicRandom random = _streams.Of(Concern.Batches, client, number);
-        if (!random.Chance(plan.Application.BatchPercent / (books is { HasLevelForBatches: false } ? 800.0 : 100.0))) return null;
+        if (!random.Chance(plan.Application.BatchPercent / (machineChecker is { HasLevelForBatches: false } ? 800.0 : 100.0))) return null;
         return [.. Enumerable.Range(0, (int)random.Between(2, random.Chance(0.9) ? 4 : 16)).SelectMany(_ => own.MakeCommand(dice))];
     }
 
@@ -104,7 +104,7 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
             case ClientFunction.Add when plan.Machine is { } own:
                 var dice = new Dice(random.NextUInt64());
                 if (GenerateBatch(own, number, dice) is { } batch) return MachineDefinition.Escape(batch);
-                return (books is null ? own.MakeCommand(dice) : books.GenerateCommand(client, dice)) is { } command ? MachineDefinition.Escape(command) : "";
+                return (machineChecker is null ? own.MakeCommand(dice) : machineChecker.GenerateCommand(client, dice)) is { } command ? MachineDefinition.Escape(command) : "";
             case ClientFunction.Read or ClientFunction.Scan or ClientFunction.Delete or ClientFunction.Add:
                 return "";
             case ClientFunction.Append:

@@ -22,16 +22,16 @@ namespace DEngine.Simulation.Workload;
 internal sealed class SimulatedClient : ISessionPort
 {
     /// <summary>The number from which the operations of the liveness phase count, so that they do not depend on how many operations came before.</summary>
-    private const long FirstOwed = 1_000_000;
+    private const long FirstLivenessOperation = 1_000_000;
 
     private readonly SimulatedWorld _world;
     private readonly RunPlan _plan;
     private readonly RandomStreams _streams;
     private readonly OperationGenerator _operations;
-    private readonly OperationTracker _book;
-    private readonly SequenceNumberReuse _repeated;
+    private readonly OperationTracker _tracker;
+    private readonly SequenceNumberReuse _sequenceReuse;
     private readonly TimeSpan _normalTimeout;
-    private readonly TimeSpan _haste;
+    private readonly TimeSpan _hastyTimeout;
     private readonly Queue<OperationStep> _waiting = new();
     private readonly bool _ownsNative;
     private SessionClient _session;
@@ -45,7 +45,7 @@ internal sealed class SimulatedClient : ISessionPort
     private int _generation;
     private bool _readsOnly;
     private long? _goal;
-    private int _owedInVain;
+    private int _livenessTimeouts;
 
     /// <param name="world">The simulated world.</param>
     /// <param name="plan">The plan of the run.</param>
@@ -60,13 +60,13 @@ internal sealed class SimulatedClient : ISessionPort
         _plan = plan;
         _streams = new RandomStreams(plan.Seed);
         _operations = new OperationGenerator(plan, index, world.Machine);
-        _book = new OperationTracker(world, plan, index);
+        _tracker = new OperationTracker(world, plan, index);
         _decides = decides;
         Index = index;
         DeterministicRandom random = _streams.Of(Concern.Client, index);
-        _repeated = new SequenceNumberReuse(world, plan, index);
+        _sequenceReuse = new SequenceNumberReuse(world, plan, index);
         _normalTimeout = plan.Node.Raft.ElectionTimeoutMax * random.Between(3, 12);
-        _haste = plan.Workload.IsHasty ? random.Between(plan.Node.Raft.ElectionTimeoutMin / 10, plan.Node.Raft.ElectionTimeoutMin * 2) : _normalTimeout;
+        _hastyTimeout = plan.Workload.IsHasty ? random.Between(plan.Node.Raft.ElectionTimeoutMin / 10, plan.Node.Raft.ElectionTimeoutMin * 2) : _normalTimeout;
         _session = new SessionClient(plan.Node.OwnSession, this, random.NextUInt64());
         _endpoint = (int)random.Next(plan.NodeCount);
         _routing = random;
@@ -85,7 +85,7 @@ internal sealed class SimulatedClient : ISessionPort
     /// The timeout for an operation. Once the client has a goal, the timeout doubles, up to a limit, each time that the client waits without success.
     /// Otherwise, clients that give up and send new requests would keep a slow cluster with a backlog busy forever.
     /// </summary>
-    private TimeSpan Timeout => _goal is null ? _haste : _normalTimeout * (1 << Math.Min(_owedInVain, 4));
+    private TimeSpan Timeout => _goal is null ? _hastyTimeout : _normalTimeout * (1 << Math.Min(_livenessTimeouts, 4));
 
     /// <summary>The number of operations that succeeded.</summary>
     public long Succeeded { get; private set; }
@@ -117,9 +117,9 @@ internal sealed class SimulatedClient : ISessionPort
         _readsOnly = readsOnly;
         _waiting.Clear();
         _goal = Succeeded + more;
-        _owedInVain = 0;
-        _generatedCount = readsOnly ? FirstOwed * 2 : Math.Max(_generatedCount, FirstOwed);
-        MoveOn();
+        _livenessTimeouts = 0;
+        _generatedCount = readsOnly ? FirstLivenessOperation * 2 : Math.Max(_generatedCount, FirstLivenessOperation);
+        SwitchNode();
         _decides = true;
         _generation++;
         if (_current is null) ScheduleBegin(TimeSpan.Zero);
@@ -132,7 +132,7 @@ internal sealed class SimulatedClient : ISessionPort
         if (generation != _generation || _current is not null || !MayBegin()) return;
         OperationStep operation = _operations.Generate(++_generatedCount, isUnderFaults: !_world.IsSettled, _world.Queue.Now);
         if (_goal is null) _world.Perform(_operations.GenerateStoreOperation(_generatedCount) ?? operation);
-        else Begin(Owed(operation));
+        else Begin(ForLivenessPhase(operation));
     }
 
     /// <summary>Begins an operation immediately, or queues it if another one is in progress.</summary>
@@ -173,7 +173,7 @@ internal sealed class SimulatedClient : ISessionPort
         if (_current is { Tries: not null } asked && now >= asked.RetryAt) SendOperation(asked);
         if (_current is { IsRead: true, IsNative: false } read && now >= read.RetryAt)
         {
-            MoveOn();
+            SwitchNode();
             SendRead(read);
         }
 
@@ -185,12 +185,12 @@ internal sealed class SimulatedClient : ISessionPort
         switch (request.Kind)
         {
             case RequestKind.Command:
-                if (response.Status != CommandStatus.Applied) MoveOn();
-                else if (request.EntryKind == EntryKind.Command) _repeated.OnApplied(request, response);
+                if (response.Status != CommandStatus.Applied) SwitchNode();
+                else if (request.EntryKind == EntryKind.Command) _sequenceReuse.OnApplied(request, response);
                 _session.OnResult(request.Attempt, response.Status, response.Reply, _world.Queue.Now);
                 break;
             case RequestKind.Repetition:
-                _repeated.OnResponse(request, response);
+                _sequenceReuse.OnResponse(request, response);
                 break;
             case RequestKind.Operation:
                 if (_current is { } operation && operation.Number == request.Attempt) OnOperationResponse(operation, response);
@@ -218,7 +218,7 @@ internal sealed class SimulatedClient : ISessionPort
     {
         Expect(operation);
         operation.ValueRead = response.Value;
-        Finish(_book.RecordResponse(operation, response, _world.Queue.Now), succeeded: true);
+        Finish(_tracker.RecordResponse(operation, response, _world.Queue.Now), succeeded: true);
         ScheduleNext();
     }
 
@@ -239,7 +239,7 @@ internal sealed class SimulatedClient : ISessionPort
     void ISessionPort.Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         // An earlier attempt may have been lost, or the node may be down, so try another node occasionally.
-        if (_routing.Chance(0.2)) MoveOn();
+        if (_routing.Chance(0.2)) SwitchNode();
         _world.SendRequest(_endpoint, new Request(Index, RequestKind.Command) { Attempt = attempt, EntryKind = kind, Payload = payload });
     }
 
@@ -249,7 +249,7 @@ internal sealed class SimulatedClient : ISessionPort
     }
 
     /// <summary>Adapts an operation for the liveness phase. Its success must prove that there is a quorum, which an eventual read does not.</summary>
-    private OperationStep Owed(OperationStep generated)
+    private OperationStep ForLivenessPhase(OperationStep generated)
     {
         if (_readsOnly)
             return new OperationStep(Index, generated.Number, ClientFunction.Read, generated.Function == ClientFunction.Scan ? WorkloadPlan.KeyOf(0) : generated.Key);
@@ -268,7 +268,7 @@ internal sealed class SimulatedClient : ISessionPort
     /// Switches to another node. It often picks a node that believes that it is the leader (if two do, one is wrong). It never picks a permanently broken node,
     /// because connections to such a node fail. A follower read usually, but not always, picks a follower, because there may be no usable one.
     /// </summary>
-    private void MoveOn()
+    private void SwitchNode()
     {
         if (_current is { Step.Via: not null }) return;
         bool wantsFollower = _current is { Step.FromFollower: true } && _routing.Chance(0.7);
@@ -294,14 +294,14 @@ internal sealed class SimulatedClient : ISessionPort
         TimeSpan now = _world.Queue.Now;
 
         // A shrunk scenario may contain operations of the liveness phase, and its own liveness phase must not reuse their numbers.
-        if (step.Number > FirstOwed) _generatedCount = Math.Max(_generatedCount, step.Number);
+        if (step.Number > FirstLivenessOperation) _generatedCount = Math.Max(_generatedCount, step.Number);
         _routing = _streams.Of(Concern.Routing, Index, step.Number);
-        var operation = new ClientOperation(_book.ExecuteQuery(step), now) { GiveUpAt = now + TimeoutFor(step), Acknowledged = _world.Reads.Acknowledged };
+        var operation = new ClientOperation(_tracker.ExecuteQuery(step), now) { GiveUpAt = now + TimeoutFor(step), Acknowledged = _world.Reads.Acknowledged };
         _current = Latest = operation;
         if (step.Via is { } via) _endpoint = via;
-        else if (step.FromFollower || _routing.Chance(0.3)) MoveOn();
+        else if (step.FromFollower || _routing.Chance(0.3)) SwitchNode();
         _world.Watcher?.OnBegun(now, step);
-        byte[] command = _book.Begin(operation, now);
+        byte[] command = _tracker.Begin(operation, now);
         if (Native is { } native && step.Via is null && !step.ThroughNode)
         {
             operation.IsNative = true;
@@ -391,11 +391,11 @@ internal sealed class SimulatedClient : ISessionPort
         if (response.ReadStatus == ReadStatus.Ready)
         {
             operation.ValueRead = response.Value;
-            Finish(_book.RecordResponse(operation, response, _world.Queue.Now), succeeded: true);
+            Finish(_tracker.RecordResponse(operation, response, _world.Queue.Now), succeeded: true);
             return;
         }
 
-        MoveOn();
+        SwitchNode();
         operation.RequestNumber = 0;
         operation.RetryAt = _world.Queue.Now + _plan.Node.OwnSession.RetryInterval;
     }
@@ -410,13 +410,13 @@ internal sealed class SimulatedClient : ISessionPort
             _world.Contents.Add(Quantity.MemoryRefusals);
         }
 
-        if (RejectionCodec.Read(outcome, reply) is { IsQuotaOrShare: true } ofQuota) _book.RejectedByQuota(operation, ofQuota);
+        if (RejectionCodec.Read(outcome, reply) is { IsQuotaOrShare: true } ofQuota) _tracker.RejectedByQuota(operation, ofQuota);
         if (RejectionCodec.Read(outcome, reply) is { Status: CommandStatus.StorageFull, IsStated: false } && !_world.Levels.HasAnyRunBelow(FeatureLevel.Fifth))
             throw new ViolationException($"ANS client {Index} was rejected with StorageFull, but without a cause");
         switch (outcome)
         {
             case OperationOutcome.Applied:
-                Finish(_book.Applied(operation, reply, now), succeeded: true);
+                Finish(_tracker.Applied(operation, reply, now), succeeded: true);
                 break;
             case OperationOutcome.NoLeader:
             case OperationOutcome.Overloaded:
@@ -425,8 +425,8 @@ internal sealed class SimulatedClient : ISessionPort
             case OperationOutcome.Malformed when _plan.Machine is { IsService: true } && operation.Function == ClientFunction.Add:
             case OperationOutcome.Malformed when operation.Proposal?.Machine.MayReject(operation.Command, RejectionCodec.Read(outcome, reply)!) == true:
             case OperationOutcome.Malformed when operation.Step.Store != StoreAction.None || CallerMark.IsIn(operation.Command):
-                MoveOn();
-                Finish(_book.Rejected(operation, now), succeeded: false);
+                SwitchNode();
+                Finish(_tracker.Rejected(operation, now), succeeded: false);
                 break;
             case OperationOutcome.Unknown:
                 GiveUp(operation);
@@ -446,8 +446,8 @@ internal sealed class SimulatedClient : ISessionPort
 
     private void FinishUnknown(ClientOperation operation)
     {
-        MoveOn();
-        Finish(_book.Unknown(operation, _world.Queue.Now), succeeded: false);
+        SwitchNode();
+        Finish(_tracker.Unknown(operation, _world.Queue.Now), succeeded: false);
     }
 
     private void Finish(string outcome, bool succeeded)
@@ -458,7 +458,7 @@ internal sealed class SimulatedClient : ISessionPort
         _current = null;
         _world.Operations++;
         if (succeeded) Succeeded++;
-        else if (_goal is not null && hasWaited) _owedInVain++;
+        else if (_goal is not null && hasWaited) _livenessTimeouts++;
         BeginWaiting();
         if (_current is null) ScheduleBegin(_routing.Between(TimeSpan.Zero, _plan.Workload.ThinkTimeMax));
     }

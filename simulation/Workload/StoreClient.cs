@@ -17,7 +17,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
 {
     private const string LockPrefix = "lock/";
 
-    private readonly string _who = $"client {client}";
+    private readonly string _clientName = $"client {client}";
     private (long Index, long Revision, long CompactRevision) _known;
     private (CommittedStates? Branch, long Revision) _acknowledged;
     private StoreCommand? _sent;
@@ -49,7 +49,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         ModelState state = branch.At(reply.Index).Store;
         _known = (reply.Index, reply.StoreRevision, state.CompactRevision);
         _acknowledged = (branch, reply.StoreRevision);
-        if (reply.Status == StoreStatus.Ok && _sent is not null) RequestLimitsChecker.OnAccepted(_who, _sent);
+        if (reply.Status == StoreStatus.Ok && _sent is not null) RequestLimitsChecker.OnAccepted(_clientName, _sent);
         foreach (ModelLease renewed in state.Leases.Values.Where(lease => lease.Renewed == reply.Index)) world.KeyLeases.OnRenewed(renewed, operation.StartedAt);
         bool isLock = operation.Step.Store == StoreAction.Lock;
         ref long own = ref isLock ? ref _lockLease : ref _lease;
@@ -81,7 +81,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
             return;
         }
 
-        if (_watch is null || _watched != branch || generator.Chance(0.15)) (_watch, _watched) = (new WatchChecker(_who, generator.Watch()), branch);
+        if (_watch is null || _watched != branch || generator.Chance(0.15)) (_watch, _watched) = (new WatchChecker(_clientName, generator.Watch()), branch);
         int before = _watch.Events;
         if (generator.Chance(0.5)) _watch.Resume();
         if (generator.Chance(0.3)) _watch.AskForProgress(branch, root);
@@ -118,5 +118,5 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     private StoreRequestGenerator GeneratorFor(OperationStep step) => new(new RandomStreams(plan.Seed).Of(Concern.StoreRequest, client, step.Number), _known, _lease);
 
     private QueryChecker CheckerOf(CommittedStates branch) =>
-        new(branch, _who) { CompactedTo = world.Branches.All.Max(states => states.At(states.LastIndex).Store.CompactRevision) };
+        new(branch, _clientName) { CompactedTo = world.Branches.All.Max(states => states.At(states.LastIndex).Store.CompactRevision) };
 }

@@ -53,7 +53,7 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
             return;
         }
 
-        ReadOnlySpan<byte> before = Look(read.Key);
+        ReadOnlySpan<byte> before = Lookup(read.Key);
         long count = 0;
         int length;
         if (read.Adds)
@@ -127,7 +127,7 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
     /// Returns a key's value after everything that has been applied so far. The inner store shows only what it has published, so it is published first. Readers
     /// of this class do not see that state yet.
     /// </summary>
-    private ReadOnlySpan<byte> Look(ReadOnlySpan<byte> key)
+    private ReadOnlySpan<byte> Lookup(ReadOnlySpan<byte> key)
     {
         if (_looked < _applied)
         {

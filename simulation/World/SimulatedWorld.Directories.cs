@@ -131,7 +131,7 @@ internal sealed partial class SimulatedWorld
     /// Creates the data directory that the node has in another cluster of the same name. That cluster is formed for this purpose, and commits some entries
     /// without any faults.
     /// </summary>
-    private DirectoryImage Elsewhere(ForeignDirectoryStep step)
+    private DirectoryImage CreateForeignDirectory(ForeignDirectoryStep step)
     {
         RunPlan plan = PlainPlan.CreateOtherCluster(_plan, _streams.Of(Concern.History, 1, ++_clusters).NextUInt64());
         var other = new SimulatedWorld(plan, new RunScript());

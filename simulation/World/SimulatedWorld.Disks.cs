@@ -16,13 +16,13 @@ internal sealed partial class SimulatedWorld
                 return true;
             case DiskResumeStep resume:
                 node.Hang(resume.Part, TimeSpan.Zero);
-                foreach (SimulationEvent putOff in node.TakePutOff()) Queue.After(TimeSpan.Zero, putOff);
+                foreach (SimulationEvent putOff in node.TakeDeferred()) Queue.After(TimeSpan.Zero, putOff);
                 return true;
             case DiskAdvanceStep advance:
                 if (node.TakeWaitingJob(advance.Part) is not { } job) return true;
                 DiskPart part = job.Kind == EventKind.SnapshotStep ? DiskPart.Snapshots : DiskPart.Log;
                 node.Hang(part, TimeSpan.Zero);
-                Happen(job);
+                Process(job);
                 node.Hang(part, Queue.Now + Lasting.Forever);
                 return true;
             default:

@@ -34,19 +34,19 @@ internal sealed partial class SimulatedWorld
 
         bool isFrame = happened.Kind is EventKind.Deliver or EventKind.DeliverCorrupted;
         if (isFrame && Network.Loses(happened)) return;
-        if (!node.TakesIn(happened))
+        if (!node.Accepts(happened))
         {
             if (isFrame) Watcher?.OnLost(Queue.Now, happened.Number);
-            else if (happened.Kind == EventKind.WireGreets) Wires.Reject(happened.Number);
+            else if (happened.Kind == EventKind.WireHandshake) Wires.Reject(happened.Number);
             else if (happened.Kind == EventKind.RequestArrives) Wires.OnUnknown(node, _requests[happened.Number].Wire);
             return;
         }
 
         if (isFrame && Network.Holds(happened)) return;
 
-        if (IsPutOff(node, happened))
+        if (IsDeferred(node, happened))
         {
-            node.OnHeldUp();
+            node.OnDelayed();
             return;
         }
 
@@ -82,23 +82,23 @@ internal sealed partial class SimulatedWorld
     {
         SimulatedWorld home = node.Truth.Home;
         home.Checker.Check(node.Position, running);
-        home.Levels.CheckEnd(node.Id, running.Raft.Log.Last, node.Program.Level);
-        home.Accounts.Check(node.Position, running);
+        home.Levels.CheckEnd(node.Id, running.Raft.Log.Last, node.Release.Level);
+        home.ReplicationProgress.Check(node.Position, running);
         if (isPass && running.Archive is not null) Archive!.Checker.AfterPass(node);
         if (isPass) home.Memberships.OnPass(node.Position, running);
         if (isPass && !node.IsWitness && !node.HasDiverged) ReadConsistencyChecker.CheckCounts(node.Branch, node.Id, running.Sessions, node.View());
-        KeyLeases.Look();
-        Holders.Look(node);
-        AdminRequests.Look(node);
-        Administrators.Look(node, isPass);
-        Divergence.Look(node);
-        Limits.Look(running);
-        home.Rounds.Look(node.Position, running);
+        KeyLeases.Observe();
+        Holders.Observe(node);
+        AdminRequests.Observe(node);
+        Administrators.Observe(node, isPass);
+        Divergence.Observe(node);
+        Limits.Observe(running);
+        home.Rounds.Observe(node.Position, running);
         if (node.Turns.HasCommitted(running, out Moment moment)) OnMoment(node, moment);
         if (node.Turns.HasTurned(running, out moment)) OnMoment(node, moment);
     }
 
-    private bool IsPutOff(SimulatedNode node, in SimulationEvent happened)
+    private bool IsDeferred(SimulatedNode node, in SimulationEvent happened)
     {
         TimeSpan until = node.PausedUntil;
         TimeSpan hangsUntil = happened.Kind switch
@@ -120,7 +120,7 @@ internal sealed partial class SimulatedWorld
         bool isOfDisk = happened.Kind is EventKind.DiskDone or EventKind.FlushDue or EventKind.LogScrub or EventKind.SnapshotStep or EventKind.SnapshotScrub;
         if (!isOfDisk && until <= Queue.Now && node.BusyUntil > Queue.Now) until = node.BusyUntil + new TimeSpan(happened.Kind == EventKind.Pump ? 1 : 0);
         if (until <= Queue.Now) return false;
-        if (until - Queue.Now >= Lasting.Forever / 2) node.PutOff(happened);
+        if (until - Queue.Now >= Lasting.Forever / 2) node.Defer(happened);
         else Queue.At(until, happened);
         return true;
     }
@@ -173,8 +173,8 @@ internal sealed partial class SimulatedWorld
             case EventKind.Pump:
                 node.OnPump();
                 break;
-            case EventKind.WireGreets:
-                Wires.Greet(node, happened.Number);
+            case EventKind.WireHandshake:
+                Wires.Handshake(node, happened.Number);
                 break;
             case EventKind.RequestArrives when _requests[happened.Number] is { Wire: > 0 and var wire } && !Wires.Delivers(wire):
                 break;
@@ -243,8 +243,8 @@ internal sealed partial class SimulatedWorld
             case EventKind.Fault:
                 ((SwarmNemesis)_nemesis).OnFault();
                 break;
-            case EventKind.Mishap:
-                ((SwarmNemesis)_nemesis).OnMishap((int)due.Number, due.From);
+            case EventKind.NewLeaderFault:
+                ((SwarmNemesis)_nemesis).OnNewLeaderFault((int)due.Number, due.From);
                 break;
             case EventKind.Strike:
                 ((SwarmNemesis)_nemesis).OnStrike((int)due.Number, due.From);

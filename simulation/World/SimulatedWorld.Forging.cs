@@ -13,7 +13,7 @@ namespace DEngine.Simulation.World;
 /// <summary>Makes a faulty node send messages that no correct node would send (M2).</summary>
 internal sealed partial class SimulatedWorld
 {
-    private readonly HashSet<NodeId> _liars = [];
+    private readonly HashSet<NodeId> _forgers = [];
     private readonly HashSet<(NodeId Hearer, MessageKind Kind)> _forged = [];
     private readonly HashSet<NodeId> _copied = [];
 
@@ -27,7 +27,7 @@ internal sealed partial class SimulatedWorld
     public bool CanForge(ForgeStep step) => WriteForged(step) is not null;
 
     /// <summary>Returns whether a node has sent a forged message.</summary>
-    public bool IsLiar(NodeId node) => _liars.Contains(node);
+    public bool IsForger(NodeId node) => _forgers.Contains(node);
 
     /// <summary>
     /// Checks that a node rejects a message as impossible only if its sender has forged something. The exception is a receiver that is not on its own data
@@ -35,7 +35,7 @@ internal sealed partial class SimulatedWorld
     /// </summary>
     public void OnRejected(SimulatedNode receiver, RefusedWord rejected)
     {
-        bool isRight = _liars.Contains(rejected.From) || !receiver.HasOwnDirectory;
+        bool isRight = _forgers.Contains(rejected.From) || !receiver.HasOwnDirectory;
         if (!isRight) throw new ViolationException($"WORD {receiver.Id} rejects a message from a correct node: {rejected}");
         receiver.Rejected++;
     }
@@ -43,31 +43,31 @@ internal sealed partial class SimulatedWorld
     private void Forge(SimulatedNode receiver, ForgeStep step)
     {
         if (WriteForged(step) is not { } frame) return;
-        SimulatedNode liar = _nodes[step.From];
-        DirectoryStamp stamp = liar.Node!.Raft.Stamp;
+        SimulatedNode forgingNode = _nodes[step.From];
+        DirectoryStamp stamp = forgingNode.Node!.Raft.Stamp;
         if (step.What == Forgery.CopyOfDirectory)
         {
-            _copied.Add(liar.Id);
+            _copied.Add(forgingNode.Id);
             var copy = new SenderDirectory(NextIncarnation(stamp, (uint)step.By), Incarnation: null);
-            Network.Forge(liar.Position, receiver.Position, new SimulatedFrame(frame, copy, IsForged: true));
+            Network.Forge(forgingNode.Position, receiver.Position, new SimulatedFrame(frame, copy, IsForged: true));
             return;
         }
 
-        SendAs(liar, receiver, frame);
+        SendAs(forgingNode, receiver, frame);
     }
 
     private void Send(SimulatedNode receiver, SendStep step)
     {
-        SimulatedNode liar = _nodes[step.From];
-        if (liar.Node is not null) SendAs(liar, receiver, new HandMadeFrame(step, liar, receiver, this).Encode());
+        SimulatedNode forgingNode = _nodes[step.From];
+        if (forgingNode.Node is not null) SendAs(forgingNode, receiver, new HandMadeFrame(step, forgingNode, receiver, this).Encode());
     }
 
-    private void SendAs(SimulatedNode liar, SimulatedNode receiver, byte[] frame)
+    private void SendAs(SimulatedNode forgingNode, SimulatedNode receiver, byte[] frame)
     {
         _forged.Add((receiver.Id, FrameFormat.KindOf(frame)));
-        _liars.Add(liar.Id);
-        var sender = new SenderDirectory(liar.Node!.Raft.Stamp, liar.Truth.Past);
-        Network.Forge(liar.Position, receiver.Position, new SimulatedFrame(frame, sender, IsForged: true));
+        _forgers.Add(forgingNode.Id);
+        var sender = new SenderDirectory(forgingNode.Node!.Raft.Stamp, forgingNode.Truth.Past);
+        Network.Forge(forgingNode.Position, receiver.Position, new SimulatedFrame(frame, sender, IsForged: true));
     }
 
     private static DirectoryStamp NextIncarnation(in DirectoryStamp stamp, uint nonce) => stamp with
@@ -78,15 +78,15 @@ internal sealed partial class SimulatedWorld
 
     private byte[]? WriteForged(ForgeStep step)
     {
-        SimulatedNode liar = _nodes[step.From];
+        SimulatedNode forgingNode = _nodes[step.From];
         SimulatedNode receiver = _nodes[step.Node];
-        if (liar == receiver || liar.Node is null || receiver.Node is null) return null;
+        if (forgingNode == receiver || forgingNode.Node is null || receiver.Node is null) return null;
 
         // A frame that is delayed in transit may have become legitimate by the time that it arrives.
-        if (receiver.PausedUntil > Queue.Now || !Network.IsOpen(liar.Position, receiver.Position)) return null;
+        if (receiver.PausedUntil > Queue.Now || !Network.IsOpen(forgingNode.Position, receiver.Position)) return null;
 
         // If nothing responds at a node's address, a copy of its data directory is accepted as the node.
-        if (step.What == Forgery.CopyOfDirectory && Dials.IncarnationAt(receiver, liar.Position) != liar.Node.Raft.Incarnation) return null;
-        return new Forger(liar, receiver, Network).Write(step.What, step.By);
+        if (step.What == Forgery.CopyOfDirectory && Dials.IncarnationAt(receiver, forgingNode.Position) != forgingNode.Node.Raft.Incarnation) return null;
+        return new Forger(forgingNode, receiver, Network).Write(step.What, step.By);
     }
 }

@@ -27,7 +27,7 @@ internal sealed partial class SimulatedWorld
     /// results before the pass resumes. Events for the stalled node wait for the end of the pass. The stall ends early at a decision or an external step,
     /// because those happen only between passes.
     /// </summary>
-    private void GoOnDuringPass(SimulatedNode busy, ThreadReadStep read)
+    private void RunDuringPass(SimulatedNode busy, ThreadReadStep read)
     {
         // The checker must learn what this pass has committed before other nodes act on it.
         busy.Truth.Home.Checker.Check(busy.Position, busy.Node!);
@@ -40,7 +40,7 @@ internal sealed partial class SimulatedWorld
         while (Queue.TryPeek(end, out next) && (next.Node == busy.Position || MayHappenDuringPass(next)) && Queue.TryNext(end, out next))
         {
             if (next.Node == busy.Position) _meanwhile.Add(next);
-            else Happen(next);
+            else Process(next);
         }
 
         if (next.IsDecision) Recording?.EndBeforeDecision(read, Queue.NextAt - began);
@@ -53,7 +53,7 @@ internal sealed partial class SimulatedWorld
     public void ReadOnThread(SimulatedNode node, ThreadReadStep read)
     {
         node.ReachedReads.Add(read);
-        if (read.Point != PassPoint.Rest) GoOnDuringPass(node, read);
+        if (read.Point != PassPoint.Rest) RunDuringPass(node, read);
         Node running = node.Node!;
         SimulatedWorld home = node.Truth.Home;
         home.Checker.Check(node.Position, running);

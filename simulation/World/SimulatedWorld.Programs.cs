@@ -14,7 +14,7 @@ internal sealed partial class SimulatedWorld
     private void Install(SimulatedNode node, FeatureLevel level)
     {
         node.Installed = node.Installed with { Level = level };
-        if (node.NeedsNewerProgram) StartLater(node, TimeSpan.Zero);
+        if (node.NeedsNewerRelease) StartLater(node, TimeSpan.Zero);
     }
 
     private void OnDataTooNew(SimulatedNode node, string message)
@@ -22,7 +22,7 @@ internal sealed partial class SimulatedWorld
         Levels.OnStartRejected(node, message);
         Contents.Add(Quantity.OutdatedStarts);
         node.Crash(Unsynced.Stays);
-        node.NeedsNewerProgram = true;
+        node.NeedsNewerRelease = true;
         if (IsSettled) Install(node, FeatureLevel.Newest);
     }
 
@@ -37,8 +37,8 @@ internal sealed partial class SimulatedWorld
         FeatureLevel needed = mayRise ? FeatureLevel.Newest : Levels.Highest;
         foreach (SimulatedNode node in _nodes)
         {
-            if (node.NeedsNewerProgram || node.Installed.Level < needed) node.Installed = node.Installed with { Level = FeatureLevel.Newest };
-            if (node.Node is not null && (node.Program.Level < needed || (node.RunsOldCode && node.MayRunNewCode))) node.Crash(Unsynced.Stays);
+            if (node.NeedsNewerRelease || node.Installed.Level < needed) node.Installed = node.Installed with { Level = FeatureLevel.Newest };
+            if (node.Node is not null && (node.Release.Level < needed || (node.RunsOldCode && node.MayRunNewCode))) node.Crash(Unsynced.Stays);
         }
     }
 }

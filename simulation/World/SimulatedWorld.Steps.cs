@@ -130,7 +130,7 @@ internal sealed partial class SimulatedWorld
                 Swap(node, _nodes[swap.Other], swap.Down);
                 return true;
             case ForeignDirectoryStep estrange:
-                Replace(node, Elsewhere(estrange), estrange.Down);
+                Replace(node, CreateForeignDirectory(estrange), estrange.Down);
                 return true;
             case ReplaceStep replace:
                 Operator.Replace(node.Position, replace.Timeout);
@@ -208,7 +208,7 @@ internal sealed partial class SimulatedWorld
                 return true;
             case ResumeStep:
                 node.PausedUntil = TimeSpan.Zero;
-                foreach (SimulationEvent putOff in node.TakePutOff()) Queue.After(TimeSpan.Zero, putOff);
+                foreach (SimulationEvent putOff in node.TakeDeferred()) Queue.After(TimeSpan.Zero, putOff);
                 return false;
             case ProposeStep propose:
                 node.Propose(propose.Count);
@@ -217,8 +217,8 @@ internal sealed partial class SimulatedWorld
                 node.Misdirect(misdirect);
                 return true;
             case WrongEffectStep:
-                Divergence.OnGoingWrong();
-                node.GoWrong();
+                Divergence.OnDiverging();
+                node.Diverge();
                 return true;
             case ForgeStep forge:
                 Forge(node, forge);
@@ -287,12 +287,12 @@ internal sealed partial class SimulatedWorld
         {
             // A node that is missing acknowledged data, or would be if it restarted now, does not count toward a quorum. A node that could not even start
             // counts as permanently down.
-            node.LookAtDisk();
-            bool isLacking = node.IsIncomplete || node.IsGivenUp || node.Finding != DiskFinding.Intact;
+            node.InspectDisk();
+            bool isMissingData = node.IsIncomplete || node.IsGivenUp || node.Finding != DiskFinding.Intact;
             if (node.Finding == DiskFinding.Unusable) node.Aftermath = Aftermath.Down;
 
             // A node that has stopped because its state diverged is permanently down too.
-            if (isLacking || node.Aftermath == Aftermath.Down) mayBreak--;
+            if (isMissingData || node.Aftermath == Aftermath.Down) mayBreak--;
         }
 
         foreach (SimulatedNode node in _nodes)

@@ -66,7 +66,7 @@ internal sealed partial class SimulatedWorld
         Histories = new BranchHistories(History, Branches);
         Commands = new CommandOutcomeChecker(Branches);
         Machine = StateMachineChecker.Of(plan, Branches);
-        MachineOperators = Machine is { MayHalt: true } ? [.. Machine.All.Select(books => new MachineOperator(this, plan, books))] : [];
+        MachineOperators = Machine is { MayHalt: true } ? [.. Machine.All.Select(machineChecker => new MachineOperator(this, plan, machineChecker))] : [];
         (Backups, Restores) = (new BackupCollection(this, plan), new RestoreChecker(this, plan));
         Archive = plan.Archive.IsOn ? new SimulatedArchive(this, plan) : null;
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
@@ -74,7 +74,7 @@ internal sealed partial class SimulatedWorld
         [
             .. ids.SkipLast(plan.Spares).Select((id, i) =>
                 new Member(
-                    id, MembershipRole.Voter, IdentityOf(i, 0), new(1, NonceOf(i, 0), plan.FirstProgramOf(i).Level), plan.AttributesOf(i), Addresses.Of(i))),
+                    id, MembershipRole.Voter, IdentityOf(i, 0), new(1, NonceOf(i, 0), plan.FirstReleaseOf(i).Level), plan.AttributesOf(i), Addresses.Of(i))),
         ];
         _formed = new Membership(members, history: FormedHistory(), level: FeatureLevel.First);
         _configuredMembers = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);
@@ -82,7 +82,7 @@ internal sealed partial class SimulatedWorld
         Levels = new LevelChecker(Checker);
         WallClocks = new WallClocks(plan);
         Times = new TimeChecker(this, plan);
-        Accounts = new ReplicationProgressChecker(Checker);
+        ReplicationProgress = new ReplicationProgressChecker(Checker);
         Limits = new LimitsChecker(plan);
         Passes = new PassChecker(plan);
         BackgroundFaults = new BackgroundFaults(this, plan);
@@ -128,7 +128,7 @@ internal sealed partial class SimulatedWorld
 
     public SafetyChecker Checker { get; }
 
-    public ReplicationProgressChecker Accounts { get; }
+    public ReplicationProgressChecker ReplicationProgress { get; }
 
     public PromiseChecker Promises { get; }
 
@@ -263,7 +263,7 @@ internal sealed partial class SimulatedWorld
                 continue;
             }
 
-            Happen(happened);
+            Process(happened);
             if (isDone is not null && isDone()) return true;
         }
 
@@ -403,7 +403,7 @@ internal sealed partial class SimulatedWorld
         }
     }
 
-    private void Happen(in SimulationEvent happened)
+    private void Process(in SimulationEvent happened)
     {
         // Scrubbing a long log one record at a time takes arbitrarily many steps, so they do not count toward the limit as long as time advances.
         if (happened.Kind is EventKind.LogScrub or EventKind.SnapshotScrub && Queue.Now > _lastEventAt) _pacedEvents++;
@@ -412,6 +412,6 @@ internal sealed partial class SimulatedWorld
             throw new ViolationException($"LIVE {EventsMax} events have occurred, and the run has not ended: {Runs.Phases.Describe(this)}");
         _trace.Add(happened, Queue.Now);
         Dispatch(happened);
-        Floods.Look();
+        Floods.Observe();
     }
 }

@@ -57,7 +57,7 @@ internal enum EventKind : byte
     SnapshotScrub,
 
     /// <summary>A client's connection attempt arrives at <c>Node</c>. <c>Number</c> is the connection.</summary>
-    WireGreets,
+    WireHandshake,
 
     /// <summary>A client learns that its connection <c>Number</c> is established.</summary>
     WireOpens,
@@ -93,7 +93,7 @@ internal enum EventKind : byte
     Fault,
 
     /// <summary>A decision that injects a fault into node <c>Number</c>, the leader of term <c>From</c>.</summary>
-    Mishap,
+    NewLeaderFault,
 
     /// <summary>A decision that injects a fault into node <c>Number</c> at a chosen moment. <c>From</c> is the ordinal of that fault.</summary>
     Strike,

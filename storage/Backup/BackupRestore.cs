@@ -69,12 +69,12 @@ internal static class BackupRestore
     /// <param name="snapshot">The backup's ID, as determined by an earlier read.</param>
     /// <param name="disk">As for <see cref="Write"/>.</param>
     /// <param name="options">The sizes of pages.</param>
-    /// <param name="beside">Creates the empty state machine that validates the content, around a given store.</param>
-    public static void WriteAsPages(Stream? source, SnapshotId snapshot, IDisk disk, PageOptions options, Func<IStateMachine, IStateMachine> beside)
+    /// <param name="createMachine">Creates the empty state machine that validates the content, around a given store.</param>
+    public static void WriteAsPages(Stream? source, SnapshotId snapshot, IDisk disk, PageOptions options, Func<IStateMachine, IStateMachine> createMachine)
     {
         var pages = new PageFiles(disk, new DiskPageReads(disk), options);
         var store = new PagedStore(pages);
-        IStateMachine machine = beside(store);
+        IStateMachine machine = createMachine(store);
         using var owned = machine as IDisposable;
         using var files = new PagedSnapshots(new SnapshotFiles(disk) { PortionBytes = options.PortionBytes }, pages, store) { PrefersPages = true };
         _ = files.Open();

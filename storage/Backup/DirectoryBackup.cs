@@ -92,7 +92,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     private string Read(IStateMachine machine, bool holdsLog, Action<Applier, FeatureLevel, PagedSnapshots> save)
     {
         // Without a segment there is no log to open, and the snapshots are all that is left.
-        if (!copy.List().Any(name => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _))) copy.Delete(HardStateFile.Name);
+        if (!copy.List().Any(name => SegmentName.TryParse(name, out _) || SegmentName.TryParseTemporary(name, out _))) copy.Delete(HardStateFile.Name);
         using var hardStates = new HardStateFile(copy);
         hardStates.Read();
         bool isEndUnknown = OtherLog is null && !hardStates.Exists;

@@ -67,7 +67,7 @@ internal sealed class DirectoryLock : IDisposable
     {
         if (OperatingSystem.IsWindows()) return null;
         using SafeFileHandle found = UnixLock.OpenToRead(_path, out bool isMissing);
-        if (isMissing) return IsDirectoryThere() ? null : "no longer exists";
+        if (isMissing) return DirectoryExists() ? null : "no longer exists";
         if (found.IsInvalid) return null;
 
         // If the lock can be acquired, it is not the lock that this process holds.
@@ -97,7 +97,7 @@ internal sealed class DirectoryLock : IDisposable
     }
 
     /// <summary>Returns true if only the lock file has been deleted: the directory at this path is still locked, presumably by this process.</summary>
-    private bool IsDirectoryThere()
+    private bool DirectoryExists()
     {
         if (_directory is null) return false;
         using SafeFileHandle found = UnixLock.OpenToRead(Path.GetDirectoryName(_path)!, out bool isMissing);

@@ -25,8 +25,8 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
 {
     public const string Name = "hard-state";
 
-    /// <summary>The temporary name that the file has during <see cref="NameAgain"/>.</summary>
-    public const string AgainName = "hard-state.again";
+    /// <summary>The temporary name that the file has during <see cref="RenameAndRestore"/>.</summary>
+    public const string TemporaryName = "hard-state.again";
 
     /// <summary>The size of a slot. Each slot has a sector of its own.</summary>
     public const int SlotBytes = 512;
@@ -46,7 +46,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     private const int HalfBytes = SlotBytes / 2;
 
     /// <summary>The buffer for the next write. Its unused bytes are zeros.</summary>
-    private readonly byte[] _place = new byte[SlotBytes];
+    private readonly byte[] _writeBuffer = new byte[SlotBytes];
 
     private IDiskFile? _file;
     private long _version;
@@ -93,7 +93,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public bool Exists { get; private set; }
 
     /// <summary>Whether a file with this name is the copy, under either its normal or its temporary name.</summary>
-    public static bool IsNameOf(string file) => file is Name or AgainName;
+    public static bool IsNameOf(string file) => file is Name or TemporaryName;
 
     /// <summary>
     /// Returns the term and vote that were last made durable, or newer ones. Returns null if there is no copy, or if a part of it cannot be read and might have
@@ -102,7 +102,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     public HardState? Read()
     {
         (_version, Completeness, Reach, Newest, Owner, IncarnationNumber, Exists, Committed) = (0, LogCompleteness.Unknown, default, default, default, 0, false, 0);
-        string name = disk.Exists(Name) ? Name : AgainName;
+        string name = disk.Exists(Name) ? Name : TemporaryName;
         if (!disk.Exists(name)) return null;
         using IDiskFile file = disk.Open(name);
         Span<byte> slots = stackalloc byte[2 * SlotBytes];
@@ -147,7 +147,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     {
         Read();
         (Completeness, Reach, Committed) = (completeness, reach, committed);
-        NameAgain();
+        RenameAndRestore();
         bool isNew = !disk.Exists(Name);
         _file = isNew ? disk.Create(Name) : disk.Open(Name);
         Written = hardState;
@@ -169,10 +169,10 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// Renames the file and renames it back. If an earlier process failed to sync the directory, the name is visible but not on the device (see
     /// <see cref="SegmentFiles.RenameAndRestore"/>). Without this file, the log is rejected.
     /// </summary>
-    private void NameAgain()
+    private void RenameAndRestore()
     {
-        if (disk.Exists(Name)) disk.Rename(Name, AgainName);
-        if (disk.Exists(AgainName)) disk.Rename(AgainName, Name);
+        if (disk.Exists(Name)) disk.Rename(Name, TemporaryName);
+        if (disk.Exists(TemporaryName)) disk.Rename(TemporaryName, Name);
     }
 
     /// <summary>
@@ -221,7 +221,7 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     {
         // Never write to the slot that was synced last while the other one is unsynced. Adding two keeps the same slot.
         long version = _version + (_isDirty ? 2 : 1);
-        Span<byte> bytes = _place;
+        Span<byte> bytes = _writeBuffer;
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, Magic);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[8..], version);
         BinaryPrimitives.WriteInt64LittleEndian(bytes[16..], hardState.Term);

@@ -71,7 +71,7 @@ public sealed record LogInspection
                 + "To inspect it without migrating it, use 'dengine wal inspect' from that release.");
         }
 
-        if (disk.List().FirstOrDefault(name => SegmentName.TryParseAgain(name, out _)) is { } renamed)
+        if (disk.List().FirstOrDefault(name => SegmentName.TryParseTemporary(name, out _)) is { } renamed)
         {
             throw new IOException(
                 $"The node is starting, or its startup was interrupted, and a log segment has the temporary name {renamed}. This is not corruption: the next "

@@ -85,7 +85,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
             }
 
             if (wrong is not { } repair) return new ScrubStep(_at.Offset - from, EndsPass: false, repaired);
-            PutRight(name, repair.Offset, [repair.Value]);
+            Repair(name, repair.Offset, [repair.Value]);
             repaired += $"{(repaired.Length == 0 ? "" : "; ")}{name} at offset {repair.Offset}";
         }
 
@@ -143,7 +143,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
         Span<byte> expected = stackalloc byte[SegmentHeader.Bytes];
         header.Write(expected);
         if (IsAsWritten(name, expected, dropsCache)) return "";
-        PutRight(name, 0, expected);
+        Repair(name, 0, expected);
         return $"the header of {name}";
     }
 
@@ -162,7 +162,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
         }
     }
 
-    private void PutRight(string name, long offset, ReadOnlySpan<byte> bytes)
+    private void Repair(string name, long offset, ReadOnlySpan<byte> bytes)
     {
         using IDiskFile file = disk.Open(name);
         file.Write(offset, bytes);

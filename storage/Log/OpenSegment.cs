@@ -14,7 +14,7 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     /// The bytes after the end that are reserved for control records, which drop entries or record the node's status. A write that frees space then needs no
     /// space of its own (D7).
     /// </summary>
-    public static readonly int NoteBytes = 16 * (int)RecordHeader.TotalBytes(0);
+    public static readonly int ControlRecordBytes = 16 * (int)RecordHeader.TotalBytes(0);
 
     private static readonly byte[] Zeros = new byte[256 << 10];
 
@@ -37,7 +37,7 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     public long SpaceCheckedAt { get; set; }
 
     /// <summary>Whether this many bytes fit into the segment. A segment without records accepts any number.</summary>
-    public bool HasSpaceFor(long bytes) => End.Offset + bytes + NoteBytes <= options.SegmentBytes || End.Offset == SegmentHeader.Bytes;
+    public bool HasSpaceFor(long bytes) => End.Offset + bytes + ControlRecordBytes <= options.SegmentBytes || End.Offset == SegmentHeader.Bytes;
 
     /// <summary>Whether a control record of this many bytes fits into the segment.</summary>
     public bool HasSpaceForControlRecord(long bytes) => End.Offset + bytes <= Math.Max(options.SegmentBytes, _zeroedThrough) || End.Offset == SegmentHeader.Bytes;
@@ -50,7 +50,7 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     {
         EraseRejectedWrite();
         long newEnd = End.Offset + records.Length;
-        ZeroAhead(isNote ? newEnd : newEnd + NoteBytes);
+        ZeroAhead(isNote ? newEnd : newEnd + ControlRecordBytes);
         if (header.IsRecycled) ZeroLastBlock(newEnd);
         try
         {

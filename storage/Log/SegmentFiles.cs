@@ -37,7 +37,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
         byte[] block = new byte[SegmentHeader.Bytes];
         foreach (string name in disk.List())
         {
-            if (!SegmentName.TryParse(name, out _) && !SegmentName.TryParseAgain(name, out _)) continue;
+            if (!SegmentName.TryParse(name, out _) && !SegmentName.TryParseTemporary(name, out _)) continue;
             using IDiskFile file = disk.Open(name);
             int count = file.Read(0, block);
             if (SegmentHeader.TryRead(block.AsSpan(0, count), out SegmentHeader header)) yield return (name, header.Owner);
@@ -49,7 +49,7 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
     {
         foreach (string name in disk.List())
         {
-            if (SegmentName.TryParseAgain(name, out long sequence) && !disk.Exists(SegmentName.Of(sequence)))
+            if (SegmentName.TryParseTemporary(name, out long sequence) && !disk.Exists(SegmentName.Of(sequence)))
                 disk.Rename(name, SegmentName.Of(sequence));
         }
     }
@@ -60,8 +60,8 @@ internal sealed class SegmentFiles(IDisk disk, WriteAheadLogOptions options)
     /// </summary>
     public void RenameAndRestore(long sequence)
     {
-        disk.Rename(SegmentName.Of(sequence), SegmentName.Again(sequence));
-        disk.Rename(SegmentName.Again(sequence), SegmentName.Of(sequence));
+        disk.Rename(SegmentName.Of(sequence), SegmentName.Temporary(sequence));
+        disk.Rename(SegmentName.Temporary(sequence), SegmentName.Of(sequence));
     }
 
     /// <summary>Creates a segment, whose contents are durable on return. Its name is durable after <see cref="SyncDirectory"/>.</summary>

@@ -14,7 +14,7 @@ internal sealed class UnsyncedLossMarker(IDisk disk, IMachineNote? machine)
 {
     public const string Name = "wal-unsynced-lost";
 
-    public bool IsThere => disk.Exists(Name) || machine is { IsThere: true };
+    public bool Exists => disk.Exists(Name) || machine is { IsThere: true };
 
     public void Write()
     {

@@ -10,7 +10,7 @@ public sealed partial class WriteAheadLog
     public static bool IsIn(IDisk disk)
     {
         ArgumentNullException.ThrowIfNull(disk);
-        return disk.List().Any(name => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _) || HardStateFile.IsNameOf(name));
+        return disk.List().Any(name => SegmentName.TryParse(name, out _) || SegmentName.TryParseTemporary(name, out _) || HardStateFile.IsNameOf(name));
     }
 
     /// <summary>Reads, from the log on a disk, the unique ID of the data directory that the log belongs to.</summary>

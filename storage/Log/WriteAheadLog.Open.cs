@@ -34,7 +34,7 @@ public sealed partial class WriteAheadLog
         if (!_hardStates.Exists && !_options.IsForReading) throw LogErrors.CopyGone();
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsCorrupted && !(replay.IsComplete && LackedNothing(replay, orUnsynced: true));
-        LogIncarnation incarnation = replay.Incarnation.Next(_options, isMissed || replay.MayLackEnd, _lossNote.IsThere);
+        LogIncarnation incarnation = replay.Incarnation.Next(_options, isMissed || replay.MayLackEnd, _lossMarker.Exists);
 
         // Only the copy shows that this log is from an earlier incarnation, so the copy keeps that incarnation until the log itself records the fact (Z8).
         bool isOlder = _hardStates.IncarnationNumber > 0 && _hardStates.IncarnationNumber < _options.LifeKnown;
@@ -72,7 +72,7 @@ public sealed partial class WriteAheadLog
         SyncOpening(isCopyOutdated: replay.MayLackEnd || isOlder);
         WriteHeaders(replay.LostHeaders);
         MarkLost(replay.Lost, replay.End);
-        _lossNote.Remove();
+        _lossMarker.Remove();
         int repairs = replay.Repairs.Count + replay.Headers.Count;
         string corruption = LogErrors.Of(replay);
         return new LogRecovery(
@@ -121,7 +121,7 @@ public sealed partial class WriteAheadLog
         _files.SyncDirectory();
         _syncedThrough = _segment.End;
         _isUsable = true;
-        _lossNote.Remove();
+        _lossMarker.Remove();
         return new LogRecovery(default, LogPosition.Origin, IsNew: true, TornBytes: 0);
     }
 
@@ -190,7 +190,7 @@ public sealed partial class WriteAheadLog
     };
 
     private bool IsInMemory(LogIncarnation incarnation, bool orUnsynced) =>
-        incarnation.AcknowledgesUnsynced && (orUnsynced || (incarnation.BootId == _options.BootId && !_lossNote.IsThere));
+        incarnation.AcknowledgesUnsynced && (orUnsynced || (incarnation.BootId == _options.BootId && !_lossMarker.Exists));
 
     private static bool IsFillable(LogCompleteness completeness) => completeness is LogCompleteness.MayBeFilled or LogCompleteness.MayBeFilledInMemory;
 

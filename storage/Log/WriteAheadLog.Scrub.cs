@@ -73,13 +73,13 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>Whether a segment is corrupted, or has to be dropped for a corrupted segment to be dropped.</summary>
-    private bool IsToLeave(SegmentSummary segment) => _corrupted.Count > 0 && segment.Sequence <= _gaps.LastToRemove(_corrupted.Max());
+    private bool MustBeDropped(SegmentSummary segment) => _corrupted.Count > 0 && segment.Sequence <= _gaps.LastToRemove(_corrupted.Max());
 
     /// <summary>
     /// Returns the highest index that keeps a segment in the log. Superseded entries, whose indexes the log may never reach again, do not keep a corrupted
     /// segment, because the later segments replay without them.
     /// </summary>
-    private long HighestNeeded(SegmentSummary segment) => IsToLeave(segment) ? Math.Min(segment.HighestIndex, _extent.Last) : segment.HighestIndex;
+    private long HighestNeeded(SegmentSummary segment) => MustBeDropped(segment) ? Math.Min(segment.HighestIndex, _extent.Last) : segment.HighestIndex;
 
     /// <summary>
     /// Closes a corrupted segment, so that nothing more is written to it, and drops it when its entries are not needed. After a crash at any point, startup
@@ -94,7 +94,7 @@ public sealed partial class WriteAheadLog
         long highest = 0;
         foreach (SegmentSummary segment in _closed)
         {
-            if (IsToLeave(segment)) highest = Math.Max(highest, HighestNeeded(segment));
+            if (MustBeDropped(segment)) highest = Math.Max(highest, HighestNeeded(segment));
         }
 
         if (highest >= _extent.First) return isNews ? highest : 0;

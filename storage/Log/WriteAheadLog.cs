@@ -30,7 +30,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     private readonly IDisk _disk;
     private readonly SegmentFiles _files;
     private readonly HardStateFile _hardStates;
-    private readonly UnsyncedLossMarker _lossNote;
+    private readonly UnsyncedLossMarker _lossMarker;
     private readonly RecordBuffer _buffer;
     private readonly List<SegmentSummary> _closed = [];
     private readonly WriteAheadLogOptions _options;
@@ -60,7 +60,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         _disk = disk;
         _files = new SegmentFiles(disk, _options);
         _hardStates = new HardStateFile(disk, _options.Owner, _options.Life);
-        _lossNote = new UnsyncedLossMarker(disk, _options.MachineNote);
+        _lossMarker = new UnsyncedLossMarker(disk, _options.MachineNote);
         _scrub = new LogScrub(disk, _options);
     }
 
@@ -314,7 +314,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         if (_hasFailed) return;
         _isUsable = false;
         _hasFailed = true;
-        if (_incarnation.AcknowledgesUnsynced && _syncedThrough != _segment?.End) _lossNote.Write();
+        if (_incarnation.AcknowledgesUnsynced && _syncedThrough != _segment?.End) _lossMarker.Write();
     }
 
     private OpenSegment Usable()

@@ -168,7 +168,7 @@ internal static class DirectoryMigration
     /// <summary>Returns the name of the newest snapshot, or null if there is none. The names sort by index.</summary>
     private static string? FindNewestSnapshot(IDisk disk) => disk.List().LastOrDefault(IsCompleteSnapshot);
 
-    private static bool IsCompleteSnapshot(string name) => SnapshotName.TryParse(name, out _) || SnapshotName.TryParseAgain(name, out _);
+    private static bool IsCompleteSnapshot(string name) => SnapshotName.TryParse(name, out _) || SnapshotName.TryParseTemporary(name, out _);
 
     private static bool IsOfOldRelease(string name) =>
         IsCompleteSnapshot(name) || SnapshotName.IsPart(name) || SegmentName.TryParse(name, out _) || SegmentName.IsLeftover(name)

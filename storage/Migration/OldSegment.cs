@@ -29,7 +29,7 @@ internal sealed class OldSegment : IDisposable
     public OldSegment(IDisk disk, long sequence)
     {
         _sequence = sequence;
-        Name = disk.Exists(SegmentName.Of(sequence)) ? SegmentName.Of(sequence) : SegmentName.Again(sequence);
+        Name = disk.Exists(SegmentName.Of(sequence)) ? SegmentName.Of(sequence) : SegmentName.Temporary(sequence);
         _file = disk.Open(Name);
         _reader = new SegmentReader(_file, 256 << 10);
         ReadOnlySpan<byte> header = _reader.Read(0, HeaderBytes);

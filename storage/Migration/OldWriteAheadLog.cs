@@ -49,7 +49,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
         var found = new SortedSet<long>();
         foreach (string name in disk.List())
         {
-            if (SegmentName.TryParse(name, out long sequence) || SegmentName.TryParseAgain(name, out sequence)) found.Add(sequence);
+            if (SegmentName.TryParse(name, out long sequence) || SegmentName.TryParseTemporary(name, out sequence)) found.Add(sequence);
         }
 
         return [.. found.Reverse().TakeWhile((sequence, i) => sequence == found.Max - i).Reverse()];
@@ -79,7 +79,7 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
     private sealed class Replay(Action<OldChange> onChange)
     {
         private (string Name, long End, uint Chain) _previous;
-        private bool _isBehindGap;
+        private bool _isAfterGap;
         private long _gapMarkedAt;
 
         public HardState HardState { get; private set; }
@@ -108,8 +108,8 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
             {
                 case RecordKind.Entry or RecordKind.Restart:
                     var entry = new Entry(new LogPosition(record.Term, record.Index), record.EntryKind, record.Payload);
-                    Change(record.Kind == RecordKind.Entry ? new OldChange(entry.Index, entry, _isBehindGap) : new OldChange(1, entry));
-                    _isBehindGap = false;
+                    Change(record.Kind == RecordKind.Entry ? new OldChange(entry.Index, entry, _isAfterGap) : new OldChange(1, entry));
+                    _isAfterGap = false;
                     break;
                 case RecordKind.Truncate:
                     Change(new OldChange(record.Index));
@@ -124,10 +124,10 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
                     Incarnation = new LogIncarnation(record.Index, (RecoveryReason)record.Term);
 
                     // A node that has started after the loss appends to what it could read.
-                    if (record.Address >= _gapMarkedAt) _isBehindGap = false;
+                    if (record.Address >= _gapMarkedAt) _isAfterGap = false;
                     break;
                 case RecordKind.Lost:
-                    (_isBehindGap, HasLostRecords, _gapMarkedAt) = (true, true, Math.Max(_gapMarkedAt, record.Index));
+                    (_isAfterGap, HasLostRecords, _gapMarkedAt) = (true, true, Math.Max(_gapMarkedAt, record.Index));
                     break;
                 case RecordKind.Fill:
                     // The gap stays, and the migration rejects the log unless a snapshot covers it.

@@ -19,7 +19,7 @@ internal sealed class SurvivingEntries
         _log = log;
         End = log.Read(Note);
         int start = Math.Max(0, _runs.Count - 1);
-        while (start > 0 && !_runs[start].IsBehindGap && _runs[start - 1].Last + 1 == _runs[start].First) start--;
+        while (start > 0 && !_runs[start].IsAfterGap && _runs[start - 1].Last + 1 == _runs[start].First) start--;
         _runs.RemoveRange(0, start);
     }
 
@@ -35,7 +35,7 @@ internal sealed class SurvivingEntries
         long first = Math.Max(End.DroppedBefore, _runs.Count == 0 ? 0 : _runs[0].First);
 
         // Only an entry that the snapshot also has proves that the run after a gap continues the snapshot.
-        bool isUnproven = _runs is [{ IsBehindGap: true } run, ..] && run.First > Math.Max(snapshot.Index, End.DroppedBefore);
+        bool isUnproven = _runs is [{ IsAfterGap: true } run, ..] && run.First > Math.Max(snapshot.Index, End.DroppedBefore);
         if (isUnproven) throw new InvalidDataException($"the log has lost records before entry {first}, and no snapshot covers them yet");
         if (first > snapshot.Index + 1) throw new InvalidDataException($"entries {snapshot.Index + 1} to {first - 1} are in neither the log nor a snapshot");
 
@@ -65,7 +65,7 @@ internal sealed class SurvivingEntries
     }
 
     /// <summary>Entries First to Last, written one after the other. Ordinal is the number of entries that were written before them.</summary>
-    private readonly record struct Run(long Ordinal, long First, long Last, bool IsBehindGap)
+    private readonly record struct Run(long Ordinal, long First, long Last, bool IsAfterGap)
     {
         public long NextOrdinal => Ordinal + Last - First + 1;
     }

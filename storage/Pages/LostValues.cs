@@ -10,7 +10,7 @@ internal sealed class LostValues
     /// <summary>For a node that has lost more values than this, fetching the complete state is better.</summary>
     public const int ListedMax = 1 << 14;
 
-    private readonly AddressTable<Place> _lost = new(), _repaired = new();
+    private readonly AddressTable<LostValue> _lost = new(), _repaired = new();
 
     /// <summary>One lost value and a description of its location, or null if no value is lost.</summary>
     public (Row Record, string Damage)? First => _lost.Count > 0 && _lost.All.FirstOrDefault() is { } lost ? (lost.Record, lost.Corruption) : null;
@@ -23,11 +23,11 @@ internal sealed class LostValues
     /// <summary>The size of the repaired values that came from peers. Those that came from memory are limited by the cache.</summary>
     public long RepairedBytes => _repaired.All.Where(static repaired => repaired.IsFromPeer).Sum(static repaired => Page.BytesOf(repaired.Record));
 
-    public void Add(in Row record, Page page, string corruption) => _ = _lost.TryAdd(record.Address, new Place(record, page, corruption));
+    public void Add(in Row record, Page page, string corruption) => _ = _lost.TryAdd(record.Address, new LostValue(record, page, corruption));
 
     /// <summary>Keeps a copy of a value that is missing from its page, until the page is rewritten.</summary>
     public void AddRepaired(in Row record, Page page, ReadOnlySpan<byte> value, bool isFromPeer = false) =>
-        _ = _repaired.TryAdd(record.Address, new Place(record, page, Corruption: "", value.ToArray(), isFromPeer));
+        _ = _repaired.TryAdd(record.Address, new LostValue(record, page, Corruption: "", value.ToArray(), isFromPeer));
 
     public bool Has(in Row record) => _lost.Find(record.Address) is not null;
 
@@ -62,13 +62,13 @@ internal sealed class LostValues
     {
         if (_lost.Count + _repaired.Count == 0) return;
         HashSet<Page> present = [.. pages];
-        foreach (AddressTable<Place> table in new[] { _lost, _repaired })
+        foreach (AddressTable<LostValue> table in new[] { _lost, _repaired })
         {
-            foreach (Place place in table.All.Where(place => !place.Page.HasAlive(place.Record.Address) || !present.Contains(place.Page))) table.Remove(place.Record.Address);
+            foreach (LostValue place in table.All.Where(place => !place.Page.HasAlive(place.Record.Address) || !present.Contains(place.Page))) table.Remove(place.Record.Address);
         }
     }
 
-    private static bool HasIn(AddressTable<Place> table, Page page) => table.Count > 0 && table.All.Any(place => place.Page == page);
+    private static bool HasIn(AddressTable<LostValue> table, Page page) => table.Count > 0 && table.All.Any(place => place.Page == page);
 
-    private sealed record Place(Row Record, Page Page, string Corruption, ReadOnlyMemory<byte> Value = default, bool IsFromPeer = false);
+    private sealed record LostValue(Row Record, Page Page, string Corruption, ReadOnlyMemory<byte> Value = default, bool IsFromPeer = false);
 }

@@ -24,7 +24,7 @@ internal sealed class Page(long number, int slots)
     /// <summary>The addresses of the versions, or null if they are consecutive.</summary>
     private long[]? _addresses;
     private int _filled;
-    private volatile bool _isFlawed;
+    private volatile bool _isCorrupted;
 
     /// <summary>What a checkpoint records about the file.</summary>
     public PageHead Head { get; set; }
@@ -47,8 +47,8 @@ internal sealed class Page(long number, int slots)
     /// <summary>Whether the file is corrupted, and has to be rewritten from what memory and checksums can recover.</summary>
     public bool IsCorrupted
     {
-        get => _isFlawed;
-        set => _isFlawed = value;
+        get => _isCorrupted;
+        set => _isCorrupted = value;
     }
 
     public static long BytesOf(in Row row) => BytesOf(row.KeyLength, row.ValueLength);

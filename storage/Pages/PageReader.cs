@@ -26,7 +26,7 @@ internal static class PageReader
         bool isRead = TryRead(reads, page.Number, page.OffsetOf(slot), stored);
         bool isSound = isRead && row.Facts.Digest(row.KeyBytes, value) == row.Digest;
         if (!isSound) page.IsCorrupted = true;
-        if (!isSound && !(isRead && TryFlipBack(value, BinaryPrimitives.ReadUInt32LittleEndian(stored)) && row.Facts.Digest(row.KeyBytes, value) == row.Digest)) return null;
+        if (!isSound && !(isRead && TryRepairFlippedBit(value, BinaryPrimitives.ReadUInt32LittleEndian(stored)) && row.Facts.Digest(row.KeyBytes, value) == row.Digest)) return null;
         return stored.AsMemory(PageWriter.ChecksumBytes);
     }
 
@@ -36,7 +36,7 @@ internal static class PageReader
         byte[] summary = new byte[head.SummaryLength];
         bool isRead = TryRead(reads, head.Number, head.SummaryOffset, summary);
         isFlawed = !isRead || XxHash3.HashToUInt64(summary) != head.Hash;
-        return !isFlawed || (isRead && TryFlipBack(summary, head.Checksum) && XxHash3.HashToUInt64(summary) == head.Hash) ? summary : null;
+        return !isFlawed || (isRead && TryRepairFlippedBit(summary, head.Checksum) && XxHash3.HashToUInt64(summary) == head.Hash) ? summary : null;
     }
 
     /// <summary>Builds a page from its summary, and reads no long value.</summary>
@@ -84,7 +84,7 @@ internal static class PageReader
         }
     }
 
-    private static bool TryFlipBack(Span<byte> bytes, uint checksum)
+    private static bool TryRepairFlippedBit(Span<byte> bytes, uint checksum)
     {
         uint difference = Crc32C.Compute(bytes) ^ checksum;
         long bit = difference == 0 ? -1 : FlippedBit.Find(bytes.Length, difference);

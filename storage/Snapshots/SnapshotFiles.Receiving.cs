@@ -44,7 +44,7 @@ public sealed partial class SnapshotFiles
         }
 
         _part = _disk.Open(name);
-        _partEnd = Math.Min(FindSoundEnd(_part), snapshot.Bytes);
+        _partEnd = Math.Min(FindValidEnd(_part), snapshot.Bytes);
         Rewrite(_part, _partEnd, ref _partSynced);
         _part.SetLength(_partEnd);
         return _partEnd;
@@ -157,7 +157,7 @@ public sealed partial class SnapshotFiles
     /// Returns the offset up to which the bytes that an earlier process received are intact. The checksums are chained from the start of the file, so the
     /// sender need not be asked. The bytes of an incomplete chunk are fetched again.
     /// </summary>
-    private static long FindSoundEnd(IDiskFile part)
+    private static long FindValidEnd(IDiskFile part)
     {
         SnapshotReader reader;
         try

@@ -68,7 +68,7 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
         _disk.Delete(SnapshotName.New);
         foreach (string name in _disk.List())
         {
-            if (SnapshotName.TryParseAgain(name, out LogPosition last)) _disk.Rename(name, SnapshotName.Of(last));
+            if (SnapshotName.TryParseTemporary(name, out LogPosition last)) _disk.Rename(name, SnapshotName.Of(last));
         }
 
         KeepOnePart();
@@ -97,8 +97,8 @@ public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots
     private void ConfirmName(LogPosition last)
     {
         if (!_unconfirmed.Remove(last)) return;
-        _disk.Rename(SnapshotName.Of(last), SnapshotName.Again(last));
-        _disk.Rename(SnapshotName.Again(last), SnapshotName.Of(last));
+        _disk.Rename(SnapshotName.Of(last), SnapshotName.Temporary(last));
+        _disk.Rename(SnapshotName.Temporary(last), SnapshotName.Of(last));
         SyncDirectory();
     }
 

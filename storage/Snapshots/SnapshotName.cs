@@ -12,7 +12,7 @@ internal static class SnapshotName
 
     private const string Prefix = "snapshot-";
     private const string Suffix = ".snap";
-    private const string AgainSuffix = ".again";
+    private const string TemporarySuffix = ".again";
     private const string PartSuffix = ".part";
     private const string CorruptedSuffix = ".damaged";
     private const int Digits = 16;
@@ -22,7 +22,7 @@ internal static class SnapshotName
     public static string Of(LogPosition last) => Position(last) + Suffix;
 
     /// <summary>Returns the temporary name that a complete snapshot has while it is renamed away and back to make its name durable.</summary>
-    public static string Again(LogPosition last) => Position(last) + AgainSuffix;
+    public static string Temporary(LogPosition last) => Position(last) + TemporarySuffix;
 
     /// <summary>
     /// Returns the name of a snapshot that was complete, but is now corrupted or references a corrupted page. Startup tries such a file again if it needs it.
@@ -35,7 +35,7 @@ internal static class SnapshotName
 
     public static bool TryParse(string name, out LogPosition last) => TryParse(name, Suffix, out last);
 
-    public static bool TryParseAgain(string name, out LogPosition last) => TryParse(name, AgainSuffix, out last);
+    public static bool TryParseTemporary(string name, out LogPosition last) => TryParse(name, TemporarySuffix, out last);
 
     public static bool TryParseCorrupted(string name, out LogPosition last) => TryParse(name, CorruptedSuffix, out last);
 

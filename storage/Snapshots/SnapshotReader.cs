@@ -125,7 +125,7 @@ internal sealed class SnapshotReader
         {
             uint difference = SnapshotFormat.ChecksumOf(_chunk.AsSpan(0, length), Checksum) ^ SnapshotFormat.ChecksumIn(_chunk);
             if (difference == 0) return true;
-            if (_mayRepair && SnapshotRepair.FindFlippedBit(length, difference) is >= 0 and long flip) return TryPutRight(flip, length);
+            if (_mayRepair && SnapshotRepair.FindFlippedBit(length, difference) is >= 0 and long flip) return TryRepair(flip, length);
         }
 
         // The flipped bit may be in the length field itself. With the correct length, the checksum matches.
@@ -134,7 +134,7 @@ internal sealed class SnapshotReader
             if (!TryReadChunk(stated ^ (1 << bit), out length)) continue;
             _chunk[bit / 8] ^= (byte)(1 << (bit % 8));
             if (SnapshotFormat.ChecksumOf(_chunk.AsSpan(0, length), Checksum) != SnapshotFormat.ChecksumIn(_chunk)) continue;
-            return TryPutRight(bit, length, isDone: true);
+            return TryRepair(bit, length, isDone: true);
         }
 
         return false;
@@ -153,7 +153,7 @@ internal sealed class SnapshotReader
     /// Repairs a flipped bit in the current chunk. Other corruption in a long chunk too often looks like a single flipped bit (docs/internals/repair.md), so a
     /// long chunk is repaired only in the state section, where a digest verifies the result.
     /// </summary>
-    private bool TryPutRight(long flip, int length, bool isDone = false)
+    private bool TryRepair(long flip, int length, bool isDone = false)
     {
         int at = (int)(flip / 8);
         if (!isDone) _chunk[at] ^= (byte)(1 << (int)(flip % 8));

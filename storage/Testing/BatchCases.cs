@@ -15,7 +15,7 @@ internal static class BatchCases
         if (!fixture.UsesBatches) return;
         using MachineUnderTest single = new(fixture), batched = new(fixture);
         List<byte[]> afterFirst = single.Run(1).Snapshot();
-        MustGoBeyond(afterFirst, single.Run(Commands - 1).Snapshot(), batched.RunBatch(Commands).Snapshot());
+        MustApplyMoreThanFirst(afterFirst, single.Run(Commands - 1).Snapshot(), batched.RunBatch(Commands).Snapshot());
     }
 
     public static void StoresEveryCommand(StateMachineFixture fixture, TestFolder folder, DurableUnderTest single)
@@ -26,11 +26,11 @@ internal static class BatchCases
         using var batched = new DurableUnderTest(fixture, folder);
         _ = batched.Restore().Apply(Commands, isBatch: true);
         batched.Publish();
-        MustGoBeyond(afterFirst, DurableUnderTest.PiecesOf(single.Machine), DurableUnderTest.PiecesOf(batched.Machine));
+        MustApplyMoreThanFirst(afterFirst, DurableUnderTest.PiecesOf(single.Machine), DurableUnderTest.PiecesOf(batched.Machine));
         batched.Crash("after a batch").Dispose();
     }
 
-    private static void MustGoBeyond(List<byte[]> afterFirst, List<byte[]> afterAll, List<byte[]> afterBatch) => Expect.That(
+    private static void MustApplyMoreThanFirst(List<byte[]> afterFirst, List<byte[]> afterAll, List<byte[]> afterBatch) => Expect.That(
         MachineComparison.AreSame(afterFirst, afterAll) || !MachineComparison.AreSame(afterFirst, afterBatch),
         "Only the first command of a batch changed the state. The commands of a batch share their Index, so do not use it to detect a repeated command.");
 }

@@ -56,7 +56,7 @@ public static partial class LogStorageConformance
         ExpectDropped(log, before: 101);
     }
 
-    private static void BeginsAnewBeforeALostSnapshot(StorageUnderTest log)
+    private static void RestartsBeforeALostSnapshot(StorageUnderTest log)
     {
         log.Open();
         log.Append(term: 1, count: 10);

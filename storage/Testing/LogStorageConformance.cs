@@ -47,28 +47,28 @@ public static partial class LogStorageConformance
         Case("A truncated suffix does not come back", TruncationIsRemembered),
         Case("A truncation and its replacement in one batch replace the suffix", TruncationWithReplacement),
         Case("Truncation from the first index on leaves nothing but the hard state", TruncationToNothing),
-        Case("A truncation behind the last entry changes nothing", TruncationBehindTheEnd),
+        Case("A truncation behind the last entry changes nothing", TruncationAfterTheEnd),
         Case("Truncation again and again leaves the last version of every entry", RepeatedTruncation),
-        Case("A log that was emptied may begin anew at a later index, behind a snapshot", BeginsAnewBehindASnapshot),
+        Case("A log that was emptied may begin anew at a later index, behind a snapshot", RestartsAfterASnapshot),
         Case("A prefix that was dropped takes nothing else with it", DropsAPrefix),
         Case("A drop, a hard state, a truncation and entries may come in one batch", DropInOneBatch),
         Case("When everything was dropped the log goes on behind it", DropsEverything),
         Case("A drop before the first index changes nothing", DropBeforeTheStart),
         Case("Up to where entries were dropped is told, though none is left", ReportsWhatWasDropped),
         Case("A log that was cut because a snapshot took its place says so", ReportsWhatASnapshotReplaced),
-        Case("When the snapshot is lost the log may begin anew before it", BeginsAnewBeforeALostSnapshot),
+        Case("When the snapshot is lost the log may begin anew before it", RestartsBeforeALostSnapshot),
         Case("A log of another data directory is refused", RejectsAnotherDirectory),
         Case("A log that does not know of the newest life is an older one", KnowsTheNewestIncarnation),
         Case("An entry that does not follow the last one is refused as a broken invariant", RejectsGaps),
         Case("A batch may be reused as soon as Write has returned", DoesNotKeepTheBatch),
-        Case("Writing goes on after every reopening", GoesOnAfterReopening),
+        Case("Writing goes on after every reopening", ContinuesAfterReopening),
         Case("Thousands of entries in batches of every size come back", ManyEntries),
         Case("What was synced survives a crash", SyncedSurvivesACrash, needsCrash: true),
         Case("After a crash without a sync a prefix of what was written is found", UnsyncedIsAPrefix, needsCrash: true),
         Case("A truncation and its replacement survive a crash together or not at all", TruncationIsAtomic, needsCrash: true),
         Case("A term never comes back without its vote", HardStateIsAtomic, needsCrash: true),
         Case("What follows a drop is there after a crash", DropSurvivesACrash, needsCrash: true),
-        Case("Writing goes on after a crash, and survives the next one", GoesOnAfterACrash, needsCrash: true),
+        Case("Writing goes on after a crash, and survives the next one", ContinuesAfterACrash, needsCrash: true),
         Case("What was found after a crash is still there after another crash", FoundStaysFound, needsCrash: true),
     ];
 
@@ -242,7 +242,7 @@ public static partial class LogStorageConformance
         log.Reopen();
     }
 
-    private static void TruncationBehindTheEnd(StorageUnderTest log)
+    private static void TruncationAfterTheEnd(StorageUnderTest log)
     {
         log.Open();
         log.Append(term: 1, count: 4);
@@ -271,7 +271,7 @@ public static partial class LogStorageConformance
         }
     }
 
-    private static void BeginsAnewBehindASnapshot(StorageUnderTest log)
+    private static void RestartsAfterASnapshot(StorageUnderTest log)
     {
         log.Open();
         log.Append(term: 1, count: 10);
@@ -377,7 +377,7 @@ public static partial class LogStorageConformance
         log.Reopen();
     }
 
-    private static void GoesOnAfterReopening(StorageUnderTest log)
+    private static void ContinuesAfterReopening(StorageUnderTest log)
     {
         log.Open();
         for (int i = 1; i <= 12; i++)
@@ -471,7 +471,7 @@ public static partial class LogStorageConformance
         ExpectDropped(log, before: 20);
     }
 
-    private static void GoesOnAfterACrash(StorageUnderTest log)
+    private static void ContinuesAfterACrash(StorageUnderTest log)
     {
         log.Open();
         log.Append(term: 1, count: 4);

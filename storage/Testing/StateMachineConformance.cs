@@ -55,7 +55,7 @@ public static class StateMachineConformance
         new("Readers see nothing before it is published", ReadersSeeWhatIsPublished),
         new("Equal states give the same snapshot, piece by piece", SnapshotsAreEqual),
         new("A capture holds the state that was published last, not what is applied already", CapturesThePublished),
-        new("A capture does not change while commands go on between its pieces", CaptureHoldsStill),
+        new("A capture does not change while commands go on between its pieces", CaptureIsImmutable),
         new("Several captures at once each hold their own moment", CapturesAreIndependent),
         new("A capture may be written out by another thread while commands go on", CaptureOnAnotherThread),
         new("A capture that is let go half written changes nothing", CaptureMayBeAbandoned),
@@ -66,7 +66,7 @@ public static class StateMachineConformance
         new("A capture outlives a restore", CaptureOutlivesRestore),
         new("A restore that is given up leaves no trace", RestoreMayBeAbandoned),
         new("The pieces of a snapshot stay small while the state grows", PiecesStaySmall),
-        new("A new instance begins with the initial state, whatever the one before has left", StartsAnew),
+        new("A new instance begins with the initial state, whatever the one before has left", StartsFromScratch),
         new("A snapshot of many pieces restores the whole state", RoundTripCases.RestoresManyPieces),
         new("A state machine that is restored at any point continues like the original", RoundTripCases.RestoresAtAnyPoint),
         new("Long commands are rejected, or their effects survive a snapshot", RoundTripCases.RestoresLongCommands),
@@ -197,7 +197,7 @@ public static class StateMachineConformance
         MustBeSame(published, machine.Snapshot(), "before and after commands that were applied, but not published");
     }
 
-    private static void CaptureHoldsStill(StateMachineFixture fixture)
+    private static void CaptureIsImmutable(StateMachineFixture fixture)
     {
         using MachineUnderTest machine = New(fixture).Run(Many);
         List<byte[]> expected = machine.Snapshot();
@@ -230,7 +230,7 @@ public static class StateMachineConformance
         List<byte[]> expected = machine.Snapshot();
         IStateCapture capture = machine.Capture();
         List<byte[]> found = [];
-        Beside(() => found = MachineUnderTest.WriteAll(capture), () => machine.Run(10));
+        RunConcurrently(() => found = MachineUnderTest.WriteAll(capture), () => machine.Run(10));
         MustBeSame(expected, found, "a capture written immediately, and one written by another thread");
     }
 
@@ -290,7 +290,7 @@ public static class StateMachineConformance
         using MachineUnderTest machine = New(fixture, seed: 2).Run(100);
         using MachineUnderTest undisturbed = New(fixture, seed: 2).Run(100);
         IStateRestore? built = null;
-        Beside(() => built = machine.Build(pieces), () => machine.Run(10));
+        RunConcurrently(() => built = machine.Build(pieces), () => machine.Run(10));
         while (undisturbed.Index < machine.Index) undisturbed.Run(10);
         MustBeAlike(machine, undisturbed, "after one of them read a snapshot on another thread without installing it");
 
@@ -338,7 +338,7 @@ public static class StateMachineConformance
         }
     }
 
-    private static void StartsAnew(StateMachineFixture fixture)
+    private static void StartsFromScratch(StateMachineFixture fixture)
     {
         List<byte[]> initial;
         IStateMachine stopped;
@@ -358,16 +358,16 @@ public static class StateMachineConformance
     private static MachineUnderTest New(StateMachineFixture fixture, ulong seed = 1) => new(fixture, seed);
 
     /// <summary>
-    /// Runs <paramref name="aside"/> on a new thread, and calls <paramref name="meanwhile"/> repeatedly on this thread until the new thread has finished.
+    /// Runs <paramref name="background"/> on a new thread, and calls <paramref name="foreground"/> repeatedly on this thread until the new thread has finished.
     /// </summary>
-    private static void Beside(Action aside, Action meanwhile)
+    private static void RunConcurrently(Action background, Action foreground)
     {
         ExceptionDispatchInfo? failure = null;
         var thread = new Thread(() =>
         {
             try
             {
-                aside();
+                background();
             }
             catch (Exception error)
             {
@@ -375,7 +375,7 @@ public static class StateMachineConformance
             }
         });
         thread.Start();
-        do meanwhile();
+        do foreground();
         while (thread.IsAlive);
         thread.Join();
         failure?.Throw();

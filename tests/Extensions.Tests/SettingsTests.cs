@@ -104,14 +104,14 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
     public async Task An_outage_fails_the_startup_unless_the_settings_are_optional()
     {
         await Embedded.PutAsync(Prefix + "a", "late");
-        bool isAway = true;
+        bool isDown = true;
         IKeyValueClient store = Intercepted.Before(
-            Remote, nameof(Remote.GetRangeAsync), _ => isAway ? throw new NoLeaderException("away") : Task.CompletedTask, int.MaxValue);
+            Remote, nameof(Remote.GetRangeAsync), _ => isDown ? throw new NoLeaderException("away") : Task.CompletedTask, int.MaxValue);
         var hasty = new DEngineConfigurationOptions { StartTimeout = TimeSpan.FromMilliseconds(10) };
         Assert.Contains(Prefix, Assert.Throws<InvalidOperationException>(() => Settings(store, hasty)).Message);
         using ConfigurationRoot settings = Settings(store, hasty with { Optional = true });
         Assert.Equal("default", settings["a"]);
-        isAway = false;
+        isDown = false;
         await UntilAsync(() => settings["a"] == "late");
     }
 

@@ -62,12 +62,12 @@ public sealed class FrameExchangeTests(ITestOutputHelper output)
         {
             int due = frames.HandshakeNumber;
             ThreadSet.Step("greet");
-            byte greeting = reported;
+            byte handshake = reported;
             if (!frames.TryOpen(due)) return;
             for (int i = 0; i < 2; i++)
             {
                 frames.TryTake(out ReadOnlyMemory<byte> taken);
-                sent.AddRange(taken.ToArray().Select(frame => (greeting, frame)));
+                sent.AddRange(taken.ToArray().Select(frame => (handshake, frame)));
             }
         }
 

@@ -42,7 +42,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         if (_running > 0)
         {
             if (_failure is not null) Abandon(_failure);
-            else if (Choose(self: null) is { } first) first.GoOn();
+            else if (Choose(self: null) is { } first) first.Continue();
             else Abandon(new InterleavingException("all threads wait at their first steps"));
             _back.Wait();
         }
@@ -72,7 +72,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         Member? next = _isBeginning ? null : Choose(self);
         if (next != self)
         {
-            if (next is not null) next.GoOn();
+            if (next is not null) next.Continue();
             else if (_isBeginning) _back.Release();
             else Abandon(new InterleavingException($"all threads wait, the last one at {at}"));
             if (!_isAbandoned) self.Rest();
@@ -90,7 +90,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         if (isLast || _isBeginning) _back.Release();
         else if (_isAbandoned) return;
         else if (_failure is not null) Abandon(_failure);
-        else if (Choose(self: null) is { } next) next.GoOn();
+        else if (Choose(self: null) is { } next) next.Continue();
         else Abandon(new InterleavingException("the threads that are left wait for ever"));
     }
 
@@ -118,7 +118,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         _isAbandoned = true;
         foreach (Member member in _members)
         {
-            if (member != _current && !member.IsOver) member.GoOn();
+            if (member != _current && !member.IsOver) member.Continue();
         }
     }
 
@@ -150,17 +150,17 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         public void Begin(Action body)
         {
             (_body, IsOver, Until) = (body, false, null);
-            GoOn();
+            Continue();
         }
 
-        public void GoOn() => _turn.Release();
+        public void Continue() => _turn.Release();
 
         public void Rest() => _turn.Wait();
 
         public void Dispose()
         {
             _body = null;
-            GoOn();
+            Continue();
             _thread.Join();
             _turn.Dispose();
         }

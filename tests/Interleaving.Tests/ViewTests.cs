@@ -70,20 +70,20 @@ public sealed class ViewTests(ITestOutputHelper output)
         Assert.Equal((0, false), (writer.Files.RetiredCount, writer.Files.Views.HasRevocable));
     }
 
-    private void TryOpening(string script, Func<ScriptedWriter, StoreView> open) => TryBeside(script, "a view", writer =>
+    private void TryOpening(string script, Func<ScriptedWriter, StoreView> open) => TryConcurrently(script, "a view", writer =>
     {
         using StoreView view = open(writer);
         Assert.Equal(writer.States[view.Root.AppliedIndex].GetValueOrDefault("c"), view.Root.Find("c"u8)?.ModifyRevision ?? 0);
     });
 
-    private void TryLoading(string script, Func<ScriptedWriter, KeyValueRecord?> load) => TryBeside(script, "a get from disk", writer =>
+    private void TryLoading(string script, Func<ScriptedWriter, KeyValueRecord?> load) => TryConcurrently(script, "a get from disk", writer =>
     {
         ThreadSet.Step("call");
         long before = writer.PublishedIndex;
         Assert.Contains(load(writer)?.ModifyRevision ?? 0, writer.RevisionsSince(before, "c"));
     });
 
-    private void TryBeside(string script, string what, Action<ScriptedWriter> read) => Interleavings.TryAll(output, $"{what} beside {script}", () =>
+    private void TryConcurrently(string script, string what, Action<ScriptedWriter> read) => Interleavings.TryAll(output, $"{what} beside {script}", () =>
     {
         var writer = new ScriptedWriter { DeletesValues = true };
         return new Trial([() => writer.Run(script), () => read(writer)], () => AssertNothingStays(writer));

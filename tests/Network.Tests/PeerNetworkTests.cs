@@ -137,7 +137,7 @@ public sealed class PeerNetworkTests
         (await AcceptAsync(listener, HandshakeStatus.NumberTaken)).Dispose();
         using Socket accepted = await AcceptAsync(listener, HandshakeStatus.Ok);
         await TestWait.UntilAsync(() => network.IsConnected(Peer));
-        Assert.Equal(2, observer.Greetings.Count);
+        Assert.Equal(2, observer.Handshakes.Count);
     }
 
     [Fact]
@@ -216,7 +216,7 @@ public sealed class PeerNetworkTests
         TransportOptions patient = options with { ConnectTimeout = TestWait.Long };
         var network = new PeerNetwork(
             own, patient, observer, error => observer.Events.Enqueue($"fatal {error.Message}"),
-            (peer, _) => observer.Greetings.Enqueue(peer));
+            (peer, _) => observer.Handshakes.Enqueue(peer));
         network.SetRoutes([new PeerRoute(Peer, [$"127.0.0.1:{port}"])]);
         network.Start();
         return network;
@@ -294,7 +294,7 @@ public sealed class PeerNetworkTests
         public ConcurrentQueue<string> Reasons { get; } = new();
 
         /// <summary>The peers that have sent their directory stamp.</summary>
-        public ConcurrentQueue<NodeId> Greetings { get; } = new();
+        public ConcurrentQueue<NodeId> Handshakes { get; } = new();
 
         public Action OnConnected { get; init; } = () => { };
 

@@ -37,19 +37,19 @@ public sealed class PeerTwiceTests
         port.Start();
 
         var member = new DirectoryStamp(new NodeIdentity(7), new Incarnation(6, 60), default, new PastLives(50));
-        using Socket first = await GreetAsync(number, member);
-        using Socket copy = await GreetAsync(number, member with { Incarnation = new Incarnation(6, 61) });
+        using Socket first = await HandshakeAsync(number, member);
+        using Socket copy = await HandshakeAsync(number, member with { Incarnation = new Incarnation(6, 61) });
         await TestWait.UntilAsync(() => !observer.Events.IsEmpty);
         Assert.Equal([$"twice {Peer}"], observer.Events);
 
         // When the member itself dials again, its previous connection is closed, and the copy's is not.
-        using Socket again = await GreetAsync(number, member);
+        using Socket again = await HandshakeAsync(number, member);
         Assert.Equal(0, await PeerNetworkTests.CountUntilClosedAsync(first));
         await TestWait.UntilAsync(() => port.Connections == 2);
         Assert.False(copy.Poll(0, SelectMode.SelectRead) || again.Poll(0, SelectMode.SelectRead));
     }
 
-    private static async Task<Socket> GreetAsync(int port, DirectoryStamp stamp)
+    private static async Task<Socket> HandshakeAsync(int port, DirectoryStamp stamp)
     {
         var hello = new ClientHello
         {

@@ -105,8 +105,8 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
     [Fact]
     public async Task Receipts_count_the_bytes_and_a_peer_of_wire_version_1_gets_none()
     {
-        using Socket old = await GreetAsync(new NodeId(3), version: 1);
-        using Socket current = await GreetAsync(Dialler, Receipt.WireVersion);
+        using Socket old = await HandshakeAsync(new NodeId(3), version: 1);
+        using Socket current = await HandshakeAsync(Dialler, Receipt.WireVersion);
         await old.SendAsync(Frame);
         await current.SendAsync(Frame);
 
@@ -120,7 +120,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
     [Fact]
     public async Task A_node_whose_inbox_is_full_reports_it_in_its_receipts()
     {
-        using Socket socket = await GreetAsync(Dialler, Receipt.WireVersion);
+        using Socket socket = await HandshakeAsync(Dialler, Receipt.WireVersion);
         byte[] frame = Frame;
         Task flood = socket.SendAsync(Enumerable.Repeat(frame, 50_000).SelectMany(bytes => bytes).ToArray());
         await UntilReceiptAsync(socket, receipt => receipt.IsHeldUp);
@@ -153,7 +153,7 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
         return network;
     }
 
-    private async Task<Socket> GreetAsync(NodeId sender, ushort version)
+    private async Task<Socket> HandshakeAsync(NodeId sender, ushort version)
     {
         var hello = new ClientHello
         {

@@ -12,7 +12,7 @@ using Xunit.Abstractions;
 namespace DEngine.Storage.Faster.Tests;
 
 /// <summary>Durable data is either recovered unchanged, or the log reports corruption. There is no other outcome (D5).</summary>
-public sealed class LogErrorsTests(ITestOutputHelper output)
+public sealed class LogCorruptionTests(ITestOutputHelper output)
 {
     private const string CommitFileName = "faster-log.commit";
 

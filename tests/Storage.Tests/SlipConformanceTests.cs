@@ -6,7 +6,7 @@ using DEngine.Testing;
 namespace DEngine.Storage.Tests;
 
 /// <summary>The conformance suite detects mistakes that come from habits with other Raft libraries.</summary>
-public sealed class SlipConformanceTests
+public sealed class MistakeConformanceTests
 {
     public enum Slip
     {

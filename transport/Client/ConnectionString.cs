@@ -63,22 +63,22 @@ internal sealed class ConnectionString
         const string Place = "connection string";
         ConnectionString read = new();
         read.Add(connectionString, Place);
-        return read.TryFinish(Place, out DEngineClientOptions? options, out IReadOnlyList<string> mistakes)
+        return read.TryFinish(Place, out DEngineClientOptions? options, out IReadOnlyList<string> errors)
             ? options
-            : throw new ArgumentException(string.Join(Environment.NewLine, mistakes), nameof(connectionString));
+            : throw new ArgumentException(string.Join(Environment.NewLine, errors), nameof(connectionString));
     }
 
     /// <summary>Parses a list of endpoints without options.</summary>
     /// <param name="text">The list, such as <c>a:9081,9082,http://b:9081</c>.</param>
     /// <param name="endpoints">The endpoints, of which there is at least one.</param>
-    /// <param name="mistake">The first error, in the form "found …, allowed: …".</param>
+    /// <param name="error">The first error, in the form "found …, allowed: …".</param>
     public static bool TryParseEndpoints(
-        string text, [NotNullWhen(true)] out IReadOnlyList<NodeAddress>? endpoints, [NotNullWhen(false)] out string? mistake)
+        string text, [NotNullWhen(true)] out IReadOnlyList<NodeAddress>? endpoints, [NotNullWhen(false)] out string? error)
     {
         ConnectionString read = new();
         foreach (string part in Split(text)) read.AddEndpoint(part, place: "");
-        bool isRead = read.TryFinish(place: "", out _, out IReadOnlyList<string> mistakes);
-        (endpoints, mistake) = isRead ? (read._endpoints, null) : ((IReadOnlyList<NodeAddress>?)null, mistakes[0]);
+        bool isRead = read.TryFinish(place: "", out _, out IReadOnlyList<string> errors);
+        (endpoints, error) = isRead ? (read._endpoints, null) : ((IReadOnlyList<NodeAddress>?)null, errors[0]);
         return isRead;
     }
 
@@ -122,16 +122,16 @@ internal sealed class ConnectionString
         bool followsPassword = false;
         foreach (string part in Split(text))
         {
-            (int mistakes, string? password) = (_errors.Count, _options.Password);
+            (int errors, string? password) = (_errors.Count, _options.Password);
             if (AsOption(part) is var (name, value))
                 Set(name, value, place);
             else if (!skipsEndpoints)
                 AddEndpoint(part, place);
 
             // Text after a password may be the rest of the password, so keep it out of the error.
-            if (followsPassword && _errors.Count > mistakes)
+            if (followsPassword && _errors.Count > errors)
             {
-                _errors.RemoveAt(mistakes);
+                _errors.RemoveAt(errors);
                 Report(place, "found invalid text after the password, which cannot contain ',' or ';' here, allowed: endpoints and options; "
                     + "write these characters as %2C and %3B in escapedPassword=, or set DEngineClientOptions.Password");
             }
@@ -155,10 +155,10 @@ internal sealed class ConnectionString
     }
 
     /// <summary>Produces the options, or returns false and lists every error.</summary>
-    public bool TryFinish(string place, [NotNullWhen(true)] out DEngineClientOptions? options, out IReadOnlyList<string> mistakes)
+    public bool TryFinish(string place, [NotNullWhen(true)] out DEngineClientOptions? options, out IReadOnlyList<string> errors)
     {
         if (!_hasEndpoint) Report(place, $"found no endpoint, allowed: {EndpointForms}, or a comma-separated list of them");
-        mistakes = _errors;
+        errors = _errors;
         if (_hasTlsEndpoint) _options = _options with { UseTls = true };
         options = _errors.Count == 0 ? _options with { Endpoints = [.. _endpoints.Select(endpoint => endpoint.ToString())] } : null;
         return options is not null;
@@ -171,13 +171,13 @@ internal sealed class ConnectionString
         _hasTlsEndpoint |= AsksForTls(text);
         if (mayBePort && ToNumber(text) is > 0 and <= ushort.MaxValue and int port)
             _endpoints.Add(_endpoints[^1] with { Port = port });
-        else if (ParseEndpoint(text, out NodeAddress address) is { } mistake)
-            Report(place, mistake);
+        else if (ParseEndpoint(text, out NodeAddress address) is { } error)
+            Report(place, error);
         else
             _endpoints.Add(address);
     }
 
-    private void Report(string place, string mistake) => _errors.Add(place.Length == 0 ? mistake : $"{place}: {mistake}");
+    private void Report(string place, string error) => _errors.Add(place.Length == 0 ? error : $"{place}: {error}");
 
     private static Option? Find(string name)
     {

@@ -24,7 +24,7 @@ public sealed partial class DEngineClient
     private readonly Dictionary<long, Wire> _wires = [];
 
     /// <summary>The outcome of the last connection to each address, for messages.</summary>
-    private readonly Dictionary<string, string> _lastWords = [];
+    private readonly Dictionary<string, string> _lastOutcomes = [];
 
     /// <summary>When a node last reported that it has no leader.</summary>
     private TimeSpan? _leaderlessAt;
@@ -93,7 +93,7 @@ public sealed partial class DEngineClient
             {
                 if (!endpoint.Directory.IsNone && endpoint.Directory != connection.Directory)
                     throw new IOException("a different node responded at this address: its data directory is not that of the expected cluster member");
-                using (Enter()) OnGreeted(wire, connection, endpoint.Address);
+                using (Enter()) OnHandshakeCompleted(wire, connection, endpoint.Address);
                 await wire.Closed.Call;
             }
             finally
@@ -106,8 +106,8 @@ public sealed partial class DEngineClient
             // The address did not respond, is not a node, or rejected this client. Treat the connection as closed.
             using (Enter())
             {
-                _lastWords[endpoint.Address] = TcpSockets.ReasonOf(error);
-                _changes?.Notify(ConnectionChangeKind.Unreachable, endpoint.Address, _lastWords[endpoint.Address]);
+                _lastOutcomes[endpoint.Address] = TcpSockets.ReasonOf(error);
+                _changes?.Notify(ConnectionChangeKind.Unreachable, endpoint.Address, _lastOutcomes[endpoint.Address]);
                 OnDialFailed(endpoint.Address, error);
             }
         }
@@ -126,7 +126,7 @@ public sealed partial class DEngineClient
     }
 
     /// <summary>Sets up a connection whose handshake has completed. The caller must hold the lock.</summary>
-    private void OnGreeted(Wire wire, NativeConnection connection, string address)
+    private void OnHandshakeCompleted(Wire wire, NativeConnection connection, string address)
     {
         wire.Connection = connection;
         OnDialSucceeded();
@@ -135,13 +135,13 @@ public sealed partial class DEngineClient
         connection.WatchMembers();
         if (_options.User is not null) wire.LogIn();
         bool isOwn = _router.OnGreeted(wire.Id, connection.Node, connection.Directory, connection.History, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
-        _lastWords[address] = isOwn
+        _lastOutcomes[address] = isOwn
             ? $"node {connection.Node.Value} accepted the connection"
             : $"node {connection.Node.Value} does not belong to the cluster that this client was using, and may have lost its data directory";
-        if (!isOwn) _changes?.Notify(ConnectionChangeKind.Unreachable, address, _lastWords[address]);
+        if (!isOwn) _changes?.Notify(ConnectionChangeKind.Unreachable, address, _lastOutcomes[address]);
         if (!_router.Uses(wire.Id)) return;
         (_history, wire.WasUsed) = (connection.History, true);
-        _changes?.Notify(ConnectionChangeKind.Connected, address, _lastWords[address]);
+        _changes?.Notify(ConnectionChangeKind.Connected, address, _lastOutcomes[address]);
         SendStreams(connection);
     }
 
@@ -239,7 +239,7 @@ public sealed partial class DEngineClient
             {
                 if (!client._router.Uses(Id)) return;
                 if (client._options.DiscoversMembers) client._endpoints.Learn(members.Members, client._router);
-                if (!client._router.OnMembers(Id, members.Members, client._clock.Now)) client._lastWords[address] = "the node is not a member";
+                if (!client._router.OnMembers(Id, members.Members, client._clock.Now)) client._lastOutcomes[address] = "the node is not a member";
             }
         }
 
@@ -321,7 +321,7 @@ public sealed partial class DEngineClient
         {
             RemoteRead read = attempt.Read;
             DEngineException? rejection = read.OfService is not null && !connection.HasServices ? ServiceErrors.UpgradeRequired()
-                : read.IsOfTime && !connection.HasServices ? StoreErrors.TimesNeedUpgrade()
+                : read.IsTimeQuery && !connection.HasServices ? StoreErrors.TimesNeedUpgrade()
                 : connection.CheckRequest(read.Query.Length);
             ReadOnlyMemory<byte> query = connection.HasServices || read.QueryBeforeServices.IsEmpty ? read.Query : read.QueryBeforeServices;
             if (rejection is null) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), query.Span);

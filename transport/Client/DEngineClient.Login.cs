@@ -38,12 +38,12 @@ public sealed partial class DEngineClient
 
     private static void ValidateCredentials(DEngineClientOptions options)
     {
-        string? mistake = options.User is null ? (options.Password is null ? null : "A password requires a user name.")
+        string? error = options.User is null ? (options.Password is null ? null : "A password requires a user name.")
             : AccessFields.ValidateName("user", options.User) ?? (Encoding.UTF8.GetByteCount(options.Password ?? "") is 0 or > PasswordHash.PasswordBytesMax
                 ? $"The password must be 1 to {PasswordHash.PasswordBytesMax} bytes long. To authenticate with a client certificate, omit both the user "
                     + "name and the password."
                 : PasswordText.CanBeEncoded(options.Password!) ? null : "The password cannot be encoded as UTF-8: it has an unpaired surrogate.");
-        if (mistake is not null) throw new ArgumentException(mistake, nameof(options));
+        if (error is not null) throw new ArgumentException(error, nameof(options));
     }
 
     private async Call<WriteResult> SubmitAgainAsync(WriteResult rejected, CommandBuffer command, Activity? span, CancellationToken cancellationToken)
@@ -131,7 +131,7 @@ public sealed partial class DEngineClient
             if (failure.IsEmpty && LoginFailure is not null) client._changes?.Notify(ConnectionChangeKind.Connected, address, "authentication succeeded");
             (LoginFailure, WasLoginOverloaded) = (failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), status is CommandStatus.Overloaded or CommandStatus.NoLeader);
             if (LoginFailure is not null) client._changes?.Notify(ConnectionChangeKind.LoginFailed, address, LoginFailure);
-            if (WasLoginOverloaded && LoginFailure is not null) client._lastWords[address] = LoginFailure;
+            if (WasLoginOverloaded && LoginFailure is not null) client._lastOutcomes[address] = LoginFailure;
             if (failure.IsEmpty) client._loginBackoff.OnAccepted();
             else if (WasLoginOverloaded) client._loginBackoff.OnOverloaded(client._clock.Now);
             else client._loginBackoff.OnRejected(client._clock.Now);

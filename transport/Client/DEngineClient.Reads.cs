@@ -39,7 +39,7 @@ public sealed partial class DEngineClient
         }
     }
 
-    private void OnReadPutOff(long connection, ulong id, Rejection rejection)
+    private void OnReadDeferred(long connection, ulong id, Rejection rejection)
     {
         lock (_gate)
         {
@@ -74,7 +74,7 @@ public sealed partial class DEngineClient
         /// <summary>
         /// Whether the query converts between revisions and times. A node of a release before 0.4 would close the connection on such a query.
         /// </summary>
-        public bool IsOfTime { get; init; }
+        public bool IsTimeQuery { get; init; }
 
         /// <summary>The response to a query, once it has arrived.</summary>
         public StoreResponse? Response { get; set; }

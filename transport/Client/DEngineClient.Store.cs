@@ -90,7 +90,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
         {
             Query = StoreCodec.Encode(query),
             QueryBeforeServices = query is StoreQuery.Users users ? StoreCodec.Encode(users with { Question = users.Question.WithoutServices() }) : default,
-            IsOfTime = query is StoreQuery.RevisionAt or StoreQuery.TimeOf,
+            IsTimeQuery = query is StoreQuery.RevisionAt or StoreQuery.TimeOf,
             Consistency = consistency ?? _options.DefaultConsistency,
         };
         await ReadAsync(read, cancellationToken);
@@ -116,7 +116,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
             if (message.Status == ReadStatus.Ready && ServiceResponse.IsIn(response)) return OnServiceResponse(message.Id, response);
             if (message.Status == ReadStatus.Overloaded && RejectionCodec.Read(OperationOutcome.Overloaded, response) is { IsQuotaOrShare: true } rejection)
             {
-                client.OnReadPutOff(Id, message.Id, rejection);
+                client.OnReadDeferred(Id, message.Id, rejection);
                 return true;
             }
 

@@ -99,7 +99,7 @@ public sealed partial class DEngineClient
         public void Deliver()
         {
             if (_failure is not null) Fail(_failure);
-            else if (_written.Rejection != AccessCheckResult.Allowed && !TakesRejection) _ = RepeatAsync();
+            else if (_written.Rejection != AccessCheckResult.Allowed && !TakesRejection) _ = RetryAsync();
             else if (cancellationToken.IsCancellationRequested && _written.Outcome == OperationOutcome.NoLeader) Fail(new OperationCanceledException(cancellationToken));
             else if (cancellationToken.IsCancellationRequested && _written.Outcome == OperationOutcome.Unknown) Fail(StoppedWaiting());
             else Finish(_written);
@@ -117,7 +117,7 @@ public sealed partial class DEngineClient
             }
         }
 
-        private async Call<bool> RepeatAsync()
+        private async Call<bool> RetryAsync()
         {
             try
             {

@@ -109,9 +109,9 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         {
             return SubmitAsync(_requests.Put(key.Span, value.Span), static (client, written) => client.ReplyOf(written).Revision, cancellationToken);
         }
-        catch (DEngineException mistake)
+        catch (DEngineException error)
         {
-            return ValueTask.FromException<long>(mistake);
+            return ValueTask.FromException<long>(error);
         }
     }
 
@@ -131,9 +131,9 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         {
             return SubmitAsync(_requests.Delete(key.Span), ConditionalResultOf, cancellationToken);
         }
-        catch (DEngineException mistake)
+        catch (DEngineException error)
         {
-            return ValueTask.FromException<ConditionalResult>(mistake);
+            return ValueTask.FromException<ConditionalResult>(error);
         }
     }
 
@@ -145,9 +145,9 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         {
             return SubmitAsync(_requests.CompareAndSwap(key.Span, expected, value.Span), ConditionalResultOf, cancellationToken);
         }
-        catch (DEngineException mistake)
+        catch (DEngineException error)
         {
-            return ValueTask.FromException<ConditionalResult>(mistake);
+            return ValueTask.FromException<ConditionalResult>(error);
         }
     }
 
@@ -219,8 +219,8 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
         lock (_gate) return _writes.Count + _reads.Count;
     }
 
-    private static NodeAddress Parse(string endpoint) => ConnectionString.ParseEndpoint(endpoint ?? "", out NodeAddress address) is { } mistake
-        ? throw new ArgumentException($"{nameof(DEngineClientOptions.Endpoints)}: {mistake}", nameof(endpoint))
+    private static NodeAddress Parse(string endpoint) => ConnectionString.ParseEndpoint(endpoint ?? "", out NodeAddress address) is { } error
+        ? throw new ArgumentException($"{nameof(DEngineClientOptions.Endpoints)}: {error}", nameof(endpoint))
         : address;
 
     /// <summary>Returns the exception for a write that has no result.</summary>
@@ -252,7 +252,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private IEnumerable<string> Addresses => Enumerable.Range(0, _endpoints.Count).Select(place => _endpoints[place].Address);
 
     /// <summary>The outcome of the last connection to each endpoint, for error messages. The caller must hold the lock.</summary>
-    private string EndpointOutcomes => string.Join("; ", Addresses.Select(address => $"{address}: {_lastWords.GetValueOrDefault(address, "no response")}"));
+    private string EndpointOutcomes => string.Join("; ", Addresses.Select(address => $"{address}: {_lastOutcomes.GetValueOrDefault(address, "no response")}"));
 
     private DEngineException NotServed()
     {

@@ -38,7 +38,7 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax, int o
 
     public void CheckKey(ReadOnlySpan<byte> key)
     {
-        if (Rules.ValidateKey(key.Length) is { } mistake) throw mistake.ToException();
+        if (Rules.ValidateKey(key.Length) is { } error) throw error.ToException();
     }
 
     public void CheckScan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit)
@@ -51,7 +51,7 @@ internal sealed class KeyValueRequests(int keyBytesMax, int valueBytesMax, int o
 
     private void CheckValue(ReadOnlySpan<byte> value)
     {
-        if (Rules.ValidateValue(value.Length) is { } mistake) throw mistake.ToException();
+        if (Rules.ValidateValue(value.Length) is { } error) throw error.ToException();
     }
 
     private static CommandBuffer Encode(in KeyValueCommand command)

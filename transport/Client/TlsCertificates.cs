@@ -16,7 +16,7 @@ public sealed class TlsCertificates
     /// <summary>The newest certificate set. It is also the current set, unless a node objects to it.</summary>
     private CertificateSet _offered;
 
-    private Objection? _objections;
+    private ReloadValidator? _reloadValidators;
 
     /// <summary>Creates an instance from certificates that the application has loaded. Do not dispose them while they are in use.</summary>
     /// <param name="certificate">The certificate, with its private key, or null for a client without a client certificate.</param>
@@ -36,7 +36,7 @@ public sealed class TlsCertificates
     }
 
     /// <summary>Returns the reason why a node will not switch from the current set to the next one, or null if it will.</summary>
-    internal delegate string? Objection(CertificateSet present, CertificateSet next);
+    internal delegate string? ReloadValidator(CertificateSet present, CertificateSet next);
 
     /// <summary>The certificate set that is in use.</summary>
     internal CertificateSet Current => _current;
@@ -89,18 +89,18 @@ public sealed class TlsCertificates
             if (_current.Authorities is not null) ArgumentNullException.ThrowIfNull(authorities);
             if (_current.Own is not null) ArgumentNullException.ThrowIfNull(certificate);
             (_files, _offered) = (null, next);
-            _ = TakeOver();
+            _ = Reload();
         }
     }
 
-    internal void AddObjection(Objection objection)
+    internal void AddReloadValidator(ReloadValidator validator)
     {
-        lock (_gate) _objections += objection;
+        lock (_gate) _reloadValidators += validator;
     }
 
-    internal void RemoveObjection(Objection objection)
+    internal void RemoveReloadValidator(ReloadValidator validator)
     {
-        lock (_gate) _objections -= objection;
+        lock (_gate) _reloadValidators -= validator;
     }
 
     /// <summary>Applies changes to the files, or a set that was held back, such as one whose certificate was not valid yet.</summary>
@@ -118,16 +118,16 @@ public sealed class TlsCertificates
                 return error.Message;
             }
 
-            return TakeOver();
+            return Reload();
         }
     }
 
-    private string? TakeOver()
+    private string? Reload()
     {
         if (_offered == _current) return null;
-        foreach (Objection objection in Delegate.EnumerateInvocationList(_objections))
+        foreach (ReloadValidator validator in Delegate.EnumerateInvocationList(_reloadValidators))
         {
-            if (objection(_current, _offered) is { } reason) return reason;
+            if (validator(_current, _offered) is { } reason) return reason;
         }
 
         _current = _offered;

@@ -13,5 +13,5 @@ HomeDirectory.Ensure();
 // The AWS SDK's credential lookups and the export of traces use the default proxy. Connections to nodes use none.
 HttpClient.DefaultProxy = new RemoteOnlyProxy(HttpClient.DefaultProxy);
 
-if (HeapLimit.Apply() is { } mistake) return Terminal.Standard.Fail(ExitCode.UsageError, mistake);
+if (HeapLimit.Apply() is { } error) return Terminal.Standard.Fail(ExitCode.UsageError, error);
 return await DEngineCommandLine.RunAsync(EtcdCommand.IsProgramName() ? [EtcdCommand.Name, .. args] : args, Terminal.Standard);

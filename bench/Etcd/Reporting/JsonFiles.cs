@@ -26,7 +26,7 @@ internal static class JsonFiles
                 where estimate is not null
                 select new { ratio.Key, ratio.Label, ratio.LowerIsBetter, estimate.Value, estimate.Error, estimate.Rounds, Disturbed = results.IsDisturbed(ratio) },
             Release = results.Options.Builds.Release?.Name,
-            results.BesideRelease,
+            results.ComparedWithRelease,
             Variants = results.Options.Builds.Variants.ToDictionary(build => build.Name, results.CompareWithReference),
             results.Samples,
         });

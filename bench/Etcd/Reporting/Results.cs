@@ -37,7 +37,7 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
     public bool Disturbed => Series.Any(IsDisturbed);
 
     /// <summary>The current build's regression-checked figures, compared with the release. The list is empty if there is no release.</summary>
-    public IReadOnlyList<ComparedLine> BesideRelease => options.Builds.Release is null ? [] : CompareWithReference(options.Builds.Today);
+    public IReadOnlyList<ComparedLine> ComparedWithRelease => options.Builds.Release is null ? [] : CompareWithReference(options.Builds.Today);
 
     private IEnumerable<Sample> Measured => _samples.Where(sample => sample.Round > 0);
 

@@ -43,7 +43,7 @@ internal sealed class Election(TimeSpan leaderProtection)
     /// <summary>
     /// Whether this node is leaving the next term to another candidate, so that the pre-votes that it has already requested start no election.
     /// </summary>
-    public bool HasGivenWay { get; private set; }
+    public bool HasYielded { get; private set; }
 
     /// <summary>Whether this node has heard from a leader so recently that it must not help to elect another (R3).</summary>
     public bool HasRecentLeader(TimeSpan now) => IsBound(now) || (_leaderContact is { } contact && now - contact < leaderProtection);
@@ -89,7 +89,7 @@ internal sealed class Election(TimeSpan leaderProtection)
     }
 
     /// <summary>Leaves the next term to another candidate, until this node starts a new pre-vote or election.</summary>
-    public void GiveWay() => HasGivenWay = true;
+    public void Yield() => HasYielded = true;
 
     /// <summary>Records contact with a leader, which restarts the period in which that leader is protected.</summary>
     public void OnLeaderContact(TimeSpan now)
@@ -108,7 +108,7 @@ internal sealed class Election(TimeSpan leaderProtection)
     /// <summary>Starts a pre-vote, and discards the pre-votes of earlier attempts.</summary>
     public void BeginPreVote()
     {
-        HasGivenWay = false;
+        HasYielded = false;
         _preVotes.Clear();
     }
 
@@ -116,13 +116,13 @@ internal sealed class Election(TimeSpan leaderProtection)
     public bool CountPreVote(NodeId voter, Membership membership)
     {
         _preVotes.Add(voter);
-        return Suffices(membership, _preVotes.Contains);
+        return HasEnoughVotes(membership, _preVotes.Contains);
     }
 
     /// <summary>Starts an election in a new term, and discards the votes of earlier terms.</summary>
     public void Begin(long? givenUpTerm)
     {
-        HasGivenWay = false;
+        HasYielded = false;
         _votes.Clear();
         GivenUpTerm = givenUpTerm;
     }
@@ -136,7 +136,7 @@ internal sealed class Election(TimeSpan leaderProtection)
         Invariant.Holds(!voter.IsNone, "a vote has a voter");
         _votes[voter] = directory;
         if (givenUpTerm is not null) GivenUpTerm = Math.Max(givenUpTerm.Value, GivenUpTerm ?? 0);
-        return Suffices(membership, _votes.ContainsKey);
+        return HasEnoughVotes(membership, _votes.ContainsKey);
     }
 
     /// <summary>Returns the data directory from which a voter granted its vote, or none if it has not voted.</summary>
@@ -163,7 +163,7 @@ internal sealed class Election(TimeSpan leaderProtection)
         Invariant.Holds(_leaderContact is null || _leaderContact <= now, "the last contact with a leader is not in the future", _leaderContact, now);
     }
 
-    private static bool Suffices(Membership membership, Func<NodeId, bool> hasGranted)
+    private static bool HasEnoughVotes(Membership membership, Func<NodeId, bool> hasGranted)
     {
         if (!membership.IsInitial) return membership.IsQuorum(hasGranted);
         foreach (NodeId voter in membership.Voters)

@@ -11,7 +11,7 @@ namespace DEngine.Core.Identity;
 internal sealed class DirectoryReports
 {
     private IdentityNotice _exclusion;
-    private NodeId _olderImageBy;
+    private NodeId _staleCopyReportedBy;
     private DirectoryStanding _reported;
 
     /// <summary>
@@ -52,9 +52,9 @@ internal sealed class DirectoryReports
     /// <summary>Records the first peer since startup that has reported a later incarnation of this data directory.</summary>
     public void OnStaleCopy(NodeId from)
     {
-        Invariant.Holds(_olderImageBy.IsNone, "a directory is marked as a stale copy only once", _olderImageBy, from);
+        Invariant.Holds(_staleCopyReportedBy.IsNone, "a directory is marked as a stale copy only once", _staleCopyReportedBy, from);
         Invariant.Holds(!from.IsNone, "a report comes from a node");
-        _olderImageBy = from;
+        _staleCopyReportedBy = from;
     }
 
     /// <summary>
@@ -63,8 +63,8 @@ internal sealed class DirectoryReports
     /// </summary>
     public bool TryConfirm(NodeId from)
     {
-        bool confirms = !_olderImageBy.IsNone && _olderImageBy != from;
-        if (confirms) _olderImageBy = NodeId.None;
+        bool confirms = !_staleCopyReportedBy.IsNone && _staleCopyReportedBy != from;
+        if (confirms) _staleCopyReportedBy = NodeId.None;
         return confirms;
     }
 

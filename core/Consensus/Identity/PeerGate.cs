@@ -69,11 +69,11 @@ internal sealed class PeerGate(TimeSpan silence)
         NodeIdentity known = member.Identity;
         Incarnation logged = known == sender.Directory ? member.Incarnation : Incarnation.None;
         if (!sender.Continues(logged)) return SenderCheckResult.EarlierIncarnation;
-        bool isNews = sender.Incarnation != logged && !(isKnownDirectory && sender.Incarnation == info.Stamp.Incarnation);
-        if (isNews && sender.Incarnation != responding)
+        bool isNew = sender.Incarnation != logged && !(isKnownDirectory && sender.Incarnation == info.Stamp.Incarnation);
+        if (isNew && sender.Incarnation != responding)
         {
-            bool mayGoOn = isKnownDirectory && (now - info.At < silence || hasLeader);
-            if (mayGoOn || !responding.IsNone) return SenderCheckResult.PreviousIncarnationRunning;
+            bool mayBeRunning = isKnownDirectory && (now - info.At < silence || hasLeader);
+            if (mayBeRunning || !responding.IsNone) return SenderCheckResult.PreviousIncarnationRunning;
         }
 
         info.At = now;

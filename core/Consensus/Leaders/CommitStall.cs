@@ -39,7 +39,7 @@ internal sealed class CommitStall(RaftOptions options)
     /// <summary>Whether the stall has lasted so long that another node should lead.</summary>
     /// <param name="entryBytes">The size of the first uncommitted entry.</param>
     /// <param name="doublings">See <see cref="StepDownBackoff.Doublings"/>.</param>
-    public bool IsHopeless(int entryBytes, int doublings) =>
+    public bool ShouldStepDown(int entryBytes, int doublings) =>
         _waitedWithSuccessors >= options.ElectionTimeoutMax * ((TimeoutsUntilGivenUp + (entryBytes / BytesPerTimeout)) << doublings);
 
     /// <summary>Three numbers that rise as the next commit comes closer. A sum falls when a follower restarts.</summary>

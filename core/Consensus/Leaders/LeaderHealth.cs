@@ -95,7 +95,7 @@ internal sealed class LeaderHealth(RaftState state, ProgressTracker followers, S
         if (!_stall.IsStalled) return CommitHealth.KeepLeading;
 
         backoff.OnStalled(state.Now);
-        if (!_stall.IsHopeless(state.Log[state.CommitIndex + 1].Payload.Length, backoff.Doublings)) return CommitHealth.KeepLeading;
+        if (!_stall.ShouldStepDown(state.Log[state.CommitIndex + 1].Payload.Length, backoff.Doublings)) return CommitHealth.KeepLeading;
         backoff.OnStepDownForStall(state.Now);
         return CommitHealth.GiveUp;
     }

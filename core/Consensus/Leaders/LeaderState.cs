@@ -254,7 +254,7 @@ internal sealed class LeaderState
         if (_health.ShouldHandOverForSpace && TryHandOver(LeaderTrouble.DiskFull)) _health.OnHandOverForSpace();
         _replicator.BroadcastHeartbeat();
         _heartbeat.Advance(_state.Now);
-        if (Reads.TenureRenewalInterval is { } interval) _heartbeat.Hasten(_state.Now + interval);
+        if (Reads.TenureRenewalInterval is { } interval) _heartbeat.ScheduleNoLaterThan(_state.Now + interval);
         return true;
     }
 

@@ -67,7 +67,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         HasProgressed |= peer.Match > _progress?.Match || peer.SnapshotProgress > _progress?.Transfer;
         _progress = (peer.Match, peer.SnapshotProgress);
         bool isVoter = raft.Membership.IsVoter(node);
-        if (isVoter && !HasBegun && !raft.HasTakenPlace(node)) return Reject(ReplacementReason.NotReplaced);
+        if (isVoter && !HasBegun && !raft.IsRecentReplacement(node)) return Reject(ReplacementReason.NotReplaced);
 
         // The node must have stored the latest configuration. One that does not get that far may never get any further.
         if (peer.CountedMatch < raft.MembershipIndex) return Wait(ReplacementReason.NotCaughtUp);
@@ -77,7 +77,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     /// <summary>The node may have been elected since an earlier request, whose response was lost, completed its replacement.</summary>
     private static ReplacementStep StepForLeader(RaftNode raft)
     {
-        if (!raft.Membership.IsVoter(raft.Id) || !raft.HasTakenPlace(raft.Id)) return Reject(ReplacementReason.IsLeader);
+        if (!raft.Membership.IsVoter(raft.Id) || !raft.IsRecentReplacement(raft.Id)) return Reject(ReplacementReason.IsLeader);
         bool isCommitted = raft.MembershipIndex <= raft.CommitIndex && !raft.Membership.IsJoint && raft.HasCommittedInTerm;
         return isCommitted ? new ReplacementStep(ReplacementStage.Done) : Wait(ReplacementReason.NotCommitted);
     }

@@ -49,7 +49,7 @@ public sealed partial class RaftNode
         if (isShorter && request.LastLog >= MembershipPosition && IsAddressed(request.Voter)) _election.OnShorterCandidate();
         Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate) { Clocks = _time.ClocksFor(from) });
         if (isShorter && IsWitness) RespondToShorterCandidate(from, request.LastLog);
-        if (granted) GiveWayIfSuspecting(from, request.LastLog);
+        if (granted) YieldIfSuspecting(from, request.LastLog);
         else NotifyIfNotMember(from, request.Candidate);
     }
 
@@ -65,7 +65,7 @@ public sealed partial class RaftNode
 
         if (Role != Role.PreCandidate || response.Term != Term + 1 || !IsResponseToThisDirectory(response.Candidate)) return;
         if (IsOutdated(from)) _state.ReportOutdated(from);
-        else if (!_election.HasGivenWay && _election.CountPreVote(from, Membership)) StartElection(leadershipTransfer: false);
+        else if (!_election.HasYielded && _election.CountPreVote(from, Membership)) StartElection(leadershipTransfer: false);
     }
 
     public void OnVoteRequest(NodeId from, in VoteRequest request, TimeSpan now)

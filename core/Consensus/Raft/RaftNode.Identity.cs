@@ -20,7 +20,7 @@ public sealed partial class RaftNode
     private const int FormingTimeoutsReported = 5;
 
     private readonly HistoryId _historyAtStart;
-    private readonly PastLives _past;
+    private readonly PastLives _pastIncarnations;
     private readonly DirectoryReports _directoryReports = new();
     private readonly OtherCluster _otherCluster;
     private readonly TimeSpan _startedAt;
@@ -55,7 +55,7 @@ public sealed partial class RaftNode
                 _stampOf = Membership;
                 string? logged = IsKnownAs(Id, Identity) ? Membership.FindOrDefault(Id).Address : null;
                 _stamp = new DirectoryStamp(
-                    Identity, Incarnation, History, _past, Membership.Losses, (uint)Options.ElectionTimeoutMin.TotalMilliseconds,
+                    Identity, Incarnation, History, _pastIncarnations, Membership.Losses, (uint)Options.ElectionTimeoutMin.TotalMilliseconds,
                     logged ?? Listed.FindOrDefault(Id).Address)
                 {
                     AuthenticationRule = AuthRequirement,

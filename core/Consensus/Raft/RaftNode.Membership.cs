@@ -44,7 +44,7 @@ public sealed partial class RaftNode
     /// Whether a voter got its vote, or its current data directory, recently or within the configurations that this node still has. Such a voter has replaced
     /// an earlier member, or is a new one (Z10).
     /// </summary>
-    internal bool HasTakenPlace(NodeId voter)
+    internal bool IsRecentReplacement(NodeId voter)
     {
         NodeIdentity directory = Membership.IdentityOf(voter);
         return _promotions.Contains(voter, Now) || _state.Memberships.IsAnyFrom(0, earlier =>

@@ -71,7 +71,7 @@ public sealed partial class RaftNode
     internal void OnReadBegun(TimeSpan now) => _state.SnapshotSender.BeginRead(now);
 
     /// <summary>Records that the disk has completed part of a long read.</summary>
-    internal void OnSnapshotReadGoesOn(TimeSpan now)
+    internal void OnSnapshotReadProgress(TimeSpan now)
     {
         _state.AdvanceTo(now);
         _state.SnapshotSender.OnReadProgress(now);

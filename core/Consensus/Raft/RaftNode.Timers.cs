@@ -93,11 +93,11 @@ public sealed partial class RaftNode
     /// Called after this node has granted a pre-vote. On slow links or busy machines, the turns of <see cref="Suspect"/> overlap, and two nodes that grant each
     /// other's pre-votes would split the vote. So only the one with the longer log, or else the lower id, continues.
     /// </summary>
-    private void GiveWayIfSuspecting(NodeId candidate, LogPosition last)
+    private void YieldIfSuspecting(NodeId candidate, LogPosition last)
     {
         bool goesFirst = Role == Role.PreCandidate && last == Log.Last && Id.Value < candidate.Value;
         if (!_election.IsSuspecting || goesFirst) return;
-        _election.GiveWay();
+        _election.Yield();
         ResetElectionTimer();
     }
 

@@ -34,7 +34,7 @@ public sealed partial class RaftNode
     /// Validates entries that a peer has sent to fill a gap in the log. Returns false, and reports why, if this node cannot read them, or if they lack their
     /// data and this node is not a witness.
     /// </summary>
-    internal bool ValidateFill(NodeId from, ReadOnlySpan<Entry> entries)
+    internal bool ValidateRepairEntries(NodeId from, ReadOnlySpan<Entry> entries)
     {
         if (AppendRules.FindUnreadable(_state, from, entries) is { } unreadable) _state.Report(unreadable);
         else if (AppendRules.HasOmittedData(entries) && !MayLackData) ReportOmittedData(from);
@@ -62,7 +62,7 @@ public sealed partial class RaftNode
             if (!IsSentToWitnessInFull(entry)) return false;
         }
 
-        if (!ValidateFill(from, entries)) return false;
+        if (!ValidateRepairEntries(from, entries)) return false;
 
         // Any pre-votes were granted for the shorter log, and possibly under another configuration.
         BecomeFollower(Term, NodeId.None);

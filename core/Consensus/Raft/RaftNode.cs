@@ -129,7 +129,7 @@ public sealed partial class RaftNode
         HardState = hardState;
         Identity = directory.Directory;
         Incarnation = directory.Incarnation.IsNone ? directory.Incarnation : directory.Incarnation with { Level = options.KnownLevel };
-        _past = directory.Past;
+        _pastIncarnations = directory.Past;
         OnAuthRequirement(directory.AuthenticationRule);
         _historyAtStart = directory.History;
         Listed = listed ?? membership;

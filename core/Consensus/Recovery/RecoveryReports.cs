@@ -13,13 +13,13 @@ internal sealed class RecoveryReports
     /// <summary>
     /// A report is fresh if it responds to one of this many latest requests. A response may still be in transit when the next request is sent.
     /// </summary>
-    private const int QuestionsBack = 2;
+    private const int FreshRequestsMax = 2;
 
     /// <summary>The number of requests that a node must leave without a response before an accept-loss command gives up its log.</summary>
     private const int MissedRequestsUntilSilent = 10;
 
     private readonly Dictionary<NodeId, Report> _reports = [];
-    private long _firstQuestion;
+    private long _firstRequestNumber;
 
     /// <summary>The number of the latest request for reports, counting from 1, or 0 before the first.</summary>
     public long RequestNumber { get; private set; }
@@ -64,7 +64,7 @@ internal sealed class RecoveryReports
     public void Clear()
     {
         _reports.Clear();
-        _firstQuestion = RequestNumber;
+        _firstRequestNumber = RequestNumber;
     }
 
     /// <summary>
@@ -111,11 +111,11 @@ internal sealed class RecoveryReports
     /// Records a member's response to a request. A report from before the request, from any incarnation, says nothing about the member's current state. But the
     /// end of its log from before a disk corruption is remembered, because the nodes do not give up those entries by themselves (Y3).
     /// </summary>
-    public void Add(NodeId node, long question, in RecoveryNotice notice)
+    public void Add(NodeId node, long requestNumber, in RecoveryNotice notice)
     {
-        if (question > RequestNumber || (_reports.TryGetValue(node, out Report known) && known.Question > question)) return;
+        if (requestNumber > RequestNumber || (_reports.TryGetValue(node, out Report known) && known.Question > requestNumber)) return;
         LogPosition held = notice.Reason == RecoveryReason.Damaged && known.Held > notice.Last ? known.Held : notice.Last;
-        _reports[node] = new Report(question, notice.Last, held, notice.Reason, notice.KnowsLeader, notice.MayLead);
+        _reports[node] = new Report(requestNumber, notice.Last, held, notice.Reason, notice.KnowsLeader, notice.MayLead);
     }
 
     /// <summary>
@@ -158,7 +158,7 @@ internal sealed class RecoveryReports
     /// </summary>
     public NodeId[] FindMissing(Membership membership)
     {
-        if (RequestNumber - _firstQuestion < MissedRequestsUntilSilent) return [];
+        if (RequestNumber - _firstRequestNumber < MissedRequestsUntilSilent) return [];
         if (membership.IsQuorum(voter => HasResponded(voter, out RecoveryReason reason) && reason == RecoveryReason.None)) return [];
         bool needsLearners = IsMajorityLost(membership);
         List<NodeId> missing = [];
@@ -186,7 +186,7 @@ internal sealed class RecoveryReports
 
     private bool IsSilent(in Report report) => report.Question <= RequestNumber - MissedRequestsUntilSilent;
 
-    private bool IsFresh(in Report report) => report.Question > RequestNumber - QuestionsBack;
+    private bool IsFresh(in Report report) => report.Question > RequestNumber - FreshRequestsMax;
 
     private readonly record struct Report(long Question, LogPosition Last, LogPosition Held, RecoveryReason Reason, bool KnowsLeader, bool MayLead);
 }

@@ -22,7 +22,7 @@ internal sealed class HeartbeatTimer(TimeSpan interval, TimeSpan electedAt)
     }
 
     /// <summary>Makes the next heartbeat due no later than the given time.</summary>
-    public void Hasten(TimeSpan latest)
+    public void ScheduleNoLaterThan(TimeSpan latest)
     {
         if (latest < Deadline) Deadline = latest;
     }

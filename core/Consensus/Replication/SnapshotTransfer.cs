@@ -19,17 +19,17 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     /// <summary>Each query that shows no progress doubles the wait for the next one, up to this many times the initial wait.</summary>
     private const int WaitGrowthMax = 16;
 
-    private const int OpenQuestionsMax = 64;
+    private const int PendingQueriesMax = 64;
 
-    private readonly List<Question> _openQuestions = [];
+    private readonly List<Query> _pendingQueries = [];
     private TimeSpan _lastContactAt;
     private int _waitGrowth = 1;
     private long _sentEnd;
 
     /// <summary>The end of the bytes that have left the leader. Those up to <see cref="_sentEnd"/> may still wait for its disk.</summary>
     private long _readEnd;
-    private long _repeatedFrom = -1;
-    private bool _hasAskedSinceRepeat;
+    private long _resentFrom = -1;
+    private bool _hasQueriedSinceResend;
 
     public SnapshotId Snapshot { get; } = snapshot;
 
@@ -71,9 +71,9 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     public void OnAsked(TimeSpan now)
     {
         Invariant.Holds(IsQuestionDue, "the query for a peer's offset is sent only when it is due");
-        (IsQuestionDue, _hasAskedSinceRepeat, _lastContactAt) = (false, true, now);
-        if (_openQuestions.Count == OpenQuestionsMax) _openQuestions.RemoveAt(0);
-        _openQuestions.Add(new Question(Next, _sentEnd));
+        (IsQuestionDue, _hasQueriedSinceResend, _lastContactAt) = (false, true, now);
+        if (_pendingQueries.Count == PendingQueriesMax) _pendingQueries.RemoveAt(0);
+        _pendingQueries.Add(new Query(Next, _sentEnd));
     }
 
     public void OnSent(int bytes)
@@ -93,7 +93,7 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     /// </summary>
     public void OnProgress(long nextOffset, TimeSpan now)
     {
-        if (IsAsking || (nextOffset < Confirmed && _openQuestions.Count > 0)) BeginAt(nextOffset, now);
+        if (IsAsking || (nextOffset < Confirmed && _pendingQueries.Count > 0)) BeginAt(nextOffset, now);
         else if (nextOffset > Confirmed) Advance(nextOffset, now);
         else if (nextOffset == Confirmed) OnSameOffset(now);
     }
@@ -115,13 +115,13 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
         {
             // The other outstanding queries will get the same response.
             _waitGrowth = 1;
-            if (_openQuestions.Count > 0) _openQuestions.RemoveAt(0);
-            for (int at = 0; at < _openQuestions.Count; at++) _openQuestions[at] = new Question(offset, offset);
+            if (_pendingQueries.Count > 0) _pendingQueries.RemoveAt(0);
+            for (int at = 0; at < _pendingQueries.Count; at++) _pendingQueries[at] = new Query(offset, offset);
         }
         else
         {
-            _openQuestions.Clear();
-            (_repeatedFrom, _hasAskedSinceRepeat) = (offset, false);
+            _pendingQueries.Clear();
+            (_resentFrom, _hasQueriedSinceResend) = (offset, false);
         }
 
         (Confirmed, Next, _sentEnd, _readEnd, _lastContactAt, IsAsking) = (offset, offset, offset, offset, now, false);
@@ -133,21 +133,21 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
         (Confirmed, Next, _lastContactAt, _waitGrowth) = (offset, Math.Max(Next, offset), now, 1);
 
         // Bytes that were sent after these queries have arrived, so the responses to the queries have arrived or are lost.
-        while (_openQuestions is [var oldest, ..] && oldest.SentEnd < offset) _openQuestions.RemoveAt(0);
+        while (_pendingQueries is [var oldest, ..] && oldest.SentEnd < offset) _pendingQueries.RemoveAt(0);
     }
 
     private void OnSameOffset(TimeSpan now)
     {
-        int acknowledged = _openQuestions.FindIndex(question => question.AskedAt <= Confirmed);
+        int acknowledged = _pendingQueries.FindIndex(query => query.AskedAt <= Confirmed);
         if (acknowledged >= 0)
         {
-            _openQuestions.RemoveAt(acknowledged);
+            _pendingQueries.RemoveAt(acknowledged);
             if (Next > Confirmed) _waitGrowth = 1;
         }
         else if (Next > Confirmed)
         {
             _lastContactAt = now;
-            RepeatLostBytes();
+            ResendLostBytes();
         }
         else if (Confirmed == Snapshot.Bytes)
         {
@@ -159,16 +159,16 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     /// Resends from the confirmed offset. The peer reports a gap once for each chunk and query that follows it, so only a later query can show that the resent
     /// bytes are lost too.
     /// </summary>
-    private void RepeatLostBytes()
+    private void ResendLostBytes()
     {
-        if (_repeatedFrom != Confirmed) _openQuestions.Clear();
-        else if (!_hasAskedSinceRepeat) return;
-        (Next, _repeatedFrom, _hasAskedSinceRepeat) = (Confirmed, Confirmed, false);
+        if (_resentFrom != Confirmed) _pendingQueries.Clear();
+        else if (!_hasQueriedSinceResend) return;
+        (Next, _resentFrom, _hasQueriedSinceResend) = (Confirmed, Confirmed, false);
     }
 
     /// <param name="AskedAt">The lowest offset that the peer will report if nothing is lost.</param>
     /// <param name="SentEnd">
     /// The end of all bytes that had been sent before the query. It is greater than <paramref name="AskedAt"/> while bytes are being resent.
     /// </param>
-    private readonly record struct Question(long AskedAt, long SentEnd);
+    private readonly record struct Query(long AskedAt, long SentEnd);
 }

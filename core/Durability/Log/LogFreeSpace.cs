@@ -14,7 +14,7 @@ internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
     private long _fullBelow;
     private long? _deletionsLeaveFree;
     private long _written;
-    private bool _isBesideSnapshot;
+    private bool _isDuringSnapshot;
     private bool _isStale;
 
     /// <summary>The device's free space at the last measurement, in bytes.</summary>
@@ -37,8 +37,8 @@ internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
     /// <summary>Takes the floors from a new batch, which reflect the space that the next snapshot now needs.</summary>
     public void OnAdded(PersistBatch batch)
     {
-        _isStale |= _isBesideSnapshot && !batch.IsBesideSnapshot;
-        (_fullBelow, _leavesFree, _deletionsLeaveFree, _isBesideSnapshot) = (batch.FullBelow, batch.LeavesFree, batch.DeletionsLeaveFree, batch.IsBesideSnapshot);
+        _isStale |= _isDuringSnapshot && !batch.IsBesideSnapshot;
+        (_fullBelow, _leavesFree, _deletionsLeaveFree, _isDuringSnapshot) = (batch.FullBelow, batch.LeavesFree, batch.DeletionsLeaveFree, batch.IsBesideSnapshot);
     }
 
     /// <summary>Returns true if a write may be attempted.</summary>
@@ -56,7 +56,7 @@ internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
     /// <summary>Measures the free space, but only occasionally, because that needs a system call.</summary>
     public void MeasureIfNeeded()
     {
-        if (FreeBytes == long.MaxValue || (_written >= options.RoomLookBytes && !_isBesideSnapshot)) Measure();
+        if (FreeBytes == long.MaxValue || (_written >= options.RoomLookBytes && !_isDuringSnapshot)) Measure();
     }
 
     /// <summary>
@@ -65,10 +65,10 @@ internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
     public void MeasurePeriodically()
     {
         long free = storage.FreeBytes;
-        if (!_isBesideSnapshot || free > FreeBytes - _written) See(free);
+        if (!_isDuringSnapshot || free > FreeBytes - _written) RecordFreeBytes(free);
     }
 
-    public void Measure() => See(storage.FreeBytes);
+    public void Measure() => RecordFreeBytes(storage.FreeBytes);
 
     private static bool AddsData(PersistBatch part)
     {
@@ -80,7 +80,7 @@ internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
         return false;
     }
 
-    private void See(long free)
+    private void RecordFreeBytes(long free)
     {
         FreeBytes = free;
         _written = 0;
@@ -94,7 +94,7 @@ internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
 
         // A snapshot that is being written uses the space that is reserved for it. Until it ends, only the log's own writes are subtracted.
         bool isNear = FreeBytes - _written - bytes < 2 * left;
-        if (_isStale || FreeBytes == long.MaxValue || (isNear && _written > 0 && !_isBesideSnapshot)) Measure();
+        if (_isStale || FreeBytes == long.MaxValue || (isNear && _written > 0 && !_isDuringSnapshot)) Measure();
         return FreeBytes - _written - bytes >= left;
     }
 }

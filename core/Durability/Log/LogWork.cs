@@ -18,7 +18,7 @@ namespace DEngine.Core.Persistence;
 public sealed class LogWork
 {
     /// <summary>The interval between periodic free space measurements, as a multiple of the retry interval for a full device.</summary>
-    private const int RetriesPerLook = 8;
+    private const int RetriesPerSpaceCheck = 8;
 
     /// <summary>An amount of free space that exceeds what a log preallocates.</summary>
     private const long AmpleBytes = 64 << 20;
@@ -32,7 +32,7 @@ public sealed class LogWork
     private readonly PersistBatch _part = new();
     private readonly LogFreeSpace _freeSpace;
     private TimeSpan _retryAt;
-    private TimeSpan _lookAt;
+    private TimeSpan _nextSpaceCheckAt;
     private long _lastAdded;
     private long _triedDrop;
     private long _droppedForSpaceBefore;
@@ -102,7 +102,7 @@ public sealed class LogWork
             TimeSpan? write = _waiting.Count > 0 && !_isRejected ? TimeSpan.MinValue : IsFull ? _retryAt : null;
 
             // Measure the free space on a timer, because other programs change it, and a node that rejects commands has no write that would notice.
-            if (write is null && FreeBytes != long.MaxValue) write = _lookAt;
+            if (write is null && FreeBytes != long.MaxValue) write = _nextSpaceCheckAt;
             return write is null || _flush.Deadline < write ? _flush.Deadline : write;
         }
     }
@@ -137,10 +137,10 @@ public sealed class LogWork
     {
         if (IsSyncDone || _flush.IsOverdue(now) || _flush.IsDue(now)) return new LogStep(0, Synced: StepSync(now), Refused: false);
         if (IsFull) _freeSpace.Measure();
-        if (now >= _lookAt)
+        if (now >= _nextSpaceCheckAt)
         {
             _freeSpace.MeasurePeriodically();
-            _lookAt = now + (_options.FullRetryInterval * RetriesPerLook);
+            _nextSpaceCheckAt = now + (_options.FullRetryInterval * RetriesPerSpaceCheck);
         }
 
         if (_waiting.Count == 0)

@@ -17,7 +17,7 @@ namespace DEngine.Core.Snapshots;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotCapture : IDisposable
 {
-    private readonly SessionCapture? _sessions;
+    private readonly SessionTableCapture? _sessions;
     private readonly IStateCapture? _state;
     private readonly ArrayBufferWriter<byte> _piece = new();
     private readonly ulong _applied;
@@ -32,7 +32,7 @@ public sealed class SnapshotCapture : IDisposable
     private Membership? _membership;
 
     internal SnapshotCapture(
-        LogPosition last, Membership? membership, SessionCapture? sessions, IStateCapture? state, ulong applied, ulong stateDigest, TimeSpan time)
+        LogPosition last, Membership? membership, SessionTableCapture? sessions, IStateCapture? state, ulong applied, ulong stateDigest, TimeSpan time)
     {
         Last = last;
         _membership = membership is { IsInitial: false } ? membership : null;

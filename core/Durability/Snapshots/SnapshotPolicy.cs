@@ -36,9 +36,9 @@ public sealed record SnapshotPolicy
     public long LogBytesMax { get; init; } = 256L << 20;
 
     /// <summary>The size limit of the log when the snapshot is very small, or null for a quarter of <see cref="LogBytesMax"/>.</summary>
-    internal long? LogBytesLeast { get; init; }
+    internal long? LogBytesFloor { get; init; }
 
-    /// <summary>Lowers <see cref="LogBytesLeast"/> under memory pressure. If null, that limit is constant.</summary>
+    /// <summary>Lowers <see cref="LogBytesFloor"/> under memory pressure. If null, that limit is constant.</summary>
     internal Func<long, long>? ShrinkLog { get; init; }
 
     /// <summary>The size beyond which the log does not grow, even while a snapshot is being sent to a peer.</summary>
@@ -50,7 +50,7 @@ public sealed record SnapshotPolicy
     /// </summary>
     public long LogBytesBeside(long snapshotBytes)
     {
-        long least = LogBytesLeast ?? (LogBytesMax + 3) / 4;
+        long least = LogBytesFloor ?? (LogBytesMax + 3) / 4;
         return Math.Clamp(ScalesWithState ? WrittenPerSnapshot * snapshotBytes : snapshotBytes, ShrinkLog?.Invoke(least) ?? least, LogBytesMax);
     }
 

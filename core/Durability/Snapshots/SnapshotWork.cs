@@ -213,14 +213,14 @@ public sealed class SnapshotWork(
 
         // Each position has only one file. While this request was waiting, a save or a later transfer may have replaced that file, and the log may depend on
         // the new one (K2).
-        if (!MayRestOn(snapshot.Last)) storage.Remove(snapshot);
+        if (!MayDependOn(snapshot.Last)) storage.Remove(snapshot);
     }
 
     /// <summary>
     /// Returns true if the node's log may already depend on the file at a position. The node's decision about a received snapshot is queued after all the
     /// chunks that it has already accepted, so the decision may not have arrived yet.
     /// </summary>
-    private bool MayRestOn(LogPosition last) => last == _lastSaved || _undecided.Exists(other => other.Last == last);
+    private bool MayDependOn(LogPosition last) => last == _lastSaved || _undecided.Exists(other => other.Last == last);
 
     private void Retain() => storage.Retain(retainCount + _undecided.Count);
 
@@ -411,7 +411,7 @@ public sealed class SnapshotWork(
     private SnapshotResult? StepFinish(SnapshotRestore restore)
     {
         SnapshotId snapshot = _receiving;
-        if (!restore.NeedsData && MayRestOn(snapshot.Last))
+        if (!restore.NeedsData && MayDependOn(snapshot.Last))
         {
             // A snapshot without data must not replace that file, because if the node rejected it, it could be neither kept (W1) nor removed (K2). With its
             // next chunk, the sender either learns that the position is committed here, or sends the snapshot again.

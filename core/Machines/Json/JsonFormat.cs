@@ -140,7 +140,7 @@ internal sealed record JsonFormat<T>
     /// Returns the settings of this machine that may affect a state without a declared version: the culture, which affects the order of string keys, and the
     /// time zone, which affects local times.
     /// </summary>
-    public string Circumstances()
+    public string DescribeEnvironment()
     {
         List<JsonTypeInfo> parts = JsonOptions.PartsOf(First);
         bool hasStringKeys = parts.Exists(part => part.KeyType == typeof(string) || part.Type == typeof(ImmutableSortedSet<string>));

@@ -49,7 +49,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// The pieces of the state before the first command, or null if they have not been kept. If keeping them failed, the next field has the reason.
     /// </summary>
     private List<byte[]>? _initial;
-    private string? _whyInitialIsNotKept;
+    private string? _initialNotKeptReason;
     private bool _isUsed;
 
     /// <summary>Whether a command or a restore has reached the instance, so that its state may no longer be the initial one.</summary>
@@ -101,7 +101,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// </summary>
     /// <exception cref="InvalidOperationException">The initial state has not been kept.</exception>
     internal IReadOnlyList<byte[]> InitialPieces => _initial ?? (machine is IDescribedStateMachine ? [] : throw new InvalidOperationException(
-        $"The engine has no copy of the initial state, because {_whyInitialIsNotKept}. Restart this node: a new instance has that state."));
+        $"The engine has no copy of the initial state, because {_initialNotKeptReason}. Restart this node: a new instance has that state."));
 
     /// <summary>Whether the engine has no copy of the initial state, but the instance itself is still in that state.</summary>
     internal bool IsOnlyInitialState => _initial is null && machine is not IDescribedStateMachine && !_isTouched;
@@ -189,7 +189,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
                 // A durable state machine cannot do without the copy, from which its first directory is filled.
                 if ((bytes += piece.WrittenCount + 1) > InitialBytesMax && machine is not IDurableStateMachine)
                 {
-                    _whyInitialIsNotKept = $"it has more than {InitialBytesMax >> 20} MiB";
+                    _initialNotKeptReason = $"it has more than {InitialBytesMax >> 20} MiB";
                     return;
                 }
 
@@ -200,7 +200,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         }
         catch (Exception failure)
         {
-            _whyInitialIsNotKept = $"its capture has failed ({MachineFault.Quote(failure)})";
+            _initialNotKeptReason = $"its capture has failed ({MachineFault.Quote(failure)})";
         }
     }
 
@@ -230,7 +230,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     }
 
     /// <summary>Returns whether a failure to save the state would recur. A custom state machine may abandon a snapshot for a transient reason.</summary>
-    internal bool IsLasting(Exception failure) => failure is not OutOfMemoryException && (failure is not CaptureFailedException || machine is IDescribedStateMachine);
+    internal bool IsPermanent(Exception failure) => failure is not OutOfMemoryException && (failure is not CaptureFailedException || machine is IDescribedStateMachine);
 
     /// <summary>Returns whether the state machine can apply a command. If the application's check throws, the command is rejected.</summary>
     [SuppressMessage("Design", "CA1031", Justification = "An exception in application code must not stop the node.")]
@@ -413,7 +413,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     private void MoveIntoDirectory(long appliedIndex)
     {
         if (Durable is not { IsOpen: false }) return;
-        Restore(Build(_initial ?? throw new InvalidOperationException($"The initial state cannot be stored, because {_whyInitialIsNotKept}.")), appliedIndex);
+        Restore(Build(_initial ?? throw new InvalidOperationException($"The initial state cannot be stored, because {_initialNotKeptReason}.")), appliedIndex);
     }
 
     private IStateRestore Build(IReadOnlyList<byte[]> pieces)

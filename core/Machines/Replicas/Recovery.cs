@@ -24,7 +24,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     /// <summary>A peer's state that has arrived, and has not been built yet.</summary>
     private MachineImage? _fetched;
     private bool _wantsRebuild;
-    private bool _hasFailedToRecall;
+    private bool _hasReloadFailed;
 
     /// <summary>Whether an offline tool accepts the files even if they do not match the log.</summary>
     private bool _adoptsFiles;
@@ -59,7 +59,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     private bool IsIdle => IsHalted && _fetched is null && replica.Job is not MachineJob.Build;
 
     /// <summary>Whether the snapshot cannot be read back, so that the replica must not wait for a rebuild from it.</summary>
-    private bool IsLastGoodStateLost => History.Image is null && _hasFailedToRecall;
+    private bool IsLastGoodStateLost => History.Image is null && _hasReloadFailed;
 
     public bool Uses(MachineImage image) => image == _fetched;
 
@@ -144,11 +144,11 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
 
     public void OnJobDone(MachineJob job)
     {
-        if (job is MachineJob.ReadFromSnapshot) _hasFailedToRecall = job.Failure is not null;
+        if (job is MachineJob.ReadFromSnapshot) _hasReloadFailed = job.Failure is not null;
         switch (job)
         {
-            case MachineJob.ReadFromSnapshot { Failure: null, Image: { } image } recall when History.Image is null && recall.SnapshotIndex == History.BaseIndex:
-                History.Prepend(image, recall.Steps);
+            case MachineJob.ReadFromSnapshot { Failure: null, Image: { } image } reload when History.Image is null && reload.SnapshotIndex == History.BaseIndex:
+                History.Prepend(image, reload.Steps);
                 break;
             case MachineJob.Build { Failure: ImageLostException } lost:
                 _wantsRebuild |= lost.Image == History.Image;

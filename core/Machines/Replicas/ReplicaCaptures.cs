@@ -55,7 +55,7 @@ internal sealed class ReplicaCaptures(Replica replica, NamedStateMachine code, S
         if (part.LongestPieceBytes >= LongPieceBytes) set.QueueEvent(MachineWarning.OfLongPiece(replica.Name, part.LongestPieceBytes));
         _saveFailures = part.Failure is null ? 0 : _saveFailures + 1;
         if (part.Failure is not { } failure) return false;
-        bool isTransient = (isReferenced && failure is DiskFullException) || !code.IsLasting(failure);
+        bool isTransient = (isReferenced && failure is DiskFullException) || !code.IsPermanent(failure);
         if (isTransient && _saveFailures < SaveFailuresMax) return false;
         replica.HaltUnsaved(part.Index, failure);
         return replica.WantsSnapshot = true;

@@ -96,7 +96,7 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
             check.Result = check.Result with { Shape = code.Shape, State = job.Hash };
             Compare(check);
         }
-        else if (code.Version > 0 && code.IsLasting(job.Failure))
+        else if (code.Version > 0 && code.IsPermanent(job.Failure))
         {
             // A state machine without a version keeps running until its next snapshot, because a later command may repair its state.
             replica.HaltUnsaved(check.Index, job.Failure);

@@ -36,7 +36,7 @@ internal sealed class ServiceState<TState> : ServiceCore
 
     /// <inheritdoc cref="IDescribedStateMachine.Shape"/>
     /// <remarks>The shape does not depend on the version number, so a new version that fails to preserve the old behavior is detected.</remarks>
-    public uint Shape => field != 0 ? field : field = new Vocabulary(Format.First).ShapeWith(Circumstances);
+    public uint Shape => field != 0 ? field : field = new Vocabulary(Format.First).ShapeWith(DescribeEnvironment);
 
     public override ServiceData Applied { get => _applied.Data; protected set => _applied = _applied with { Data = value }; }
 
@@ -46,10 +46,10 @@ internal sealed class ServiceState<TState> : ServiceCore
 
     protected override JsonRules Rules => Format.Rules;
 
-    private string Circumstances => field ??= (Rules.IsStrict ? "versioned" : Format.Circumstances()) + Format.NativeDifference();
+    private string DescribeEnvironment => field ??= (Rules.IsStrict ? "versioned" : Format.DescribeEnvironment()) + Format.NativeDifference();
 
     /// <inheritdoc cref="EarlierShape.Find"/>
-    public EarlierShape? ShapeWithout(IReadOnlySet<(Type Owner, string Name)> added) => EarlierShape.Find(Format.First, added, Circumstances);
+    public EarlierShape? ShapeWithout(IReadOnlySet<(Type Owner, string Name)> added) => EarlierShape.Find(Format.First, added, DescribeEnvironment);
 
     /// <summary>Runs a command. If it throws, or makes a state that cannot be saved, nothing changes.</summary>
     /// <param name="context">The context of the command's entry.</param>

@@ -17,7 +17,7 @@ namespace DEngine.Core.Nodes;
 /// </summary>
 internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
 {
-    private (LogPosition Last, AccessState From, AccessState Required, AccessState Newest) _foreseen = (LogPosition.Origin, AccessState.Blank, AccessState.Blank, AccessState.Blank);
+    private (LogPosition Last, AccessState From, AccessState Required, AccessState Newest) _predicted = (LogPosition.Origin, AccessState.Blank, AccessState.Blank, AccessState.Blank);
     private (AccessState? From, AccessState? State) _presumed;
     private AccessState? _presumedFrom;
     private LogPosition _proposed;
@@ -42,7 +42,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
         if (!state.IsEnabled && raft.AuthRequirement.Root == 0) return;
         if (raft.History.IsFormed && raft.AuthRequirement.Root != raft.History.Root) raft.OnAuthRequirement(default);
         bool isMissing = HasUsers && RootAccount.IsMissing(raft.AuthRequirement, state, raft.Membership.Losses);
-        if (HasUsers && !isMissing && raft.History.IsFormed && applier.Applied > raft.AuthRequirement.At && !IsTrueOf(raft.AuthRequirement, state))
+        if (HasUsers && !isMissing && raft.History.IsFormed && applier.Applied > raft.AuthRequirement.At && !Matches(raft.AuthRequirement, state))
             raft.OnAuthRequirement(new AuthRequirement(raft.History.Root, applier.Applied, state.IsEnabled));
 
         AccessState? from = isMissing ? state : null;
@@ -50,7 +50,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
 
         // A leader has every committed entry of earlier terms, so the missing entry is lost, and not merely delayed.
         bool isLost = isMissing && applier.Applied.Term == raft.Term && raft.AuthRequirement.At.Term < raft.Term;
-        if (isLost && mayPropose && raft.TakesProposals && (_proposed.Term != raft.Term || _proposed.Index <= applier.AppliedIndex)) RequireAgain(now);
+        if (isLost && mayPropose && raft.TakesProposals && (_proposed.Term != raft.Term || _proposed.Index <= applier.AppliedIndex)) ReenableAuthentication(now);
     }
 
     /// <summary>
@@ -61,7 +61,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
     /// <param name="isReauthorizedByLeader">Whether the request can take effect only at the leader, which authorizes it again.</param>
     public AccessState? GetAuthoritativeUsers(bool hasCaughtUp, bool isReauthorizedByLeader)
     {
-        (AccessState required, AccessState newest) = Foresee();
+        (AccessState required, AccessState newest) = Predict();
         if (!required.IsEnabled) required = Access.Published;
         if (hasCaughtUp || !HasUsers) return required;
 
@@ -73,10 +73,10 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
 
     private AccessState Presumed(AccessState state) => (_presumed = _presumed.From == state ? _presumed : (state, RootAccount.Presume(state))).State!;
 
-    private bool IsTrueOf(in AuthRequirement rule, AccessState state) =>
+    private bool Matches(in AuthRequirement rule, AccessState state) =>
         rule.IsRequired == state.IsEnabled && (!state.IsEnabled || (rule.At.Index >= state.EnabledAt && !rule.IsDiscardedBy(raft.Membership.Losses)));
 
-    private void RequireAgain(TimeSpan now)
+    private void ReenableAuthentication(TimeSpan now)
     {
         // The data loss may also have undone the feature level upgrade.
         if (raft.Membership.Level < FeatureLevel.Second)
@@ -98,11 +98,11 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
     /// case, the last user data in its log that required authentication is used. A later entry that disables authentication is ignored, because it may be a
     /// retry that is never applied.
     /// </summary>
-    private (AccessState Required, AccessState Newest) Foresee()
+    private (AccessState Required, AccessState Newest) Predict()
     {
         AccessState state = Access.State;
         if (state.IsEnabled || !HasUsers || applier.AppliedIndex >= raft.Log.LastIndex) return (state, state);
-        if (_foreseen.Last == raft.Log.Last && _foreseen.From == state) return (_foreseen.Required, _foreseen.Newest);
+        if (_predicted.Last == raft.Log.Last && _predicted.From == state) return (_predicted.Required, _predicted.Newest);
         var ahead = new AccessControl(store: null) { State = state };
         AccessState required = state;
         for (long index = Math.Max(applier.AppliedIndex + 1, raft.Log.FirstIndex); index <= raft.Log.LastIndex; index++)
@@ -115,7 +115,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
         }
 
         if (!required.IsEnabled && _presumedFrom is not null) required = Presumed(ahead.State);
-        _foreseen = (raft.Log.Last, state, required, ahead.State);
+        _predicted = (raft.Log.Last, state, required, ahead.State);
         return (required, ahead.State);
     }
 }

@@ -22,13 +22,13 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
     /// <summary>
     /// The minimum interval at which all proofs are sent again. Each proof adds a millisecond, which limits the traffic to a peer to 32 KB per second.
     /// </summary>
-    private static readonly TimeSpan RepeatIntervalMin = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResendIntervalMin = TimeSpan.FromSeconds(5);
 
-    private readonly List<CredentialProof> _news = [];
+    private readonly List<CredentialProof> _newProofs = [];
 
     /// <summary>The peers that have been sent every proof except the new ones.</summary>
     private readonly HashSet<NodeId> _notifiedPeers = [];
-    private TimeSpan _repeatAt;
+    private TimeSpan _resendAt;
 
     public CredentialCache Proofs { get; } = new();
 
@@ -36,7 +36,7 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
     public bool Add(in CredentialProof proof)
     {
         bool isNews = Proofs.TryAdd(proof, access.State);
-        if (isNews) _news.Add(proof);
+        if (isNews) _newProofs.Add(proof);
         return isNews;
     }
 
@@ -53,15 +53,15 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
     public void Tick(TimeSpan now)
     {
         if (Proofs.Count == 0) return;
-        if (now >= _repeatAt)
+        if (now >= _resendAt)
         {
             Proofs.RemoveEnded(access.State);
             _notifiedPeers.Clear();
-            _repeatAt = now + RepeatIntervalMin + TimeSpan.FromMilliseconds(Proofs.Count);
+            _resendAt = now + ResendIntervalMin + TimeSpan.FromMilliseconds(Proofs.Count);
         }
 
         if (raft.Membership.Level >= FeatureLevel.Third) NotifyPeers();
-        _news.Clear();
+        _newProofs.Clear();
     }
 
     private void NotifyPeers()
@@ -71,7 +71,7 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
             if (member.Id == raft.Id || member.IsWitness) continue;
             if (!network.IsConnected(member.Id)) _notifiedPeers.Remove(member.Id);
             else if (_notifiedPeers.Add(member.Id)) Send(member.Id, Proofs.All.OrderBy(static proof => (proof.LoginId, proof.Id)));
-            else if (_news.Count > 0) Send(member.Id, _news);
+            else if (_newProofs.Count > 0) Send(member.Id, _newProofs);
         }
     }
 

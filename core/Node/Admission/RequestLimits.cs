@@ -16,7 +16,7 @@ internal sealed class RequestLimits(TxnRules rules)
     {
         StoreQuery.Ranges ranges when ranges.Queries.Count > rules.PartsMax =>
             new(RequestErrorKind.TooManyOperations, $"A query can have at most {rules.PartsMax} ranges."),
-        StoreQuery.Ranges ranges => ranges.Queries.Select(range => rules.Validate(range.Keys)).FirstOrDefault(static mistake => mistake is not null),
+        StoreQuery.Ranges ranges => ranges.Queries.Select(range => rules.Validate(range.Keys)).FirstOrDefault(static error => error is not null),
         StoreQuery.Evaluate evaluate => rules.Validate(evaluate.Transaction),
         StoreQuery.Lease { KeysAfter: { IsEmpty: false } after } => rules.ValidateKey(after.Length),
         _ => null,
@@ -57,7 +57,7 @@ internal sealed class RequestLimits(TxnRules rules)
         return Reject((command.Key.IsEmpty ? null : rules.ValidateKey(command.Key.Length)) ?? rules.ValidateValue(Math.Max(command.Value.Length, command.Expected.Length)));
     }
 
-    private static Rejection? Reject(RequestError? mistake) => mistake is null ? null : Rejection.BeyondLimits(mistake.Message);
+    private static Rejection? Reject(RequestError? error) => error is null ? null : Rejection.BeyondLimits(error.Message);
 
     /// <summary>
     /// Accepts only a remote call. The other kinds of <see cref="ServiceCommand"/> are exempt from permission checks, so only a node may write them.

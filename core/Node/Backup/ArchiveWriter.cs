@@ -104,16 +104,16 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     {
         (_isTrusted, Duties) = (isTrusted, default);
         LastWrite.Follow(raft.Log, applier.AppliedIndex);
-        AbandonFullIfInTheWay();
+        AbandonFullIfDiskIsLow();
         if (!isTrusted || !MayWrite)
         {
-            if (_isLeaving && _short is null && IsResponsible && OwnTip is { } known && Runs.TryLook(now)) Advance(known, mayRecordGap: false, now);
+            if (_isLeaving && _short is null && IsResponsible && OwnTip is { } known && Runs.TryBeginCheck(now)) Advance(known, mayRecordGap: false, now);
             return false;
         }
 
         if (_term != raft.Term) BeginTerm(now);
         if (_hasSurveyed) Fulls.Tick(LastWrite.Index, now);
-        if (_short is null && (Progress.Tip ?? _opening) is { } tip && Runs.TryLook(now)) Advance(tip, _hasSurveyed, now);
+        if (_short is null && (Progress.Tip ?? _opening) is { } tip && Runs.TryBeginCheck(now)) Advance(tip, _hasSurveyed, now);
         if (_long is null && now >= _longAt) BeginLongJob(now);
         if (_long is null && now >= _mergeAt && _hasSurveyed && applier.Level >= FeatureLevel.Fifth && Progress.Tip is { History: var history }
             && _merges.Plan(history, now) is { } merge)
@@ -233,7 +233,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     /// Abandons a running backup that retains pages while the disk is low. A backup keeps the pages that become obsolete while it is written, and a slow
     /// archive must not fill the node's disk with them (B3).
     /// </summary>
-    private void AbandonFullIfInTheWay()
+    private void AbandonFullIfDiskIsLow()
     {
         if (_long is not ArchiveJob.Full full || !raft.IsRoomShort || !(Store?.Views.RetiredDiskBytes > _retainedAtCapture)) return;
         _retainedAtCapture = null;
@@ -269,7 +269,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         if (job is ArchiveJob.Gap) Gaps++;
         if ((Progress.Tip ?? _opening) is not { } tip || tip.History != job.History || tip.Point.Index >= job.Last.Index) return;
         (Progress.Tip, _opening) = (tip with { Point = job.Last }, null);
-        Runs.LookAt(now);
+        Runs.ScheduleCheck(now);
         if (job is ArchiveJob.Run run)
         {
             Fulls.OnRun(run.Written.Bytes);

@@ -9,7 +9,7 @@ namespace DEngine.Core.Archive;
 internal sealed class MergePlanner(ArchiveOptions options)
 {
     private readonly List<LoggedRun> _runs = [];
-    private bool _hasNews;
+    private bool _hasChanges;
     private TimeSpan _pausedUntil;
 
     /// <summary>The maximum size of a file that is merged. Merging a larger file would save few calls, and would be expensive for a busy leader.</summary>
@@ -25,7 +25,7 @@ internal sealed class MergePlanner(ArchiveOptions options)
     {
         if (options.FilesPerMerge == 0) return;
         _runs.Add(run);
-        _hasNews = true;
+        _hasChanges = true;
     }
 
     /// <summary>Replaces the known runs with those of a listing, up to the tip from before the listing. The listing may have missed later runs.</summary>
@@ -54,8 +54,8 @@ internal sealed class MergePlanner(ArchiveOptions options)
     /// <returns>The merge job, or null if there is nothing to merge now.</returns>
     public ArchiveJob.Merge? Plan(ArchiveHistory history, TimeSpan now)
     {
-        if (!_hasNews || now < _pausedUntil) return null;
-        _hasNews = false;
+        if (!_hasChanges || now < _pausedUntil) return null;
+        _hasChanges = false;
         _runs.Sort(static (left, right) => (left.FirstIndex, right.Last.Index, right.Tier).CompareTo((right.FirstIndex, left.Last.Index, left.Tier)));
         List<LoggedRun> chain = [];
         foreach (LoggedRun run in _runs)

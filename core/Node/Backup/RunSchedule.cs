@@ -13,23 +13,23 @@ namespace DEngine.Core.Archive;
 internal sealed class RunSchedule(RaftNode raft, Applier applier, ArchiveOptions options, int digestSpacing)
 {
     /// <summary>The number of times per run interval that the waiting entries are measured. It is limited because measuring traverses them.</summary>
-    private const int LooksPerInterval = 50;
+    private const int ChecksPerInterval = 50;
 
     private readonly List<Entry> _entries = [];
-    private TimeSpan _lookAt;
+    private TimeSpan _nextCheckAt;
     private TimeSpan _runAt;
     private TimeSpan _idleRunAt;
 
     /// <summary>Schedules the next run for a given time, regardless of the intervals.</summary>
-    public void RunAt(TimeSpan instant) => _lookAt = _runAt = _idleRunAt = instant;
+    public void RunAt(TimeSpan instant) => _nextCheckAt = _runAt = _idleRunAt = instant;
 
-    public void LookAt(TimeSpan instant) => _lookAt = instant;
+    public void ScheduleCheck(TimeSpan instant) => _nextCheckAt = instant;
 
     /// <summary>Returns whether it is time to examine the waiting entries again.</summary>
-    public bool TryLook(TimeSpan now)
+    public bool TryBeginCheck(TimeSpan now)
     {
-        if (now < _lookAt) return false;
-        _lookAt = now + (options.RunIntervalOnShortDisk / LooksPerInterval);
+        if (now < _nextCheckAt) return false;
+        _nextCheckAt = now + (options.RunIntervalOnShortDisk / ChecksPerInterval);
         if (raft.IsRoomShort && _runAt > now + options.RunIntervalOnShortDisk) _runAt = now + options.RunIntervalOnShortDisk;
         return true;
     }

@@ -84,7 +84,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
             sender.Send(status.Peer, new DigestNotice(raft.Term, index, digest, ByMajority: index <= ConfirmedIndex));
 
             // Both may have forgotten the index at which the peer first differed. Digests are chains, so it also differs at the confirmed index.
-            if (IsOdd(status)) SendMajorityDigest(status.Peer, status.DiffersFrom);
+            if (HasDiverged(status)) SendMajorityDigest(status.Peer, status.DiffersFrom);
             if (ConfirmedIndex < index) SendMajorityDigest(status.Peer, ConfirmedIndex);
         }
     }
@@ -209,16 +209,16 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         if (!IsComparing || report.Term != raft.Term) return;
         if (StatusOf(from) is not { } status || !applier.TryGetDigest(report.Index, out ulong own)) return;
         long confirmed = ConfirmedIndex;
-        bool wasOdd = IsOdd(status);
+        bool wasOdd = HasDiverged(status);
         status.OnReport(report.Index, report.Digest, report.Digest == own);
         if (report.Digest != own) CheckOwnDigest(report, own);
         Confirm(AgreedByMajority());
-        if (!IsOdd(status) && status.DiffersFrom > 0) RecordMismatch(from, report.Index, own, report.Digest);
+        if (!HasDiverged(status) && status.DiffersFrom > 0) RecordMismatch(from, report.Index, own, report.Digest);
         foreach (PeerDigestStatus other in _peerStatuses)
         {
             // A peer that has already been notified is notified again at the next comparison, and not after every response.
             bool isNews = ConfirmedIndex > confirmed || (other == status && !wasOdd);
-            if (isNews && IsOdd(other)) SendMajorityDigest(other.Peer, other.DiffersFrom);
+            if (isNews && HasDiverged(other)) SendMajorityDigest(other.Peer, other.DiffersFrom);
         }
     }
 
@@ -256,7 +256,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     }
 
     /// <summary>Returns whether a peer has a different digest at an index where a majority is known to have the leader's.</summary>
-    private bool IsOdd(PeerDigestStatus status) => status.DiffersFrom > 0 && status.DiffersFrom <= ConfirmedIndex;
+    private bool HasDiverged(PeerDigestStatus status) => status.DiffersFrom > 0 && status.DiffersFrom <= ConfirmedIndex;
 
     private void SendMajorityDigest(NodeId peer, long index)
     {

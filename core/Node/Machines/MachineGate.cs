@@ -36,18 +36,18 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     /// <param name="user">The user who sent the command, or null if there is none.</param>
     public Rejection? RejectionOf(ClassifiedCommand command, bool isOfHandler, TimeSpan now, string? user)
     {
-        if (replica.Code is not { } code) return Reject(RejectionCause.MachineMissing, mayPass: replica.Record.IsUsed);
-        if ((OfHalt(now) ?? OfMembers(now)) is { } rejection) return rejection;
+        if (replica.Code is not { } code) return Reject(RejectionCause.MachineMissing, mayBeTransient: replica.Record.IsUsed);
+        if ((RejectionForHalt(now) ?? RejectionForMembers(now)) is { } rejection) return rejection;
 
         // Capacity is freed by a handler's progress, which needs the handler's commands. So only callers' commands are held back (U14).
         bool isOfNode = command.IsServiceBookkeeping;
         if (!isOfNode && raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && code.Service is { } service && !service.Applied.Events.Has(service.Setup))
-            return Reject(RejectionCause.HandlersUnregistered, mayPass: true);
+            return Reject(RejectionCause.HandlersUnregistered, mayBeTransient: true);
         bool isOfCaller = !isOfNode && !isOfHandler && !(command.Kind == CommandKind.Service && ServiceCommand.IsCallOfHandler(command.Body));
         if (isOfCaller && _backpressure.RejectionOfGrowth(now) is { } ofGrowth && !code.Shrinks(command)) return ofGrowth;
-        if (isOfCaller && command.Kind == CommandKind.Service && OfKeys(code.Service, command, user, now) is { } ofKeys) return ofKeys;
+        if (isOfCaller && command.Kind == CommandKind.Service && RejectionForKeys(code.Service, command, user, now) is { } ofKeys) return ofKeys;
         if (_changes != set.Changes) Refresh(code);
-        if (raft.IsLeader && !replica.Record.IsUsed && FindOlderMemberInLog() is { } older) return Reject(RejectionCause.MachinesUnannounced, mayPass: true).At(older);
+        if (raft.IsLeader && !replica.Record.IsUsed && FindOlderMemberInLog() is { } older) return Reject(RejectionCause.MachinesUnannounced, mayBeTransient: true).At(older);
         if (command.Kind == CommandKind.Batch) return RejectionOfBatch(code, command.Body);
         if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command) is { } word) return _unknown[word];
         if (code.Commands is null && command.Kind == CommandKind.Custom && code.Version > _version && code.CanApply(command.Body, out int needed))
@@ -56,7 +56,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     }
 
     /// <summary>Whether the leader may propose its own entries for the state machine.</summary>
-    public bool IsOpen(TimeSpan now) => (OfHalt(now) ?? OfMembers(now)) is null;
+    public bool IsOpen(TimeSpan now) => (RejectionForHalt(now) ?? RejectionForMembers(now)) is null;
 
     /// <inheritdoc cref="MachineBackpressure"/>
     public MachineBackpressure Backpressure => _backpressure;
@@ -69,10 +69,10 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     private bool Runs(NodeId member) => member == raft.Id ? replica.IsRunning : network.IsConnected(member) && !replica.Record.Halts.ContainsKey(member.Value);
 
     /// <param name="cause">The cause of the rejection.</param>
-    /// <param name="mayPass">Whether the condition may clear without an operator, so that the command is worth retrying.</param>
-    private Rejection Reject(RejectionCause cause, bool mayPass = false) => new(mayPass ? CommandStatus.NoLeader : CommandStatus.Malformed, cause) { Machine = Name };
+    /// <param name="mayBeTransient">Whether the condition may clear without an operator, so that the command is worth retrying.</param>
+    private Rejection Reject(RejectionCause cause, bool mayBeTransient = false) => new(mayBeTransient ? CommandStatus.NoLeader : CommandStatus.Malformed, cause) { Machine = Name };
 
-    private Rejection Halted(string reason, bool mayPass) => Reject(RejectionCause.Halted, mayPass) with { Subject = reason };
+    private Rejection Halted(string reason, bool mayBeTransient) => Reject(RejectionCause.Halted, mayBeTransient) with { Subject = reason };
 
     /// <summary>
     /// Returns a word in the command that is in <see cref="_unknown"/>, or null if there is none. The response to an external call is checked like a caller's
@@ -113,14 +113,14 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     private Rejection? RejectionOfVersion(int needed) =>
         needed > _version ? Reject(RejectionCause.VersionNotRaised) with { Amount = needed, Limit = _version } : null;
 
-    private Rejection? OfKeys(ServiceCore? service, ClassifiedCommand command, string? user, TimeSpan now) =>
+    private Rejection? RejectionForKeys(ServiceCore? service, ClassifiedCommand command, string? user, TimeSpan now) =>
         service?.Applied.Keys.IsFullAt(raft.ClusterTimeAt(now) + set.TimeAhead, service.KeyBounds, user, raft.Membership.Level) == true
         && command.ReadServiceCommand() is ServiceCommand.Call { IdempotencyKey: not "" } call && !service.Remembers(call, user, raft.Membership.Level)
             ? new(CommandStatus.Overloaded, RejectionCause.IdempotencyKeys) { Machine = Name, Subject = user ?? "", Limit = service.KeyBounds.BytesMax } : null;
 
-    private Rejection? OfHalt(TimeSpan now)
+    private Rejection? RejectionForHalt(TimeSpan now)
     {
-        if (!replica.IsRunning) return Halted(replica.Outage!, mayPass: replica.IsRecovering || Array.Exists(set.Registry.Voters, Runs));
+        if (!replica.IsRunning) return Halted(replica.Outage!, mayBeTransient: replica.IsRecovering || Array.Exists(set.Registry.Voters, Runs));
         if (replica.Outage is { } dispute) return Halted(dispute, MayBeDecided);
         if (replica.Record.Halts.Count == 0) return null;
 
@@ -130,13 +130,13 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         {
             var member = new NodeId(node);
             if (member != raft.Id && replica.Record.Bytes - halt.SinceBytes > bytesMax && _backpressure.IsReachable(member, now))
-                return Halted($"{halt.Fault.Describe(Name, member)} New commands are rejected: that node's backlog exceeds {bytesMax} bytes.", mayPass: false);
+                return Halted($"{halt.Fault.Describe(Name, member)} New commands are rejected: that node's backlog exceeds {bytesMax} bytes.", mayBeTransient: false);
         }
 
         return null;
     }
 
-    private Rejection? OfMembers(TimeSpan now)
+    private Rejection? RejectionForMembers(TimeSpan now)
     {
         if (replica.Record.IsUsed) return null;
         NodeId silent = NodeId.None;
@@ -149,7 +149,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
             }
             else if (!program.Machines.ContainsKey(Name))
             {
-                return Reject(RejectionCause.MachineMissing, mayPass: member.Id == raft.Id).At(member.Id);
+                return Reject(RejectionCause.MachineMissing, mayBeTransient: member.Id == raft.Id).At(member.Id);
             }
         }
 
@@ -157,7 +157,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         // halts.
         if (silent.IsNone) return null;
         _waitsUntil ??= now + (2 * options.Raft.ElectionTimeoutMax);
-        return now < _waitsUntil || !set.Registry.Announcements.ContainsKey(raft.Id.Value) ? Reject(RejectionCause.MachinesUnannounced, mayPass: true).At(silent) : null;
+        return now < _waitsUntil || !set.Registry.Announcements.ContainsKey(raft.Id.Value) ? Reject(RejectionCause.MachinesUnannounced, mayBeTransient: true).At(silent) : null;
     }
 
     /// <summary>

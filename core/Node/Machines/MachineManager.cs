@@ -28,13 +28,13 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// <summary>Hashing a state takes at most one part in this many of the snapshot thread's time.</summary>
     private const int StateCheckShare = 10;
 
-    private readonly Dictionary<Replica, ReplicaContext> _cares = [];
+    private readonly Dictionary<Replica, ReplicaContext> _contexts = [];
     private readonly Action<NodeEvent> _observer = ports.Observer.OnEvent;
     private readonly Predicate<NodeId> _isConnected = ports.Network.IsConnected;
     private readonly HaltWatch _halts = new(set, options.Raft.ElectionTimeoutMax);
     private readonly CodeEdits _edits = new(set, raft, options);
     private readonly ScratchImages _scratch = new(ports.Snapshots);
-    private Announcement _program = new(raft.Incarnation.Starts, set.LocalMachines);
+    private Announcement _announcement = new(raft.Incarnation.Starts, set.LocalMachines);
     private Announcement? _announced;
     private TimeSpan _announceAt;
     private int _announcements;
@@ -301,7 +301,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
     /// <summary>Whether a replica that serves no reads may do so again without an operator.</summary>
     public bool MayRecover(Replica replica, TimeSpan now) =>
-        replica.IsRunning ? replica.Outage is null || ContextOf(replica).Gate.MayBeDecided : replica.IsRecovering || ContextOf(replica).Transfer.IsPromising(now);
+        replica.IsRunning ? replica.Outage is null || ContextOf(replica).Gate.MayBeDecided : replica.IsRecovering || ContextOf(replica).Transfer.HasAvailableSource(now);
 
     /// <summary>
     /// Describes the recovery progress of a replica that is not running. Returns null if the replica is running or no recovery is in progress.
@@ -354,11 +354,11 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             context.Source.Tick(now);
             context.Transfer.Tick(applied.Index, now);
             BeginJob(replica, context, applied, now);
-            if (mayPropose && NextWord(replica, context, now) is { } word && (word != context.LastProposed || now >= context.RetryAt))
+            if (mayPropose && NextControlCommand(replica, context, now) is { } word && (word != context.LastProposed || now >= context.RetryAt))
             {
                 // Each retry adds an entry, which a lagging node sees late. Retries at a constant rate could keep it from ever catching up.
-                context.Repeats = word == context.LastProposed && !raft.IsLeader ? Math.Min(context.Repeats + 1, 6) : 0;
-                (context.LastProposed, context.RetryAt) = (word, now + (RetryInterval * (1 << context.Repeats)));
+                context.Retries = word == context.LastProposed && !raft.IsLeader ? Math.Min(context.Retries + 1, 6) : 0;
+                (context.LastProposed, context.RetryAt) = (word, now + (RetryInterval * (1 << context.Retries)));
                 submit(word.ToBytes());
             }
         }
@@ -418,7 +418,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
     private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
 
-    private ReplicaContext ContextOf(Replica replica) => _cares.TryGetValue(replica, out ReplicaContext? context) ? context : _cares[replica] = new ReplicaContext(
+    private ReplicaContext ContextOf(Replica replica) => _contexts.TryGetValue(replica, out ReplicaContext? context) ? context : _contexts[replica] = new ReplicaContext(
         new MachineGate(set, replica, Feeds, raft, ports.Network, options),
         new StateSource(replica, raft, sender, ports.Snapshots, options),
         new StateTransfer(replica, set.Images, raft, sender, ports, options),
@@ -451,7 +451,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         if (!(job is MachineJob.Append append ? context.Transfer.OnAppended(append, now) : replica.OnJobDone(job))) return;
         if (job is MachineJob.Read) context.StateCheckAt = now + ((now - context.JobBegunAt) * StateCheckShare);
         if (job.Failure is not { } failure) return;
-        if (job is MachineJob.ReadFromSnapshot) context.RecallAt = now + options.Snapshots.RetryInterval;
+        if (job is MachineJob.ReadFromSnapshot) context.ReloadAt = now + options.Snapshots.RetryInterval;
         if (job is MachineJob.Read { Written: not null }) context.Source.OnOfferFailed(failure, now);
         string? work = job switch
         {
@@ -469,7 +469,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// </summary>
     private void ReportLoneHalt(TimeSpan now)
     {
-        _halts.IsAnnounced = _halts.IsAnnounced || set.Registry.Announcements.GetValueOrDefault(raft.Id.Value)?.IsSameAs(_program) == true;
+        _halts.IsAnnounced = _halts.IsAnnounced || set.Registry.Announcements.GetValueOrDefault(raft.Id.Value)?.IsSameAs(_announcement) == true;
         LoneHalt? found = _halts.FindLoneHalt(raft.Membership, !raft.Leader.IsNone, _isConnected, now);
         LoneRepair = found is null ? null : RepairOf(set.Find(found.Name)!);
         if (found != _loneHalt) set.QueueEvent(new LoneHaltChanged(_loneHalt = found));
@@ -478,26 +478,26 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// <summary>
     /// Adds to this node's announcement what only releases with feature level 0.4 can read: its defaults, and which state machines are short of memory.
     /// </summary>
-    private void RenewProgram()
+    private void UpdateAnnouncement()
     {
         foreach (Replica replica in set.Replicas)
         {
             if (replica.Code is not { } code) continue;
-            MachineCode old = _program.Machines[replica.Name];
+            MachineCode old = _announcement.Machines[replica.Name];
             ImmutableSortedDictionary<string, string> defaults = code.Defaults?.Declared ?? old.Defaults;
             MemoryShortage shortage = FullHeapBytes > 0 && MayBeLarge(replica, FullHeapBytes) ? new(FullHeapBytes, IsLarge(replica, FullHeapBytes)) : default;
             if (defaults.Count == old.Defaults.Count && shortage == old.Shortage) continue;
             MachineCode renewed = old with { Defaults = defaults, Shortage = shortage };
-            _program = _program with { Machines = new(_program.Machines, StringComparer.Ordinal) { [replica.Name] = renewed } };
+            _announcement = _announcement with { Machines = new(_announcement.Machines, StringComparer.Ordinal) { [replica.Name] = renewed } };
             (_announced, _announceAt, _announcements) = (null, default, 0);
         }
     }
 
     private void Announce(TimeSpan now)
     {
-        if (set.Level >= FeatureLevel.Fourth) RenewProgram();
+        if (set.Level >= FeatureLevel.Fourth) UpdateAnnouncement();
         Announcement? logged = set.Registry.Announcements.GetValueOrDefault(raft.Id.Value);
-        if (logged is not null && (ReferenceEquals(logged, _announced) || logged.IsSameAs(_program)))
+        if (logged is not null && (ReferenceEquals(logged, _announced) || logged.IsSameAs(_announcement)))
         {
             (_announced, _announcements) = (logged, 0);
         }
@@ -505,20 +505,20 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         {
             // A node that is far behind sees its announcement late.
             _announceAt = now + (options.Raft.HeartbeatInterval * (2 << Math.Min(_announcements++, 9)));
-            submit(new MachineControl.Announce(raft.Id, _program).ToBytes());
+            submit(new MachineControl.Announce(raft.Id, _announcement).ToBytes());
         }
     }
 
     private void BeginJob(Replica replica, ReplicaContext context, LogPosition applied, TimeSpan now)
     {
-        if (replica.BeginJob(now >= context.RecallAt ? raft.Snapshot : default) is not { } job) return;
+        if (replica.BeginJob(now >= context.ReloadAt ? raft.Snapshot : default) is not { } job) return;
         if (job is MachineJob.Read { Written: not null }) context.Source.OnOffering(applied);
         context.JobBegunAt = now;
         ports.Snapshots.Submit(new SnapshotRequest.ForMachine(job));
     }
 
     /// <summary>Returns the most urgent control command that the log lacks for a state machine, or null if there is none.</summary>
-    private MachineControl? NextWord(Replica replica, ReplicaContext context, TimeSpan now)
+    private MachineControl? NextControlCommand(Replica replica, ReplicaContext context, TimeSpan now)
     {
         Comparison comparison = replica.Record.Comparison;
         MachineFault? reported = replica.Record.Halts.GetValueOrDefault(raft.Id.Value)?.Fault;
@@ -579,13 +579,13 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
         public MachineControl? LastProposed { get; set; }
 
-        public int Repeats { get; set; }
+        public int Retries { get; set; }
 
         public TimeSpan RetryAt { get; set; }
 
         public TimeSpan JobBegunAt { get; set; }
 
-        public TimeSpan RecallAt { get; set; }
+        public TimeSpan ReloadAt { get; set; }
 
         public long CheckIndex { get; set; }
 

@@ -27,7 +27,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     public (NodeId Source, int Received, int Count)? Progress => _fetch is { } fetch ? (fetch.Source, fetch.Received, fetch.PieceCount) : null;
 
     /// <summary>Returns true if a peer with a running replica is sending its state, or can be asked for it soon.</summary>
-    public bool IsPromising(TimeSpan now) => replica.WantsPeerState && (_fetch is not null || (_nextFetchAt <= now + _timeout && !NextSource().IsNone));
+    public bool HasAvailableSource(TimeSpan now) => replica.WantsPeerState && (_fetch is not null || (_nextFetchAt <= now + _timeout && !NextSource().IsNone));
 
     public bool Uses(MachineImage image) => image == _fetch?.Image;
 
@@ -82,7 +82,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
             fetch.Received++;
         }
 
-        if (fetch.Appending is null) GoOn(fetch, now);
+        if (fetch.Appending is null) Continue(fetch, now);
     }
 
     /// <summary>Continues after a piece has been written to disk, if the job was for this transfer.</summary>
@@ -91,12 +91,12 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     {
         if (_fetch is not { } fetch || job != fetch.Appending) return false;
         (fetch.Appending, fetch.LastContactAt) = (null, now);
-        if (job.Failure is null) GoOn(fetch, now);
+        if (job.Failure is null) Continue(fetch, now);
         else _fetch = null;
         return true;
     }
 
-    private void GoOn(Fetch fetch, TimeSpan now)
+    private void Continue(Fetch fetch, TimeSpan now)
     {
         if (fetch.Received < fetch.PieceCount)
         {

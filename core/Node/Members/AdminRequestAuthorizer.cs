@@ -19,14 +19,14 @@ internal sealed class AdminRequestAuthorizer(RaftNode raft, Applier applier, Adm
 
         // A witness, or a node that has not caught up, knows no users and has accepted any caller.
         bool isUnchecked = applier.Access.Published.IsEnabled && (!request.IsChecked || raft.Membership.Find(from) is null);
-        return isUnchecked ? new OrderResponse(request.Id, 0, new OrderAnswer(OrderStatus.Unchecked, from)) : server.Serve(request, now, ObjectionTo(from, request));
+        return isUnchecked ? new OrderResponse(request.Id, 0, new OrderAnswer(OrderStatus.Unchecked, from)) : server.Serve(request, now, RejectionOf(from, request));
     }
 
     /// <summary>
     /// Returns the status that blocks the next step of an admin request, or null if the step may be taken. Each step is authorized again, so a request ends
     /// when its caller loses the permission.
     /// </summary>
-    private OrderStatus? ObjectionTo(NodeId from, in OrderRequest request)
+    private OrderStatus? RejectionOf(NodeId from, in OrderRequest request)
     {
         // A new leader may not have applied a permission change that the previous leader acknowledged.
         if (applier.Applied.Term != raft.Term) return OrderStatus.Busy;

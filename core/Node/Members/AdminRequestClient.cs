@@ -82,9 +82,9 @@ internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, Add
     {
         // The first frames in each direction are lost while the connections are being opened. A request without a token has no effect, so it is safe to send
         // twice.
-        if (adminRequest is { RequestId: { } id, Token: 0 } && now < adminRequest.RepeatUntil)
+        if (adminRequest is { RequestId: { } id, Token: 0 } && now < adminRequest.RetryUntil)
         {
-            adminRequest.NextAt = now + options.HeartbeatInterval < adminRequest.RepeatUntil ? now + options.HeartbeatInterval : adminRequest.RepeatUntil;
+            adminRequest.NextAt = now + options.HeartbeatInterval < adminRequest.RetryUntil ? now + options.HeartbeatInterval : adminRequest.RetryUntil;
             sender.Send(adminRequest.Target, RequestFor(adminRequest, id));
             return;
         }
@@ -112,8 +112,8 @@ internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, Add
 
         if (adminRequest.Target.IsNone) adminRequest.Target = raft.ProtectsLeader() && !raft.Leader.IsNone ? raft.Leader : NextToAsk();
         OrderRequest request = RequestFor(adminRequest, _nextId++);
-        (adminRequest.RequestId, adminRequest.RepeatUntil) = (request.Id, now + options.ElectionTimeoutMin);
-        adminRequest.NextAt = adminRequest.Token == 0 ? now + options.HeartbeatInterval : adminRequest.RepeatUntil;
+        (adminRequest.RequestId, adminRequest.RetryUntil) = (request.Id, now + options.ElectionTimeoutMin);
+        adminRequest.NextAt = adminRequest.Token == 0 ? now + options.HeartbeatInterval : adminRequest.RetryUntil;
         if (adminRequest.Target == raft.Id) OnResponse(raft.Id, serve(raft.Id, request, now), now);
         else sender.Send(adminRequest.Target, request);
     }

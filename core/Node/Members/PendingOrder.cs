@@ -47,7 +47,7 @@ public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
     internal TimeSpan NextAt { get; set; }
 
     /// <summary>The time until which a message without a token is retried.</summary>
-    internal TimeSpan RepeatUntil { get; set; }
+    internal TimeSpan RetryUntil { get; set; }
 
     internal OrderAnswer Response { get; set; }
 

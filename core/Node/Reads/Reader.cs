@@ -34,7 +34,7 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
     public void Submit(ulong token, ReadConsistency consistency)
     {
         Invariant.Holds(consistency is ReadConsistency.Eventual or ReadConsistency.Linearizable or ReadConsistency.Lease, "a read has a valid consistency level", consistency, token);
-        if (StatusAtOnce(consistency) is { } status)
+        if (ImmediateStatus(consistency) is { } status)
         {
             replies.OnReadResult(token, status, applier.AppliedIndex);
             return;
@@ -113,7 +113,7 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
     }
 
     /// <summary>Returns the status with which a read completes immediately, or null if the read has to be confirmed.</summary>
-    private ReadStatus? StatusAtOnce(ReadConsistency consistency)
+    private ReadStatus? ImmediateStatus(ReadConsistency consistency)
     {
         if (condition.IsStopping) return ReadStatus.Stopping;
 

@@ -136,7 +136,7 @@ internal sealed class GapFiller
     {
         if (_raft.TakeWitnessed(from, preview.Previous, entries, now)) return;
         StopIfReplaced();
-        if (_fill is not { } fill || !_raft.ValidateFill(from, entries)) return;
+        if (_fill is not { } fill || !_raft.ValidateRepairEntries(from, entries)) return;
         TakeForEarlierGaps(from, preview, entries);
         switch (fill.Take(preview, entries, _raft.Log))
         {

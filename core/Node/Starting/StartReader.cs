@@ -26,7 +26,7 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
 
     public StartFacts Read()
     {
-        LoadNewestSound();
+        LoadNewestValid();
         var entries = new List<Entry>();
         LogRecovery found = ReadLog(entries);
         long restsOn = StartFacts.SnapshotIndexNeededBy(found, entries);
@@ -73,7 +73,7 @@ internal sealed class StartReader(ILogStorage log, ISnapshotStorage snapshots, I
         }
     }
 
-    private void LoadNewestSound()
+    private void LoadNewestValid()
     {
         for (SnapshotId next = snapshots.Open(); !next.IsNone; next = snapshots.OlderThan(next))
         {

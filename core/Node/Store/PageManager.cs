@@ -54,7 +54,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
     private bool _hasRepairedDuringFetch;
     private TimeSpan _corruptedSince;
     private TimeSpan _corruptionEndedAt = TimeSpan.MinValue;
-    private TimeSpan _nextWantAt;
+    private TimeSpan _nextStateRequestAt;
     private TimeSpan _nextHandOverAt;
     private TimeSpan _nextSweepAt;
 
@@ -173,7 +173,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
         _rechecks.Tick(now);
         (Row Record, string Damage)? lost = store.FirstLost;
         string? corruption = lost?.Damage;
-        bool mayPass = lost is { Record: var record } && store.MayBeReadAgain(record);
+        bool mayBeTransient = lost is { Record: var record } && store.MayBeReadAgain(record);
 
         // The state has been replaced, or the value could be read after all.
         if (corruption is null || _stuckIn != store.Engine.Keys.Values) _stuckIn = null;
@@ -186,11 +186,11 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
         if (hasChanged || (corruption != _reportedCorruption && now >= _nextReportAt))
         {
             (_reportedCorruption, _nextReportAt) = (corruption, now + options.ElectionTimeoutMin);
-            ports.Observer.OnEvent(new PagesDamaged(corruption, HasPeers) { Key = lost?.Record.Key.ToArray(), MayBeTransient = mayPass });
+            ports.Observer.OnEvent(new PagesDamaged(corruption, HasPeers) { Key = lost?.Record.Key.ToArray(), MayBeTransient = mayBeTransient });
         }
 
         if (corruption is null) return;
-        bool waits = mayPass && now < _corruptedSince + (options.ElectionTimeoutMax * OutageTimeouts);
+        bool waits = mayBeTransient && now < _corruptedSince + (options.ElectionTimeoutMax * OutageTimeouts);
         if (!WritesCheckpoints && !waits) throw new StorageDamagedException($"{corruption}. {PageAdvice.BelowThirdLevel}");
         if (raft.Membership.Level < FeatureLevel.Third) return;
         _repair.Ask(now);
@@ -232,7 +232,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
     private void OnCorruptionChanged(string? corruption, TimeSpan now)
     {
         // Corruption that reappears immediately was not repaired.
-        if (corruption is not null && now >= _corruptionEndedAt + (options.ElectionTimeoutMax * RepairTimeouts)) _nextWantAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
+        if (corruption is not null && now >= _corruptionEndedAt + (options.ElectionTimeoutMax * RepairTimeouts)) _nextStateRequestAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
         if (corruption is null) _corruptionEndedAt = now;
         else _corruptedSince = now;
         _repair.End();
@@ -240,8 +240,8 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
 
     private void AskLeader(TimeSpan now)
     {
-        if (now < _nextWantAt || raft.Leader.IsNone) return;
-        _nextWantAt = now + options.ElectionTimeoutMin;
+        if (now < _nextStateRequestAt || raft.Leader.IsNone) return;
+        _nextStateRequestAt = now + options.ElectionTimeoutMin;
         sender.Send(raft.Leader, new StateWanted(raft.Term));
     }
 }

@@ -104,7 +104,7 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
         Mark(engine.Header, now);
         if (!mayPropose || !raft.TakesProposals || !HasCaughtUp(applied)) return;
 
-        if (IsNewestRevisionInTheWay(engine, historyBytesOnDisk))
+        if (IsNewestRevisionTooLarge(engine, historyBytesOnDisk))
         {
             _marked = (raft.Term, engine.Header.Revision);
             Propose(RevisionMarker.Payload, now);
@@ -145,7 +145,7 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
     /// Returns true if the only revision that is left in the history is too large for the disk. A marker is proposed only once for that revision, because the
     /// quota may reject the marker.
     /// </summary>
-    private bool IsNewestRevisionInTheWay(StoreEngine engine, long historyBytesOnDisk) =>
+    private bool IsNewestRevisionTooLarge(StoreEngine engine, long historyBytesOnDisk) =>
         engine.Keys is { HistoryRevisions: 1 } keys && keys.HistoryBytes > historyBytesOnDisk && engine.Header.Revision <= _settledRevision
         && _marked != (raft.Term, engine.Header.Revision) && !keys.Changes[keys.Changes.Count - 1].Record.KeyBytes.SequenceEqual(RevisionMarker.Key);
 

@@ -12,9 +12,9 @@ namespace DEngine.Core.Nodes;
 internal sealed class StoreMemoryTrimmer(IStore store, MemoryBudgetCheck memory)
 {
     /// <summary>Tidying may copy the table of slabs for a small gain, so it must not happen in every pass.</summary>
-    private static readonly TimeSpan TidyInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan TrimInterval = TimeSpan.FromMilliseconds(100);
 
-    private TimeSpan _nextTidyAt;
+    private TimeSpan _nextTrimAt;
 
     public ViewBudget ViewBudget { get; } = new();
 
@@ -26,9 +26,9 @@ internal sealed class StoreMemoryTrimmer(IStore store, MemoryBudgetCheck memory)
         MemoryBudget? full = memory.Configured;
         if (full is not null) store.Engine.Keys.Recent.Limit(memory.Shrink(full.CacheBytes) / 2);
         if (full?.Heap is not null) (store as IPagedStore)?.LimitCache(memory.Shrink(full.CacheBytes));
-        if (now >= _nextTidyAt)
+        if (now >= _nextTrimAt)
         {
-            _nextTidyAt = now + TidyInterval;
+            _nextTrimAt = now + TrimInterval;
             store.Tidy();
         }
 

@@ -12,7 +12,7 @@ namespace DEngine.Core.Writes;
 /// while its outcome is still certain.
 /// </summary>
 internal sealed class Forwarder(
-    RaftNode raft, ServingCondition condition, PendingWriteTracker ledger, WriteResponder responder, MessageSender sender, INetwork network, TimeSpan timeout, ulong firstId)
+    RaftNode raft, ServingCondition condition, PendingWriteTracker pendingWrites, WriteResponder responder, MessageSender sender, INetwork network, TimeSpan timeout, ulong firstId)
 {
     private readonly WaitingTable<Forwarded> _waiting = new(firstId);
 
@@ -23,13 +23,13 @@ internal sealed class Forwarder(
 
     public void Forward(in Write write, TimeSpan now)
     {
-        if (!ledger.TryEnter(write))
+        if (!pendingWrites.TryEnter(write))
         {
             responder.Reject(write.Target, condition.Serves ? Rejection.TooManyWrites : Rejection.NoLeader, now);
         }
         else if (!condition.Serves || raft.Leader.IsNone || !network.IsConnected(raft.Leader))
         {
-            ledger.Remove(write.Bytes);
+            pendingWrites.Remove(write.Bytes);
             responder.Reject(write.Target, Rejection.NoLeader, now);
         }
         else
@@ -49,7 +49,7 @@ internal sealed class Forwarder(
         }
 
         _waiting.TryRemove(result.Id, out _);
-        ledger.Remove(forwarded.Bytes);
+        pendingWrites.Remove(forwarded.Bytes);
 
         // A frame may arrive twice, and the session's status describes only one copy. Another copy may have been applied before the session expired, or may
         // arrive after the session's window has advanced (X4).
@@ -77,7 +77,7 @@ internal sealed class Forwarder(
 
     private void GiveUp(in Forwarded forwarded, TimeSpan now)
     {
-        ledger.Remove(forwarded.Bytes);
+        pendingWrites.Remove(forwarded.Bytes);
         responder.RespondUnknown(forwarded.Target, now);
     }
 

@@ -13,7 +13,7 @@ namespace DEngine.Core.Writes;
 /// Tracks the writes that this leader has appended to its log, until their entries are applied or its term ends. It then releases their costs and responds to
 /// them.
 /// </summary>
-internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, AccessControl access, PendingWriteTracker ledger, WriteResponder responder, ForwardedCopies copies)
+internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, AccessControl access, PendingWriteTracker pendingWrites, WriteResponder responder, ForwardedCopies copies)
 {
     /// <summary>The proposals, in log order.</summary>
     private readonly Queue<Proposal> _proposals = new();
@@ -30,7 +30,7 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     /// <param name="parsed">The command, if a check has parsed it and it is worth keeping.</param>
     public void Add(LogPosition position, in Write write, in WriteCost cost, StoreCommand? parsed)
     {
-        ledger.Charge(cost);
+        pendingWrites.Charge(cost);
         _proposals.Enqueue(new Proposal(position, write.Target, write.Bytes, cost, parsed));
     }
 
@@ -101,8 +101,8 @@ internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, 
     private void RemoveOldest()
     {
         Proposal proposal = _proposals.Dequeue();
-        ledger.Release(proposal.Cost);
-        ledger.Remove(proposal.Bytes);
+        pendingWrites.Release(proposal.Cost);
+        pendingWrites.Remove(proposal.Bytes);
     }
 
     /// <summary>

@@ -17,14 +17,14 @@ namespace DEngine.Core.Writes;
 /// </para>
 /// </summary>
 internal sealed class Proposer(
-    RaftNode raft, ServingCondition condition, PendingWriteTracker ledger, WriteResponder responder, ProposedWrites proposed, ForwardedCopies copies, NodeOptions options)
+    RaftNode raft, ServingCondition condition, PendingWriteTracker pendingWrites, WriteResponder responder, ProposedWrites proposed, ForwardedCopies copies, NodeOptions options)
 {
     /// <summary>
     /// Parsed commands take many times their encoded size, so they are kept only while the pending writes use at most their byte limit divided by this number.
     /// </summary>
     private const int ParsedShare = 16;
 
-    private readonly Queue<Write> _line = new();
+    private readonly Queue<Write> _queue = new();
 
     /// <summary>
     /// When the queue last resumed after waiting for another thread, or null while it is waiting. Such a wait says nothing about a state machine's speed.
@@ -46,7 +46,7 @@ internal sealed class Proposer(
     public required StoreMaintenance? Store { private get; init; }
 
     /// <summary>The number of queued writes.</summary>
-    public int Count => _line.Count;
+    public int Count => _queue.Count;
 
     /// <summary>
     /// Returns when <see cref="DecideWaiting"/> next has work to do, or null if it has none until another thread responds or an entry is applied.
@@ -59,21 +59,21 @@ internal sealed class Proposer(
     /// </summary>
     public void Submit(in Write write, TimeSpan now)
     {
-        if (!ledger.TryEnter(write))
+        if (!pendingWrites.TryEnter(write))
         {
             Reject(write, condition.Serves ? Rejection.TooManyWrites : Rejection.NoLeader, now);
             return;
         }
 
         CommandCheck? jsonCheck = raft.IsLeader ? JsonChecks.Begin(write.Command, now) : null;
-        bool mustQueue = raft.IsLeader && (_line.Count > 0 || !Timer.MayCheck || jsonCheck is not null);
+        bool mustQueue = raft.IsLeader && (_queue.Count > 0 || !Timer.MayCheck || jsonCheck is not null);
         if (!mustQueue && RunChecks(write, now) is { Wait: GateWait.None } result)
         {
-            CarryOut(write, result, now);
+            ProposeOrReject(write, result, now);
             return;
         }
 
-        _line.Enqueue(write with { JsonCheck = jsonCheck });
+        _queue.Enqueue(write with { JsonCheck = jsonCheck });
         if (AwaitedJsonCheck(now) is not null) _resumedAt = null;
     }
 
@@ -82,20 +82,20 @@ internal sealed class Proposer(
     {
         while (Timer.MayCheck && IsFirstReady(now))
         {
-            Write write = _line.Peek();
+            Write write = _queue.Peek();
             TimeSpan resumedAt = _resumedAt ?? now;
             WriteCheckResult result = RunChecks(write with { Delay = now - (resumedAt > write.ArrivedAt ? resumedAt : write.ArrivedAt) }, now);
             if (result.Wait != GateWait.None)
             {
-                Values.OnWaiting(result.Wait, _line, now);
+                Values.OnWaiting(result.Wait, _queue, now);
                 _resumedAt = null;
                 return;
             }
 
-            _line.Dequeue();
+            _queue.Dequeue();
             Values.OnDecided();
             _resumedAt = resumedAt;
-            CarryOut(write, result, now);
+            ProposeOrReject(write, result, now);
             if (AwaitedJsonCheck(now) is not null) _resumedAt = null;
         }
     }
@@ -109,10 +109,10 @@ internal sealed class Proposer(
         if (Values.WaitsForLog) DecideWaiting(now);
     }
 
-    private bool IsFirstReady(TimeSpan now) => _line.Count > 0 && AwaitedJsonCheck(now) is null && !Values.IsClosed;
+    private bool IsFirstReady(TimeSpan now) => _queue.Count > 0 && AwaitedJsonCheck(now) is null && !Values.IsClosed;
 
     /// <summary>Returns the job on another thread that the first queued write is waiting for, or null if there is none.</summary>
-    private CheckJob? AwaitedJsonCheck(TimeSpan now) => _line.TryPeek(out Write first) && first.JsonCheck?.Job is { } job && job.IsAwaited(now) ? job : null;
+    private CheckJob? AwaitedJsonCheck(TimeSpan now) => _queue.TryPeek(out Write first) && first.JsonCheck?.Job is { } job && job.IsAwaited(now) ? job : null;
 
     /// <summary>
     /// Runs the checks, and returns the result of the first one that does not accept the write. If all accept it, the result has the sum of their costs.
@@ -133,11 +133,11 @@ internal sealed class Proposer(
         return new WriteCheckResult(Cost: cost);
     }
 
-    private void CarryOut(in Write write, in WriteCheckResult result, TimeSpan now)
+    private void ProposeOrReject(in Write write, in WriteCheckResult result, TimeSpan now)
     {
         if (result.Rejection is { } rejection)
         {
-            ledger.Remove(write.Bytes);
+            pendingWrites.Remove(write.Bytes);
             Reject(write, rejection, now);
             return;
         }
@@ -151,7 +151,7 @@ internal sealed class Proposer(
     {
         if (proposed.HasSameControlCommand(write))
         {
-            ledger.Remove(write.Bytes);
+            pendingWrites.Remove(write.Bytes);
             responder.RespondUnknown(write.Target, now);
             return;
         }
@@ -159,7 +159,7 @@ internal sealed class Proposer(
         bool isProposed = raft.Propose(write.Command.Kind, write.Command.Payload, now, out LogPosition position);
         Invariant.Holds(isProposed, "a write that passes every check is proposed");
         Values.OnProposed(position.Index, cost);
-        StoreCommand? parsed = ledger.Bytes <= options.PendingWriteBytesMax / ParsedShare ? Store?.Engine.Parser.Parsed : null;
+        StoreCommand? parsed = pendingWrites.Bytes <= options.PendingWriteBytesMax / ParsedShare ? Store?.Engine.Parser.Parsed : null;
         proposed.Add(position, write, cost, parsed);
     }
 

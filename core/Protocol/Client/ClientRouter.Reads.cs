@@ -6,7 +6,7 @@ namespace DEngine.Protocol.Client;
 /// <content>Reads. A read changes nothing, so it is retried until it gets a response.</content>
 public sealed partial class ClientRouter
 {
-    private const int PutOffDoublingsMax = 3;
+    private const int ThrottleDoublingsMax = 3;
 
     private readonly Dictionary<ulong, LinkedListNode<PendingRead>> _readsById = [];
     private readonly LinkedList<PendingRead> _reads = new();
@@ -43,7 +43,7 @@ public sealed partial class ClientRouter
         OnContact(ProofOf(status, isKnown ? node!.Value.Consistency : ReadConsistency.Eventual), now);
         if (!isKnown) return false;
         PendingRead read = node!.Value;
-        read.PutOffs = 0;
+        read.ThrottledAttempts = 0;
         switch (ReadRetry.After(status, isElsewhere: true, read.Deadline, now))
         {
             case ReadStep.Done:
@@ -72,7 +72,7 @@ public sealed partial class ClientRouter
         OnContact(ProofOf(ReadStatus.Overloaded, ReadConsistency.Eventual), now);
         if (_readsById.GetValueOrDefault(id)?.Value is not { } read) return;
         read.SentAt = null;
-        read.NextAttempt = now + (_options.ReadRetryInterval * (1 << Math.Min(read.PutOffs++, PutOffDoublingsMax)));
+        read.NextAttempt = now + (_options.ReadRetryInterval * (1 << Math.Min(read.ThrottledAttempts++, ThrottleDoublingsMax)));
     }
 
     /// <summary>
@@ -114,7 +114,7 @@ public sealed partial class ClientRouter
             if (now >= read.Deadline)
             {
                 Remove(read.Id);
-                _port.FailRead(read.Id, read.PutOffs > 0 ? ReadStatus.Overloaded : ReadStatus.NoLeader);
+                _port.FailRead(read.Id, read.ThrottledAttempts > 0 ? ReadStatus.Overloaded : ReadStatus.NoLeader);
             }
             else if (read.SentAt is null && _connection != 0 && now >= read.NextAttempt)
             {
@@ -132,7 +132,7 @@ public sealed partial class ClientRouter
         }
     }
 
-    private TimeSpan NextOfReads()
+    private TimeSpan NextReadDeadline()
     {
         TimeSpan next = TimeSpan.MaxValue;
         foreach (PendingRead read in _reads)
@@ -174,6 +174,6 @@ public sealed partial class ClientRouter
         public TimeSpan NextAttempt { get; set; }
 
         /// <summary>The number of consecutive attempts that a quota has rejected.</summary>
-        public int PutOffs { get; set; }
+        public int ThrottledAttempts { get; set; }
     }
 }

@@ -69,7 +69,7 @@ public sealed partial class ClientRouter
         {
             if (_isStopped) return null;
             TimeSpan next = _session.NextDeadline ?? TimeSpan.MaxValue;
-            next = Min(next, NextOfReads());
+            next = Min(next, NextReadDeadline());
             if (_probeAt is { } probe && _session.Count > 0) next = Min(next, probe);
             next = Min(next, _connection == 0 ? _dialer.NextDeadline : LeaveAt());
             return next == TimeSpan.MaxValue ? null : next;

@@ -25,8 +25,8 @@ public sealed partial class SessionClient
 
         Invariant.Holds(_bySequence.Find(rejected.Sequence) == rejected, "a session rejects only its own operations");
         _sessionId = 0;
-        _sessionsInVain = _sessionIsOfUse ? 0 : _sessionsInVain + 1;
-        _sessionIsOfUse = false;
+        _unusedSessions = _wasSessionUsed ? 0 : _unusedSessions + 1;
+        _wasSessionUsed = false;
 
         // Use a separate list, because the rejection may arrive synchronously while Tick is enumerating the shared list.
         List<Operation> attempted = [];
@@ -54,7 +54,7 @@ public sealed partial class SessionClient
         }
 
         operation.Reset();
-        _again.Enqueue(operation);
+        _priorityQueue.Enqueue(operation);
         Wake(operation.Deadline);
     }
 

@@ -29,7 +29,7 @@ public sealed partial class SessionClient
     private readonly Queue<Operation> _queued = new();
 
     /// <summary>The operations that are sent first: lease renewals, and operations of an expired session that were definitely not applied.</summary>
-    private readonly Queue<Operation> _again = new();
+    private readonly Queue<Operation> _priorityQueue = new();
 
     /// <summary>
     /// The operations that had an attempt in flight when their session expired. Each waits for its own response, and is not retried in that session.
@@ -44,8 +44,8 @@ public sealed partial class SessionClient
     private TimeSpan _now;
     private TimeSpan _nextCheck = TimeSpan.MaxValue;
     private bool _advancing;
-    private bool _sessionIsOfUse;
-    private int _sessionsInVain;
+    private bool _wasSessionUsed;
+    private int _unusedSessions;
 
     /// <param name="options">The limits and timeouts.</param>
     /// <param name="port">Sends attempts to the cluster, and returns outcomes to the caller.</param>
@@ -68,7 +68,7 @@ public sealed partial class SessionClient
     /// <summary>Whether an operation with this fence may be attempted now. A fence that has closed stays closed.</summary>
     internal Func<long, bool>? IsFenceOpen { get; init; }
 
-    private int Waiting => _again.Count + _queued.Count;
+    private int Waiting => _priorityQueue.Count + _queued.Count;
 
     /// <summary>The time at which <see cref="Tick"/> next has work to do, or null if there are no operations.</summary>
     public TimeSpan? NextDeadline => Count == 0 ? null : _nextCheck;
@@ -96,7 +96,7 @@ public sealed partial class SessionClient
 
         Bytes += command.Length;
         if (!isRenewal) _queuedBytes += command.Length;
-        (isRenewal ? _again : _queued).Enqueue(new Operation(id, command, deadline) { Fence = fence, Counter = counter });
+        (isRenewal ? _priorityQueue : _queued).Enqueue(new Operation(id, command, deadline) { Fence = fence, Counter = counter });
         counter?.OnAccepted();
         Wake(deadline);
         Advance();
@@ -174,7 +174,7 @@ public sealed partial class SessionClient
         if (now < _nextCheck) return;
 
         // Expire the queued operations first. Giving up operations below frees space in the window, and expired ones would then be sent.
-        Expire(_again);
+        Expire(_priorityQueue);
         Expire(_queued);
         if (_registration.IsNeeded && now >= _registration.NextStep) RegisterOrDrop();
         foreach (Operation operation in SnapshotInOrder())
@@ -182,11 +182,11 @@ public sealed partial class SessionClient
             // A response may arrive synchronously and change the window, so look up each operation again.
             if (_bySequence.Find(operation.Sequence) != operation) continue;
             if (IsOver(operation)) GiveUp(operation);
-            else if (now >= operation.NextStep) Repeat(operation);
+            else if (now >= operation.NextStep) Retry(operation);
         }
 
         ExpireOrphans();
-        Expire(_again);
+        Expire(_priorityQueue);
         Advance();
         _nextCheck = EarliestStep();
     }
@@ -214,7 +214,7 @@ public sealed partial class SessionClient
         TimeSpan next = _registration.IsNeeded ? _registration.NextStep : TimeSpan.MaxValue;
         foreach (Operation operation in SnapshotInOrder()) next = Min(next, Min(operation.Deadline, operation.NextStep));
         foreach (Operation operation in _orphans) next = Min(next, Min(operation.Deadline, operation.NextStep));
-        foreach (Operation operation in _again) next = Min(next, operation.Deadline);
+        foreach (Operation operation in _priorityQueue) next = Min(next, operation.Deadline);
         foreach (Operation operation in _queued) next = Min(next, operation.Deadline);
         return next;
     }
@@ -254,7 +254,7 @@ public sealed partial class SessionClient
 
     private bool TryTakeWaiting([NotNullWhen(true)] out Operation? operation)
     {
-        if (_again.TryDequeue(out operation)) return true;
+        if (_priorityQueue.TryDequeue(out operation)) return true;
         if (!_queued.TryDequeue(out operation)) return false;
         _queuedBytes -= operation.Command.Length;
         return true;
@@ -265,7 +265,7 @@ public sealed partial class SessionClient
     /// worth of replies.
     /// </summary>
     private bool WindowHasCapacity() =>
-        _bySequence.Next - _bySequence.Oldest < (ulong)_options.WindowMax && (_again.Count > 0 || Bytes - _queuedBytes < SentBytesMax);
+        _bySequence.Next - _bySequence.Oldest < (ulong)_options.WindowMax && (_priorityQueue.Count > 0 || Bytes - _queuedBytes < SentBytesMax);
 
     /// <summary>
     /// Starts to register a session. If earlier sessions were evicted before any command was applied in them, the registration is delayed with exponential
@@ -274,13 +274,13 @@ public sealed partial class SessionClient
     private void BeginRegistration()
     {
         _registration = new Registration { IsNeeded = true };
-        if (_sessionsInVain == 0)
+        if (_unusedSessions == 0)
         {
             Register();
             return;
         }
 
-        _registration.NextStep = _now + Longer(_options.RetryInterval, _sessionsInVain);
+        _registration.NextStep = _now + Longer(_options.RetryInterval, _unusedSessions);
         Wake(_registration.NextStep);
     }
 
@@ -347,7 +347,7 @@ public sealed partial class SessionClient
         _port.Send(attempt, EntryKind.Command, command.Fill(_sessionId, operation.Sequence, _bySequence.Oldest), _now);
     }
 
-    private void Repeat(Operation operation)
+    private void Retry(Operation operation)
     {
         // An attempt that got no response may have been applied, just like one whose response was Unknown.
         if (operation.Attempt != 0) operation.MayBeApplied = true;
@@ -366,7 +366,7 @@ public sealed partial class SessionClient
         switch (status)
         {
             case CommandStatus.Applied:
-                _sessionIsOfUse |= !IsOrphan(operation);
+                _wasSessionUsed |= !IsOrphan(operation);
                 Finish(operation, OperationOutcome.Applied, reply);
                 break;
             case CommandStatus.Malformed:

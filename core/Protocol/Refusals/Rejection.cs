@@ -65,7 +65,7 @@ internal sealed record Rejection(CommandStatus Status, RejectionCause Cause)
 
     public static Rejection SlowMachine(string machine) => new(CommandStatus.Overloaded, RejectionCause.SlowMachine) { Machine = machine };
 
-    public static Rejection BeyondLimits(string mistake) => new(CommandStatus.Malformed, RejectionCause.BeyondLimits) { Subject = mistake };
+    public static Rejection BeyondLimits(string error) => new(CommandStatus.Malformed, RejectionCause.BeyondLimits) { Subject = error };
 
     public static Rejection UnknownService(string service) => new(CommandStatus.Malformed, RejectionCause.UnknownService) { Machine = service };
 

@@ -62,5 +62,5 @@ internal static class StoreLimits
     public const int ResultBytesMax = 64 << 20;
 
     /// <summary>The size in bytes that a transaction may always have, however small the configured limits on keys and values are.</summary>
-    public const int TransactionBytesLeast = 2 << 20;
+    public const int TransactionBytesFloor = 2 << 20;
 }

@@ -82,17 +82,17 @@ internal sealed class AccessControl(IStore? store)
     public bool Allows(CallerMark caller, ReadOnlySpan<byte> command) => !State.IsEnabled || Authorize(caller, command) == AccessCheckResult.Allowed;
 
     /// <summary>Returns true if the command came through a node that did not know that authentication is on.</summary>
-    public bool IsUnchecked(CallerMark caller, ReadOnlySpan<byte> command) => State.IsEnabled && caller.Kind == CallerKind.Anonymous && !IsOfNode(command);
+    public bool IsUnchecked(CallerMark caller, ReadOnlySpan<byte> command) => State.IsEnabled && caller.Kind == CallerKind.Anonymous && !IsNodeOnlyCommand(command);
 
     /// <summary>
     /// Returns true for a command that only a node or the application that embeds it can propose. No request from the network may contain such a command.
     /// </summary>
-    private bool IsOfNode(ReadOnlySpan<byte> command) =>
+    private bool IsNodeOnlyCommand(ReadOnlySpan<byte> command) =>
         NamePrefix.IsIn(command) || StoreCommand.IsMaintenance(command) || (Level >= FeatureLevel.Fourth && ServiceCommand.IsLocalOnly(command));
 
     private AccessCheckResult Authorize(CallerMark caller, ReadOnlySpan<byte> command)
     {
-        if (caller.Kind == CallerKind.Anonymous && IsOfNode(command)) return AccessCheckResult.Allowed;
+        if (caller.Kind == CallerKind.Anonymous && IsNodeOnlyCommand(command)) return AccessCheckResult.Allowed;
         if (State.PermissionsOf(caller) is not { } permissions) return AccessCheckResult.Unauthenticated;
 
         // Not even root may fire a timer, or send a command that the service does not expose.

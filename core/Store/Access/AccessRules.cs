@@ -20,8 +20,8 @@ internal static class AccessRules
             AccessAction.RevokeRole => user!.Has(command.Role) ? AccessStatus.Ok : AccessStatus.RoleNotGranted,
             AccessAction.GrantRole when tables.MayGrant(command.Role) => AccessStatus.Ok,
             _ when command.NamesRole && role is null => AccessStatus.RoleNotFound,
-            AccessAction.RevokePermission when Besides(role!, command.Keys).Count() == role!.Permissions.Count => AccessStatus.PermissionNotGranted,
-            AccessAction.RevokeServicePermission when Besides(role!, command.Service!).Count() == role!.ServicePermissions.Count => AccessStatus.PermissionNotGranted,
+            AccessAction.RevokePermission when PermissionsExcept(role!, command.Keys).Count() == role!.Permissions.Count => AccessStatus.PermissionNotGranted,
+            AccessAction.RevokeServicePermission when PermissionsExcept(role!, command.Service!).Count() == role!.ServicePermissions.Count => AccessStatus.PermissionNotGranted,
             _ => AccessStatus.Ok,
         };
     }
@@ -42,10 +42,10 @@ internal static class AccessRules
             AccessAction.RevokeRole => tables.With(user.Without(command.Role)),
             AccessAction.AddRole => tables.With(new StoreRole(command.Role, [])),
             AccessAction.DeleteRole => tables.Without(role),
-            AccessAction.GrantPermission => WithKeys(Besides(role, command.Keys).Append(new KeyPermission(command.Keys, command.Access))),
-            AccessAction.RevokePermission => WithKeys(Besides(role, command.Keys)),
-            AccessAction.GrantServicePermission => WithServices(Besides(role, command.Service!).Append(command.Service!)),
-            AccessAction.RevokeServicePermission => WithServices(Besides(role, command.Service!)),
+            AccessAction.GrantPermission => WithKeys(PermissionsExcept(role, command.Keys).Append(new KeyPermission(command.Keys, command.Access))),
+            AccessAction.RevokePermission => WithKeys(PermissionsExcept(role, command.Keys)),
+            AccessAction.GrantServicePermission => WithServices(PermissionsExcept(role, command.Service!).Append(command.Service!)),
+            AccessAction.RevokeServicePermission => WithServices(PermissionsExcept(role, command.Service!)),
             _ => throw new InvariantViolationException($"{command.Action} does not change a user or a role"),
         };
 
@@ -56,8 +56,8 @@ internal static class AccessRules
             tables.With(role with { ServicePermissions = [.. permissions.Order(ServicePermission.Order)] });
     }
 
-    private static IEnumerable<KeyPermission> Besides(StoreRole role, KeyRange keys) => role.Permissions.Where(given => KeySet.Order.Compare(given.Keys, keys) != 0);
+    private static IEnumerable<KeyPermission> PermissionsExcept(StoreRole role, KeyRange keys) => role.Permissions.Where(given => KeySet.Order.Compare(given.Keys, keys) != 0);
 
-    private static IEnumerable<ServicePermission> Besides(StoreRole role, ServicePermission named) =>
+    private static IEnumerable<ServicePermission> PermissionsExcept(StoreRole role, ServicePermission named) =>
         role.ServicePermissions.Where(given => ServicePermission.Order.Compare(given, named) != 0);
 }

@@ -68,7 +68,7 @@ internal sealed class VersionedKeys
 
     public StoreSize HistorySize => new(HistoryBytes - _historyValueBytes, _historyValueBytes);
 
-    public IndexChurn Wear =>
+    public IndexChurn Churn =>
         new(Rows.RetiredBytes, (Live.RetiredNodes + Deleted.RetiredNodes) * TreeNode.Bytes, (Live.Count + Deleted.Count) * TreeNode.Bytes / (_fill.CountMax / 2));
 
     public static long BytesOf(Row row) => (long)row.KeyLength + row.ValueLength;

@@ -76,7 +76,7 @@ internal static class QueryReader
     {
         if (root.Leases.Find(query.Id) is not { } lease) return Begin(root);
         List<ReadOnlyMemory<byte>> keys = [];
-        int next = query.KeysAfter is { } after ? Behind(lease.Keys, after.ToArray()) : lease.Keys.Count;
+        int next = query.KeysAfter is { } after ? IndexAfter(lease.Keys, after.ToArray()) : lease.Keys.Count;
         for (long bytes = 0; next < lease.Keys.Count && keys.Count < StoreLimits.PageEntriesMax && bytes < StoreLimits.PageBytesMax; next++)
         {
             keys.Add(lease.Keys[next]);
@@ -86,7 +86,7 @@ internal static class QueryReader
         return Begin(root) with { Leases = [lease.ToInfo(root.Header.Clock) with { Keys = keys }], More = next < lease.Keys.Count };
     }
 
-    private static int Behind(ImmutableSortedSet<byte[]> keys, byte[] key) => keys.IndexOf(key) is var found && found < 0 ? ~found : found + 1;
+    private static int IndexAfter(ImmutableSortedSet<byte[]> keys, byte[] key) => keys.IndexOf(key) is var found && found < 0 ? ~found : found + 1;
 
     private static StoreResponse ListLeases(PublishedRoot root, long fromId)
     {

@@ -48,7 +48,7 @@ internal static class RangeReader
         };
     }
 
-    public static bool Passes(Row record, RangeOptions options) =>
+    public static bool Matches(Row record, RangeOptions options) =>
         record.ModifyRevision >= options.MinRevision && (options.MaxRevision == 0 || record.ModifyRevision <= options.MaxRevision)
         && record.CreateRevision >= options.MinCreateRevision && (options.MaxCreateRevision == 0 || record.CreateRevision <= options.MaxCreateRevision);
 
@@ -70,12 +70,12 @@ internal static class RangeReader
 
     private static IEnumerable<Row> InOrder(PastRange range, RangeOptions options, IValueStore values)
     {
-        IEnumerable<Row> passing = range.Records(options.Descending && options.OrderBy == RangeOrder.Key).Where(record => Passes(record, options));
-        if (options.OrderBy == RangeOrder.Key) return passing;
+        IEnumerable<Row> matching = range.Records(options.Descending && options.OrderBy == RangeOrder.Key).Where(record => Matches(record, options));
+        if (options.OrderBy == RangeOrder.Key) return matching;
 
         // The top of the heap is the last record in sort order. The heap holds one record more than the limit, to detect whether there are more.
         var first = new PriorityQueue<Row, Row>(Comparer<Row>.Create((left, right) => Compare(right, left, options, values)));
-        foreach (Row record in passing)
+        foreach (Row record in matching)
         {
             if (first.Count <= options.Limit) first.Enqueue(record, record);
             else first.EnqueueDequeue(record, record);

@@ -54,9 +54,9 @@ internal ref struct NewRow
     /// </returns>
     public readonly ReadOnlyMemory<byte> ValueInSource() =>
         Source.Span.Overlaps(Value, out int start)
-        && (Value.Length < SlabValues.LargeBytesMin || (MemoryMarshal.TryGetArray(Source, out ArraySegment<byte> part) && HoldsLittleElse(part.Array!)))
+        && (Value.Length < SlabValues.LargeBytesMin || (MemoryMarshal.TryGetArray(Source, out ArraySegment<byte> part) && HasLittleSlack(part.Array!)))
             ? Source.Slice(start, Value.Length)
             : default;
 
-    private readonly bool HoldsLittleElse(byte[] array) => array.Length - Value.Length <= Key.Length + SlackBytesMax + (Value.Length / SlackShare);
+    private readonly bool HasLittleSlack(byte[] array) => array.Length - Value.Length <= Key.Length + SlackBytesMax + (Value.Length / SlackShare);
 }

@@ -37,7 +37,7 @@ internal sealed class RowStore(int rowsMax, ValueLocation place, StepLimits limi
     private Slab? _open;
     private SlabSize _expected;
     private long _dueBytes;
-    private long _diedBytes;
+    private long _newDeadBytes;
     private long _evictedBelow;
 
     public SlabTable Table { get; private set; } = SlabTable.Empty;
@@ -76,7 +76,7 @@ internal sealed class RowStore(int rowsMax, ValueLocation place, StepLimits limi
         Invariant.Holds(!slab.IsDead(row.Slot), "a version is dropped once (V5)", row.Address, row.ModifyRevision);
         long before = slab.DeadBytes;
         slab.MarkDead(row);
-        _diedBytes += slab.DeadBytes - before;
+        _newDeadBytes += slab.DeadBytes - before;
         if (slab.NeedsCleaning) _dueBytes += slab.DeadBytes - before;
         else if (slab != _open && IsSparse(slab)) MarkDue(slab, slab.DeadBytes);
     }
@@ -123,7 +123,7 @@ internal sealed class RowStore(int rowsMax, ValueLocation place, StepLimits limi
         _due.Sort(static (left, right) => left.FirstAddress.CompareTo(right.FirstAddress));
         ReadOnlySpan<Slab> slabs = Table.Slabs;
         List<(int First, int End, List<Slab> Slabs)> runs = [];
-        (long bytesLeft, int cleaned, int end) = (limits.Of(StepLimit.SlabCleaningBytes, StepBytes) + (StepBytesPerDeadByte * _diedBytes), 0, 0);
+        (long bytesLeft, int cleaned, int end) = (limits.Of(StepLimit.SlabCleaningBytes, StepBytes) + (StepBytesPerDeadByte * _newDeadBytes), 0, 0);
         while (cleaned < _due.Count && bytesLeft > 0)
         {
             int due = Table.IndexOf(_due[cleaned].FirstAddress), first = due > end && IsSmall(slabs[due - 1]) ? due - 1 : due;
@@ -139,7 +139,7 @@ internal sealed class RowStore(int rowsMax, ValueLocation place, StepLimits limi
 
         Table = Table.Replace(runs);
         _due.RemoveRange(0, cleaned);
-        _diedBytes = 0;
+        _newDeadBytes = 0;
         if (_due.Count == 0) _dueBytes = 0;
     }
 

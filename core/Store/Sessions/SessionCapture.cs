@@ -7,7 +7,7 @@ namespace DEngine.Core.StateMachine.Sessions;
 /// All sessions as of one instant. The event loop creates the capture, and one other thread writes it out. Its content never changes: a session that is used in
 /// the meantime continues with a copy of its replies.
 /// </summary>
-internal sealed class SessionCapture(ulong branch, CapturedSession[] sessions, int pieceBytes)
+internal sealed class SessionTableCapture(ulong branch, CapturedSession[] sessions, int pieceBytes)
 {
     private const int BranchBytes = 8;
     private const int SessionHeaderBytes = 8 + 8 + 8 + 4;

@@ -18,7 +18,7 @@ internal sealed partial class SessionTable
     /// Captures all sessions so that another thread can write them out. This costs a few bytes for each session, however many replies it remembers, because a
     /// session's replies are copied only when they next change.
     /// </summary>
-    internal SessionCapture Capture()
+    internal SessionTableCapture Capture()
     {
         var sessions = new CapturedSession[_byId.Count];
         int count = 0;
@@ -28,7 +28,7 @@ internal sealed partial class SessionTable
             sessions[count++] = new CapturedSession(session.Id, session.LastUsedIndex, session.Replies);
         }
 
-        return new SessionCapture(_branch, sessions, _options.PieceBytes);
+        return new SessionTableCapture(_branch, sessions, _options.PieceBytes);
     }
 
     /// <summary>Adds the sessions in a piece after the existing ones.</summary>

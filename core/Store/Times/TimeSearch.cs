@@ -38,7 +38,7 @@ internal sealed class TimeSearch
 
     public TimeResponse RevisionAt(long dateMs)
     {
-        TimeResponse found = Look(dateMs);
+        TimeResponse found = Lookup(dateMs);
         return found.Kind == TimeResultKind.Exact ? found
             : found with { EarlierMs = Nearest(found, static rejection => rejection.EarlierMs), LaterMs = Nearest(found, static rejection => rejection.LaterMs) };
     }
@@ -47,7 +47,7 @@ internal sealed class TimeSearch
     {
         for (int obstacles = 0; obstacles < ObstaclesMax && beyond(rejection) is not 0 and var dateMs; obstacles++)
         {
-            rejection = Look(dateMs);
+            rejection = Lookup(dateMs);
             if (rejection.Kind == TimeResultKind.Exact) return dateMs;
         }
 
@@ -57,25 +57,25 @@ internal sealed class TimeSearch
     /// <summary>
     /// Looks up one date. If there is no exact result, the result contains the dates on both sides of the obstacle, which may not have exact results either.
     /// </summary>
-    private TimeResponse Look(long dateMs)
+    private TimeResponse Lookup(long dateMs)
     {
         if (dateMs > _nowMs) return new(TimeResultKind.Future, EarlierMs: _nowMs);
         return _runs.FindAll(run => run.FromMs <= dateMs && dateMs <= run.ToMs) switch
         {
-            [] => LookBetweenRuns(dateMs),
-            [var run] => LookIn(run, dateMs),
+            [] => LookupBetweenRuns(dateMs),
+            [var run] => LookupIn(run, dateMs),
             [var first, var second, ..] =>
                 new(TimeResultKind.Ambiguous, EarlierMs: Math.Max(first.FromMs, second.FromMs) - 1, LaterMs: Math.Min(first.ToMs, second.ToMs) + 1),
         };
     }
 
-    private TimeResponse LookIn(Run run, long dateMs)
+    private TimeResponse LookupIn(Run run, long dateMs)
     {
         TimeMark mark = _timeline[_timeline.LastWhere(run.Start + 1, run.End, mark => mark.FirstMs <= dateMs)];
         return mark.LastMs <= dateMs ? new(TimeResultKind.Exact, mark.Revision) : new(TimeResultKind.Inexact, EarlierMs: mark.FirstMs - 1, LaterMs: mark.LastMs);
     }
 
-    private TimeResponse LookBetweenRuns(long dateMs)
+    private TimeResponse LookupBetweenRuns(long dateMs)
     {
         // No run covers this date, so a step skipped over it wherever two consecutive runs are on different sides of it.
         int[] steps = [.. Enumerable.Range(1, _runs.Count - 1).Where(i => (_runs[i - 1].ToMs < dateMs) != (_runs[i].ToMs < dateMs))];

@@ -60,7 +60,7 @@ internal sealed class PublishedRoot(TreeView tree, long appliedIndex, long count
     /// <inheritdoc cref="Recent"/>
     internal SharedWork? Shared { get; init; }
 
-    internal IndexChurn Wear { get; init; }
+    internal IndexChurn Churn { get; init; }
 
     internal StepLimits Limits { get; init; }
 

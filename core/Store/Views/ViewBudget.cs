@@ -54,7 +54,7 @@ internal sealed class ViewBudget
         limits = new ViewLimits(Math.Min(limits.MemoryBytes, BytesMax), Math.Min(limits.DiskBytes, BytesMax));
 
         // A restore resets the count, which must also trigger a review.
-        long retiredBytes = newest.Wear.RetiredSlabBytes + newest.Wear.RetiredNodeBytes;
+        long retiredBytes = newest.Churn.RetiredSlabBytes + newest.Churn.RetiredNodeBytes;
         if (Math.Abs(retiredBytes - _review.RetiredBytes) <= limits.MemoryBytes / ReviewShare && now - _review.At < ReviewInterval) return;
         (_review, RetainedBytes) = ((now, retiredBytes), 0);
 
@@ -78,8 +78,8 @@ internal sealed class ViewBudget
     /// </summary>
     private static long BytesNotIn(PublishedRoot root, PublishedRoot younger)
     {
-        long retiredNodeBytes = younger.Wear.RetiredNodeBytes - root.Wear.RetiredNodeBytes;
+        long retiredNodeBytes = younger.Churn.RetiredNodeBytes - root.Churn.RetiredNodeBytes;
         bool isRestored = retiredNodeBytes < 0 || root.Values != younger.Values;
-        return root.Rows.BytesNotIn(younger.Rows) + (isRestored ? root.Wear.TreeBytes : Math.Min(root.Wear.TreeBytes, retiredNodeBytes));
+        return root.Rows.BytesNotIn(younger.Rows) + (isRestored ? root.Churn.TreeBytes : Math.Min(root.Churn.TreeBytes, retiredNodeBytes));
     }
 }

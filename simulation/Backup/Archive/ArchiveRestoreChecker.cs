@@ -168,10 +168,10 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     /// </summary>
     private void CheckLastCommands()
     {
-        if (world.Machine is not { } books || world.Nodes[world.LeaderOr(-1)].Node!.Machines?.Set.Find(MachineDefinition.Name) is not { IsRunning: true }) return;
+        if (world.Machine is not { } machineChecker || world.Nodes[world.LeaderOr(-1)].Node!.Machines?.Set.Find(MachineDefinition.Name) is not { IsRunning: true }) return;
         ArchiveSpan span = ArchiveCatalog.Read(archive.Files).Spans.Where(span => world.States.Contains(span.Last.Position))
             .MaxBy(static span => (span.Last.Index, span.Fulls[^1].Last.Index))!;
-        IStateMachine machine = WatchedMachine.WithoutCode(new OnceOnlyStore(Tool, plan.TreeFill), books);
+        IStateMachine machine = WatchedMachine.WithoutCode(new OnceOnlyStore(Tool, plan.TreeFill), machineChecker);
         using var scratch = new SimulatedDisk();
         using var replay = new ArchiveReplay(archive.Files, span, machine, scratch, plan.Node.Sessions);
         replay.Load(span.Fulls[^1]);

@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Archives;
 /// </summary>
 internal sealed class SimulatedArchive
 {
-    private const int SpellTimeouts = 4;
+    private const int StateDurationTimeouts = 4;
     private const int DelayTimeoutsMax = 12;
 
     private readonly SimulatedWorld _world;
@@ -31,11 +31,11 @@ internal sealed class SimulatedArchive
         Checker = new ArchiveChecker(world, plan, Files);
     }
 
-    private enum Spell
+    private enum ServiceState
     {
-        Well,
+        Healthy,
         Slow,
-        Away,
+        Unreachable,
         Full,
     }
 
@@ -50,9 +50,9 @@ internal sealed class SimulatedArchive
 
     private double Faults => _world.IsSettled ? 0 : _plan.Archive.Faults;
 
-    private Spell Present => _streams.Of(Concern.Archive, 1, _world.Queue.Now.Ticks / (Timeout * SpellTimeouts).Ticks) is var random && random.Chance(Faults)
-        ? (Spell)random.Between((long)Spell.Slow, (long)Spell.Full)
-        : Spell.Well;
+    private ServiceState Present => _streams.Of(Concern.Archive, 1, _world.Queue.Now.Ticks / (Timeout * StateDurationTimeouts).Ticks) is var random && random.Chance(Faults)
+        ? (ServiceState)random.Between((long)ServiceState.Slow, (long)ServiceState.Full)
+        : ServiceState.Healthy;
 
     /// <summary>Creates the archive port for a node incarnation that is starting.</summary>
     public IArchivePort Connect(SimulatedNode node, ResourceLeakChecker holdings) => new Port(this, node, holdings);
@@ -65,7 +65,7 @@ internal sealed class SimulatedArchive
     {
         SimulatedArchiveTask task = _tasks[number];
         DeterministicRandom random = _streams.Of(Concern.Archive, 3, number);
-        if (Present == Spell.Away) task.Fail("The archive is away.");
+        if (Present == ServiceState.Unreachable) task.Fail("The archive is away.");
         else Do(task, ref random);
         if (random.Chance(Faults / 3)) task.Fail("The answer was lost.");
         if (QuantityOf(task.Job) is { } quantity) _world.Contents.Add(quantity);
@@ -99,7 +99,7 @@ internal sealed class SimulatedArchive
     private void Do(SimulatedArchiveTask task, ref DeterministicRandom random)
     {
         DeterministicRandom misses = random;
-        Files.IsFull = Present == Spell.Full;
+        Files.IsFull = Present == ServiceState.Full;
         Files.DeletionsMax = random.Chance(Faults) ? (int)random.Next(8) : int.MaxValue;
         if (task.Job is ArchiveJob.Survey) Files.Unlisted = [.. Files.Files.Where(file => !task.FilesAtStart.Contains(file) && misses.Chance(0.5))];
         if (task.Job is ArchiveJob.Merge && random.Chance(Faults)) Garble(random);
@@ -124,7 +124,7 @@ internal sealed class SimulatedArchive
     }
 
     private TimeSpan DrawDelay(ref DeterministicRandom random) =>
-        random.Between(new TimeSpan(1), random.Chance(Faults / 6) ? Timeout * DelayTimeoutsMax : Present == Spell.Slow ? Timeout * 2 : Timeout / 20);
+        random.Between(new TimeSpan(1), random.Chance(Faults / 6) ? Timeout * DelayTimeoutsMax : Present == ServiceState.Slow ? Timeout * 2 : Timeout / 20);
 
     private sealed class Port(SimulatedArchive archive, SimulatedNode node, ResourceLeakChecker holdings) : IArchivePort
     {

@@ -15,13 +15,13 @@ namespace DEngine.Simulation.Archives;
 internal sealed class SimulatedArchiveTask
 {
     private readonly SimulatedPages? _pages;
-    private readonly ResourceLeakChecker _holdings;
+    private readonly ResourceLeakChecker _resources;
     private ArchiveJob.Full? _uncaptured;
     private ReadOnlyMemory<byte> _backup;
 
     public SimulatedArchiveTask(ArchiveJob job, SimulatedNode node, ResourceLeakChecker holdings)
     {
-        (Job, Position, IncarnationNumber, _pages, _holdings, _uncaptured) = (job, node.Position, node.IncarnationNumber, node.Pages, holdings, job as ArchiveJob.Full);
+        (Job, Position, IncarnationNumber, _pages, _resources, _uncaptured) = (job, node.Position, node.IncarnationNumber, node.Pages, holdings, job as ArchiveJob.Full);
         if (_uncaptured is null) return;
 
         // The archive is now responsible for disposing of the capture, which pins the node's pages for as long as possible.
@@ -95,7 +95,7 @@ internal sealed class SimulatedArchiveTask
     {
         if (_uncaptured is not { } full) return;
         _uncaptured = null;
-        _holdings.States++;
+        _resources.States++;
         full.Capture.Dispose();
     }
 }

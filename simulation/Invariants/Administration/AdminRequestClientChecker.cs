@@ -29,13 +29,13 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
     {
         if (_asked.Exists(asked => asked.Request.Id == request.Id))
         {
-            if (request.Token != 0) throw Wrong(request, "resends a request that has a token");
+            if (request.Token != 0) throw Violation(request, "resends a request that has a token");
             return;
         }
 
         PendingOrder? adminRequest = _adminRequests.Find(given => given.RequestId == request.Id);
-        if (adminRequest is null && !IsOwnJoin(request.Order)) throw Wrong(request, "sends a request message without a pending admin request");
-        if (now >= adminRequest?.Deadline) throw Wrong(request, "sends a request after the deadline");
+        if (adminRequest is null && !IsOwnJoin(request.Order)) throw Violation(request, "sends a request message without a pending admin request");
+        if (now >= adminRequest?.Deadline) throw Violation(request, "sends a request after the deadline");
         if (adminRequest is null) _asked.RemoveAll(asked => asked.AdminRequest is null);
         _asked.Add(new Asked(adminRequest, target, request));
     }
@@ -48,9 +48,9 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
 
         // The node may have abandoned the request, in which case it ignores a late response.
         if (open.AdminRequest is { Result: { Answer.IsFinal: true } result } adminRequest && adminRequest.RequestId == response.Id && adminResponse.IsFinal && result.Answer != adminResponse)
-            throw Wrong(open.Request, $"receives the response {adminResponse.Status}, but has the result '{result}'");
+            throw Violation(open.Request, $"receives the response {adminResponse.Status}, but has the result '{result}'");
         if (reported.Exists(happened => happened is JoinFailed) && (open.AdminRequest is not null || !adminResponse.IsFinal || adminResponse.Status == OrderStatus.Done))
-            throw Wrong(open.Request, $"receives the response {adminResponse.Status}, and wrongly reports that its join has failed");
+            throw Violation(open.Request, $"receives the response {adminResponse.Status}, and wrongly reports that its join has failed");
     }
 
     public void OnPass(TimeSpan now)
@@ -68,7 +68,7 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
 
         if (!result.Answer.IsFinal && now < adminRequest.Deadline) throw new ViolationException($"OPR {raft.Id} gives up {adminRequest.Request} before its deadline");
         if (!result.Answer.IsFinal && !adminRequest.MayHaveActed && _asked.Find(asked => asked.AdminRequest == adminRequest && asked.MayHaveActed) is { } unsure)
-            throw Wrong(unsure.Request, "forgets that a leader may have acted");
+            throw Violation(unsure.Request, "forgets that a leader may have acted");
         _asked.RemoveAll(asked => asked.AdminRequest == adminRequest);
         _adminRequests.Remove(adminRequest);
     }
@@ -76,7 +76,7 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
     private bool IsOwnJoin(MemberOrder adminRequest) =>
         raft.Listed.Find(raft.Id) is { Role: MembershipRole.Learner, Address: { } address } && adminRequest == MemberOrder.JoinSelf(raft.Id, address);
 
-    private ViolationException Wrong(in OrderRequest request, string what) => new($"OPR {raft.Id} {what}, for {request.Order}");
+    private ViolationException Violation(in OrderRequest request, string what) => new($"OPR {raft.Id} {what}, for {request.Order}");
 
     /// <summary>A request message that was sent for an admin request or, if there is none, for the node's own join.</summary>
     private sealed class Asked(PendingOrder? adminRequest, NodeId target, OrderRequest request)

@@ -145,7 +145,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         void Ask(NodeId node, Replacement replacement, ReplacementReason due) =>
             Expect(node, replacement.Advance(raft, now).Reason, raft.IsLeader ? due : ReplacementReason.NotLeader);
         Membership members = raft.Membership;
-        if (!raft.IsLeader || !raft.HasTakenPlace(raft.Id)) Ask(raft.Id, Replacement.Of(raft.Id, raft), ReplacementReason.IsLeader);
+        if (!raft.IsLeader || !raft.IsRecentReplacement(raft.Id)) Ask(raft.Id, Replacement.Of(raft.Id, raft), ReplacementReason.IsLeader);
         Ask(NonMember, Replacement.Of(NonMember, raft), ReplacementReason.Unknown);
 
         // Once there is a snapshot, only the number of voters indicates whether one is missing.

@@ -67,8 +67,8 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
         if (ReportsStage(reported, MembershipStage.PeerOlderImage) && !_before.IsOlder)
             throw new ViolationException($"TOLD {raft.Id} wrongly reports that {received.From} runs on a stale copy of its directory");
 
-        bool isTurnedAway = isOther || (received is { IsValid: true, Kind: MessageKind.PreVoteRequest } && raft.ProtectsLeader());
-        if ((_before.IsOlder && !isNotice) || (isTurnedAway && IsNoMember(received))) _owed.Add(received.From);
+        bool isRejected = isOther || (received is { IsValid: true, Kind: MessageKind.PreVoteRequest } && raft.ProtectsLeader());
+        if ((_before.IsOlder && !isNotice) || (isRejected && IsNoMember(received))) _owed.Add(received.From);
         if (isReplaced || (_before.IsNew && !isNotice && !_before.WasReplaced)) CheckProgressReset(received, isRead: received.IsValid && !isOther);
     }
 

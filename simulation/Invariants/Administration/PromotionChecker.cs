@@ -34,8 +34,8 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
     {
         if (happened is LearnerStalls stalls)
         {
-            if (Find(stalls.Learner) is not { IsReported: false } learner || now - learner.GotOnAt < options.StaleLearnerTimeout / 10)
-                throw Wrong(stalls.Learner, "warns too early or twice about");
+            if (Find(stalls.Learner) is not { IsReported: false } learner || now - learner.ProgressAt < options.StaleLearnerTimeout / 10)
+                throw Violation(stalls.Learner, "warns too early or twice about");
             learner.IsReported = true;
         }
 
@@ -57,8 +57,8 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
             bool isReady = mayChange && lag == 0 && now - peer.LastContact <= options.HeartbeatInterval && !raft.Membership.IdentityOf(peer.Id).IsNone
                 && (!peer.IsWitness || MayAddWitness());
             learner.ReadySince = isReady ? learner.ReadySince ?? now : null;
-            if (now - learner.ReadySince > Bounds.ForTimeout(options)) throw Wrong(peer.Id, "does not promote");
-            if (mayChange && now - learner.MayHaveGotOnAt > options.StaleLearnerTimeout * 2) throw Wrong(peer.Id, "does not remove");
+            if (now - learner.ReadySince > Bounds.ForTimeout(options)) throw Violation(peer.Id, "does not promote");
+            if (mayChange && now - learner.PossibleProgressAt > options.StaleLearnerTimeout * 2) throw Violation(peer.Id, "does not remove");
         }
     }
 
@@ -67,7 +67,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         _learners.RemoveAll(learner => raft.ProgressOf(learner.Peer.Id) != learner.Peer || !raft.Membership.FindOrDefault(learner.Peer.Id).IsPromotable);
         foreach (PeerProgress peer in raft.Peers)
         {
-            if (raft.Membership.FindOrDefault(peer.Id).IsPromotable && Find(peer.Id) is null) _learners.Add(new Learner(peer) { GotOnAt = now, MayHaveGotOnAt = now });
+            if (raft.Membership.FindOrDefault(peer.Id).IsPromotable && Find(peer.Id) is null) _learners.Add(new Learner(peer) { ProgressAt = now, PossibleProgressAt = now });
         }
     }
 
@@ -75,23 +75,23 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
     {
         PeerProgress peer = learner.Peer;
         long received = peer.SnapshotProgress;
-        if (received > learner.Received || peer.CountedMatch > learner.MatchMax) learner.GotOnAt = now;
+        if (received > learner.Received || peer.CountedMatch > learner.MatchMax) learner.ProgressAt = now;
         if (received != learner.Received || peer.CountedMatch != learner.Match
             || (IsResponding(peer, now) && !ChangeChecker.IsFarBehind(raft, options, peer.Id)))
-            (learner.MayHaveGotOnAt, learner.IsReported) = (now, false);
+            (learner.PossibleProgressAt, learner.IsReported) = (now, false);
         (learner.Received, learner.Match, learner.MatchMax) = (received, peer.CountedMatch, Math.Max(learner.MatchMax, peer.CountedMatch));
     }
 
     private void Check(in MembershipChange change, TimeSpan now)
     {
-        if (Find(change.Node) is not { Peer: var peer } learner) throw Wrong(change.Node, "changes, without an admin request,");
+        if (Find(change.Node) is not { Peer: var peer } learner) throw Violation(change.Node, "changes, without an admin request,");
         if (change.Target == MembershipTarget.Removed)
         {
-            if (now - learner.GotOnAt < options.StaleLearnerTimeout) throw Wrong(peer.Id, "prematurely removes");
+            if (now - learner.ProgressAt < options.StaleLearnerTimeout) throw Violation(peer.Id, "prematurely removes");
         }
         else if (!IsResponding(peer, now) || peer.CountedMatch < _membersIndex || (peer.IsWitness && 2 * CountWitnesses() >= raft.Membership.Voters.Length))
         {
-            throw Wrong(peer.Id, "prematurely promotes");
+            throw Violation(peer.Id, "prematurely promotes");
         }
     }
 
@@ -103,7 +103,7 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
 
     private Learner? Find(NodeId node) => _learners.Find(learner => learner.Peer.Id == node);
 
-    private ViolationException Wrong(NodeId learner, string what) => new($"OPR {raft.Id} {what} {learner}; the members are {raft.Membership}");
+    private ViolationException Violation(NodeId learner, string what) => new($"OPR {raft.Id} {what} {learner}; the members are {raft.Membership}");
 
     private sealed class Learner(PeerProgress peer)
     {
@@ -116,12 +116,12 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         public long Received { get; set; }
 
         /// <summary>The last time that the learner held more entries than ever before, or its snapshot transfer made progress.</summary>
-        public TimeSpan GotOnAt { get; set; }
+        public TimeSpan ProgressAt { get; set; }
 
         /// <summary>The last time that the learner's progress changed in any way, or it was responding and not far behind.</summary>
-        public TimeSpan MayHaveGotOnAt { get; set; }
+        public TimeSpan PossibleProgressAt { get; set; }
 
-        /// <summary>Whether the leader has warned about the learner since <see cref="MayHaveGotOnAt"/>.</summary>
+        /// <summary>Whether the leader has warned about the learner since <see cref="PossibleProgressAt"/>.</summary>
         public bool IsReported { get; set; }
 
         /// <summary>The time since which the learner could have been promoted in every pass, or null if it cannot be promoted now.</summary>

@@ -39,7 +39,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     {
         bool hasJoined = !ReferenceEquals(_noted, raft.Membership) && adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id;
         if (hasJoined && RouteTo(adminRequest.Node)?.Addresses[0] != raft.Membership.FindOrDefault(adminRequest.Node).Address)
-            throw Wrong(adminRequest.Node, "has not tried the address that it assigns to");
+            throw Violation(adminRequest.Node, "has not tried the address that it assigns to");
     }
 
     public void NoteMembers()
@@ -57,7 +57,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     {
         if (raft.Membership.IsMember(target)) return;
         _used.Add(target);
-        if (raft.StampOf(target).Address is not null && RouteTo(target) is null) throw Wrong(target, "sends without a route to");
+        if (raft.StampOf(target).Address is not null && RouteTo(target) is null) throw Violation(target, "sends without a route to");
     }
 
     public void OnPass(TimeSpan now)
@@ -81,7 +81,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     {
         foreach (Member left in _members.Members)
         {
-            if (left.Id != raft.Id && left.Address is not null && RouteTo(left.Id) is null) throw Wrong(left.Id, "has immediately dropped the route to");
+            if (left.Id != raft.Id && left.Address is not null && RouteTo(left.Id) is null) throw Violation(left.Id, "has immediately dropped the route to");
         }
 
         Member[] named = [.. raft.Membership.Members, .. raft.Listed.Members.ToArray().Where(listed => !raft.Membership.WasRemoved(listed.Id))];
@@ -94,11 +94,11 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
             string[] due = peer != raft.Id && named.Any(member => member.Id == peer) ? [.. addresses.OfType<string>().Distinct()] : [];
             bool isNonMember = peer != raft.Id && (now - _adminRequestAt < _nonMemberTime || (_usedAt.TryGetValue(peer, out TimeSpan at) && now - at < _nonMemberTime));
             if (isNonMember ? due.Except(actual).Any() : !actual.SequenceEqual(due))
-                throw Wrong(peer, $"uses the addresses '{string.Join(' ', actual)}' instead of '{string.Join(' ', due)}' for");
+                throw Violation(peer, $"uses the addresses '{string.Join(' ', actual)}' instead of '{string.Join(' ', due)}' for");
         }
     }
 
     private PeerRoute? RouteTo(NodeId peer) => routes().FirstOrDefault(route => route.Peer == peer);
 
-    private ViolationException Wrong(NodeId peer, string what) => new($"OPR {raft.Id} {what} {peer}; the members are {raft.Membership}");
+    private ViolationException Violation(NodeId peer, string what) => new($"OPR {raft.Id} {what} {peer}; the members are {raft.Membership}");
 }

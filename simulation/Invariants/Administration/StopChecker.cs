@@ -26,29 +26,29 @@ internal sealed class StopChecker(Node node, StopLimits limits, IStopView view)
         bool isOver = step(now);
         if (_drainedAt is null && (node.IsStopping || isOver))
         {
-            if (!isIdle && now - _began < limits.Drain) throw Wrong("does not wait for work in progress");
+            if (!isIdle && now - _began < limits.Drain) throw Violation("does not wait for work in progress");
             _drainedAt = now;
             if (_raft.IsLeader && target.IsNone) CheckHandOver();
         }
 
         _isHandedOver |= _drainedAt is not null && (_successor.IsNone || _raft is { IsLeader: false, Leader.IsNone: false } || !view.IsConnected(_successor));
         if (!isOver) return false;
-        if (!_isHandedOver && now - _drainedAt < limits.HandOver) throw Wrong("does not wait for its successor");
-        if (_raft.DurableTicket != _raft.LastTicket && now - _drainedAt < limits.Disk) throw Wrong("does not wait for its disk");
+        if (!_isHandedOver && now - _drainedAt < limits.HandOver) throw Violation("does not wait for its successor");
+        if (_raft.DurableTicket != _raft.LastTicket && now - _drainedAt < limits.Disk) throw Violation("does not wait for its disk");
         return true;
     }
 
     private void CheckHandOver()
     {
         _successor = _raft.TransferTarget;
-        if (!_successor.IsNone && !view.IsConnected(_successor)) throw Wrong($"transfers leadership to {_successor}, which is down");
+        if (!_successor.IsNone && !view.IsConnected(_successor)) throw Violation($"transfers leadership to {_successor}, which is down");
         if (!_successor.IsNone) return;
         foreach (NodeId voter in _raft.Membership.Voters)
         {
             if (_raft.ProgressOf(voter) is { Counts: true } && _raft.Membership.Find(voter) is { IsVoter: true, IsWitness: false } && view.IsConnected(voter))
-                throw Wrong($"does not transfer leadership, although {voter} is running");
+                throw Violation($"does not transfer leadership, although {voter} is running");
         }
     }
 
-    private ViolationException Wrong(string what) => new($"STOP {node.Id} {what}");
+    private ViolationException Violation(string what) => new($"STOP {node.Id} {what}");
 }

@@ -26,7 +26,7 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
         _open.Add(new Given(node, adminRequest, pending, world.Checker.CommittedMemberships.Count(), node.HasForeignDirectory));
 
     /// <summary>Checks the admin requests that have finished. Call it after each event at a node.</summary>
-    public void Look(SimulatedNode node)
+    public void Observe(SimulatedNode node)
     {
         for (int i = _open.Count - 1; i >= 0; i--)
         {

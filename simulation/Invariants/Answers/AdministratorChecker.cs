@@ -52,7 +52,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
     }
 
     /// <summary>Checks the finished admin requests and the node's authentication state after each event at a node.</summary>
-    public void Look(SimulatedNode node, bool isPass)
+    public void Observe(SimulatedNode node, bool isPass)
     {
         for (int i = _open.Count - 1; i >= 0; i--)
         {

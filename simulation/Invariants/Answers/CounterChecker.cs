@@ -9,18 +9,18 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// </summary>
 internal sealed class CounterChecker
 {
-    private readonly SortedDictionary<string, Book> _books = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, CounterState> _counters = new(StringComparer.Ordinal);
 
     /// <summary>Records the start of an addition or a read, and returns the lowest value that the counter can have at that point.</summary>
     public long OnBegun(string key, bool adds)
     {
-        Book book = BookOf(key);
-        if (adds) book.Begun++;
-        return Math.Max(book.Known, book.Acknowledged);
+        CounterState counter = CounterOf(key);
+        if (adds) counter.Begun++;
+        return Math.Max(counter.Known, counter.Acknowledged);
     }
 
     /// <summary>Records that an addition definitely did not happen.</summary>
-    public void OnFailed(string key) => BookOf(key).Failed++;
+    public void OnFailed(string key) => CounterOf(key).Failed++;
 
     /// <summary>Checks the response to an addition.</summary>
     /// <param name="client">The client's name, for error messages.</param>
@@ -30,9 +30,9 @@ internal sealed class CounterChecker
     /// <param name="source">The entry that produced the response.</param>
     public void OnAdded(string client, string key, long floor, long count, LogPosition source = default)
     {
-        Book book = BookOf(key);
+        CounterState counter = CounterOf(key);
         if (count <= floor) throw new ViolationException($"COUNT {client} added to {key} and received {count}; the counter was already {floor} before that");
-        if (!book.Given.TryAdd(count, source))
+        if (!counter.Given.TryAdd(count, source))
             throw new ViolationException($"COUNT {client} added to {key} and received {count}, which an earlier addition also received");
         OnRead(client, key, floor, count, source);
     }
@@ -40,22 +40,22 @@ internal sealed class CounterChecker
     /// <summary>Checks the response to a linearizable or lease read of a counter.</summary>
     public void OnRead(string client, string key, long floor, long count, LogPosition source = default)
     {
-        Book book = BookOf(key);
+        CounterState counter = CounterOf(key);
         if (count < floor) throw new ViolationException($"COUNT {client} read {count} from {key}; the counter was already {floor} before that");
-        if (count > book.CountMax)
-            throw new ViolationException($"COUNT {client} received {count} from {key}; only {book.CountMax} additions can have happened");
-        book.Known = Math.Max(book.Known, count);
-        book.Returned.Add((count, source));
+        if (count > counter.CountMax)
+            throw new ViolationException($"COUNT {client} received {count} from {key}; only {counter.CountMax} additions can have happened");
+        counter.Known = Math.Max(counter.Known, count);
+        counter.Returned.Add((count, source));
     }
 
     /// <summary>Forgets the responses that came from entries which the new current branch lacks, because they no longer constrain anything.</summary>
     public void OnForked(CommittedStates current)
     {
-        foreach (Book book in _books.Values)
+        foreach (CounterState counter in _counters.Values)
         {
-            book.Returned.RemoveAll(reported => !current.Contains(reported.Source));
-            book.Known = book.Returned.Select(reported => reported.Count).DefaultIfEmpty().Max();
-            foreach (long count in book.Given.Keys.Where(count => !current.Contains(book.Given[count])).ToArray()) book.Given.Remove(count);
+            counter.Returned.RemoveAll(reported => !current.Contains(reported.Source));
+            counter.Known = counter.Returned.Select(reported => reported.Count).DefaultIfEmpty().Max();
+            foreach (long count in counter.Given.Keys.Where(count => !current.Contains(counter.Given[count])).ToArray()) counter.Given.Remove(count);
         }
     }
 
@@ -63,22 +63,22 @@ internal sealed class CounterChecker
     /// <param name="read">Returns the count of a key.</param>
     public void CheckEnd(Func<string, long> read)
     {
-        foreach ((string key, Book book) in _books)
+        foreach ((string key, CounterState counter) in _counters)
         {
             long count = read(key);
-            if (count < book.Acknowledged || count < book.Known)
-                throw new ViolationException($"COUNT {key} ends at {count}; {book.Acknowledged} additions were acknowledged and {book.Known} was seen");
-            if (count > book.CountMax) throw new ViolationException($"COUNT {key} ends at {count}; only {book.CountMax} additions can have happened");
+            if (count < counter.Acknowledged || count < counter.Known)
+                throw new ViolationException($"COUNT {key} ends at {count}; {counter.Acknowledged} additions were acknowledged and {counter.Known} was seen");
+            if (count > counter.CountMax) throw new ViolationException($"COUNT {key} ends at {count}; only {counter.CountMax} additions can have happened");
         }
     }
 
-    private Book BookOf(string key)
+    private CounterState CounterOf(string key)
     {
-        if (!_books.TryGetValue(key, out Book? book)) _books.Add(key, book = new Book());
-        return book;
+        if (!_counters.TryGetValue(key, out CounterState? counter)) _counters.Add(key, counter = new CounterState());
+        return counter;
     }
 
-    private sealed class Book
+    private sealed class CounterState
     {
         public Dictionary<long, LogPosition> Given { get; } = [];
 

@@ -10,30 +10,30 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// </summary>
 internal sealed class HolderChecker(SimulatedWorld world)
 {
-    private readonly List<Believer> _believers = [];
+    private readonly List<AssumedHolder> _assumedHolders = [];
     private long _fencing;
 
     public void OnLockAcquired(string holder, string key, TimeSpan timeToLive, long fencing, long lease = 0)
     {
         world.Contents.Add(Quantity.KeptLocks);
-        var believer = new Believer(holder, key, timeToLive, lease);
+        var believer = new AssumedHolder(holder, key, timeToLive, lease);
         if (IsPromised(timeToLive) && !IsDeposed(believer))
         {
-            foreach (Believer other in _believers.Where(other => IsPromised(other.TimeToLive) && !IsDeposed(other)))
+            foreach (AssumedHolder other in _assumedHolders.Where(other => IsPromised(other.TimeToLive) && !IsDeposed(other)))
                 throw new ViolationException($"LOCK {holder} and {other.Holder} believe that they hold the lock at the same time");
             if (fencing <= _fencing) throw new ViolationException($"LOCK {holder} gets the fencing number {fencing} after {_fencing}");
             _fencing = fencing;
         }
 
-        _believers.Add(believer);
+        _assumedHolders.Add(believer);
     }
 
-    public void OnLockEnded(string holder) => _believers.RemoveAll(believer => believer.Holder == holder);
+    public void OnLockEnded(string holder) => _assumedHolders.RemoveAll(believer => believer.Holder == holder);
 
     /// <summary>Checks the holders against the latest committed state. Call it whenever entries may have been committed.</summary>
-    public void Look()
+    public void Observe()
     {
-        foreach (Believer believer in _believers)
+        foreach (AssumedHolder believer in _assumedHolders)
         {
             if (HasKey(believer) || !IsPromised(believer.TimeToLive)) continue;
             if (!HasLease(believer))
@@ -45,11 +45,11 @@ internal sealed class HolderChecker(SimulatedWorld world)
     }
 
     /// <summary>Returns true if the holder's key was deleted while its lease is still alive, which no holder can know immediately.</summary>
-    private bool IsDeposed(Believer believer) => !HasKey(believer) && HasLease(believer);
+    private bool IsDeposed(AssumedHolder believer) => !HasKey(believer) && HasLease(believer);
 
-    private bool HasKey(Believer believer) => world.States.At(world.States.LastIndex).Records.ContainsKey(believer.Key);
+    private bool HasKey(AssumedHolder believer) => world.States.At(world.States.LastIndex).Records.ContainsKey(believer.Key);
 
-    private bool HasLease(Believer believer) => world.States.At(world.States.LastIndex).Store.Leases.ContainsKey(believer.Lease);
+    private bool HasLease(AssumedHolder believer) => world.States.At(world.States.LastIndex).Store.Leases.ContainsKey(believer.Lease);
 
     private bool IsPromised(TimeSpan timeToLive)
     {
@@ -59,7 +59,7 @@ internal sealed class HolderChecker(SimulatedWorld world)
         return !world.Branches.HasForked && aheadMs < timeToLive.TotalMilliseconds / 10;
     }
 
-    private sealed record Believer(string Holder, string Key, TimeSpan TimeToLive, long Lease)
+    private sealed record AssumedHolder(string Holder, string Key, TimeSpan TimeToLive, long Lease)
     {
         public TimeSpan? DeposedAt { get; set; }
     }

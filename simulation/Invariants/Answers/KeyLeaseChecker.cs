@@ -17,7 +17,7 @@ internal sealed class KeyLeaseChecker(SimulatedWorld world)
     private long _looked;
 
     /// <summary>Checks the leases that newly committed entries have expired. Call it whenever entries may have been committed.</summary>
-    public void Look()
+    public void Observe()
     {
         while (_looked < world.States.LastIndex)
         {

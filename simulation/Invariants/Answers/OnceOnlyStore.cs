@@ -21,20 +21,20 @@ namespace DEngine.Simulation.Invariants.Answers;
 internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? pages = null) : IStateMachine, IStoreHolder
 {
     private HashSet<ulong> _applied = [];
-    private bool _isToGoWrong;
+    private bool _willDiverge;
 
     /// <summary>Called with each point that a pass reaches.</summary>
     public Action<PassPoint>? Reached { get; set; }
 
     /// <summary>Counts the open captures and restores that begin after it is set.</summary>
-    public ResourceLeakChecker Holdings { get; set; } = new(node);
+    public ResourceLeakChecker Resources { get; set; } = new(node);
 
     public WorkloadStore Inner { get; } = new(fill, pages);
 
     IStore IStoreHolder.Store => Inner.Store;
 
     /// <summary>Whether the state shows that a command had a different effect, on this node or on the one that wrote its snapshot.</summary>
-    public bool HasGoneWrong => WrongEffect.IsIn(Inner.View());
+    public bool HasDiverged => WrongEffect.IsIn(Inner.View());
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
@@ -44,8 +44,8 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
         else if (KeyValueCommand.TryRead(command, out KeyValueCommand parsed) && parsed.Operation == KeyValueOperation.Put) Note(index, parsed.Value);
         else if (StoreCommand.TryRead(command) is StoreCommand.Transact && !Core.DiskSpace.RevisionMarker.IsIn(command)) Note(index, command);
         Inner.Apply(context, command, reply);
-        if (!_isToGoWrong) return;
-        _isToGoWrong = false;
+        if (!_willDiverge) return;
+        _willDiverge = false;
         Inner.Publish(index);
         WrongEffect.AddTo(Inner, index);
     }
@@ -58,26 +58,26 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
     }
 
     /// <summary>Makes the next command have a different effect on this node than on the others.</summary>
-    public void GoWrong() => _isToGoWrong = true;
+    public void Diverge() => _willDiverge = true;
 
     public IStateCapture Capture() => CaptureFor(new CapturePurpose.Backup());
 
     public IStateCapture CaptureFor(CapturePurpose purpose)
     {
-        Holdings.States++;
-        return new WatchedCapture(_applied, Inner.CaptureFor(purpose), Holdings);
+        Resources.States++;
+        return new WatchedCapture(_applied, Inner.CaptureFor(purpose), Resources);
     }
 
     public IStateRestore BeginRestore()
     {
-        Holdings.States++;
-        return new WatchedRestore(Inner.BeginRestore(), Holdings);
+        Resources.States++;
+        return new WatchedRestore(Inner.BeginRestore(), Resources);
     }
 
     public void Restore(IStateRestore restore, long appliedIndex)
     {
         var built = (WatchedRestore)restore;
-        Holdings.States--;
+        Resources.States--;
         _applied = built.Applied;
         Inner.Restore(built.Inner, appliedIndex);
     }

@@ -8,8 +8,8 @@ namespace DEngine.Simulation.Invariants.Answers;
 
 /// <summary>Checks that every response to a query matches the model at the revision that it names, and reports "compacted" only when that is true.</summary>
 /// <param name="states">The branch that the responding node is on.</param>
-/// <param name="who">The reader's name, for error messages.</param>
-internal sealed class QueryChecker(CommittedStates states, string who)
+/// <param name="clientName">The reader's name, for error messages.</param>
+internal sealed class QueryChecker(CommittedStates states, string clientName)
 {
     /// <summary>The highest revision that any node may have compacted to: a compaction may overtake a read of an older state.</summary>
     public long CompactedTo { get; init; }
@@ -23,7 +23,7 @@ internal sealed class QueryChecker(CommittedStates states, string who)
         Ask(root, new StoreQuery.Leases(FromId: 0));
         QuotaChecker.CheckFullState(root, states.At(root.AppliedIndex).Store);
         long oldest = states.At(root.AppliedIndex).Store.CompactRevision;
-        if (oldest > 0) new WatchChecker(who, new WatchRequest(KeyRange.All, new() { FromRevision = oldest, WithPrevious = true })).Read(states, root);
+        if (oldest > 0) new WatchChecker(clientName, new WatchRequest(KeyRange.All, new() { FromRevision = oldest, WithPrevious = true })).Read(states, root);
     }
 
     public void Ask(PublishedRoot root, StoreQuery query) => Check(query, QueryReader.Execute(root, query));
@@ -33,7 +33,7 @@ internal sealed class QueryChecker(CommittedStates states, string who)
     {
         StoreResponse actual = QueryReader.Execute(root, new StoreQuery.Ranges([new RangeQuery(KeyRange.Key("a"), new() { Revision = revision })]));
         if (actual.MayBeOutdated && default(Admission).After(actual, consistency) == AfterRead.Respond)
-            throw new ViolationException($"PAST {who} reads at its own revision {revision}, but gets {actual.Status} at index {actual.AppliedIndex}");
+            throw new ViolationException($"PAST {clientName} reads at its own revision {revision}, but gets {actual.Status} at index {actual.AppliedIndex}");
     }
 
     public void Check(StoreQuery query, StoreResponse actual)
@@ -98,6 +98,6 @@ internal sealed class QueryChecker(CommittedStates states, string who)
 
     private void Compare(long index, string shown, string expected)
     {
-        if (shown != expected) throw new ViolationException($"PAST {who} reads at index {index} {shown}; the model has {expected}");
+        if (shown != expected) throw new ViolationException($"PAST {clientName} reads at index {index} {shown}; the model has {expected}");
     }
 }

@@ -9,9 +9,9 @@ internal static class RequestLimitsChecker
 {
     private static readonly RequestLimits Limits = new(new TxnRules(KeyValueLimits.MaxKeyBytes, KeyValueLimits.MaxValueBytes));
 
-    public static void OnAccepted(string who, StoreCommand command)
+    public static void OnAccepted(string clientName, StoreCommand command)
     {
         if (!Limits.MayPropose(EntryKind.Command, command.Encode().Fill(1, 1, 0).Span))
-            throw new ViolationException($"TXN a node's limits reject a small command of {who} that the store accepts");
+            throw new ViolationException($"TXN a node's limits reject a small command of {clientName} that the store accepts");
     }
 }

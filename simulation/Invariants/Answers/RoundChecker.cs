@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// </summary>
 internal sealed class RoundChecker(int nodeCount)
 {
-    private readonly LeadershipTerm[] _reigns = new LeadershipTerm[nodeCount];
+    private readonly LeadershipTerm[] _leadershipTerms = new LeadershipTerm[nodeCount];
 
     /// <summary>Records the rounds that a leader began in a pass.</summary>
     /// <param name="position">The node's position.</param>
@@ -19,16 +19,16 @@ internal sealed class RoundChecker(int nodeCount)
     {
         RaftNode raft = node.Raft;
         if (!raft.IsLeader) return;
-        ref LeadershipTerm? reign = ref _reigns[position]!;
-        if (reign is null || reign.Node != node || reign.Term != raft.Term) reign = new LeadershipTerm(node, raft.Term, raft.Round, began);
-        while (reign.FirstRound + reign.Began.Count <= raft.Round) reign.Began.Add(began);
-        if (raft.IsAlone) reign.AloneAt = began;
+        ref LeadershipTerm? leadership = ref _leadershipTerms[position]!;
+        if (leadership is null || leadership.Node != node || leadership.Term != raft.Term) leadership = new LeadershipTerm(node, raft.Term, raft.Round, began);
+        while (leadership.FirstRound + leadership.Began.Count <= raft.Round) leadership.Began.Add(began);
+        if (raft.IsAlone) leadership.AloneAt = began;
     }
 
     /// <summary>Records the leader's confirmed round after it has processed an event.</summary>
-    public void Look(int position, Node node)
+    public void Observe(int position, Node node)
     {
-        if (ReignOf(position, node) is { } reign && reign.Confirmed < node.Raft.Round) reign.Confirmed = Math.Max(reign.Confirmed, node.Raft.ConfirmedRound);
+        if (LeadershipTermOf(position, node) is { } leadership && leadership.Confirmed < node.Raft.Round) leadership.Confirmed = Math.Max(leadership.Confirmed, node.Raft.ConfirmedRound);
     }
 
     /// <summary>
@@ -39,16 +39,16 @@ internal sealed class RoundChecker(int nodeCount)
     /// <param name="askedAt">The time at which the request arrived.</param>
     public void OnResponded(int position, Node node, TimeSpan askedAt)
     {
-        Look(position, node);
-        if (ReignOf(position, node) is not { } reign || node.Raft.IsAlone || reign.Since >= askedAt || reign.AloneAt >= askedAt) return;
-        int at = (int)(reign.Confirmed - reign.FirstRound);
-        TimeSpan began = at >= 0 && at < reign.Began.Count ? reign.Began[at] : at < 0 ? TimeSpan.Zero : TimeSpan.MaxValue;
+        Observe(position, node);
+        if (LeadershipTermOf(position, node) is not { } leadership || node.Raft.IsAlone || leadership.Since >= askedAt || leadership.AloneAt >= askedAt) return;
+        int at = (int)(leadership.Confirmed - leadership.FirstRound);
+        TimeSpan began = at >= 0 && at < leadership.Began.Count ? leadership.Began[at] : at < 0 ? TimeSpan.Zero : TimeSpan.MaxValue;
         if (began < askedAt)
             throw new ViolationException($"ROUND {node.Id} serves a read that arrived at {askedAt}, but no round that began later than {began} is confirmed");
     }
 
-    private LeadershipTerm? ReignOf(int position, Node node) =>
-        _reigns[position] is { } reign && reign.Node == node && node.Raft.IsLeader && reign.Term == node.Raft.Term ? reign : null;
+    private LeadershipTerm? LeadershipTermOf(int position, Node node) =>
+        _leadershipTerms[position] is { } leadership && leadership.Node == node && node.Raft.IsLeader && leadership.Term == node.Raft.Term ? leadership : null;
 
     /// <summary>The rounds of one leader in one term.</summary>
     private sealed class LeadershipTerm(Node node, long term, long firstRound, TimeSpan since)

@@ -8,9 +8,9 @@ namespace DEngine.Simulation.Invariants.Answers;
 /// Checks one watch, using the production cursor. Each batch must contain exactly the model's events since the previous batch, all from one revision. Events
 /// are therefore ordered, unique, atomic and complete wherever the watch resumes, and a progress notification is never ahead of them.
 /// </summary>
-/// <param name="who">The watcher's name, for error messages.</param>
+/// <param name="clientName">The watcher's name, for error messages.</param>
 /// <param name="asked">The request that started the watch.</param>
-internal sealed class WatchChecker(string who, WatchRequest asked)
+internal sealed class WatchChecker(string clientName, WatchRequest asked)
 {
     /// <summary>The cursor's miss limit, which is so low that even the short histories of a simulation are searched.</summary>
     private const int MissesMax = 1;
@@ -44,24 +44,24 @@ internal sealed class WatchChecker(string who, WatchRequest asked)
             long before = _cursor.NextRevision;
             StoreStatus status = _cursor.Read(root, batches);
             if (status is StoreStatus.Compacted or StoreStatus.UpgradeRequired && status == states.At(root.AppliedIndex).Store.StatusOf(_next)) return false;
-            if (status != StoreStatus.Ok) throw Wrong($"ends as {status} at index {root.AppliedIndex}, which is incorrect");
+            if (status != StoreStatus.Ok) throw Violation($"ends as {status} at index {root.AppliedIndex}, which is incorrect");
             foreach (WatchBatch batch in batches) Check(states, root.AppliedIndex, batch);
             if (_cursor.NextRevision == before) break;
         }
         while (_cursor.IsBehind(root));
 
-        return Expected(states, root.AppliedIndex).FirstOrDefault() is { } missed ? throw Wrong($"has read all of index {root.AppliedIndex}, but lacks {missed}") : true;
+        return Expected(states, root.AppliedIndex).FirstOrDefault() is { } missed ? throw Violation($"has read all of index {root.AppliedIndex}, but lacks {missed}") : true;
     }
 
     public void Check(CommittedStates states, long appliedIndex, WatchBatch batch)
     {
         if (batch.Revision > appliedIndex || batch.Revision < _next - (batch.Events.Count == 0 ? 1 : 0))
-            throw Wrong($"gets revision {batch.Revision} from a node at index {appliedIndex}");
+            throw Violation($"gets revision {batch.Revision} from a node at index {appliedIndex}");
         ModelEvent[] expected = [.. Expected(states, batch.Revision)];
         ModelEvent[] shown =
             [.. batch.Events.Select(change => new ModelEvent(QueryChecker.RecordOf(change.Entry), change.Previous is { } old ? QueryChecker.RecordOf(old) : null))];
         if (!shown.SequenceEqual(expected) || batch.Events.Any(change => change.Entry.Revision != batch.Revision || change.Type == KeyEventType.Put == (change.Entry.Version == 0)))
-            throw Wrong($"gets [{string.Join(", ", shown.AsEnumerable())}] as revision {batch.Revision}; the model has [{string.Join(", ", expected.AsEnumerable())}]");
+            throw Violation($"gets [{string.Join(", ", shown.AsEnumerable())}] as revision {batch.Revision}; the model has [{string.Join(", ", expected.AsEnumerable())}]");
         (_next, _rest) = (batch.Revision + 1, _rest.After(batch));
         Events += shown.Length;
     }
@@ -79,5 +79,5 @@ internal sealed class WatchChecker(string who, WatchRequest asked)
         }
     }
 
-    private ViolationException Wrong(string what) => new($"WATCH {who}, who waits for revision {_next}, {what}");
+    private ViolationException Violation(string what) => new($"WATCH {clientName}, who waits for revision {_next}, {what}");
 }

@@ -30,29 +30,29 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
     /// Whether the node has yielded to another candidate. A follower that suspects its leader yields and restarts its timeout, at most once for each period of
     /// silence.
     /// </summary>
-    private bool _hasGivenWay;
+    private bool _hasYielded;
 
     private bool IsFitVoter =>
         raft is { IsMember: true, IsRecovering: false, IsWitness: false, Membership.IsInitial: false } && raft.Membership.IsVoter(raft.Id);
 
     /// <summary>Returns true if the node is the leader, or has heard from a leader within the minimum election timeout.</summary>
-    public bool MustProtect(in RoleState stance, TimeSpan now) => stance.Role == Role.Leader || now - _leaderContactAt < options.ElectionTimeoutMin;
+    public bool MustProtect(in RoleState roleState, TimeSpan now) => roleState.Role == Role.Leader || now - _leaderContactAt < options.ElectionTimeoutMin;
 
     /// <summary>
     /// Returns true if the node may believe that it has to protect a leader. Unlike <see cref="MustProtect"/>, this also counts its first startup and invalid
     /// frames.
     /// </summary>
-    public bool MayProtect(in RoleState stance, TimeSpan now) => stance.Role == Role.Leader || now - _possibleLeaderContactAt < options.ElectionTimeoutMin;
+    public bool MayProtect(in RoleState roleState, TimeSpan now) => roleState.Role == Role.Leader || now - _possibleLeaderContactAt < options.ElectionTimeoutMin;
 
     public void OnFrame(in ReceivedFrame received, in RoleState before, TimeSpan now)
     {
         if (received.IsOfLeader && received.Term >= before.Term) OnLeaderContact(received, before, now);
         else if (received.Kind == MessageKind.PreVoteResponse) OnPreVote(received, before);
         else if (received.Kind == MessageKind.VoteRequest) _mayWaitSince = now;
-        else if (received.Kind == MessageKind.PreVoteRequest && !_hasGivenWay && !MustProtect(before, now)) (_mayWaitSince, _hasGivenWay) = (now, true);
+        else if (received.Kind == MessageKind.PreVoteRequest && !_hasYielded && !MustProtect(before, now)) (_mayWaitSince, _hasYielded) = (now, true);
         if (raft.Term == before.Term) return;
         if (raft.Role == Role.Candidate) OnElection(isInvited: received.Kind == MessageKind.TimeoutNow && received.Term == before.Term);
-        else if (!JustifiesTerm(received, before, now)) throw Dear($"goes from term {before.Term} to {raft.Term} on a {received.Kind} from {received.From}, which does not justify that");
+        else if (!JustifiesTerm(received, before, now)) throw TermViolation($"goes from term {before.Term} to {raft.Term} on a {received.Kind} from {received.From}, which does not justify that");
         _granted.Clear();
     }
 
@@ -71,23 +71,23 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         }
 
         TimeSpan bound = Bounds.ForTimeout(options);
-        if (raft.NextDeadline - now > bound) throw Slow($"waits {(raft.NextDeadline - now).TotalMilliseconds} ms for a leader");
+        if (raft.NextDeadline - now > bound) throw WaitViolation($"waits {(raft.NextDeadline - now).TotalMilliseconds} ms for a leader");
         if (raft.Leader.IsNone) return;
         bool followsOnly = raft.LacksData || raft.Membership.IsWitness(raft.Id) || raft.Membership.WasRemoved(raft.Id);
         _mustTimeOut &= followsOnly || (IsFitVoter && !disk.HasWaited(Bounds.TooShort(options), now));
         if (_mustTimeOut && now - _mayWaitSince > bound)
-            throw Slow($"has not heard from {raft.Leader} for {(now - _mayWaitSince).TotalMilliseconds} ms, but still considers it the leader");
+            throw WaitViolation($"has not heard from {raft.Leader} for {(now - _mayWaitSince).TotalMilliseconds} ms, but still considers it the leader");
     }
 
     private void OnLeaderContact(in ReceivedFrame received, in RoleState before, TimeSpan now)
     {
         _possibleLeaderContactAt = _mayWaitSince = now;
-        _hasGivenWay = false;
+        _hasYielded = false;
         if (!received.IsValid || (received.Term == before.Term && !before.Leader.IsNone && before.Leader != received.From)) return;
         _leaderContactAt = now;
         _mustTimeOut = true;
         if (raft.Role != Role.Follower || raft.Leader != received.From || raft.Term != received.Term)
-            throw Slow($"receives a {received.Kind} from {received.From}, which leads term {received.Term}, but does not follow it");
+            throw WaitViolation($"receives a {received.Kind} from {received.From}, which leads term {received.Term}, but does not follow it");
     }
 
     private void OnPreVote(in ReceivedFrame received, in RoleState before)
@@ -99,7 +99,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
     private void OnElection(bool isInvited)
     {
         if (!isInvited && !Majorities.Agree(raft.Membership, member => member.Id == raft.Id || _granted.Contains(member.Id)))
-            throw Dear($"begins term {raft.Term} without the pre-votes of a quorum, although no leader has asked it to");
+            throw TermViolation($"begins term {raft.Term} without the pre-votes of a quorum, although no leader has asked it to");
     }
 
     /// <summary>
@@ -114,7 +114,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         _ => true,
     };
 
-    private ViolationException Dear(string what) => new($"TERM {raft.Id} {what}");
+    private ViolationException TermViolation(string what) => new($"TERM {raft.Id} {what}");
 
-    private ViolationException Slow(string what) => new($"WAIT {raft.Id} {what}");
+    private ViolationException WaitViolation(string what) => new($"WAIT {raft.Id} {what}");
 }

@@ -17,7 +17,7 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
     private readonly TimeSpan _bound = (options.ForwardTimeout * 4) + Bounds.ForTimeout(options.Raft);
 
     /// <summary>Whether writers have outrun a save or a compaction, and must wait for it.</summary>
-    private bool HoldsPutsBack => node.IsOutgrown || node.Memory.IsBursting || node.IsHistoryInTheWay;
+    private bool HoldsPutsBack => node.IsOutgrown || node.Memory.IsBursting || node.IsBlockedByHistory;
 
     public void OnWrite(ulong token, int bytes, TimeSpan now) => _open.Add(new Open(token, now)
     {

@@ -5,7 +5,7 @@ internal sealed class DiskWait
 {
     private readonly Queue<(long Ticket, TimeSpan Since)> _writes = new();
     private readonly Queue<TimeSpan> _reads = new();
-    private TimeSpan? _readWentOnAt;
+    private TimeSpan? _readProgressAt;
     private TimeSpan _longestWrite;
 
     public bool IsWriting => _writes.Count > 0;
@@ -32,10 +32,10 @@ internal sealed class DiskWait
 
     public void OnRead() => _reads.TryDequeue(out _);
 
-    public void OnReadGoesOn(TimeSpan now) => _readWentOnAt = now;
+    public void OnReadProgress(TimeSpan now) => _readProgressAt = now;
 
     /// <summary>Returns true if a write, or a read of a snapshot, has waited for <paramref name="time"/> with no sign of progress.</summary>
     public bool HasWaited(TimeSpan time, TimeSpan now) =>
         (_writes.TryPeek(out (long, TimeSpan Since) write) && now - write.Since >= time)
-        || (_reads.TryPeek(out TimeSpan read) && now - read >= time && !(now - _readWentOnAt < time));
+        || (_reads.TryPeek(out TimeSpan read) && now - read >= time && !(now - _readProgressAt < time));
 }

@@ -17,22 +17,22 @@ internal sealed class FollowerChecker(RaftNode raft, CampaignChecker campaigns)
     public void BeforeFrame() => _before = Held;
 
     /// <param name="received">A frame that the node has processed.</param>
-    /// <param name="stance">The node's state before the frame.</param>
+    /// <param name="roleState">The node's state before the frame.</param>
     /// <param name="isRejected">Whether the node has reported that it rejects the frame.</param>
     /// <param name="now">The current time, by the node's clock.</param>
-    public void OnFrame(in ReceivedFrame received, in RoleState stance, bool isRejected, TimeSpan now)
+    public void OnFrame(in ReceivedFrame received, in RoleState roleState, bool isRejected, TimeSpan now)
     {
-        if (received.Term > raft.Term && received.IsValid && CarriesTerm(received, stance, now))
+        if (received.Term > raft.Term && received.IsValid && CarriesTerm(received, roleState, now))
             throw new ViolationException($"TERM {raft.Id} learns of term {received.Term} from a {received.Kind} of {received.From}, but stays in {raft.Term}");
-        if (received.IsOfLeader && Held != _before && (isRejected || received.Term < stance.Term || raft.IsAbandoned))
+        if (received.IsOfLeader && Held != _before && (isRejected || received.Term < roleState.Term || raft.IsAbandoned))
             throw new ViolationException($"TERM {raft.Id} acts on a {received.Kind} from {received.From}, which it has no reason to obey");
     }
 
-    private bool CarriesTerm(in ReceivedFrame received, in RoleState stance, TimeSpan now) => received.IsOfFollower || received.Kind switch
+    private bool CarriesTerm(in ReceivedFrame received, in RoleState roleState, TimeSpan now) => received.IsOfFollower || received.Kind switch
     {
         MessageKind.VoteResponse or MessageKind.StaleTerm => true,
         MessageKind.PreVoteResponse => !received.As<PreVoteResponse>().Granted,
-        MessageKind.VoteRequest => received.As<VoteRequest>().LeadershipTransfer || !campaigns.MayProtect(stance, now),
+        MessageKind.VoteRequest => received.As<VoteRequest>().LeadershipTransfer || !campaigns.MayProtect(roleState, now),
         MessageKind.RecoveryNotice => received.As<RecoveryNotice>().Step is RecoveryStep.Request or RecoveryStep.Over or RecoveryStep.Abandoned,
         _ => false,
     };

@@ -25,7 +25,7 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
 
         // A step-down because of a higher term is covered by the checks of term changes.
         if (!raft.IsLeader && raft.Term == before.Term && !(received.Kind == MessageKind.IdentityNotice && !raft.IsMember))
-            throw Dear($"steps down because of a {received.Kind} from {received.From}");
+            throw TermViolation($"steps down because of a {received.Kind} from {received.From}");
         if (received.Kind == MessageKind.OrderRequest) _mayTransferAt = now;
     }
 
@@ -41,18 +41,18 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
             bool isVoter = raft.IsMember && raft.Membership.IsVoter(raft.Id);
             bool isStalled = _waiting.Term == raft.Term && _waiting.Index > raft.CommitIndex && now - _waiting.Since >= options.ElectionTimeoutMax * 2;
             if (isVoter && !hasDiskTrouble && !isStalled && HasQuorumContact(now - Bounds.TooShort(options), surely: true))
-                throw Dear("steps down, although a quorum responds to it, its disk works and it commits");
+                throw TermViolation("steps down, although a quorum responds to it, its disk works and it commits");
             return;
         }
 
         long first = Math.Min(raft.CommitIndex + 1, raft.Log.LastIndex);
         if ((_waiting.Term, _waiting.Index) != (raft.Term, first)) _waiting = (now, raft.Term, first);
         TimeSpan bound = Bounds.ForTimeout(options);
-        if (!raft.IsAlone && !HasQuorumContact(now - bound, surely: false)) throw Slow("has not heard from a quorum for a long time, but continues to lead");
-        if (!raft.IsAlone && disk.HasHung(bound, now)) throw Slow("leads on a disk that hangs");
+        if (!raft.IsAlone && !HasQuorumContact(now - bound, surely: false)) throw WaitViolation("has not heard from a quorum for a long time, but continues to lead");
+        if (!raft.IsAlone && disk.HasHung(bound, now)) throw WaitViolation("leads on a disk that hangs");
         if (HasAdminRequest || hasDiskTrouble) _mayTransferAt = now;
         if (!raft.TransferTarget.IsNone && !(now - _mayTransferAt <= bound))
-            throw Dear($"transfers leadership to {raft.TransferTarget}, or keeps trying to, although its disk works and there was no recent request");
+            throw TermViolation($"transfers leadership to {raft.TransferTarget}, or keeps trying to, although its disk works and there was no recent request");
     }
 
     private bool HasQuorumContact(TimeSpan since, bool surely) => Majorities.Agree(
@@ -61,7 +61,7 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
     private bool IsInContact(in Member member, TimeSpan since, bool surely) =>
         member.Id == raft.Id || (peers.Find(member.Id) is { } peer && (surely ? peer.Progress.Counts && peer.RespondedAt > since : peer.LastContactAt > since));
 
-    private ViolationException Dear(string what) => new($"TERM {raft.Id} {what}, in term {raft.Term}");
+    private ViolationException TermViolation(string what) => new($"TERM {raft.Id} {what}, in term {raft.Term}");
 
-    private ViolationException Slow(string what) => new($"WAIT {raft.Id} {what}");
+    private ViolationException WaitViolation(string what) => new($"WAIT {raft.Id} {what}");
 }

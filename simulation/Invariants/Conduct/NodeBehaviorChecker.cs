@@ -31,7 +31,7 @@ internal sealed class NodeBehaviorChecker
     private readonly PeerViews _peers;
     private readonly CampaignChecker _campaigns;
     private readonly VoteChecker _votes;
-    private readonly LeadershipChecker _reign;
+    private readonly LeadershipChecker _leadership;
     private readonly PreferenceChecker _preference;
     private readonly FollowerChecker _follower;
     private readonly TrafficChecker _traffic;
@@ -42,7 +42,7 @@ internal sealed class NodeBehaviorChecker
     private readonly RecoveryNoticeChecker _notices;
     private readonly StampChecker _stamps;
     private readonly ReadIndexChecker _reads;
-    private RoleState _stance;
+    private RoleState _roleState;
     private long _lastIndex;
     private int _eventsBefore;
     private bool _isExpected;
@@ -53,11 +53,11 @@ internal sealed class NodeBehaviorChecker
     public NodeBehaviorChecker(Node node, NodeOptions options, INetwork network, ReadIndexChecker reads, Func<LogPosition, bool> maySnapshotBeWrong, TimeSpan now)
     {
         (_node, _raft, _network, _reads, _now) = (node, node.Raft, network, reads, now);
-        (_stance, _lastIndex) = (RoleState.Of(_raft), _raft.Log.LastIndex);
+        (_roleState, _lastIndex) = (RoleState.Of(_raft), _raft.Log.LastIndex);
         _peers = new PeerViews(_raft);
         _campaigns = new CampaignChecker(_raft, options.Raft, _disk, now);
         _votes = new VoteChecker(_raft, _campaigns);
-        _reign = new LeadershipChecker(_raft, options.Raft, _disk, _peers);
+        _leadership = new LeadershipChecker(_raft, options.Raft, _disk, _peers);
         _preference = new PreferenceChecker(node, options);
         Successors = new SuccessorChecker(
             node, options.Raft, _peers, peer => network.IsConnected(peer) && (network as IStopView)?.IsConnected(peer) != false);
@@ -89,7 +89,7 @@ internal sealed class NodeBehaviorChecker
         _now = now;
 
         // A leader whose application state machine has halted may transfer leadership.
-        if (_node.Machines is { HasFault: true }) _reign.OnTransferAsked(now);
+        if (_node.Machines is { HasFault: true }) _leadership.OnTransferAsked(now);
     }
 
     public void BeforeFrame(NodeId from, in DirectoryStamp sender, byte[] frame, TimeSpan now)
@@ -116,9 +116,9 @@ internal sealed class NodeBehaviorChecker
         // The directory checks verify when a node may accept a peer's new incarnation, so that is not checked here.
         var received = new ReceivedFrame(from, frame, sender, !isForged && _isExpected && _raft.StampOf(from) == sender);
         WasFrameValid = received.IsValid;
-        RoleState before = _stance;
+        RoleState before = _roleState;
         _campaigns.OnFrame(received, before, _now);
-        _reign.OnFrame(received, before, _now);
+        _leadership.OnFrame(received, before, _now);
         _preference.OnFrame(received, _now);
         Successors.OnFrame(received, _now);
         VoteAnswered? vote = FindEvent<VoteAnswered>();
@@ -140,30 +140,30 @@ internal sealed class NodeBehaviorChecker
     public void OnInput(TimeSpan now)
     {
         _now = now;
-        if (_raft.Term != _stance.Term || (_stance.Role == Role.Leader && !_raft.IsLeader))
-            throw new ViolationException($"TERM {_raft.Id} leaves term {_stance.Term}, or steps down, without a frame or a timeout");
-        if (_raft.TransferTarget != _stance.TransferTarget) _reign.OnTransferAsked(now);
+        if (_raft.Term != _roleState.Term || (_roleState.Role == Role.Leader && !_raft.IsLeader))
+            throw new ViolationException($"TERM {_raft.Id} leaves term {_roleState.Term}, or steps down, without a frame or a timeout");
+        if (_raft.TransferTarget != _roleState.TransferTarget) _leadership.OnTransferAsked(now);
         Advance();
     }
 
     /// <summary>Records that the node cannot read its state, which justifies a leadership transfer.</summary>
-    public void OnReadsFailing() => _reign.OnTransferAsked(_now);
+    public void OnReadsFailing() => _leadership.OnTransferAsked(_now);
 
     public void OnPass()
     {
         _peers.Refresh(_now);
-        _campaigns.OnPass(_stance, _now);
-        bool hasBegunTransfer = !_raft.TransferTarget.IsNone && _raft.TransferTarget != _stance.TransferTarget;
+        _campaigns.OnPass(_roleState, _now);
+        bool hasBegunTransfer = !_raft.TransferTarget.IsNone && _raft.TransferTarget != _roleState.TransferTarget;
         if (hasBegunTransfer && _preference.TakeAttempt(_raft.TransferTarget))
         {
-            _reign.OnTransferAsked(_now);
+            _leadership.OnTransferAsked(_now);
             Successors.OnNamed(_raft.TransferTarget, _now);
         }
 
         foreach (PendingOrder adminRequest in _adminRequests) Successors.OnAdminRequest(adminRequest.Request, _now);
-        _reign.OnPass(_stance, _now);
-        if (_reign.HasAdminRequest) _adminRequests.RemoveAll(adminRequest => adminRequest.Result is not null);
-        _reign.HasAdminRequest = _adminRequests.Count > 0;
+        _leadership.OnPass(_roleState, _now);
+        if (_leadership.HasAdminRequest) _adminRequests.RemoveAll(adminRequest => adminRequest.Result is not null);
+        _leadership.HasAdminRequest = _adminRequests.Count > 0;
         if (_raft.IsLeader) _traffic.OnPass(_now);
         Advance();
         _replies.OnPass(_now);
@@ -176,7 +176,7 @@ internal sealed class NodeBehaviorChecker
     public void OnAdminRequest(PendingOrder adminRequest)
     {
         _adminRequests.Add(adminRequest);
-        _reign.HasAdminRequest = true;
+        _leadership.HasAdminRequest = true;
     }
 
     public void OnSent(NodeId target, ReadOnlySpan<byte> frame)
@@ -186,7 +186,7 @@ internal sealed class NodeBehaviorChecker
         _reads.OnSent(target, frame);
         _peers.Refresh(_now);
         _traffic.OnSent(target, frame, _now);
-        if (kind == MessageKind.TimeoutNow) Successors.OnTimeoutNow(target, _stance, _now);
+        if (kind == MessageKind.TimeoutNow) Successors.OnTimeoutNow(target, _roleState, _now);
         if (kind == MessageKind.RecoveryNotice) _notices.OnSent(target, ReceivedFrame.Read<RecoveryNotice>(frame));
         if (kind == MessageKind.ForwardedCommand && !_network.IsConnected(target))
         {
@@ -199,7 +199,7 @@ internal sealed class NodeBehaviorChecker
     {
         _reports.OnEvent(happened);
         _preference.OnEvent(happened, _now);
-        if (happened is JoinFailed { Answer.IsFinal: false } && _campaigns.MustProtect(_stance, _now))
+        if (happened is JoinFailed { Answer.IsFinal: false } && _campaigns.MustProtect(_roleState, _now))
             throw new ViolationException($"TOLD {_raft.Id} reports {happened}, although it hears from a leader and has not been rejected");
         if (happened is RoleChange) Requests.OnDisruption();
     }
@@ -226,17 +226,17 @@ internal sealed class NodeBehaviorChecker
         _saving.OnResult(result, now);
         _intake.OnResult(result);
         if (result is SnapshotResult.BytesRead or SnapshotResult.Damaged or SnapshotResult.ForStore { Job: ValueFetch or BacklogRead or StateOffer }) _disk.OnRead();
-        if (result is SnapshotResult.ReadGoesOn) _disk.OnReadGoesOn(now);
+        if (result is SnapshotResult.ReadGoesOn) _disk.OnReadProgress(now);
     }
 
     private void Advance()
     {
-        if (_raft.Term != _stance.Term) _replies.OnNewTerm();
+        if (_raft.Term != _roleState.Term) _replies.OnNewTerm();
         if (_raft.IsLeader && _raft.Log.LastIndex > _lastIndex) _stamps.OnAppended(_raft.Log[_raft.Log.LastIndex].Stamp.Time, _now);
         _peers.Refresh(_now);
-        Successors.OnStep(_stance, _now);
-        (_stance, _lastIndex) = (RoleState.Of(_raft), _raft.Log.LastIndex);
-        _reads.Look();
+        Successors.OnStep(_roleState, _now);
+        (_roleState, _lastIndex) = (RoleState.Of(_raft), _raft.Log.LastIndex);
+        _reads.Observe();
     }
 
     private void OnNotice(in ReceivedFrame received)

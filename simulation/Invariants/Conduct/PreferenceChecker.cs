@@ -51,8 +51,8 @@ internal sealed class PreferenceChecker(Node node, NodeOptions options)
         if (happened is OrderAnswered { Order.Kind: OrderKind.Transfer or OrderKind.StepDown, Answer.Status: OrderStatus.Done } && _raft.IsLeader)
             _suspended = (_term, now + (options.PreferenceSuspension / 2));
         if (happened is not MovingToPreferredLeader { Target: var target }) return;
-        if (_raft.IsLeader && FindError(target, now) is { } mistake)
-            throw new ViolationException($"PREF {node.Id} moves leadership to {target} in term {_raft.Term}, {mistake}");
+        if (_raft.IsLeader && FindError(target, now) is { } error)
+            throw new ViolationException($"PREF {node.Id} moves leadership to {target} in term {_raft.Term}, {error}");
         (_target, _attempts) = (target, (_attempts.Count + 1, now));
     }
 

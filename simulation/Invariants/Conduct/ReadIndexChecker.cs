@@ -58,7 +58,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     public void OnRead(ulong token, bool mayUseLease)
     {
         _reads.Add(new OwnRead(token, Arrive(mayUseLease)));
-        Look();
+        Observe();
     }
 
     /// <summary>Records a frame. Call it before the node processes the frame, because the node may respond immediately.</summary>
@@ -81,7 +81,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
             _respondedRounds[received.From] = Math.Max(_respondedRounds.GetValueOrDefault(received.From), before);
         }
 
-        Look();
+        Observe();
     }
 
     public void OnSent(NodeId target, ReadOnlySpan<byte> frame)
@@ -101,14 +101,14 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
                 break;
             case MessageKind.ReadIndexResponse when ReceivedFrame.Read<ReadIndexResponse>(frame) is { Index: >= 0 } response:
                 string what = $"gives {target} a read index";
-                if (!_requests.TryGetValue((target, response.Id), out Arrival request)) throw Wrong($"{what} that it has not asked for");
+                if (!_requests.TryGetValue((target, response.Id), out Arrival request)) throw Violation($"{what} that it has not asked for");
                 bool isEndorsed = _endorsed == (target, response.Id);
 
                 // An endorsement is valid for the time at which it was sent. A later leader may have committed entries since then, so the follower's own
                 // checker covers that case.
                 if (!isEndorsed || request.Committed.Term <= _raft.Term) CheckIndex(what, response.Index, request);
                 if (!isEndorsed && !IsConfirmedHere(request))
-                    throw Wrong($"{what}, but no quorum has endorsed the request or responded to a round that was sent after the request arrived");
+                    throw Violation($"{what}, but no quorum has endorsed the request or responded to a round that was sent after the request arrived");
                 break;
         }
     }
@@ -124,14 +124,14 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         if (!isServed) return;
         CheckIndex("serves a read from its state", node.AppliedIndex, read.Arrival);
         if (IsConfirmedHere(read.Arrival)) return;
-        if (read.GivenIndex < 0) throw Wrong("serves a read, but neither a leader nor a quorum has responded to anything that was sent after the read arrived");
+        if (read.GivenIndex < 0) throw Violation("serves a read, but neither a leader nor a quorum has responded to anything that was sent after the read arrived");
         CheckIndex("serves a read under the index of its leader", read.GivenIndex, read.Arrival);
     }
 
     /// <summary>
     /// Updates the confirmed arrivals after the role or the membership may have changed. A quorum of the membership before the change also counts.
     /// </summary>
-    public void Look()
+    public void Observe()
     {
         if (_raft.IsLeader)
         {
@@ -173,9 +173,9 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
 
     private void CheckEndorsement(NodeId leader, Endorsement word)
     {
-        if (!_takeEndorsements.Contains(leader)) throw Wrong($"endorses {leader}, whose release drops such a request");
-        if (!_raft.Counts) throw Wrong($"endorses {leader}, although it may have forgotten a vote");
-        if (word != new Endorsement(_raft.Term, _raft.Identity)) throw Wrong($"endorses {leader} with {word}, which is not its own term and identity");
+        if (!_takeEndorsements.Contains(leader)) throw Violation($"endorses {leader}, whose release drops such a request");
+        if (!_raft.Counts) throw Violation($"endorses {leader}, although it may have forgotten a vote");
+        if (word != new Endorsement(_raft.Term, _raft.Identity)) throw Violation($"endorses {leader} with {word}, which is not its own term and identity");
     }
 
     private void Confirm(Membership members)
@@ -187,17 +187,17 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
 
     private bool IsConfirmedHere(in Arrival arrival)
     {
-        Look();
+        Observe();
         return arrival.Number <= (arrival.MayUseLease ? _led : _confirmed);
     }
 
     private void CheckIndex(string what, long index, in Arrival arrival)
     {
         if (index < arrival.Committed.Index && isKept(arrival.Committed))
-            throw Wrong($"{what}: index {index}, although entry {arrival.Committed} was committed before the read arrived");
+            throw Violation($"{what}: index {index}, although entry {arrival.Committed} was committed before the read arrived");
     }
 
-    private ViolationException Wrong(string what) => new($"RIDX {node.Id} {what}");
+    private ViolationException Violation(string what) => new($"RIDX {node.Id} {what}");
 
     /// <param name="Number">The sequence number among the reads and requests that have reached the node.</param>
     /// <param name="Committed">The newest entry that was committed anywhere at the time of arrival.</param>

@@ -38,11 +38,11 @@ internal sealed class RecoveryNoticeChecker(RaftNode raft)
         // A node on a stale copy of its directory restarts the numbering of its queries.
         if (reported.Stage is not (RecoveryStage.MajorityLost or RecoveryStage.LossAccepted) || reported.Reason == RecoveryReason.Superseded) return;
         if (Majorities.Agree(raft.Membership, member => member.Id != raft.Id && !HasReported(member.Id, response => response.Reason != RecoveryReason.None)))
-            throw Untrue(reported, "has not heard that a majority is recovering");
+            throw Violation(reported, "has not heard that a majority is recovering");
         foreach (Member member in reported.Stage == RecoveryStage.LossAccepted ? raft.Membership.Members : [])
         {
             bool isSound = HasReported(member.Id, response => response is { KnowsLeader: false, Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost });
-            if (member.Id != raft.Id && !isSound) throw Untrue(reported, $"has not heard that {member.Id} has no leader and no corruption");
+            if (member.Id != raft.Id && !isSound) throw Violation(reported, $"has not heard that {member.Id} has no leader and no corruption");
         }
     }
 
@@ -50,5 +50,5 @@ internal sealed class RecoveryNoticeChecker(RaftNode raft)
 
     private bool HasReported(NodeId member, Func<RecoveryNotice, bool> fits) => _responses.Exists(received => received.From == member && fits(received.Answer));
 
-    private ViolationException Untrue(RecoveryEvent reported, string why) => new($"REC {raft.Id} concludes {reported.Stage}, but {why}");
+    private ViolationException Violation(RecoveryEvent reported, string why) => new($"REC {raft.Id} concludes {reported.Stage}, but {why}");
 }

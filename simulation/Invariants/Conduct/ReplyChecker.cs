@@ -12,9 +12,9 @@ internal sealed class ReplyChecker(RaftNode raft, RaftOptions options, DiskWait 
     private readonly PendingObligations<(NodeId Peer, MessageKind Kind)> _owed = new();
 
     /// <summary>The response that was sent while the last frame was being processed. Some responses do not wait for the pass.</summary>
-    private (NodeId Peer, MessageKind Kind) _sentAtOnce;
+    private (NodeId Peer, MessageKind Kind) _sentImmediately;
 
-    public void BeforeFrame() => _sentAtOnce = default;
+    public void BeforeFrame() => _sentImmediately = default;
 
     /// <summary>Forgets the pending responses, because responses for a term that has ended are not sent.</summary>
     public void OnNewTerm() => _owed.Clear();
@@ -38,12 +38,12 @@ internal sealed class ReplyChecker(RaftNode raft, RaftOptions options, DiskWait 
             MessageKind.ForwardedCommand when !raft.IsLeader => MessageKind.ForwardedResult,
             _ => null,
         };
-        if (response is { } kind && _sentAtOnce != (received.From, kind)) _owed.Add((received.From, kind));
+        if (response is { } kind && _sentImmediately != (received.From, kind)) _owed.Add((received.From, kind));
     }
 
     public void OnSent(NodeId target, MessageKind kind)
     {
-        _sentAtOnce = (target, kind);
+        _sentImmediately = (target, kind);
         _owed.Remove((target, kind));
 
         // A response to an append, whether it accepts or rejects it, also echoes the leader's round.

@@ -36,9 +36,9 @@ internal sealed class ReportChecker(Node node)
             MembershipEvent members => OnMembers(members),
             MembersCommitted committed => !ReferenceEquals(_committed, _committed = committed.Membership),
             WitnessEvent { Stage: WitnessStage.ReliedOn } => _reliesOnWitness = true,
-            WitnessEvent { Stage: WitnessStage.Relieved } => Turn(ref _reliesOnWitness, false),
-            StateDiffers differs => Turn(ref _hasUnresolvedMismatch, true) && differs.Own != differs.Others,
-            StateConfirmed => Turn(ref _hasUnresolvedMismatch, false) || _raft.IsWitness || _raft.IsAbandoned,
+            WitnessEvent { Stage: WitnessStage.Relieved } => TrySet(ref _reliesOnWitness, false),
+            StateDiffers differs => TrySet(ref _hasUnresolvedMismatch, true) && differs.Own != differs.Others,
+            StateConfirmed => TrySet(ref _hasUnresolvedMismatch, false) || _raft.IsWitness || _raft.IsAbandoned,
             _ => true,
         };
         if (!isNews) throw new ViolationException($"TOLD {node.Id} reports {happened}, which does not follow from its earlier reports");
@@ -48,21 +48,21 @@ internal sealed class ReportChecker(Node node)
     {
         // Events that are raised at the end of a pass are reported in the next one, which follows immediately.
         if (_raft.Effects.Events.Count > 0) return;
-        Hold("its role, term and leader", _role, (_raft.Role, _raft.Term, _raft.Leader));
-        if (!ReferenceEquals(_members, _raft.Membership)) Hold("the members", _members.ToString(), _raft.Membership.ToString());
+        CheckEqual("its role, term and leader", _role, (_raft.Role, _raft.Term, _raft.Leader));
+        if (!ReferenceEquals(_members, _raft.Membership)) CheckEqual("the members", _members.ToString(), _raft.Membership.ToString());
         _members = _raft.Membership;
-        if (_raft.MembershipAt(_raft.CommitIndex) is { IsInitial: false } committed) Hold("the committed members", _committed, committed);
-        Hold("whether it is abandoned", _isAbandoned, _raft.IsAbandoned);
+        if (_raft.MembershipAt(_raft.CommitIndex) is { IsInitial: false } committed) CheckEqual("the committed members", _committed, committed);
+        CheckEqual("whether it is abandoned", _isAbandoned, _raft.IsAbandoned);
         if (_raft.IsAbandoned) return;
-        Hold("its standing", _standing, _raft.Standing);
-        if (!_raft.IsWitness) Hold("whether it has an unresolved digest mismatch", _hasUnresolvedMismatch, node.DoubtIndex > 0);
-        Hold("whether it relies on a witness", _reliesOnWitness, _raft.ReliesOnWitness);
+        CheckEqual("its standing", _standing, _raft.Standing);
+        if (!_raft.IsWitness) CheckEqual("whether it has an unresolved digest mismatch", _hasUnresolvedMismatch, node.DoubtIndex > 0);
+        CheckEqual("whether it relies on a witness", _reliesOnWitness, _raft.ReliesOnWitness);
         if (_raft.Recovery == RecoveryReason.Superseded) return;
-        Hold("whether it is recovering", _isRecovering, _raft.IsRecovering);
-        Hold("whether it has accepted a loss", _isLossAccepted, _raft.IsRecovering && _raft.Counts);
+        CheckEqual("whether it is recovering", _isRecovering, _raft.IsRecovering);
+        CheckEqual("whether it has accepted a loss", _isLossAccepted, _raft.IsRecovering && _raft.Counts);
     }
 
-    private static bool Turn(ref bool reported, bool to)
+    private static bool TrySet(ref bool reported, bool to)
     {
         bool isNews = reported != to;
         reported = to;
@@ -82,15 +82,15 @@ internal sealed class ReportChecker(Node node)
         switch (recovery.Stage)
         {
             case RecoveryStage.Began:
-                return Turn(ref _isRecovering, true) && recovery.Reason != RecoveryReason.None;
+                return TrySet(ref _isRecovering, true) && recovery.Reason != RecoveryReason.None;
             case RecoveryStage.Ended or RecoveryStage.Filled:
                 // At startup, a node that belongs to no cluster yet reports the end of a recovery that it never began.
                 _isLossAccepted = false;
-                return Turn(ref _isRecovering, false) || recovery.Reason == RecoveryReason.None;
+                return TrySet(ref _isRecovering, false) || recovery.Reason == RecoveryReason.None;
             case RecoveryStage.LossAccepted or RecoveryStage.LossOrdered:
-                return (Turn(ref _isLossAccepted, true) || recovery.Stage == RecoveryStage.LossOrdered) && _isRecovering && recovery.Required >= recovery.Last;
+                return (TrySet(ref _isLossAccepted, true) || recovery.Stage == RecoveryStage.LossOrdered) && _isRecovering && recovery.Required >= recovery.Last;
             case RecoveryStage.Abandoned:
-                return Turn(ref _isAbandoned, true);
+                return TrySet(ref _isAbandoned, true);
             default:
                 return _isRecovering || recovery.Reason == RecoveryReason.Superseded;
         }
@@ -118,7 +118,7 @@ internal sealed class ReportChecker(Node node)
         };
     }
 
-    private void Hold<T>(string what, T reported, T actual)
+    private void CheckEqual<T>(string what, T reported, T actual)
     {
         if (!EqualityComparer<T>.Default.Equals(reported, actual))
             throw new ViolationException($"TOLD {node.Id} has reported {reported} for {what}; the actual value is {actual}");

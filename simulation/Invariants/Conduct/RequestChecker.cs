@@ -12,11 +12,11 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
     private readonly Dictionary<ulong, (bool IsRead, TimeSpan Since, int Upsets, long Term, byte[]? Prefix)> _open = [];
 
     /// <summary>Counts the events that may fail pending requests: changes of role, term or leader, and rejections by the leader.</summary>
-    private int _upsets;
+    private int _disruptions;
 
     public bool IsStopping { get; set; }
 
-    public void OnDisruption() => _upsets++;
+    public void OnDisruption() => _disruptions++;
 
     /// <summary>
     /// Records a write, or a linearizable or lease read, that is about to be submitted. <paramref name="prefix"/> identifies the state machine that a write is
@@ -24,7 +24,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
     /// </summary>
     public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false, byte[]? prefix = null)
     {
-        _open[token] = (isRead, now, _upsets, _raft.Term, prefix);
+        _open[token] = (isRead, now, _disruptions, _raft.Term, prefix);
         if (isRead) reads.OnRead(token, mayUseLease);
     }
 
@@ -37,7 +37,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         if (!_open.Remove(token, out (bool IsRead, TimeSpan Since, int Upsets, long Term, byte[]? Prefix) request)) return;
 
         // A new term is reported only at the end of its pass, and a queued write may be rejected before that.
-        bool isUpset = request.Upsets != _upsets || request.Term != _raft.Term;
+        bool isUpset = request.Upsets != _disruptions || request.Term != _raft.Term;
         if (!isFailed || isUpset || now - request.Since >= options.ForwardTimeout || !CanServe(request.IsRead)) return;
 
         // The write may compare a value that is lost.

@@ -44,9 +44,9 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
     {
         var model = new PieceModel(piece);
         if (Read(model, section) != PieceForm.Sound || Restore(section, piece, out SnapshotDigest reported) is not { } applier)
-            throw Wrong(section, piece, "was written, but is malformed or rejected");
+            throw Violation(section, piece, "was written, but is malformed or rejected");
         if (section == SnapshotSection.Sessions && model.LastItem - sizeof(ulong) >= _options.PieceBytes)
-            throw Wrong(section, piece, "extends beyond its size");
+            throw Violation(section, piece, "extends beyond its size");
         Digests truth = DigestsOf(applier, default);
         CheckChain(section, piece, truth, ref random);
         for (int round = 0; round < Changes; round++)
@@ -55,13 +55,13 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
             PieceForm form = Read(new PieceModel(changed), section);
             if (form == PieceForm.Unusual || changed.AsSpan().SequenceEqual(piece)) continue;
             Applier? other = Restore(section, changed, out _);
-            if (other is null != (form == PieceForm.Malformed)) throw Wrong(section, changed, $"is {form}, but is {(other is null ? "rejected" : "accepted")}");
+            if (other is null != (form == PieceForm.Malformed)) throw Violation(section, changed, $"is {form}, but is {(other is null ? "rejected" : "accepted")}");
             if (other is null) continue;
             Digests digests = DigestsOf(other, default);
             if (digests.Whole == truth.Whole || (section == SnapshotSection.State && digests.Chain == truth.Chain))
-                throw Wrong(section, changed, "was changed, but has a digest of the original state");
+                throw Violation(section, changed, "was changed, but has a digest of the original state");
             if (round == 0 && Restore(section, changed, out _, reported) is not null)
-                throw Wrong(section, changed, "was changed, but is accepted with the digest of the original");
+                throw Violation(section, changed, "was changed, but is accepted with the digest of the original");
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
         return changed;
     }
 
-    private static ViolationException Wrong(SnapshotSection section, byte[] piece, string what) =>
+    private static ViolationException Violation(SnapshotSection section, byte[] piece, string what) =>
         new($"SNAP a piece of {section} {what}: {Convert.ToHexString(piece, 0, Math.Min(piece.Length, 100))}");
 
     /// <summary>
@@ -136,7 +136,7 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
         using SnapshotCapture capture = applier.Capture();
         bytes.ResetWrittenCount();
         bool isSame = piece.Length == 0 || (capture.WriteNext(bytes, out _) && bytes.WrittenSpan.SequenceEqual(piece));
-        return isSame ? applier : throw Wrong(section, piece, "is written again with different bytes");
+        return isSame ? applier : throw Violation(section, piece, "is written again with different bytes");
     }
 
     /// <summary>Returns the digests after applying one more entry, which changes no data.</summary>

@@ -70,10 +70,10 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
         (_asked, _written, _hasSkipped) = (default, default, false);
     }
 
-    private readonly record struct Sum(HardState? Vote, RecoveryReason? Recovery, long Committed, long Drop, long Cuts, long RestartsBehind, int Entries)
+    private readonly record struct Sum(HardState? Vote, RecoveryReason? Recovery, long Committed, long Drop, long Cuts, long RestartsAfter, int Entries)
     {
         public Sum With(PersistBatch batch) => new(
             batch.HardState ?? Vote, batch.Recovery ?? Recovery, Math.Max(Committed, batch.Committed), Math.Max(Drop, batch.DropBefore ?? 0),
-            Cuts + (batch.TruncateFrom ?? 0), RestartsBehind + batch.RestartsBehind, Entries + batch.EntryCount + batch.Fills.Count);
+            Cuts + (batch.TruncateFrom ?? 0), RestartsAfter + batch.RestartsBehind, Entries + batch.EntryCount + batch.Fills.Count);
     }
 }

@@ -35,7 +35,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
     /// <summary>Whether a rejected operation may have left a file, or bytes after the end of the log, that the log cannot remove immediately.</summary>
     private bool _mayHaveLeftovers;
 
-    private bool IsAtEase => !_hasRejected && disk.CapacityBytes == long.MaxValue;
+    private bool HasNoSpacePressure => !_hasRejected && disk.CapacityBytes == long.MaxValue;
 
     public void Before(in DiskOperation operation, bool isRejected)
     {
@@ -62,7 +62,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
         _copy?.OnWritten(write);
         if (write is { HardState: null, TruncateFrom: null, Recovery: null, EntryCount: 0, Fills.Count: 0 })
         {
-            if (write.DropBefore is not null && disk.IsLastUnsynced(".log") && IsAtEase)
+            if (write.DropBefore is not null && disk.IsLastUnsynced(".log") && HasNoSpacePressure)
                 throw new ViolationException($"DUR {node} has dropped the entries before {write.DropBefore}, but its log is not synced");
             return;
         }
@@ -100,17 +100,17 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
     public void OnSynced(bool isFinished)
     {
         if (isFinished) _copy?.OnFinished();
-        if (_copy is not null && VoteCopy.Read(disk) is { } stored) _copy.OnSynced(stored, _records is { } last ? AddressBehind(last) : null);
+        if (_copy is not null && VoteCopy.Read(disk) is { } stored) _copy.OnSynced(stored, _records is { } last ? AddressAfter(last) : null);
     }
 
-    public void OnSyncBegun() => _copy?.OnSyncBegun(_records is { } last ? AddressBehind(last) : null);
+    public void OnSyncBegun() => _copy?.OnSyncBegun(_records is { } last ? AddressAfter(last) : null);
 
     public void OnSyncEnded()
     {
         if (_copy is not null && VoteCopy.Read(disk) is { } stored) _copy.OnSyncEnded(stored);
     }
 
-    private static long AddressBehind(in DiskOperation write) =>
+    private static long AddressAfter(in DiskOperation write) =>
         (long.Parse(write.File.AsSpan(4, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture) << 32) + write.Offset + write.Length;
 
     private static bool IsNamed(string file, string suffix) => file.EndsWith(suffix, StringComparison.Ordinal);

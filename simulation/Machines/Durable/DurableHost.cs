@@ -23,7 +23,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     public MachineDisk Disk { get; set; } = new();
 
     /// <summary>Whether a replica has halted because of its files.</summary>
-    public static bool IsOfFiles(MachineFault? fault) => fault?.Cause.StartsWith(MachineFault.FilesCausePrefix, StringComparison.Ordinal) == true;
+    public static bool IsFileFault(MachineFault? fault) => fault?.Cause.StartsWith(MachineFault.FilesCausePrefix, StringComparison.Ordinal) == true;
 
     /// <summary>Called when the process starts, before its state machines are created.</summary>
     public void OnStarting()
@@ -41,11 +41,11 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     }
 
     /// <summary>Returns the durable form of a state machine with its directories, or the state machine itself if its release is not durable.</summary>
-    public (IStateMachine Machine, IStateDirectories? Directories) Wrap(StateMachineChecker books, IStateMachine machine)
+    public (IStateMachine Machine, IStateDirectories? Directories) Wrap(StateMachineChecker machineChecker, IStateMachine machine)
     {
-        if (books.DurableFrom == 0 || machine is not (CustomMachine custom and IVersionedStateMachine code) || code.Version < books.DurableFrom)
+        if (machineChecker.DurableFrom == 0 || machine is not (CustomMachine custom and IVersionedStateMachine code) || code.Version < machineChecker.DurableFrom)
             return (machine, null);
-        var durable = new DurableMachine(custom, Disk, books.DurableFrom)
+        var durable = new DurableMachine(custom, Disk, machineChecker.DurableFrom)
         {
             Opened = () => world.Contents.Add(Quantity.OpenedMachineFiles),
             MayFail = () => node.Node is { Machines.Set.IsIsolating: true },
@@ -53,7 +53,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         _machines.Add(durable);
         DeterministicRandom random = _streams.Of(Concern.MachineFiles, (_machines.Count * 100) + node.Position, node.IncarnationNumber);
         if (random.Chance(FaultChance())) durable.ArmFailure(ref random);
-        return (durable, Disk.Open(books.Name, new DeterministicRandom(random.NextUInt64())));
+        return (durable, Disk.Open(machineChecker.Name, new DeterministicRandom(random.NextUInt64())));
     }
 
     /// <summary>Cancels the write failures that have not happened yet.</summary>
@@ -84,7 +84,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     /// Returns true if a halted replica's last good state is in files that even an adoption cannot use. Either a fault was injected into them, or corruption
     /// has made the node fall back to an older checkpoint, whose directory or receipt has since been deleted.
     /// </summary>
-    public bool HasLostFiles(Replica replica) => IsOfFiles(replica.Fault) && replica.LastGoodState?.Header.Files is { } files
+    public bool HasLostFiles(Replica replica) => IsFileFault(replica.Fault) && replica.LastGoodState?.Header.Files is { } files
         && (Disk.Faulted.Contains(MachineDisk.NameOf(replica.Name, files.Directory)) || IsCheckpointOutdated(replica));
 
     /// <summary>Whether there is a directory that is not in use, and that no checkpoint has referenced.</summary>

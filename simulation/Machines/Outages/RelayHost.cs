@@ -25,7 +25,7 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
     private long _unappliedMax;
     private TimeSpan _ordersAt;
 
-    private StateMachineChecker Books => world.Machine!;
+    private StateMachineChecker MachineChecker => world.Machine!;
 
     /// <summary>Returns a node's main service and its partner, or null unless both are running.</summary>
     public static Replica[]? PairOf(SimulatedNode node) =>
@@ -43,16 +43,16 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
             (_term, _unappliedMax) = (running.Raft.Term, 0);
             if (tenure is null || _couriers.Length == 0)
                 _couriers = [new(own, partner, NeedsOutside: plan.Seed % 3 != 0), new(partner, own, NeedsOutside: plan.Seed % 3 != 1)];
-            Books.Backlog.OnNewLeader();
+            MachineChecker.Backlog.OnNewLeader();
         }
 
         long unapplied = running.Raft.Log.LastIndex - running.AppliedIndex;
-        if (unapplied > _unappliedMax) Books.Backlog.Allow(unapplied - _unappliedMax);
+        if (unapplied > _unappliedMax) MachineChecker.Backlog.Allow(unapplied - _unappliedMax);
         _unappliedMax = Math.Max(_unappliedMax, unapplied);
-        Books.Backlog.Check(pair.Sum(replica => replica.Code!.Service!.Published.Events.Bytes), [TallyOf(own), TallyOf(partner)]);
+        MachineChecker.Backlog.Check(pair.Sum(replica => replica.Code!.Service!.Published.Events.Bytes), [TallyOf(own), TallyOf(partner)]);
 
         if (tenure?.IsActive ?? true) Array.ForEach(_couriers, Run);
-        if (!Books.MayRunTimersAndCalls || world.Queue.Now < _ordersAt) return;
+        if (!MachineChecker.MayRunTimersAndCalls || world.Queue.Now < _ordersAt) return;
         _ordersAt = world.Queue.Now + _random.Between(TimeSpan.Zero, plan.Node.Raft.ElectionTimeoutMax);
         node.Submit(partner, CallText.Read(RelayService.OrderText));
     }
@@ -67,7 +67,7 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
         if (node.IsInProgress(courier.Delivery)) return;
         if (courier.Sent is { } sent && sent == courier.Cursor.Next() && TallyOf(courier.To).Taken >= ParcelIn(sent, courier.From).Number)
         {
-            if (courier.From.Name == MachineDefinition.Name) Books.Deliveries.OnHandled(RelayService.Courier, sent);
+            if (courier.From.Name == MachineDefinition.Name) MachineChecker.Deliveries.OnHandled(RelayService.Courier, sent);
             courier.Cursor.OnHandled();
             world.Contents.Add(Quantity.RelayedEvents);
             world.Floods.OnOtherCause();

@@ -18,7 +18,7 @@ internal sealed class AlarmModel(ServiceCodec codec)
         if (step.Command is AlarmService.Snooze && context.Version < 2)
             throw new InvalidOperationException($"a command of version 2 has entered the log under version {context.Version}");
         if (applied.AdminRequest is { } adminRequest) _failures.OnResolved(adminRequest.Index, step.Command!);
-        else if (applied.Kept is { IsTimer: false } result) _calls.OnResult(context.Time, context.Term, result, step.Command!, applied.Outside!);
+        else if (applied.Kept is { IsTimer: false } result) _calls.OnResult(context.Time, context.Term, result, step.Command!, applied.ExternalSystem!);
         if (applied.Kept is { } kept && step.Failure is not null && !(kept.IsTimer && step.Failure == ReferenceReplica.Halted) && context.Level >= FeatureLevel.Fifth)
             _failures.OnThrown(context.Index, kept, step.Command!);
 

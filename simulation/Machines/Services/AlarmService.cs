@@ -23,7 +23,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
 
     private static readonly ServiceCodec Codec = new(new AlarmService(version: 2));
 
-    private int _commandsToMishap;
+    private int _commandsUntilFault;
 
     private AlarmService(int version, MachineForms forms = default)
         : base(0, version)
@@ -101,7 +101,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     };
 
     /// <summary>Randomly arranges, in some processes, for one command to halt only this replica.</summary>
-    public void Arm(ref DeterministicRandom random) => _commandsToMishap = random.Chance(0.3) ? 1 + (int)random.Next(20) : 0;
+    public void Arm(ref DeterministicRandom random) => _commandsUntilFault = random.Chance(0.3) ? 1 + (int)random.Next(20) : 0;
 
     protected override long OnVersionRaised(long state, int previousVersion, ApplyContext context)
     {
@@ -169,7 +169,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     private long Call(long count, object command, Trouble trouble, ApplyContext context)
     {
         if (RequestOf(command) is { } request) context.Call<Receipt>(request.Matter.Key, request);
-        Suffer(trouble, count);
+        ThrowIfRequested(trouble, count);
         return count + 1;
     }
 
@@ -191,21 +191,21 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
             if (RequestOf(part.Ask) is { } request) context.Call<Receipt>(request.Matter.Key, request);
         }
 
-        Suffer(several.Trouble, count);
+        ThrowIfRequested(several.Trouble, count);
         return (count + 1, cancelled);
     }
 
     private (long, long) Set(long count, Alarm alarm, Trouble trouble, ApplyContext context)
     {
         Schedule(alarm, context);
-        Suffer(trouble, count);
+        ThrowIfRequested(trouble, count);
         return (count + 1, count);
     }
 
     private (long, long) Leave(long count, Note note, ApplyContext context)
     {
         context.Emit(new Noted(note.Token, context.NextRandom(1_000_000)));
-        Suffer(Trouble.None, count);
+        ThrowIfRequested(Trouble.None, count);
         return (count + 1, count);
     }
 
@@ -213,16 +213,16 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     {
         context.Emit(new Rang(alarm.Token, context.Time));
         if (alarm.Repeats > 0) Schedule(alarm with { Repeats = alarm.Repeats - 1 }, context);
-        Suffer(alarm.Trouble, count);
+        ThrowIfRequested(alarm.Trouble, count);
         return count + 1;
     }
 
     /// <summary>
     /// Throws the requested failure, if any. A service turns most exceptions into a reply, but one that indicates a broken installation halts it.
     /// </summary>
-    private void Suffer(Trouble trouble, long count)
+    private void ThrowIfRequested(Trouble trouble, long count)
     {
-        if (--_commandsToMishap == 0 || trouble == Trouble.Halts) throw new TypeLoadException("The alarm service is broken.");
+        if (--_commandsUntilFault == 0 || trouble == Trouble.Halts) throw new TypeLoadException("The alarm service is broken.");
         if (trouble == Trouble.Throws || (trouble == Trouble.ThrowsAtTimes && count % 2 == 1)) throw new InvalidOperationException("The alarm is refused.");
     }
 

@@ -63,17 +63,17 @@ internal sealed class AttemptChecker(long term)
     /// <param name="now">The current time.</param>
     public void OnAttempt(PendingCall call, PendingCalls pending, Func<PendingCall, bool> isOverdue, TimeSpan now)
     {
-        if (_givenUp.Contains(call.Id)) throw Wrong($"the call {call.Id.Key} is made by the leader that is giving it up");
-        if (_callsWithOutcome.Contains(call.Id)) throw Wrong($"the call {call.Id.Key} is made again by the leader that has its outcome");
+        if (_givenUp.Contains(call.Id)) throw Violation($"the call {call.Id.Key} is made by the leader that is giving it up");
+        if (_callsWithOutcome.Contains(call.Id)) throw Violation($"the call {call.Id.Key} is made again by the leader that has its outcome");
         _waiting.RemoveAll(waiting => pending.Find(waiting.Call.Id) is null);
         if (!_waiting.Exists(waiting => waiting.Call.Id == call.Id)) return;
         if (_waiting.Find(waiting => waiting.Call.Id == call.Id).DueAt is var dueAt && now < dueAt)
-            throw Wrong($"the call {call.Id.Key} is retried at {now}, before its pause ends at {dueAt}");
+            throw Violation($"the call {call.Id.Key} is retried at {now}, before its pause ends at {dueAt}");
         (string, bool) group = GroupOf(call);
         PendingCall longest = _waiting.Where(waiting => GroupOf(waiting.Call) == group && (waiting.Call.Id == call.Id || !isOverdue(waiting.Call)))
             .OrderBy(static waiting => (waiting.DueAt, waiting.Call.Id.Index)).ThenBy(static waiting => waiting.Call.Id.Key, StringComparer.Ordinal).First().Call;
         if (longest.Id == call.Id) _passedOver.Remove(group);
-        else if (!_passedOver.Add(group)) throw Wrong($"two retries in a row skip the call {longest.Id.Key}, which has been due longest");
+        else if (!_passedOver.Add(group)) throw Violation($"two retries in a row skip the call {longest.Id.Key}, which has been due longest");
         _waiting.RemoveAll(waiting => waiting.Call.Id == call.Id);
     }
 
@@ -88,18 +88,18 @@ internal sealed class AttemptChecker(long term)
         foreach ((PendingCall call, TimeSpan dueAt) in _waiting)
         {
             if (dueAt <= now && GroupOf(call) == (message, false) && needsRetry(call))
-                throw Wrong($"the call {call.Id.Key} is not retried although a slot is free, and its pause ended at {dueAt}");
+                throw Violation($"the call {call.Id.Key} is not retried although a slot is free, and its pause ended at {dueAt}");
         }
     }
 
     /// <summary>Checks a leader's proposal to time out a call.</summary>
     public void OnGivenUp(CallId id)
     {
-        if (_callsWithOutcome.Contains(id)) throw Wrong($"the call {id.Key} is given up by the leader that has its outcome");
+        if (_callsWithOutcome.Contains(id)) throw Violation($"the call {id.Key} is given up by the leader that has its outcome");
         _givenUp.Add(id);
     }
 
-    private static ViolationException Wrong(string what) => new($"OWN {what} (U12)");
+    private static ViolationException Violation(string what) => new($"OWN {what} (U12)");
 
     private (string Message, bool IsInherited) GroupOf(PendingCall call) => (call.Message, IsInherited(call));
 }

@@ -20,11 +20,11 @@ internal sealed class CallChecker
     public void OnResult(TimeSpan time, long term, KeptCommand result, object request, ExternalSystem outside)
     {
         if (!_pending.Remove(result.Key, out (CallId Id, TimeSpan MadeAt, long Term, object Request) call) || !call.Request.Equals(request))
-            throw Wrong($"the call {result.Key} gets a result although it has had one, or was never made");
+            throw Violation($"the call {result.Key} gets a result although it has had one, or was never made");
         if (result.Outcome == CallOutcome.Unknown && (request is not Question || (term == call.Term && time < call.MadeAt + CallTimeout)))
-            throw Wrong($"the call {result.Key} was made at {call.MadeAt}, but is given up early, at {time}");
+            throw Violation($"the call {result.Key} was made at {call.MadeAt}, but is given up early, at {time}");
         if (result.Outcome != CallOutcome.Unknown && !outside.HasGiven(call.Id, result.Outcome!.Value, result.Body.Span))
-            throw Wrong($"the call {result.Key} of entry {call.Id.Index} gets an outcome that the external system did not return for it");
+            throw Violation($"the call {result.Key} of entry {call.Id.Index} gets an outcome that the external system did not return for it");
     }
 
     /// <param name="context">The entry's context.</param>
@@ -35,12 +35,12 @@ internal sealed class CallChecker
         foreach (IRequest request in PartsOf(done).Select(RequestOf).OfType<IRequest>())
         {
             if (!_pending.TryAdd(request.Matter.Key, (new CallId(request.Matter.Key, context.Index, context.Origin), context.Time, context.Term, request)))
-                throw Wrong($"the call {request.Matter.Key} is made while one with that key is pending");
+                throw Violation($"the call {request.Matter.Key} is made while one with that key is pending");
         }
 
         if (!shown.OrderBy(id => id.Key, StringComparer.Ordinal).SequenceEqual(_pending.Values.Select(call => call.Id)))
-            throw Wrong($"the pending calls are [{string.Join(", ", shown)}], but should be [{string.Join(", ", _pending.Values.Select(call => call.Id))}]");
+            throw Violation($"the pending calls are [{string.Join(", ", shown)}], but should be [{string.Join(", ", _pending.Values.Select(call => call.Id))}]");
     }
 
-    private static ViolationException Wrong(string what) => new($"{what} (U12)");
+    private static ViolationException Violation(string what) => new($"{what} (U12)");
 }

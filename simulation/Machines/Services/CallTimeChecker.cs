@@ -23,15 +23,15 @@ internal readonly record struct CallTimeChecker(ServiceCore Service, long TermSt
     public void OnAttempt(PendingCall call)
     {
         if (TimeFor(call) - Rounding > LimitOf(call))
-            throw Wrong($"the call {call.Id.Key} is attempted at {TimeFor(call)}, although it had to end at {LimitOf(call)}");
+            throw Violation($"the call {call.Id.Key} is attempted at {TimeFor(call)}, although it had to end at {LimitOf(call)}");
     }
 
     /// <summary>Checks a leader's proposal to time out a call.</summary>
     public void OnGivenUp(CallId id)
     {
         if (Service.Applied.PendingCalls.Find(id) is not { } call) return;
-        if (!IsOverdue(call)) throw Wrong($"the call {id.Key} is given up at {TimeFor(call)}, although it has time until {LimitOf(call)}");
-        if (TypeOf(call)?.Queue?.Find(id)?.Outcome is not null) throw Wrong($"the call {id.Key} is given up by a node that holds its outcome");
+        if (!IsOverdue(call)) throw Violation($"the call {id.Key} is given up at {TimeFor(call)}, although it has time until {LimitOf(call)}");
+        if (TypeOf(call)?.Queue?.Find(id)?.Outcome is not null) throw Violation($"the call {id.Key} is given up by a node that holds its outcome");
     }
 
     /// <summary>Returns the call's timeout plus its grace period, or <see cref="TimeSpan.MaxValue"/> if it has no timeout.</summary>
@@ -44,7 +44,7 @@ internal readonly record struct CallTimeChecker(ServiceCore Service, long TermSt
     /// <summary>Returns the elapsed time at which the call must end at the latest.</summary>
     public TimeSpan LimitOf(PendingCall call) => ServiceTime.After(call.MadeAt.Elapsed, AllowedTimeOf(call));
 
-    private static ViolationException Wrong(string what) => new($"OWN {what} (U12)");
+    private static ViolationException Violation(string what) => new($"OWN {what} (U12)");
 
     /// <summary>Returns the leader's elapsed time. For a call of an earlier term, that includes the time which only the date has counted.</summary>
     private TimeSpan TimeFor(PendingCall call) =>

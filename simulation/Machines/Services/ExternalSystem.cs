@@ -33,7 +33,7 @@ internal sealed class ExternalSystem(MachineDefinition own)
         CallType newest = own.CreateOld is null ? type : (CallType)NewestMessages.Find(type.Name)!;
         if (!_first.TryGetValue((type.Name, call.Id.Key), out ServiceCommand.EndCall? end))
         {
-            end = CarryOut(responder, newest, call, dice);
+            end = Execute(responder, newest, call, dice);
             if (responder.KnowsKeys) _first = _first.Add((type.Name, call.Id.Key), end);
         }
 
@@ -50,7 +50,7 @@ internal sealed class ExternalSystem(MachineDefinition own)
 
     public bool HasGiven(CallId id, CallOutcome outcome, ReadOnlySpan<byte> body) => _given.Contains((id, outcome, Encoding.UTF8.GetString(body)));
 
-    private ServiceCommand.EndCall CarryOut(CallResponder responder, CallType type, PendingCall call, Dice dice)
+    private ServiceCommand.EndCall Execute(CallResponder responder, CallType type, PendingCall call, Dice dice)
     {
         try
         {

@@ -17,7 +17,7 @@ internal sealed class FailureChecker
     public void OnResolved(long index, object command)
     {
         if (_kept.RemoveAll(kept => kept.Index == index && kept.Command.Equals(command)) == 0)
-            throw Wrong($"an admin request resolves {command} of entry {index}, which is not kept as a failed command");
+            throw Violation($"an admin request resolves {command} of entry {index}, which is not kept as a failed command");
     }
 
     public void OnThrown(long index, KeptCommand thrown, object command)
@@ -40,9 +40,9 @@ internal sealed class FailureChecker
 
         long[] indexes = [.. shown.Failed.Select(failed => failed.Index)], expected = [.. _kept.Select(kept => kept.Index)];
         if (!indexes.SequenceEqual(expected))
-            throw Wrong($"the failed entries are [{string.Join(' ', indexes)}], but should be [{string.Join(' ', expected)}]");
-        if (shown.DroppedTimers != _dropped) throw Wrong($"{shown.DroppedTimers} failed timers are counted as dropped, but {_dropped} were dropped");
+            throw Violation($"the failed entries are [{string.Join(' ', indexes)}], but should be [{string.Join(' ', expected)}]");
+        if (shown.DroppedTimers != _dropped) throw Violation($"{shown.DroppedTimers} failed timers are counted as dropped, but {_dropped} were dropped");
     }
 
-    private static ViolationException Wrong(string what) => new($"{what} (U13)");
+    private static ViolationException Violation(string what) => new($"{what} (U13)");
 }

@@ -31,8 +31,8 @@ internal static class ServiceLivenessChecker
     /// <returns>A description of what was left undone, or an empty string if there is nothing.</returns>
     public static string FindUndone(SimulatedWorld world, TimeSpan timeout)
     {
-        if (world.Machine is not { } books) return "";
-        books.MayRunTimersAndCalls = true;
+        if (world.Machine is not { } machineChecker) return "";
+        machineChecker.MayRunTimersAndCalls = true;
         if (BacklogDrainChecker.FindBacklog(world, timeout) is { Length: > 0 } backlog) return backlog;
         for (int turn = 0; turn < Turns; turn++)
         {
@@ -41,7 +41,7 @@ internal static class ServiceLivenessChecker
             if (FindLateTimer(world, timeout) is { Length: > 0 } late) return late;
         }
 
-        books.MayRunTimersAndCalls = false;
+        machineChecker.MayRunTimersAndCalls = false;
 
         // The last parcels cause further parcels in response.
         for (int turn = 0; turn < Turns; turn++)
@@ -49,10 +49,10 @@ internal static class ServiceLivenessChecker
             if (BacklogDrainChecker.FindBacklog(world, timeout) is { Length: > 0 } rest) return rest;
         }
 
-        while (books.Deliveries.FindBehind(books.EventsOf(world.States)) is { } handler)
+        while (machineChecker.Deliveries.FindBehind(machineChecker.EventsOf(world.States)) is { } handler)
         {
-            int handled = books.Deliveries.HandledCount;
-            if (!world.RunUntil(world.Queue.Now + timeout + HandlerPause, () => books.Deliveries.HandledCount > handled))
+            int handled = machineChecker.Deliveries.HandledCount;
+            if (!world.RunUntil(world.Queue.Now + timeout + HandlerPause, () => machineChecker.Deliveries.HandledCount > handled))
                 return $"LIVE a handler does not get its events (U11): {handler}: {Phases.Describe(world)}";
         }
 
@@ -63,11 +63,11 @@ internal static class ServiceLivenessChecker
     /// <returns>A description of a call that does not end, or an empty string if all have ended.</returns>
     public static string FindEndlessCall(SimulatedWorld world, TimeSpan timeout)
     {
-        StateMachineChecker books = world.Machine!;
-        List<PendingCall> calls = [.. books.Data.PendingCalls.All];
+        StateMachineChecker machineChecker = world.Machine!;
+        List<PendingCall> calls = [.. machineChecker.Data.PendingCalls.All];
         while (calls.Count > 0)
         {
-            bool HasEnded(PendingCall call) => books.Data.PendingCalls.Find(call.Id) is null || AwaitsUpdate(world, call);
+            bool HasEnded(PendingCall call) => machineChecker.Data.PendingCalls.Find(call.Id) is null || AwaitsUpdate(world, call);
             if (!world.RunUntil(world.Queue.Now + timeout + HandlerPause, () => calls.RemoveAll(HasEnded) > 0))
                 return $"LIVE a call does not end (U12): {calls[0].Message} {calls[0].Id.Key} of entry {calls[0].Id.Index}: {Phases.Describe(world)}";
         }
@@ -93,12 +93,12 @@ internal static class ServiceLivenessChecker
     /// </summary>
     private static string FindLateTimer(SimulatedWorld world, TimeSpan timeout)
     {
-        StateMachineChecker books = world.Machine!;
+        StateMachineChecker machineChecker = world.Machine!;
         ServiceTime time = TimeOf(world);
-        while (books.Data.Timers.NextAt(time) is { } timer && timer.IsDueAt(time))
+        while (machineChecker.Data.Timers.NextAt(time) is { } timer && timer.IsDueAt(time))
         {
-            int handled = books.Deliveries.HandledCount;
-            bool HasMoved() => !ReferenceEquals(books.Data.Timers.Find(timer.Key), timer) || books.Deliveries.HandledCount > handled || !timer.IsDueAt(TimeOf(world));
+            int handled = machineChecker.Deliveries.HandledCount;
+            bool HasMoved() => !ReferenceEquals(machineChecker.Data.Timers.Find(timer.Key), timer) || machineChecker.Deliveries.HandledCount > handled || !timer.IsDueAt(TimeOf(world));
             if (!world.RunUntil(world.Queue.Now + timeout + HandlerPause, HasMoved))
                 return $"LIVE a timer does not fire (U10): {timer.Key} was due at {timer.Due}, and it is {time}: {Phases.Describe(world)}";
             time = time with { DateMs = Math.Min(time.DateMs, TimeOf(world).DateMs) };
@@ -112,10 +112,10 @@ internal static class ServiceLivenessChecker
     /// </summary>
     private static ServiceTime TimeOf(SimulatedWorld world)
     {
-        StateMachineChecker books = world.Machine!;
-        if (books.Data.Timers.Dated.Count == 0 || world.LeaderOr(-1) is not (>= 0 and var position)) return new(books.Time, DateMs: 0);
+        StateMachineChecker machineChecker = world.Machine!;
+        if (machineChecker.Data.Timers.Dated.Count == 0 || world.LeaderOr(-1) is not (>= 0 and var position)) return new(machineChecker.Time, DateMs: 0);
         SimulatedNode leader = world.Nodes[position];
-        return leader.Node!.ServiceTimeAt(leader.Now).Add(books.Clock.SkippedBefore(leader.Node.AppliedIndex + 1)) with { Elapsed = books.Time };
+        return leader.Node!.ServiceTimeAt(leader.Now).Add(machineChecker.Clock.SkippedBefore(leader.Node.AppliedIndex + 1)) with { Elapsed = machineChecker.Time };
     }
 
     /// <summary>
@@ -123,9 +123,9 @@ internal static class ServiceLivenessChecker
     /// </summary>
     private static void SkipToLastTimer(SimulatedWorld world, int turn, TimeSpan timeout)
     {
-        StateMachineChecker books = world.Machine!;
+        StateMachineChecker machineChecker = world.Machine!;
         ServiceTime now = TimeOf(world);
-        TimeSpan skip = books.Data.Timers.InOrderAt(now).Select(timer => timer.LeftAt(now)).LastOrDefault(left => left <= books.Own.TimeSkipMax);
+        TimeSpan skip = machineChecker.Data.Timers.InOrderAt(now).Select(timer => timer.LeftAt(now)).LastOrDefault(left => left <= machineChecker.Own.TimeSkipMax);
         if (world.Clients is not [var client, ..] || skip <= TimeSpan.Zero) return;
         client.Begin(new OperationStep(client.Index, FirstOperation + turn, ClientFunction.Add, WorkloadPlan.CounterOf(0)) { TimeSkip = skip });
         world.RunUntil(world.Queue.Now + timeout, () => !client.IsBusy);

@@ -79,7 +79,7 @@ internal sealed class SimulatedCaller
     {
         if (_tenure is { IsActive: false }) _attempts.ForEach(Cancel);
         _attempts.RemoveAll(Advance);
-        if (_copy is { } copy && Befalls(RepeatChance / 10))
+        if (_copy is { } copy && ShouldInject(RepeatChance / 10))
         {
             _copy = null;
             _node.Submit(_node.OwnReplica!, copy);
@@ -113,7 +113,7 @@ internal sealed class SimulatedCaller
         return running.Length < _concurrency && (retries.Length < retriesMax || (retriesMax > 1 && retries.All(tried => _checker.IsInherited(tried.Call))));
     }
 
-    private bool Befalls(double chance) => !_world.IsSettled && _random.Chance(chance);
+    private bool ShouldInject(double chance) => !_world.IsSettled && _random.Chance(chance);
 
     private void BeginTenure()
     {
@@ -152,8 +152,8 @@ internal sealed class SimulatedCaller
         times.OnAttempt(tried.Call);
         Ages.OnAttempt(tried.Call, times.AllowedTimeOf(tried.Call));
         _checker.OnAttempt(tried.Call, _service.Published.PendingCalls, times.IsOverdue, Now);
-        TimeSpan endsAt = Now + _random.Between(TimeSpan.Zero, Befalls(SlowChance) ? _timeout * 8 : _timeout / 4);
-        var attempt = new Attempt(type, type.Queue!, _checker, tried) { EndsAt = endsAt, Arrives = !_outage.IsOn(_world) && !Befalls(LossChance), Returns = !Befalls(LossChance) };
+        TimeSpan endsAt = Now + _random.Between(TimeSpan.Zero, ShouldInject(SlowChance) ? _timeout * 8 : _timeout / 4);
+        var attempt = new Attempt(type, type.Queue!, _checker, tried) { EndsAt = endsAt, Arrives = !_outage.IsOn(_world) && !ShouldInject(LossChance), Returns = !ShouldInject(LossChance) };
         _attempts.Add(attempt);
         if (attempt.Arrives && _random.Chance(0.7)) Ask(attempt);
     }
@@ -168,18 +168,18 @@ internal sealed class SimulatedCaller
 
     private void Ask(Attempt attempt)
     {
-        attempt.End = _world.Machine!.Outside.Ask(_service, attempt.Type, attempt.Tried.Call, new Dice(_random.NextUInt64()));
+        attempt.End = _world.Machine!.ExternalSystem.Ask(_service, attempt.Type, attempt.Tried.Call, new Dice(_random.NextUInt64()));
         _world.OnMoment(_node, Moment.Call);
     }
 
     /// <returns>True if the attempt has finished.</returns>
-    private bool Advance(Attempt attempt) => attempt.Tried.Stage == CallStage.Asking ? AwaitOutside(attempt) : AwaitLog(attempt);
+    private bool Advance(Attempt attempt) => attempt.Tried.Stage == CallStage.Asking ? AwaitExternalSystem(attempt) : AwaitLog(attempt);
 
-    private bool AwaitOutside(Attempt attempt)
+    private bool AwaitExternalSystem(Attempt attempt)
     {
         (CallQueue queue, TriedCall tried) = (attempt.Queue, attempt.Tried);
         if (Now < attempt.EndsAt && !_world.IsSettled) return false;
-        if (attempt.Arrives && (attempt.End is null || Befalls(RepeatChance))) Ask(attempt);
+        if (attempt.Arrives && (attempt.End is null || ShouldInject(RepeatChance))) Ask(attempt);
         if (attempt.Arrives && attempt.Returns)
         {
             _callsWithOutcome.Add(tried.Call.Id);
@@ -213,7 +213,7 @@ internal sealed class SimulatedCaller
         if (!queue.IsPending(tried))
         {
             queue.OnEnded(tried);
-            if (Befalls(RepeatChance)) _copy = tried.Outcome;
+            if (ShouldInject(RepeatChance)) _copy = tried.Outcome;
             return true;
         }
 

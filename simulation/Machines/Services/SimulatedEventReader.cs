@@ -26,18 +26,18 @@ internal sealed class SimulatedEventReader
         switch (page.Status)
         {
             case EventPageStatus.Ok when !isOnBranch:
-                throw Wrong("is not notified that its last event belongs to another history");
+                throw Violation("is not notified that its last event belongs to another history");
             case EventPageStatus.Ok:
                 IEnumerable<StoredEvent> owed = history.All.Take((int)page.Next.Number).Skip((int)Position.Number).Where(stored => IsVisible(stored.Name));
                 if (page.Next.Number < Position.Number || !page.Events.All(history.Has) || !owed.Select(NumberOf).SequenceEqual(page.Events.Select(NumberOf)))
-                    throw Wrong($"gets the events [{string.Join(' ', page.Events.Select(NumberOf))}] and continues after {page.Next}, which is a gap or a duplicate");
+                    throw Violation($"gets the events [{string.Join(' ', page.Events.Select(NumberOf))}] and continues after {page.Next}, which is a gap or a duplicate");
                 if (page.Next.Number == Position.Number && page.Newest.Number > Position.Number)
-                    throw Wrong($"makes no progress, although event {page.Newest} exists");
+                    throw Violation($"makes no progress, although event {page.Newest} exists");
                 break;
             case EventPageStatus.Lost when page.Next.Number <= Position.Number:
-                throw Wrong("is notified of lost events, but has missed none");
+                throw Violation("is notified of lost events, but has missed none");
             case EventPageStatus.OtherHistory when isOnBranch && history.All[(int)Position.Number - 1].Position == Position:
-                throw Wrong("is notified of another history, but is on this one");
+                throw Violation("is notified of another history, but is on this one");
             case EventPageStatus.Future:
                 // The node is behind, or its history is shorter. The reader tries another one.
                 return;
@@ -49,5 +49,5 @@ internal sealed class SimulatedEventReader
 
     private static long NumberOf(StoredEvent stored) => stored.Position.Number;
 
-    private ViolationException Wrong(string what) => new($"OWN a reader that is at {Position} {what} (U11)");
+    private ViolationException Violation(string what) => new($"OWN a reader that is at {Position} {what} (U11)");
 }

@@ -33,7 +33,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
     /// <summary>The operator's last admin request, which may be sent again.</summary>
     private ServiceCommand.Resolve? _lastResolve;
 
-    private StateMachineChecker Books => world.Machine!;
+    private StateMachineChecker MachineChecker => world.Machine!;
 
     /// <summary>Runs the application. Call it before each pass of the node.</summary>
     public void Run()
@@ -70,15 +70,15 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
 
     private void ServeReader()
     {
-        EventPage page = service.Published.Events.Read(Books.Reader.Position, SimulatedEventReader.IsVisible, bytesMax: 1 + (int)_random.Next(1_000));
-        Books.Reader.OnPage(page, Books.EventsOf(node.Branch));
+        EventPage page = service.Published.Events.Read(MachineChecker.Reader.Position, SimulatedEventReader.IsVisible, bytesMax: 1 + (int)_random.Next(1_000));
+        MachineChecker.Reader.OnPage(page, MachineChecker.EventsOf(node.Branch));
         if (page.Events.Count > 0) world.Contents.Add(Quantity.EventPages);
     }
 
     private void Begin(Handler handler)
     {
         if (handler.Cursor.Next() is not { } next || node.Now < handler.Cursor.RetryAt) return;
-        Books.Deliveries.OnGiven(handler.Id, next, Books.EventsOf(node.Branch));
+        MachineChecker.Deliveries.OnGiven(handler.Id, next, MachineChecker.EventsOf(node.Branch));
         handler.Given = next;
     }
 
@@ -99,7 +99,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
             return;
         }
 
-        Books.Deliveries.OnHandled(handler.Id, given);
+        MachineChecker.Deliveries.OnHandled(handler.Id, given);
         handler.Cursor.OnHandled();
         world.Contents.Add(Quantity.HandledEvents);
     }

@@ -21,8 +21,8 @@ internal sealed class TimerChecker
         if (firedKey is not null)
         {
             if (!_pending.Remove(firedKey, out ScheduledTimer? timer) || !timer.Command.Equals(step.Command))
-                throw Wrong($"the timer {firedKey} fires although it has fired, was replaced or was cancelled");
-            if (time.Elapsed < timer.Due || time.DateMs < timer.DateMs) throw Wrong($"the timer {firedKey} fires early, at {time}: {timer}");
+                throw Violation($"the timer {firedKey} fires although it has fired, was replaced or was cancelled");
+            if (time.Elapsed < timer.Due || time.DateMs < timer.DateMs) throw Violation($"the timer {firedKey} fires early, at {time}: {timer}");
         }
 
         object? done = step.Failure is null ? step.Command : null;
@@ -36,13 +36,13 @@ internal sealed class TimerChecker
         }
 
         if (done is Cancel ? !Equals(step.Reply, cancelled > 0) : done is Several && !Equals(step.Reply, cancelled))
-            throw Wrong($"cancelling the timers of {done} returns {step.Reply}, but {cancelled} were pending");
+            throw Violation($"cancelling the timers of {done} returns {step.Reply}, but {cancelled} were pending");
 
         if (shown.Count != _pending.Count || shown.Any(timer => (timer.DateMs == 0 ? timer : timer with { Due = default }) != _pending.GetValueOrDefault(timer.Key)))
-            throw Wrong($"the pending timers are [{string.Join(", ", shown)}], but should be [{string.Join(", ", _pending.Values.OrderBy(timer => timer.Due))}]");
+            throw Violation($"the pending timers are [{string.Join(", ", shown)}], but should be [{string.Join(", ", _pending.Values.OrderBy(timer => timer.Due))}]");
     }
 
-    private static ViolationException Wrong(string what) => new($"{what} (U10)");
+    private static ViolationException Violation(string what) => new($"{what} (U10)");
 
     private void Set(Alarm alarm, ServiceTime time) => _pending[alarm.Key] = alarm.IsDated
         ? new ScheduledTimer(alarm.Key, Due: default, alarm) { DateMs = time.DateMs + alarm.DelayMs }

@@ -16,11 +16,11 @@ internal static class EchoGenerator
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Echoing);
         if (plan.NodeCount < 3) return plan;
         bool comesToLeaders = random.Chance(ShareOfLeaders);
-        if (random.Chance(ShareOfOthers)) plan = ComesToOthers(plan, ref random);
-        return comesToLeaders ? ComesToLeaders(plan, ref random) : plan;
+        if (random.Chance(ShareOfOthers)) plan = WithEchoesToOthers(plan, ref random);
+        return comesToLeaders ? WithEchoesToLeaders(plan, ref random) : plan;
     }
 
-    private static RunPlan ComesToOthers(RunPlan plan, ref DeterministicRandom random) => plan with
+    private static RunPlan WithEchoesToOthers(RunPlan plan, ref DeterministicRandom random) => plan with
     {
         Faults = plan.Faults
             .With(Moment.Lacking, random.NextDouble())
@@ -33,7 +33,7 @@ internal static class EchoGenerator
     /// Makes a re-elected leader receive the messages from its previous leadership term, after other leaders have put different entries into the logs. To get
     /// there, leaders change constantly, and entries are sent one or two at a time.
     /// </summary>
-    private static RunPlan ComesToLeaders(RunPlan plan, ref DeterministicRandom random)
+    private static RunPlan WithEchoesToLeaders(RunPlan plan, ref DeterministicRandom random)
     {
         if (random.Chance(0.6)) plan = plan with { NodeCount = 5, Aftermath = plan.NodeCount == 5 ? plan.Aftermath : new Aftermath[5] };
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;

@@ -12,7 +12,7 @@ internal static class MembershipGenerator
     /// The fraction of the remaining runs that get membership changes although none were selected at first. It applies only to runs that lose little by the
     /// addition.
     /// </summary>
-    private const double Besides = 0.6;
+    private const double ExtraShare = 0.6;
 
     /// <summary>The fraction of runs with spare nodes in which the spares join by themselves.</summary>
     private const double Joining = 0.5;
@@ -42,7 +42,7 @@ internal static class MembershipGenerator
         }
 
         bool losesLittle = plan.Disk.Flush is null && plan.Faults.WeightOf(FaultKind.BitRot) == 0 && plan.Aftermath.All(left => left == Aftermath.Whole);
-        return losesLittle && more.Chance(Besides) ? Harder(Change(plan, changes: true, wipes: false, ref more), ref more) : plan;
+        return losesLittle && more.Chance(ExtraShare) ? Harder(Change(plan, changes: true, wipes: false, ref more), ref more) : plan;
     }
 
     private static RunPlan Change(RunPlan plan, bool changes, bool wipes, ref DeterministicRandom random)

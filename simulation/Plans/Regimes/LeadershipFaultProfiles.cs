@@ -103,7 +103,7 @@ internal static class LeadershipFaultProfiles
                 DelayMax = timeout * (random.Chance(0.6) ? 0.01 : 0.01 + (0.39 * random.NextDouble())),
                 Loss = random.Chance(0.5) ? 0 : 0.05,
                 BytesPerSecond = 0,
-                Harried = random.Chance(0.7) ? HarriedInElections(moves, ref random) : null,
+                Harried = random.Chance(0.7) ? TargetedKindInElections(moves, ref random) : null,
             },
             Disk = plan.Disk with { LatencyMax = timeout * 0.01, Stall = 0 },
             Clocks = new ClockPlan { Drift = random.Chance(0.8) ? RaftOptions.ClockDriftMax : 0, IsBounded = true, IsAtBounds = true },
@@ -143,7 +143,7 @@ internal static class LeadershipFaultProfiles
         };
     }
 
-    private static MessageKind HarriedInElections(bool moves, ref DeterministicRandom random) => random.Next(moves ? 10 : 4) switch
+    private static MessageKind TargetedKindInElections(bool moves, ref DeterministicRandom random) => random.Next(moves ? 10 : 4) switch
     {
         0 => MessageKind.PreVoteResponse,
         1 => MessageKind.VoteRequest,

@@ -101,7 +101,7 @@ internal static class Swarm
             PendingReadsMax = random.Chance(0.2) ? 3 : 1000,
             ForwardTimeout = electionMin * 2,
             Archive = PlainPlan.Archive,
-            ApplyEntriesMax = MoreOftenFew((int)random.Between(1, 64)),
+            ApplyEntriesMax = SkewTowardSmall((int)random.Between(1, 64)),
         };
     }
 
@@ -129,5 +129,5 @@ internal static class Swarm
     /// Maps a number from 1 to 64 to the same range, skewed toward small values. About a quarter of the results are at most 4, so that passes end before
     /// everything is applied.
     /// </summary>
-    private static int MoreOftenFew(int number) => 1 + (number * number / 65);
+    private static int SkewTowardSmall(int number) => 1 + (number * number / 65);
 }

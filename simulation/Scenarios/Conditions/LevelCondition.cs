@@ -9,10 +9,10 @@ internal sealed record LevelCondition(string Text, int Node, FeatureLevel Level)
     /// Whether the expected level is above that of the old nodes. A scenario file from an earlier release then means the level that an upgrade reaches, so the
     /// newest level also satisfies the condition.
     /// </summary>
-    public bool IsOfNewPrograms { get; init; }
+    public bool IsOfNewRelease { get; init; }
 
     public override bool Holds(Scene scene) =>
-        scene.World.Nodes[Node].Node?.Raft.Membership.Level is { } level && (level == Level || (IsOfNewPrograms && level == FeatureLevel.Newest));
+        scene.World.Nodes[Node].Node?.Raft.Membership.Level is { } level && (level == Level || (IsOfNewRelease && level == FeatureLevel.Newest));
 
     public override string Actual(Scene scene) => scene.World.Nodes[Node].Node is { } node ? $"it is {node.Raft.Membership.Level}" : "the node is down";
 }

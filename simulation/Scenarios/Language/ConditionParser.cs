@@ -19,7 +19,7 @@ internal sealed class ConditionParser(RunPlan plan)
         string joint = words.Peek;
         if (joint is not ("and" or "or")) return parts[0];
         while (words.Skip(joint)) parts.Add(ReadOne(words));
-        if (words.Peek is "and" or "or") throw words.Wrong("a line cannot have both 'and' and 'or'; write two lines, or remove one");
+        if (words.Peek is "and" or "or") throw words.SyntaxError("a line cannot have both 'and' and 'or'; write two lines, or remove one");
         string text = string.Join($" {joint} ", parts.Select(part => part.Text));
         return joint == "and" ? new AllCondition(text, parts) : new AnyCondition(text, parts);
     }
@@ -67,7 +67,7 @@ internal sealed class ConditionParser(RunPlan plan)
     {
         string word = words.Next("the outcome of the client's operation");
         if (word == "done") return new DoneCondition($"{name} done", client);
-        if (!Outcomes.TryRead(word, out HistoryEventType type)) throw words.Wrong($"'{word}' is not an outcome; expected ok, failed, unknown, busy or done");
+        if (!Outcomes.TryRead(word, out HistoryEventType type)) throw words.SyntaxError($"'{word}' is not an outcome; expected ok, failed, unknown, busy or done");
         string? value = type != HistoryEventType.Ok || IsOver(words) ? null : words.Next("a value");
         return new OutcomeCondition($"{name} {word}{(value is null ? "" : $" {value}")}", client, type, value);
     }
@@ -92,14 +92,14 @@ internal sealed class ConditionParser(RunPlan plan)
                 return node => new OutdatedCondition($"{Name(node)} outdated", node);
             case "level":
                 FeatureLevel level = StepParser.ReadLevel(words);
-                return node => new LevelCondition($"{Name(node)} level {level}", node, level) { IsOfNewPrograms = level > plan.OldLevel };
+                return node => new LevelCondition($"{Name(node)} level {level}", node, level) { IsOfNewRelease = level > plan.OldLevel };
             case "members":
                 return ReadMembers(words);
             case "is":
                 string role = words.Next("a role");
                 return Enum.TryParse(role, ignoreCase: true, out Role found)
                     ? node => new RoleCondition($"{Name(node)} is {role}", node, found)
-                    : throw words.Wrong($"'{role}' is not a role; expected one of {string.Join(", ", Enum.GetNames<Role>())}");
+                    : throw words.SyntaxError($"'{role}' is not a role; expected one of {string.Join(", ", Enum.GetNames<Role>())}");
             case "has":
                 words.Expect("lease");
                 return node => new LeaseCondition($"{Name(node)} has lease", node);
@@ -115,7 +115,7 @@ internal sealed class ConditionParser(RunPlan plan)
 
         if (!Enum.TryParse(word, ignoreCase: true, out CheckedNumber number))
         {
-            throw words.Wrong(
+            throw words.SyntaxError(
                 $"'{word}' is not a node condition; expected leads, down, is, replaced, older-image, outdated, level, members, has lease, log, "
                 + "holds, term, commit, applied, last, durable, first, snapshot, refused or missing");
         }
@@ -131,7 +131,7 @@ internal sealed class ConditionParser(RunPlan plan)
         bool reads = TermRuns.TryRead(runs, out List<long> terms) && runs.Count > 0;
         return reads
             ? node => new LogCondition($"{Name(node)} log {string.Join(' ', runs)}", node, terms)
-            : throw words.Wrong($"a log is written as terms and runs of terms, such as 1x3 4 4 5, or 'empty'; it has at most {TermRuns.EntriesMax} entries");
+            : throw words.SyntaxError($"a log is written as terms and runs of terms, such as 1x3 4 4 5, or 'empty'; it has at most {TermRuns.EntriesMax} entries");
     }
 
     /// <summary>Parses a membership, which is written like a configuration: n1 n2 (n3), with + or - in front of nodes that are joining or leaving.</summary>
@@ -142,7 +142,7 @@ internal sealed class ConditionParser(RunPlan plan)
         string text = string.Join(' ', members);
         return text.Length > 0
             ? node => new MembersCondition($"{Name(node)} members {text}", node, text)
-            : throw words.Wrong("members are written as n1 n2 (n3), learners in parentheses, with + or - in front of nodes that join or leave");
+            : throw words.SyntaxError("members are written as n1 n2 (n3), learners in parentheses, with + or - in front of nodes that join or leave");
     }
 
     private static Bound ReadBound(Words words)

@@ -47,7 +47,7 @@ internal static class FrameText
         Link link = words.Link(plan, words.Next("a link"));
         MessageKind kind = words.Kind();
         if (!Fields.TryGetValue(kind, out string[]? fields))
-            throw words.Wrong($"{kind} is not a message between nodes; expected one of {string.Join(", ", Fields.Keys)}");
+            throw words.SyntaxError($"{kind} is not a message between nodes; expected one of {string.Join(", ", Fields.Keys)}");
         var numbers = new Dictionary<string, long>(StringComparer.Ordinal);
         var step = new SendStep(link.To, link.From, kind) { Numbers = numbers };
         if (fields[0] == "term") numbers["term"] = words.Expect("term").Number("term", 0, long.MaxValue);
@@ -55,8 +55,8 @@ internal static class FrameText
         while (!words.AtEnd)
         {
             string name = words.Next("a field");
-            if (!fields.Contains(name)) throw words.Wrong($"'{name}' is not a field of {kind}; its fields are {string.Join(", ", fields)}");
-            if (!given.Add(name)) throw words.Wrong($"'{name}' is specified twice; remove one");
+            if (!fields.Contains(name)) throw words.SyntaxError($"'{name}' is not a field of {kind}; its fields are {string.Join(", ", fields)}");
+            if (!given.Add(name)) throw words.SyntaxError($"'{name}' is specified twice; remove one");
             if (name == "entries") step = step with { Entries = ReadEntries(words) };
             else if (name == "anchor") step = step with { Anchor = ReadPosition(words) };
             else if (IsPosition(name)) step = step with { Position = ReadPosition(words) };
@@ -101,12 +101,12 @@ internal static class FrameText
         if (NamesOf(name) is not { } names) return words.Number(name, 0, name == "zeros" ? 1 << 20 : long.MaxValue);
         return Array.Find(Enum.GetNames(names), words.Skip) is { } found
             ? Convert.ToInt64(Enum.Parse(names, found), CultureInfo.InvariantCulture)
-            : throw words.Wrong($"'{words.Peek}' is not one of {string.Join(", ", Enum.GetNames(names))}");
+            : throw words.SyntaxError($"'{words.Peek}' is not one of {string.Join(", ", Enum.GetNames(names))}");
     }
 
     private static List<long> ReadEntries(Words words) => TermRuns.TryRead(words.Rest(), out List<long> terms)
         ? terms
-        : throw words.Wrong($"entries come last, and are written as terms and runs of terms, such as 1x3 4 4 5; at most {TermRuns.EntriesMax} of them");
+        : throw words.SyntaxError($"entries come last, and are written as terms and runs of terms, such as 1x3 4 4 5; at most {TermRuns.EntriesMax} of them");
 
     private static LogPosition ReadPosition(Words words)
     {

@@ -21,10 +21,10 @@ internal static class LastingFaultText
         LastingFault first = ReadOne(words);
         if (!words.Skip("and")) return first;
         LastingFault both = first | ReadOne(words);
-        return both.HasFlag(LastingFault.SlowCommands) ? throw words.Wrong("slow-commands cannot be combined with another lasting fault in 'hardship'") : both;
+        return both.HasFlag(LastingFault.SlowCommands) ? throw words.SyntaxError("slow-commands cannot be combined with another lasting fault in 'hardship'") : both;
     }
 
     private static LastingFault ReadOne(Words words) => Array.FindIndex(Faults, known => words.Skip(known.Word)) is >= 0 and var found
         ? Faults[found].Fault
-        : throw words.Wrong($"'{words.Peek}' is not one of no, {string.Join(", ", Faults.Select(known => known.Word))}");
+        : throw words.SyntaxError($"'{words.Peek}' is not one of no, {string.Join(", ", Faults.Select(known => known.Word))}");
 }

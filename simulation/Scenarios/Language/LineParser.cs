@@ -43,7 +43,7 @@ internal sealed class LineParser(Scenario scenario)
         if (words.Skip("maybe")) scenario.OptionalLines.Add(words.Line);
         int before = scenario.Statements.Count;
         Read(words, at);
-        if (at is not null && scenario.Statements.Count == before) throw words.Wrong("'at' has no effect here: this line applies to the whole run");
+        if (at is not null && scenario.Statements.Count == before) throw words.SyntaxError("'at' has no effect here: this line applies to the whole run");
     }
 
     private void Read(Words words, TimeSpan? at)
@@ -68,9 +68,9 @@ internal sealed class LineParser(Scenario scenario)
         {
             _ when Verbs.TryGetValue(verb, out Func<Words, TimeSpan?, Statement>? read) => read(words, at),
             _ when ScenarioParser.Presets.ContainsKey(verb) =>
-                throw words.Wrong($"'{verb}' must come after the settings, and before the first line that does something"),
-            _ when PlanSetting.Find(verb) is not null => throw words.Wrong($"'{verb}' is a setting; settings must come before everything else"),
-            _ => throw words.Wrong($"unknown statement '{verb}'; a line must begin with {Beginnings} (see simulation/scenarios.md)"),
+                throw words.SyntaxError($"'{verb}' must come after the settings, and before the first line that does something"),
+            _ when PlanSetting.Find(verb) is not null => throw words.SyntaxError($"'{verb}' is a setting; settings must come before everything else"),
+            _ => throw words.SyntaxError($"unknown statement '{verb}'; a line must begin with {Beginnings} (see simulation/scenarios.md)"),
         });
         words.End();
     }
@@ -95,10 +95,10 @@ internal sealed class LineParser(Scenario scenario)
         {
             int node = words.Node(scenario.Plan);
             string word = words.Next("the state in which to leave the node");
-            if (left.ContainsKey(node)) throw words.Wrong($"n{node + 1} has two 'leaving' clauses; remove one");
+            if (left.ContainsKey(node)) throw words.SyntaxError($"n{node + 1} has two 'leaving' clauses; remove one");
             left[node] = Enum.TryParse(word, ignoreCase: true, out Aftermath aftermath) && Enum.IsDefined(aftermath)
                 ? aftermath
-                : throw words.Wrong($"'{word}' is not a state in which to leave a node; expected one of {string.Join(", ", Enum.GetNames<Aftermath>())}");
+                : throw words.SyntaxError($"'{word}' is not a state in which to leave a node; expected one of {string.Join(", ", Enum.GetNames<Aftermath>())}");
         }
 
         return new FinishStatement(words.Line, at, left);
@@ -113,7 +113,7 @@ internal sealed class LineParser(Scenario scenario)
             return false;
         }
 
-        if (scenario.ExpectedResult is { } earlier) throw words.Wrong($"a run has only one verdict, and '{earlier}' is already expected; remove one");
+        if (scenario.ExpectedResult is { } earlier) throw words.SyntaxError($"a run has only one verdict, and '{earlier}' is already expected; remove one");
         string verdict = words.Next("a verdict");
         scenario.ExpectedResult = words.AtEnd ? verdict : $"{verdict} {words.Next("a tag")}";
         words.End();
@@ -135,7 +135,7 @@ internal sealed class LineParser(Scenario scenario)
 
         string ordinal = words.Next("the number of the frame, such as #12,");
         if (!ordinal.StartsWith('#') || !long.TryParse(ordinal.AsSpan(1), out long number))
-            throw words.Wrong($"'{ordinal}' is not a frame number; write a frame number as #12");
+            throw words.SyntaxError($"'{ordinal}' is not a frame number; write a frame number as #12");
         scenario.AddFate(words.Line, new FrameName(from, to, kind, term, number), readFate(words));
         words.End();
         return true;

@@ -58,16 +58,16 @@ internal sealed class OperationParser(RunPlan plan)
     private OperationStep ReadOne(Words words, int client, string[] name)
     {
         long number = NextNumber(client);
-        if (name.Length > 1 && !long.TryParse(name[1], out number)) throw words.Wrong($"'#{name[1]}' is not a valid operation number");
+        if (name.Length > 1 && !long.TryParse(name[1], out number)) throw words.SyntaxError($"'#{name[1]}' is not a valid operation number");
         _numbers[client] = number;
         if (words.Skip("store")) return ReadRoute(words, OperationStep.OfStore(client, number, ReadAction(words)));
         (ClientFunction function, ReadConsistency consistency) = ReadVerb(words);
         string key = words.Next("a key");
         if (function == ClientFunction.Scan && key == "all") key = "";
         if (function == ClientFunction.Add && !WorkloadPlan.IsCounter(key))
-            throw words.Wrong($"'{key}' is not a counter; counter names begin with '{WorkloadPlan.CounterPrefix}'");
+            throw words.SyntaxError($"'{key}' is not a counter; counter names begin with '{WorkloadPlan.CounterPrefix}'");
         if (function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append or ClientFunction.Delete && WorkloadPlan.IsCounter(key))
-            throw words.Wrong($"'{key}' is a counter because it begins with '{WorkloadPlan.CounterPrefix}', and only 'add' can change it; use another name");
+            throw words.SyntaxError($"'{key}' is a counter because it begins with '{WorkloadPlan.CounterPrefix}', and only 'add' can change it; use another name");
         string? expected = null;
         if (function == ClientFunction.Cas && !words.Skip("last")) expected = words.Next("the expected value, or 'last',");
         string value = function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append ? words.Next("a value") : "";
@@ -86,7 +86,7 @@ internal sealed class OperationParser(RunPlan plan)
         StoreAction[] actions = Enum.GetValues<StoreAction>()[1..];
         return Array.Find(actions, action => StepWriter.Write(action) == word) is not StoreAction.None and var found
             ? found
-            : throw words.Wrong($"'{word}' is not a store action; expected one of {string.Join(", ", actions.Select(StepWriter.Write))}");
+            : throw words.SyntaxError($"'{word}' is not a store action; expected one of {string.Join(", ", actions.Select(StepWriter.Write))}");
     }
 
     private OperationStep ReadRoute(Words words, OperationStep step)
@@ -108,7 +108,7 @@ internal sealed class OperationParser(RunPlan plan)
     private void CheckUnique(Words words, string value, (int Client, long Number) writer)
     {
         if (!_writers.TryAdd(value, writer) && _writers[value] != writer)
-            throw words.Wrong($"'{value.TrimEnd('.')}' is written a second time; give each write a value of its own, or use 'c{writer.Client} works x10'");
+            throw words.SyntaxError($"'{value.TrimEnd('.')}' is written a second time; give each write a value of its own, or use 'c{writer.Client} works x10'");
     }
 
     private static (ClientFunction Function, ReadConsistency Consistency) ReadVerb(Words words)
@@ -116,7 +116,7 @@ internal sealed class OperationParser(RunPlan plan)
         string verb = words.Next("a client operation");
         return Verbs.TryGetValue(verb, out (ClientFunction, ReadConsistency) known)
             ? known
-            : throw words.Wrong($"'{verb}' is not a client operation; expected {string.Join(", ", Verbs.Keys)} or works");
+            : throw words.SyntaxError($"'{verb}' is not a client operation; expected {string.Join(", ", Verbs.Keys)} or works");
     }
 
     private long NextNumber(int client) => _numbers[client] = _numbers.GetValueOrDefault(client) + 1;

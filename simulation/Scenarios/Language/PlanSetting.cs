@@ -213,16 +213,16 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     /// <summary>Defines a setting for an interval or a timeout. It must be positive, because with 0 no time would pass.</summary>
     private static PlanSetting Period(string name, Func<RunPlan, TimeSpan> get, Func<RunPlan, TimeSpan, RunPlan> set) =>
         new(name, p => Times.Write(get(p)), (p, w) =>
-            w.Time(name) is { Ticks: > 0 } time ? set(p, Bounded(name, time, w)) : throw w.Wrong($"'{name}' must be above 0s"));
+            w.Time(name) is { Ticks: > 0 } time ? set(p, Bounded(name, time, w)) : throw w.SyntaxError($"'{name}' must be above 0s"));
 
     private static TimeSpan Bounded(string name, TimeSpan time, Words words) =>
-        time <= TimeMax ? time : throw words.Wrong($"'{name}' must be at most {Times.Write(TimeMax)}");
+        time <= TimeMax ? time : throw words.SyntaxError($"'{name}' must be at most {Times.Write(TimeMax)}");
 
     private static PlanSetting Count(string name, Func<RunPlan, int> get, Func<RunPlan, int, RunPlan> set, int min = 1, int max = CountMax) =>
         new(name, p => get(p).ToString(CultureInfo.InvariantCulture), (p, w) => set(p, (int)w.Number(name, min, max)));
 
     private static PlanSetting PowerOfTwo(string name, Func<RunPlan, int> get, Func<RunPlan, int, RunPlan> set, int min, int max) =>
-        new(name, p => $"{get(p)}", (p, w) => (int)w.Number(name, min, max) is var n && int.IsPow2(n) ? set(p, n) : throw w.Wrong($"{n} is not a power of 2"));
+        new(name, p => $"{get(p)}", (p, w) => (int)w.Number(name, min, max) is var n && int.IsPow2(n) ? set(p, n) : throw w.SyntaxError($"{n} is not a power of 2"));
 
     private static PlanSetting Range(string name, Func<RunPlan, (TimeSpan Min, TimeSpan Max)> get, Func<RunPlan, TimeSpan, TimeSpan, RunPlan> set) =>
         new(name, p => WriteRange(get(p)), (p, w) => ReadRange(name, p, w, set));
@@ -237,7 +237,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         bool reads = Times.TryRead(ends[0], out TimeSpan min) & Times.TryRead(ends[^1], out TimeSpan max) & ends.Length <= 2;
         return reads && min <= max
             ? set(plan, min, Bounded(name, max, words))
-            : throw words.Wrong($"'{word}' is not a valid time range; write a range as 1ms..5ms, or 1ms");
+            : throw words.SyntaxError($"'{word}' is not a valid time range; write a range as 1ms..5ms, or 1ms");
     }
 
     private static string WriteMix(WorkloadPlan load) =>
@@ -258,7 +258,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
         return reads && load.TotalWeight > 0
             ? WithLoad(plan, load)
-            : throw words.Wrong($"'{word}' is not a valid mix; write a mix as 8/8/3/1/0/0/0, with the weights of {string.Join(", ", functions)}");
+            : throw words.SyntaxError($"'{word}' is not a valid mix; write a mix as 8/8/3/1/0/0/0, with the weights of {string.Join(", ", functions)}");
     }
 
     private static RunPlan ReadNodes(RunPlan plan, Words words)
@@ -284,7 +284,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         : words.Skip("service") ? AlarmService.Plain : words.Skip("service-faults") ? AlarmService.Faults : words.Skip("two-services") ? RelayService.Pair
         : words.Skip("faults") ? Meter.Faults : words.Skip("application") ? given ?? ApplicationMachine.Missing : YesNo(words) ? given ?? Ledger.Own : null;
 
-    private static bool YesNo(Words words) => words.Skip("yes") || (words.Skip("no") ? false : throw words.Wrong($"'{words.Peek}' is neither yes nor no"));
+    private static bool YesNo(Words words) => words.Skip("yes") || (words.Skip("no") ? false : throw words.SyntaxError($"'{words.Peek}' is neither yes nor no"));
 
     private static string Text(double number) => number.ToString("R", CultureInfo.InvariantCulture);
 

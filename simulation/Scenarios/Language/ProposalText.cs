@@ -33,7 +33,7 @@ internal static class ProposalText
     {
         if (!words.Skip(Aiming)) return DeadlineAim.None;
         string word = words.Next($"'before', 'at' or 'after' following '{Aiming}'");
-        return Array.IndexOf(Aims, word) is > 0 and var aim ? (DeadlineAim)aim : throw words.Wrong($"'{word}' is not an aim; use 'before', 'at' or 'after'");
+        return Array.IndexOf(Aims, word) is > 0 and var aim ? (DeadlineAim)aim : throw words.SyntaxError($"'{word}' is not an aim; use 'before', 'at' or 'after'");
     }
 
     /// <returns>The complete command, escaped with <see cref="MachineDefinition.Escape"/>.</returns>
@@ -50,7 +50,7 @@ internal static class ProposalText
         }
         catch (FormatException)
         {
-            throw words.Wrong($"'{word}' is not a valid command: two hexadecimal digits must follow each %, such as %20 for a space and %25 for %");
+            throw words.SyntaxError($"'{word}' is not a valid command: two hexadecimal digits must follow each %, such as %20 for a space and %25 for %");
         }
 
         if (!isJson) return word;

@@ -63,14 +63,14 @@ internal sealed class ScenarioParser
             if (words.Skip("end"))
             {
                 words.End();
-                return repeat is null ? throw words.Wrong("this 'end' has no 'repeat' above it") : next;
+                return repeat is null ? throw words.SyntaxError("this 'end' has no 'repeat' above it") : next;
             }
 
             if (words.Peek == "repeat") next = ReadRepeat(scenario, parser, next);
             else parser.Read(words);
         }
 
-        return repeat is null ? next : throw repeat.Wrong("this 'repeat' has no 'end' below it");
+        return repeat is null ? next : throw repeat.SyntaxError("this 'repeat' has no 'end' below it");
     }
 
     /// <summary>Parses a block once for each repetition, so that every operation gets its own number.</summary>
@@ -85,8 +85,8 @@ internal sealed class ScenarioParser
         {
             int before = scenario.Statements.Count;
             end = ReadBlock(scenario, parser, next + 1, repeat);
-            if (scenario.Statements.Count == before) throw repeat.Wrong("nothing happens between this 'repeat' and its 'end'; add a step, or remove it");
-            if (scenario.Statements.Count > StatementsMax) throw repeat.Wrong($"this 'repeat' produces more than {StatementsMax} steps; reduce the count");
+            if (scenario.Statements.Count == before) throw repeat.SyntaxError("nothing happens between this 'repeat' and its 'end'; add a step, or remove it");
+            if (scenario.Statements.Count > StatementsMax) throw repeat.SyntaxError($"this 'repeat' produces more than {StatementsMax} steps; reduce the count");
         }
 
         return end;

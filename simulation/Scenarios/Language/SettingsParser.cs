@@ -17,12 +17,12 @@ internal sealed class SettingsParser
         {
             string name = words.Next("a setting");
             PlanSetting setting = PlanSetting.Find(name)
-                ?? throw words.Wrong($"'{name}' is not a setting; expected one of {string.Join(", ", PlanSetting.All.Select(s => s.Name))}");
+                ?? throw words.SyntaxError($"'{name}' is not a setting; expected one of {string.Join(", ", PlanSetting.All.Select(s => s.Name))}");
             if (_given.Find(given => given.Setting == setting).Line is { } first)
-                throw words.Wrong($"'{name}' is already set on line {first.Line}; remove one");
+                throw words.SyntaxError($"'{name}' is already set on line {first.Line}; remove one");
             Plan = setting.Read(Plan, words);
             if (_given.Find(given => given.Setting.Write(Plan) != given.Value) is { Setting: { } undone } earlier)
-                throw words.Wrong($"'{name}' overrides '{undone.Name} {earlier.Value}'; remove one");
+                throw words.SyntaxError($"'{name}' overrides '{undone.Name} {earlier.Value}'; remove one");
             _given.Add((setting, setting.Write(Plan), words));
             if (!words.AtEnd) words.Expect(",");
         }
@@ -32,10 +32,10 @@ internal sealed class SettingsParser
     public void CheckTogether()
     {
         if (Plan.Spares >= Plan.NodeCount)
-            throw Wrong($"'spares' must be below 'nodes', which is {Plan.NodeCount}: a cluster needs a member", "spares", "nodes");
+            throw SyntaxError($"'spares' must be below 'nodes', which is {Plan.NodeCount}: a cluster needs a member", "spares", "nodes");
         RaftOptions raft = Plan.Node.Raft;
         if (raft.ElectionTimeoutMin <= TimeSpan.Zero || raft.ElectionTimeoutMax <= raft.ElectionTimeoutMin)
-            throw Wrong("'election' must be a range that begins above 0s and ends later, such as 100ms..200ms", "election");
+            throw SyntaxError("'election' must be a range that begins above 0s and ends later, such as 100ms..200ms", "election");
         if (raft.HeartbeatInterval >= raft.ElectionTimeoutMin / 2)
             throw TooLong("heartbeat", raft.HeartbeatInterval, raft.ElectionTimeoutMin / 2, "half of the shortest 'election' timeout");
         if (raft.LeaseDuration >= raft.LeaseDurationMax)
@@ -46,13 +46,13 @@ internal sealed class SettingsParser
     public void CheckWitnesses()
     {
         int last = (2 * Plan.Witnesses) + 1;
-        if (last > Plan.NodeCount) throw Wrong($"'witnesses {Plan.Witnesses}' makes n{last} a witness; set 'nodes' to {last} or more", "witnesses", "nodes");
+        if (last > Plan.NodeCount) throw SyntaxError($"'witnesses {Plan.Witnesses}' makes n{last} a witness; set 'nodes' to {last} or more", "witnesses", "nodes");
     }
 
     private ScenarioSyntaxException TooLong(string name, TimeSpan time, TimeSpan bound, string what) =>
-        Wrong($"'{name}' is {Times.Write(time)}, and must be below {Times.Write(bound)}: {what}", name, "election");
+        SyntaxError($"'{name}' is {Times.Write(time)}, and must be below {Times.Write(bound)}: {what}", name, "election");
 
     /// <summary>Creates an error for the last line that has one of the named settings. Such a line exists, because the defaults are consistent.</summary>
-    private ScenarioSyntaxException Wrong(string message, params string[] names) =>
-        _given.FindLast(given => names.Contains(given.Setting.Name)).Line.Wrong(message);
+    private ScenarioSyntaxException SyntaxError(string message, params string[] names) =>
+        _given.FindLast(given => names.Contains(given.Setting.Name)).Line.SyntaxError(message);
 }

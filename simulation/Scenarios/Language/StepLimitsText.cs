@@ -20,7 +20,7 @@ internal static class StepLimitsText
             if (part.Split('=') is not [var name, var number] || !Enum.GetNames<StepLimit>().Contains(name)
                 || !int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out int value) || value == 0)
             {
-                throw words.Wrong(
+                throw words.SyntaxError(
                     $"'{part}' is not a valid limit; write NAME=NUMBER, where NUMBER is at least 1 and NAME is one of "
                     + string.Join(", ", Enum.GetNames<StepLimit>()));
             }

@@ -81,7 +81,7 @@ internal sealed class StepParser(RunPlan plan)
         int node = words.Node(plan);
         if (!isSwap) words.Expect("from");
         int other = words.Node(plan);
-        if (node == other) throw words.Wrong("a node's directory cannot be misplaced on the same node; name two different nodes");
+        if (node == other) throw words.SyntaxError("a node's directory cannot be misplaced on the same node; name two different nodes");
         return isSwap ? new SwapStep(node, other, words.For()) : new MisplaceStep(node, other, words.For());
     }
 
@@ -225,7 +225,7 @@ internal sealed class StepParser(RunPlan plan)
             bool isKnown = Enum.TryParse(operation, ignoreCase: true, out DiskOperationKind found) && Enum.IsDefined(found);
             kind = isKnown
                 ? found
-                : throw words.Wrong($"'{operation}' is not a disk operation; expected write, sync, rename, create, syncdirectory, or 'change' for any");
+                : throw words.SyntaxError($"'{operation}' is not a disk operation; expected write, sync, rename, create, syncdirectory, or 'change' for any");
         }
 
         int count = (int)words.Number("count", 1, int.MaxValue);
@@ -297,7 +297,7 @@ internal sealed class StepParser(RunPlan plan)
         }
 
         if (verb == AdminRequestVerb.Change && (changes.Count == 0 || changes.DistinctBy(change => change.Node).Count() < changes.Count))
-            throw words.Wrong("'order' must be followed by join, misjoin, transfer, or promote and remove clauses that name each node once");
+            throw words.SyntaxError("'order' must be followed by join, misjoin, transfer, or promote and remove clauses that name each node once");
         return new AdminRequestStep(asked, verb, changes, words.For());
     }
 
@@ -311,12 +311,12 @@ internal sealed class StepParser(RunPlan plan)
             string target = words.Next("the node's new role");
             bool isKnown = Enum.TryParse(target, ignoreCase: true, out MembershipTarget found) && Enum.IsDefined(found);
             changes.Add(new MemberChange(
-                node, isKnown ? found : throw words.Wrong($"'{target}' is not a membership role; expected learner, voter or removed")));
+                node, isKnown ? found : throw words.SyntaxError($"'{target}' is not a membership role; expected learner, voter or removed")));
         }
 
         return changes.Count > 0
             ? new MembershipStep(asked, changes)
-            : throw words.Wrong("a membership change must name a node and its new role, such as n4 learner");
+            : throw words.SyntaxError("a membership change must name a node and its new role, such as n4 learner");
     }
 
     /// <summary>Parses a thread read: the node, the kind of read, the key, and the point in a pass.</summary>
@@ -328,13 +328,13 @@ internal sealed class StepParser(RunPlan plan)
         {
             "lease-get" => ReadConsistency.Lease,
             "eventual-get" => ReadConsistency.Eventual,
-            _ => throw words.Wrong($"'{asked}' is not a read that a thread can do outside the event loop; expected lease-get or eventual-get"),
+            _ => throw words.SyntaxError($"'{asked}' is not a read that a thread can do outside the event loop; expected lease-get or eventual-get"),
         };
         string key = words.Next("a key");
         words.Expect("at");
         string at = words.Next("a point in a pass");
         if (!Enum.TryParse(at, ignoreCase: true, out PassPoint point) || !Enum.IsDefined(point))
-            throw words.Wrong($"'{at}' is not a point in a pass; expected rest, send, apply, publish or answer");
+            throw words.SyntaxError($"'{at}' is not a point in a pass; expected rest, send, apply, publish or answer");
         int count = char.IsAsciiDigit(words.Peek.FirstOrDefault()) ? (int)words.Number("count", 1, int.MaxValue) : 1;
         TimeSpan stall = words.Skip("after") ? words.Time("the duration of the stall") : TimeSpan.Zero;
         return new ThreadReadStep(node, consistency, key, point) { Count = count, Stall = stall };
@@ -347,7 +347,7 @@ internal sealed class StepParser(RunPlan plan)
         string kindName = words.Next("the kind of forgery");
         bool isKnown = Enum.TryParse(kindName.Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out Forgery what) && Enum.IsDefined(what);
         if (!isKnown)
-            throw words.Wrong($"'{kindName}' is not a kind of forgery; expected one of {string.Join(", ", Enum.GetValues<Forgery>().Select(StepWriter.Write))}");
+            throw words.SyntaxError($"'{kindName}' is not a kind of forgery; expected one of {string.Join(", ", Enum.GetValues<Forgery>().Select(StepWriter.Write))}");
         return new ForgeStep(link.To, link.From, what, words.Skip("by") ? words.Number("number", 1, 1L << 40) : 1);
     }
 
@@ -383,7 +383,7 @@ internal sealed class StepParser(RunPlan plan)
             else group[words.Node(plan)] = current;
         }
 
-        if (current == 1) throw words.Wrong("a cut needs links, such as n1>n2, or groups with | between them, such as n1 | n2 n3");
+        if (current == 1) throw words.SyntaxError("a cut needs links, such as n1>n2, or groups with | between them, such as n1 | n2 n3");
         var links = new List<Link>();
         for (int from = 0; from < group.Length; from++)
         {
@@ -413,7 +413,7 @@ internal sealed class StepParser(RunPlan plan)
         : words.Skip($"{FeatureLevel.Fourth}") ? FeatureLevel.Fourth
         : words.Skip($"{FeatureLevel.Fifth}") ? FeatureLevel.Fifth
         : words.Skip($"{FeatureLevel.Sixth}") ? FeatureLevel.Sixth
-        : throw words.Wrong($"'{words.Peek}' is not a feature level; the levels are {FeatureLevel.First} to {FeatureLevel.Newest}");
+        : throw words.SyntaxError($"'{words.Peek}' is not a feature level; the levels are {FeatureLevel.First} to {FeatureLevel.Newest}");
 
     public static MessageKind? ReadKind(Words words)
     {
@@ -432,5 +432,5 @@ internal sealed class StepParser(RunPlan plan)
     public static T ReadName<T>(Words words)
         where T : struct, Enum => Array.Find(Enum.GetNames<T>(), words.Skip) is { } name
         ? Enum.Parse<T>(name)
-        : throw words.Wrong($"'{words.Peek}' is not one of {string.Join(", ", Enum.GetNames<T>())}");
+        : throw words.SyntaxError($"'{words.Peek}' is not one of {string.Join(", ", Enum.GetNames<T>())}");
 }

@@ -30,7 +30,7 @@ internal sealed class Words
     /// <summary>The next unread word, or an empty string at the end of the line.</summary>
     public string Peek => AtEnd ? "" : _words[_next];
 
-    public string Next(string what) => AtEnd ? throw Wrong($"{what} is missing at the end of the line") : _words[_next++];
+    public string Next(string what) => AtEnd ? throw SyntaxError($"{what} is missing at the end of the line") : _words[_next++];
 
     /// <summary>Consumes the next word if it equals the given one, and returns whether it did.</summary>
     public bool Skip(string word)
@@ -48,7 +48,7 @@ internal sealed class Words
 
     public Words Expect(string word)
     {
-        if (!Skip(word)) throw Wrong(AtEnd ? $"'{word}' is missing at the end of the line" : $"expected '{word}', but found '{Peek}'");
+        if (!Skip(word)) throw SyntaxError(AtEnd ? $"'{word}' is missing at the end of the line" : $"expected '{word}', but found '{Peek}'");
         return this;
     }
 
@@ -61,17 +61,17 @@ internal sealed class Words
 
     public void End()
     {
-        if (!AtEnd) throw Wrong($"unexpected '{Peek}'; the line should end before it");
+        if (!AtEnd) throw SyntaxError($"unexpected '{Peek}'; the line should end before it");
     }
 
-    public ScenarioSyntaxException Wrong(string message) => new(_file, Line, message);
+    public ScenarioSyntaxException SyntaxError(string message) => new(_file, Line, message);
 
     public TimeSpan Time(string what)
     {
         string word = Next(what);
         return Language.Times.TryRead(word, out TimeSpan time)
             ? time
-            : throw Wrong($"'{word}' is not a valid time; write {what} as a number with s, ms or us, such as 150ms");
+            : throw SyntaxError($"'{word}' is not a valid time; write {what} as a number with s, ms or us, such as 150ms");
     }
 
     /// <summary>Reads an optional <c>for TIME</c> clause. Without the clause, the duration is forever.</summary>
@@ -81,14 +81,14 @@ internal sealed class Words
     {
         string word = Next(what);
         bool reads = long.TryParse(word, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out long number);
-        return reads && number >= min && number <= max ? number : throw Wrong($"invalid {what}: '{word}' is not a whole number from {min} to {max}");
+        return reads && number >= min && number <= max ? number : throw SyntaxError($"invalid {what}: '{word}' is not a whole number from {min} to {max}");
     }
 
     public double Fraction(string what, double max)
     {
         string word = Next(what);
         bool reads = double.TryParse(word, NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent, CultureInfo.InvariantCulture, out double number);
-        return reads && number <= max ? number : throw Wrong($"invalid {what}: '{word}' is not a number from 0 to {max}");
+        return reads && number <= max ? number : throw SyntaxError($"invalid {what}: '{word}' is not a number from 0 to {max}");
     }
 
     /// <summary>Reads a node name, such as n1, and returns its zero-based position.</summary>
@@ -96,12 +96,12 @@ internal sealed class Words
 
     public int Node(RunPlan plan, string word) => Position(word, 'n') is { } position && position >= 1 && position <= plan.NodeCount
         ? position - 1
-        : throw Wrong($"'{word}' is not a node; the nodes are n1 to n{plan.NodeCount}");
+        : throw SyntaxError($"'{word}' is not a node; the nodes are n1 to n{plan.NodeCount}");
 
     /// <summary>Parses a client name, such as c0.</summary>
     public int Client(RunPlan plan, string word) => Position(word, 'c') is { } position && position < plan.Workload.ClientCount
         ? position
-        : throw Wrong(plan.Workload.ClientCount == 0
+        : throw SyntaxError(plan.Workload.ClientCount == 0
             ? $"'{word}' is not a client; set 'clients' to 1 or more"
             : $"'{word}' is not a client; the clients are c0 to c{plan.Workload.ClientCount - 1}");
 
@@ -109,14 +109,14 @@ internal sealed class Words
     public (int From, int To) Ends(RunPlan plan, string word)
     {
         string[] ends = word.Split('>');
-        if (ends.Length != 2) throw Wrong($"'{word}' is not a link; write a link as n1>n2");
+        if (ends.Length != 2) throw SyntaxError($"'{word}' is not a link; write a link as n1>n2");
         return (EndOf(plan, ends[0]), EndOf(plan, ends[1]));
     }
 
     public Link Link(RunPlan plan, string word)
     {
         (int from, int to) = Ends(plan, word);
-        if (from == to || from >= plan.NodeCount || to >= plan.NodeCount) throw Wrong($"'{word}' is not a link between two nodes");
+        if (from == to || from >= plan.NodeCount || to >= plan.NodeCount) throw SyntaxError($"'{word}' is not a link between two nodes");
         return new Link(from, to);
     }
 
@@ -139,7 +139,7 @@ internal sealed class Words
             }
         }
 
-        return links.Count > 0 ? links : throw Wrong($"expected a link such as n1>n2 {(AtEnd ? "at the end of the line" : $"instead of '{Peek}'")}");
+        return links.Count > 0 ? links : throw SyntaxError($"expected a link such as n1>n2 {(AtEnd ? "at the end of the line" : $"instead of '{Peek}'")}");
     }
 
     /// <summary>Reads a repetition count, such as x3.</summary>
@@ -149,7 +149,7 @@ internal sealed class Words
         bool reads = int.TryParse(word.AsSpan(1), NumberStyles.None, CultureInfo.InvariantCulture, out int number) && word[0] == 'x';
         return reads && number is > 0 and <= 100_000
             ? number
-            : throw Wrong($"'{word}' is not a valid count; write a count as x3");
+            : throw SyntaxError($"'{word}' is not a valid count; write a count as x3");
     }
 
     public MessageKind Kind()
@@ -157,7 +157,7 @@ internal sealed class Words
         string word = Next("a kind of message, such as AppendRequest,");
         return Enum.TryParse(word, ignoreCase: true, out MessageKind kind) && Enum.IsDefined(kind)
             ? kind
-            : throw Wrong($"'{word}' is not a kind of message; expected one of {string.Join(", ", Enum.GetNames<MessageKind>())}");
+            : throw SyntaxError($"'{word}' is not a kind of message; expected one of {string.Join(", ", Enum.GetNames<MessageKind>())}");
     }
 
     public static bool IsClient(string word) => Position(word, 'c') is not null;

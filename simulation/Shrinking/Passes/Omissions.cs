@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Shrinking.Passes;
 /// <summary>Removes the decisions, nodes, clients and initial disk contents that the failure does not need.</summary>
 internal sealed class Omissions(Attempts attempts)
 {
-    private const int TriesInVainMax = 600;
+    private const int FailedTriesMax = 600;
     private const int OrdinalsTried = 8;
     private const int NodesMin = 3;
 
@@ -31,7 +31,7 @@ internal sealed class Omissions(Attempts attempts)
     public void AtRandom()
     {
         var random = new DeterministicRandom(attempts.Failure.Seed + (ulong)attempts.Runs);
-        for (int inVain = 0; inVain < TriesInVainMax && !attempts.IsTimeUp && Best.Decisions.Count > 0; inVain++)
+        for (int inVain = 0; inVain < FailedTriesMax && !attempts.IsTimeUp && Best.Decisions.Count > 0; inVain++)
         {
             long count = 1;
             while (count < Best.Decisions.Count && random.Chance(0.4)) count++;

@@ -40,8 +40,8 @@ internal sealed class MisdirectedWrite(SimulatedDisk disk, MisdirectStep step, i
     /// <summary>Makes reads return what is really on the device. The differences are applied as flipped bits, so that the oracle knows about them.</summary>
     public void Show()
     {
-        Spoil(_offset, _before);
-        Spoil(Math.Max(0, _offset - (step.Sectors * SectorBytes)), _written!);
+        Overwrite(_offset, _before);
+        Overwrite(Math.Max(0, _offset - (step.Sectors * SectorBytes)), _written!);
     }
 
     private byte[] Read(int length)
@@ -52,7 +52,7 @@ internal sealed class MisdirectedWrite(SimulatedDisk disk, MisdirectStep step, i
         return bytes;
     }
 
-    private void Spoil(int offset, byte[] bytes)
+    private void Overwrite(int offset, byte[] bytes)
     {
         byte[] content = disk.Peek(File!);
         for (int bit = 0; bit < 8 * bytes.Length; bit++)

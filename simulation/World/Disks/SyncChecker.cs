@@ -42,7 +42,7 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
                 if (_writtenByScrub == file) _writtenByScrub = null;
                 break;
             case DiskOperationKind.Rename:
-                if (_unsynced.ContainsKey(file)) throw Broken($"renames {file} before it is synced");
+                if (_unsynced.ContainsKey(file)) throw Violation($"renames {file} before it is synced");
                 _unsyncedName = file;
                 break;
             case DiskOperationKind.Delete:
@@ -63,14 +63,14 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
     /// </summary>
     public void OnStarted()
     {
-        if (_unsynced.Keys.FirstOrDefault(file => file != CopyOfVote) is { } file) throw Broken($"has started, but {file} is not synced");
+        if (_unsynced.Keys.FirstOrDefault(file => file != CopyOfVote) is { } file) throw Violation($"has started, but {file} is not synced");
         OnStep();
     }
 
     /// <summary>Checks the state after a step of the log, the snapshots or the scrubber, when the node receives its result.</summary>
     public void OnStep()
     {
-        if (_unsyncedName is { } file) throw Broken($"has renamed {file}, and continues without a sync of the directory");
+        if (_unsyncedName is { } file) throw Violation($"has renamed {file}, and continues without a sync of the directory");
     }
 
     /// <summary>Records that a new term or vote was written to the log.</summary>
@@ -78,13 +78,13 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
 
     public void OnLogSynced()
     {
-        if (_isCopyOwed) throw Broken("has synced a new term or vote in its log, but not in the vote copy (D4)");
+        if (_isCopyOwed) throw Violation("has synced a new term or vote in its log, but not in the vote copy (D4)");
     }
 
     /// <summary>Checks the state after the log was shut down gracefully, and the disk rejected nothing.</summary>
     public void OnLogFinished()
     {
-        if (_unsynced.Keys.FirstOrDefault(file => !IsSnapshot(file)) is { } file) throw Broken($"has shut down cleanly, but {file} is not synced (D10)");
+        if (_unsynced.Keys.FirstOrDefault(file => !IsSnapshot(file)) is { } file) throw Violation($"has shut down cleanly, but {file} is not synced (D10)");
     }
 
     public void BeginScrub() => _isScrubbing = true;
@@ -92,7 +92,7 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
     public void EndScrub()
     {
         _isScrubbing = false;
-        if (_writtenByScrub is { } file) throw Broken($"has repaired {file}, but has not synced it");
+        if (_writtenByScrub is { } file) throw Violation($"has repaired {file}, but has not synced it");
         OnStep();
     }
 
@@ -101,11 +101,11 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
         string file = write.File;
         if (_isScrubbing) _writtenByScrub = file;
         long first = _unsynced.GetValueOrDefault(file, write.Offset);
-        if (file is CopyOfVote or Identity && first != write.Offset) throw Broken($"writes one copy in {file} while the other one is not synced");
+        if (file is CopyOfVote or Identity && first != write.Offset) throw Violation($"writes one copy in {file} while the other one is not synced");
 
         // Compare offsets instead of counting bytes, because a write that a full disk rejected is retried.
         if (write.Length > 0 && write.Offset - first >= portionBytes + SnapshotHeaderBytes && IsGrowing(file))
-            throw Broken($"continues to write {file} although {write.Offset - first} bytes of it are not synced; a portion has {portionBytes}");
+            throw Violation($"continues to write {file} although {write.Offset - first} bytes of it are not synced; a portion has {portionBytes}");
         _unsynced[file] = Math.Min(first, write.Offset);
     }
 
@@ -114,5 +114,5 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
 
     private static bool IsSnapshot(string file) => file.StartsWith("snapshot", StringComparison.Ordinal);
 
-    private ViolationException Broken(string what) => new($"SYNC {node} {what}");
+    private ViolationException Violation(string what) => new($"SYNC {node} {what}");
 }

@@ -13,22 +13,22 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.World.Network;
 
 /// <summary>Writes frames that no correct node would send, each chosen so that its receiver knows enough to detect the forgery.</summary>
-/// <param name="liar">The faulty sender. It must be running.</param>
+/// <param name="forgingNode">The faulty sender. It must be running.</param>
 /// <param name="receiver">The receiver. It must be running.</param>
 /// <param name="network">The network, which knows the requests that the receiver has sent to other nodes.</param>
-internal sealed class Forger(SimulatedNode liar, SimulatedNode receiver, SimulatedNetwork network)
+internal sealed class Forger(SimulatedNode forgingNode, SimulatedNode receiver, SimulatedNetwork network)
 {
     /// <summary>The last term that can be encoded. No election is possible after it.</summary>
     private const long TermsEnd = 1L << 48;
 
-    private const long BeyondReason = 1L << 50;
+    private const long ImplausibleValue = 1L << 50;
 
     private readonly FrameBuffer _frame = new();
     private readonly RaftNode _receiver = receiver.Node!.Raft;
 
-    private bool IsLeading => _receiver.Leader == liar.Id && !_receiver.IsLeader;
+    private bool IsLeading => _receiver.Leader == forgingNode.Id && !_receiver.IsLeader;
 
-    private bool IsLedByAnother => _receiver.IsLeader || (!_receiver.Leader.IsNone && _receiver.Leader != liar.Id);
+    private bool IsLedByAnother => _receiver.IsLeader || (!_receiver.Leader.IsNone && _receiver.Leader != forgingNode.Id);
 
     /// <summary>The last entry that the receiver considers committed.</summary>
     private LogPosition Committed => new(_receiver.Log.TryTermAt(_receiver.CommitIndex, out long term) ? term : 0, _receiver.CommitIndex);
@@ -48,7 +48,7 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode receiver, Simulat
         Forgery.SecondHandOver => IsLedByAnother && !_receiver.IsLeader,
         Forgery.UnreadableMembers or Forgery.MisfitChunk => IsLeading,
         Forgery.ChangedEntry or Forgery.DeniedEntry => IsLeading && _receiver.CommitIndex > 0 && _receiver.AgreedIndex >= _receiver.CommitIndex,
-        Forgery.WrongMajority => IsLeading && receiver.Node!.AppliedIndex > 0 && !receiver.HasDiverged && !liar.HasDiverged,
+        Forgery.WrongMajority => IsLeading && receiver.Node!.AppliedIndex > 0 && !receiver.HasDiverged && !forgingNode.HasDiverged,
         Forgery.UnstartedRound or Forgery.UnmadeEntry or Forgery.UnsentEntry => _receiver.IsLeader,
         Forgery.StolenRead or Forgery.StolenCommand => IsLedByAnother && !_receiver.IsLeader,
         Forgery.UnaskedFill => !receiver.Node!.IsFilling,
@@ -86,7 +86,7 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode receiver, Simulat
                 Append(term, _receiver.Log.Last, EntryKind.Membership, UnreadableMembers.Write(by + last));
                 break;
             case Forgery.MisfitChunk:
-                foreach (PeerProgress peer in liar.Node!.Raft.Peers)
+                foreach (PeerProgress peer in forgingNode.Node!.Raft.Peers)
                 {
                     if (peer.Id == receiver.Id && peer.Transfer is { Snapshot: { Bytes: > 1 } snapshot })
                         MessageEncoder.Write(_frame, new SnapshotChunk(term, snapshot, snapshot.Bytes - 1), new(new byte[1]));
@@ -105,22 +105,22 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode receiver, Simulat
         switch (what)
         {
             case Forgery.UnstartedRound:
-                MessageEncoder.Write(_frame, new HeartbeatResponse(term, _receiver.Round + by, liar.Identity));
+                MessageEncoder.Write(_frame, new HeartbeatResponse(term, _receiver.Round + by, forgingNode.Identity));
                 break;
             case Forgery.UnmadeEntry:
-                MessageEncoder.Write(_frame, new AppendAccepted(term, new LogPosition(term, last + by), 0, 0, liar.Identity));
+                MessageEncoder.Write(_frame, new AppendAccepted(term, new LogPosition(term, last + by), 0, 0, forgingNode.Identity));
                 break;
             case Forgery.UnsentEntry:
-                MessageEncoder.Write(_frame, new AppendRejected(term, last + by, LogPosition.Origin, 0, liar.Identity));
+                MessageEncoder.Write(_frame, new AppendRejected(term, last + by, LogPosition.Origin, 0, forgingNode.Identity));
                 break;
             case Forgery.TermBeyondReason:
                 MessageEncoder.Write(_frame, new StaleTerm(TermsEnd));
                 break;
             case Forgery.IndexBeyondReason:
-                MessageEncoder.Write(_frame, new Heartbeat(term, BeyondReason + by, 0));
+                MessageEncoder.Write(_frame, new Heartbeat(term, ImplausibleValue + by, 0));
                 break;
             case Forgery.VoteForAnother:
-                MessageEncoder.Write(_frame, new VoteResponse(term, Granted: true, new NodeIdentity((ulong)by), liar.Identity));
+                MessageEncoder.Write(_frame, new VoteResponse(term, Granted: true, new NodeIdentity((ulong)by), forgingNode.Identity));
                 break;
             case Forgery.StolenRead:
                 if (network.LastRequestId(receiver.Position, MessageKind.ReadIndexRequest) is { } read)
@@ -135,7 +135,7 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode receiver, Simulat
                 MessageEncoder.Write(_frame, new FillAnswer(new LogPosition(term, last + by + 1), new LogPosition(term, last + by - 1), 1), new(entries));
                 break;
             case Forgery.CopyOfDirectory:
-                MessageEncoder.Write(_frame, new PreVoteRequest(term + 1, new LogPosition(term, last + by), liar.Identity, _receiver.Identity));
+                MessageEncoder.Write(_frame, new PreVoteRequest(term + 1, new LogPosition(term, last + by), forgingNode.Identity, _receiver.Identity));
                 break;
             case Forgery.UnaskedReport:
                 MessageEncoder.Write(_frame, Notice(RecoveryStep.Answer, (ulong)by));
@@ -150,5 +150,5 @@ internal sealed class Forger(SimulatedNode liar, SimulatedNode receiver, Simulat
         new([new Entry(new LogPosition(term, previous.Index + 1), kind, payload)]));
 
     private RecoveryNotice Notice(RecoveryStep step, ulong id) =>
-        new(_receiver.Term, step, id, LogPosition.Origin, RecoveryReason.None, KnowsLeader: false, MayLead: true, liar.Identity);
+        new(_receiver.Term, step, id, LogPosition.Origin, RecoveryReason.None, KnowsLeader: false, MayLead: true, forgingNode.Identity);
 }

@@ -33,12 +33,12 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
         }
 
         if (world.Network.Carry(EndOf(wire), endpoint) is { } delay)
-            world.Queue.After(delay, new SimulationEvent(EventKind.WireGreets, endpoint, Number: wire.Number));
+            world.Queue.After(delay, new SimulationEvent(EventKind.WireHandshake, endpoint, Number: wire.Number));
         return wire;
     }
 
     /// <summary>Handles a connection attempt that reaches a running process.</summary>
-    public void Greet(SimulatedNode node, long number)
+    public void Handshake(SimulatedNode node, long number)
     {
         SimulatedWire wire = Of(number);
         if (wire.State != WireState.Dialled) return;

@@ -25,7 +25,7 @@ internal sealed partial class SimulatedNode
     /// The number of scrub passes after which corruption must be gone: the one in progress when it occurred, one that finds it, and one by the end of which it
     /// is repaired.
     /// </summary>
-    private const int PassesOwed = 3;
+    private const int PassesAllowed = 3;
 
     private readonly long[] _passes = new long[2];
 
@@ -34,13 +34,13 @@ internal sealed partial class SimulatedNode
     private bool _hasNewCorruption;
     private int _readsReported;
 
-    /// <summary>What a startup would find on the disk, as of the last call of <see cref="LookAtDisk"/>.</summary>
+    /// <summary>What a startup would find on the disk, as of the last call of <see cref="InspectDisk"/>.</summary>
     public DiskFinding Finding { get; private set; }
 
     /// <summary>
     /// Whether the node has scrubbed its entire disk often enough, since the last corruption and since its startup, that the corruption must be gone.
     /// </summary>
-    public bool HasScrubbed => _passes[0] >= PassesOwed && _passes[1] >= PassesOwed;
+    public bool HasScrubbed => _passes[0] >= PassesAllowed && _passes[1] >= PassesAllowed;
 
     /// <summary>Corrupts one bit, or the given number of bytes, of data that was synced long enough ago. Returns false if there is no such data yet.</summary>
     public bool CorruptSyncedData(long where, int bytes, bool isInValue = false)
@@ -143,7 +143,7 @@ internal sealed partial class SimulatedNode
     }
 
     /// <summary>Sets <see cref="Finding"/> to what a startup would find, by trying one on a copy of the disk.</summary>
-    public void LookAtDisk()
+    public void InspectDisk()
     {
         // A torn write may have been mistaken for corruption.
         Finding = IsBroken || _truth.Owner != Position ? DiskFinding.Unusable : DiskFinding.Intact;

@@ -16,18 +16,18 @@ internal sealed partial class SimulatedNode
 
     private SyncChecker Syncs => Faults.Syncs ?? throw IsDown();
 
-    private ResourceLeakChecker Holdings => _store!.Holdings;
+    private ResourceLeakChecker Resources => _store!.Resources;
 
     /// <summary>Whether the disk has never been corrupted or short of space, so that the node has no reason to discard what it keeps for a recovery.</summary>
-    private bool IsDiskAtEase => !IsCorrupted && !Faults.HasFailedRead && !_hasBeenTight && _plan.Disk.CapacityBytes == long.MaxValue;
+    private bool IsDiskHealthy => !IsCorrupted && !Faults.HasFailedRead && !_hasBeenLowOnSpace && _plan.Disk.CapacityBytes == long.MaxValue;
 
     /// <summary>Captures the state for a backup. The caller disposes of the capture, so it does not count among the node's open resources.</summary>
     public SnapshotCapture CaptureForBackup()
     {
-        ResourceLeakChecker own = Holdings;
-        _store!.Holdings = new ResourceLeakChecker(Id);
+        ResourceLeakChecker own = Resources;
+        _store!.Resources = new ResourceLeakChecker(Id);
         SnapshotCapture capture = Running.Capture();
-        _store.Holdings = own;
+        _store.Resources = own;
         return capture;
     }
 
@@ -35,7 +35,7 @@ internal sealed partial class SimulatedNode
     {
         _storages = [log, snapshots];
         Syncs.OnStarted();
-        Holdings.OnStep(Disk.OpenFiles, Disk.DeletedAndOpen);
+        Resources.OnStep(Disk.OpenFiles, Disk.DeletedAndOpen);
     }
 
     private void WatchSaves(bool hasLostSnapshot)
@@ -44,7 +44,7 @@ internal sealed partial class SimulatedNode
         Faults.Spares = new FallbackCheckpointChecker(Id, Disk, PageOptions.DeadBytesMin) { KeepsAll = hasLostSnapshot };
         _retainedLog = new RetainedLogChecker(
             Running.Raft, _plan.Node.Snapshots.RetainedEntries,
-            () => IsWitness || !IsDiskAtEase || Faults.Struck.Any(step => step is DiskFaultStep { Fault: DiskFaultKind.Full }));
+            () => IsWitness || !IsDiskHealthy || Faults.Struck.Any(step => step is DiskFaultStep { Fault: DiskFaultKind.Full }));
     }
 
     /// <summary>
@@ -58,7 +58,7 @@ internal sealed partial class SimulatedNode
     private void CheckDiskStep()
     {
         Syncs.OnStep();
-        Holdings.OnStep(Disk.OpenFiles, Disk.DeletedAndOpen);
+        Resources.OnStep(Disk.OpenFiles, Disk.DeletedAndOpen);
     }
 
     /// <summary>Closes the node's files, as an embedded engine does when it stops while its process keeps running.</summary>
@@ -66,6 +66,6 @@ internal sealed partial class SimulatedNode
     {
         if (isCleanStop && !Faults.HasRejected) Syncs.OnLogFinished();
         foreach (IDisposable storage in _storages) storage.Dispose();
-        Holdings.OnClosed(Disk.OpenFiles);
+        Resources.OnClosed(Disk.OpenFiles);
     }
 }

@@ -30,7 +30,7 @@ internal sealed partial class SimulatedNode
 
     /// <summary>The tokens of the application's submitted commands that the node has not responded to yet.</summary>
     private readonly HashSet<ulong> _pendingHostTokens = [];
-    private ulong _lastOfHost = OfNobody;
+    private ulong _lastOfHost = NoClientToken;
 
     /// <summary>The operations of the embedding application, or null while the process is down.</summary>
     private HostOperations? _operations;
@@ -57,7 +57,7 @@ internal sealed partial class SimulatedNode
     public Replica? OwnReplica => Node?.Machines?.Set.Find(MachineDefinition.Name);
 
     /// <summary>The replicas that are compared with a reference: <see cref="OwnReplica"/>, and that of a second custom state machine.</summary>
-    public IEnumerable<Replica> CheckedReplicas => (Home.Machine?.All ?? []).Select(books => Node?.Machines?.Set.Find(books.Name)).OfType<Replica>();
+    public IEnumerable<Replica> CheckedReplicas => (Home.Machine?.All ?? []).Select(machineChecker => Node?.Machines?.Set.Find(machineChecker.Name)).OfType<Replica>();
 
     public bool HasLostMachineFiles => Durability is not null && CheckedReplicas.Any(Durability.HasLostFiles);
 
@@ -88,7 +88,7 @@ internal sealed partial class SimulatedNode
     {
         ReadOnlyMemory<byte> payload = command.Encode(service.Prefix).Fill(0, 0, 0);
         if (sender is not null) Running.Machines!.Feeds.Mark(payload, sender);
-        _conduct!.Begin(Now);
+        _behavior!.Begin(Now);
         _pendingHostTokens.Add(++_lastOfHost);
         Running.SubmitCommand(_lastOfHost, EntryKind.Command, payload, Now);
         return _lastOfHost;
@@ -97,7 +97,7 @@ internal sealed partial class SimulatedNode
     /// <summary>The embedding application sends a command through the node's own session.</summary>
     public void SubmitOperation(HostOperation operation)
     {
-        _conduct!.Begin(Now);
+        _behavior!.Begin(Now);
         _operations!.Submit(operation);
         OnInput();
     }
@@ -124,33 +124,33 @@ internal sealed partial class SimulatedNode
     /// </param>
     private IStateMachine MachineOver(OnceOnlyStore store, DurableHost? durability = null)
     {
-        if (Home.Machine is not { } books) return store;
+        if (Home.Machine is not { } machineChecker) return store;
         DeterministicRandom random = _streams.Of(Concern.Releases, Position, IncarnationNumber);
-        RunsOldCode = books.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
-        IStateMachine own = books.Create(RunsOldCode);
-        _beganHeld = own is AlarmService && IncarnationNumber > 1 && !books.IsRestored
+        RunsOldCode = machineChecker.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
+        IStateMachine own = machineChecker.Create(RunsOldCode);
+        _beganHeld = own is AlarmService && IncarnationNumber > 1 && !machineChecker.IsRestored
             && _streams.Of(Concern.Outside, -1 - Position, IncarnationNumber).Chance(HoldChance);
-        if (books.Own.MayFail && !_world.IsSettled)
+        if (machineChecker.Own.MayFail && !_world.IsSettled)
         {
             (own as Meter)?.Arm(ref random, allDiffer: _streams.Of(Concern.Releases, -2).Chance(0.6));
             (own as AlarmService)?.Arm(ref random);
         }
 
         durability?.OnStarting();
-        WatchedReplica first = Watch(books, own, RunsOldCode, durability);
-        return new WatchedMachine(Id, store, books, books.Second is { } second ? [first, Watch(second, second.Create(), false, durability)] : [first]);
+        WatchedReplica first = Watch(machineChecker, own, RunsOldCode, durability);
+        return new WatchedMachine(Id, store, machineChecker, machineChecker.Second is { } second ? [first, Watch(second, second.Create(), false, durability)] : [first]);
     }
 
-    private WatchedReplica Watch(StateMachineChecker books, IStateMachine machine, bool isOldCode, DurableHost? durability)
+    private WatchedReplica Watch(StateMachineChecker machineChecker, IStateMachine machine, bool isOldCode, DurableHost? durability)
     {
-        (machine, IStateDirectories? directories) = durability?.Wrap(books, machine) ?? (machine, null);
-        var watched = new WatchedReplica(Id, books, machine, isOldCode)
+        (machine, IStateDirectories? directories) = durability?.Wrap(machineChecker, machine) ?? (machine, null);
+        var watched = new WatchedReplica(Id, machineChecker, machine, isOldCode)
         {
             IsWitness = IsWitness,
             Count = quantity => _world.Contents.Add(quantity),
             Applied = step =>
             {
-                if (books.Name == MachineDefinition.PartnerName) _world.Contents.Add(Quantity.SecondMachineCommands);
+                if (machineChecker.Name == MachineDefinition.PartnerName) _world.Contents.Add(Quantity.SecondMachineCommands);
                 if (_world.CommandTime is { } time) _applicationClock?.Spend(time * step.CommandCount);
             },
         };
@@ -175,8 +175,8 @@ internal sealed partial class SimulatedNode
     {
         if (order is MachineControl.Adopt) _world.Contents.Add(Quantity.AdoptedStates);
         if (order is MachineControl.Skip) _world.Contents.Add(Quantity.SkippedCommands);
-        _conduct!.Begin(Now);
-        Running.SubmitCommand(OfNobody, EntryKind.Command, CommandBuffer.Copy(order.ToBytes()).Fill(0, 0, 0), Now);
+        _behavior!.Begin(Now);
+        Running.SubmitCommand(NoClientToken, EntryKind.Command, CommandBuffer.Copy(order.ToBytes()).Fill(0, 0, 0), Now);
     }
 
     /// <summary>Checks the entries that this leader proposed in a pass only because time has passed.</summary>
@@ -237,7 +237,7 @@ internal sealed partial class SimulatedNode
         if (replica?.Fault?.Kind == HaltKind.Overruled && Home.OperatorOf(halted.Name)?.HasOverruled == true) return;
         bool isOwn = halted.Name == MachineDefinition.Name;
         bool isOutdated = isOwn && RunsOldCode && replica?.Fault?.Kind is HaltKind.Outdated or null && halted.Failure is null;
-        if (Durability is not null && DurableHost.IsOfFiles(replica?.Fault)) Durability.CheckHalt(replica!);
+        if (Durability is not null && DurableHost.IsFileFault(replica?.Fault)) Durability.CheckHalt(replica!);
         else if (!(isOwn && Home.Machine!.Own.MayFail) && !isOutdated)
             throw new ViolationException($"OWN {halted.Reason.ReplaceLineEndings(" ")}", halted.Failure);
     }

@@ -19,26 +19,26 @@ internal sealed partial class SimulatedNode
     /// <summary>The minimum payload size that can contain both the garbage that imitates a flipped bit and that bit.</summary>
     private const int ImitatedBytesMin = 16;
 
-    private (string File, byte[] Bytes)? _pageAway;
+    private (string File, byte[] Bytes)? _movedPage;
 
     /// <summary>Whether the operator has a page that was moved out of this directory.</summary>
-    public bool HasPageAway => _pageAway is not null;
+    public bool HasMovedPage => _movedPage is not null;
 
     /// <summary>Moves one of the pages that a checkpoint refers to out of the directory. The process must be down.</summary>
-    public void MovePageAway(long which)
+    public void MovePageOut(long which)
     {
         string[] named = [.. new NamedPages(Disk).All.Select(PageName.Of).Intersect(Disk.Shown())];
         if (named.Length == 0) return;
         string page = named[which % named.Length];
-        _pageAway = (page, Disk.Peek(page));
+        _movedPage = (page, Disk.Peek(page));
         LoseEnd(page, 0, 0);
     }
 
     /// <summary>Copies the moved page back, overwriting any file that now has its name. The process must be down.</summary>
     public void PutPageBack()
     {
-        if (_pageAway is not var (page, bytes)) return;
-        (_pageAway, Disk.Faults) = (null, null);
+        if (_movedPage is not var (page, bytes)) return;
+        (_movedPage, Disk.Faults) = (null, null);
         Disk.Delete(page);
         using (IDiskFile file = Disk.Create(page))
         {
@@ -101,7 +101,7 @@ internal sealed partial class SimulatedNode
         BecomeNew(Newest(".snap") is null ? _world : Home);
     }
 
-    private static bool IsSegment(string name) => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _);
+    private static bool IsSegment(string name) => SegmentName.TryParse(name, out _) || SegmentName.TryParseTemporary(name, out _);
 
     /// <summary>
     /// Returns the durable end of the log according to the vote copy that is on the device. A power loss before the next startup would undo anything that was
@@ -154,7 +154,7 @@ internal sealed partial class SimulatedNode
     }
 
     private static bool HasLogToInspect(SimulatedDisk disk) =>
-        disk.Shown().Any(name => SegmentName.TryParse(name, out _)) && !disk.Shown().Any(name => SegmentName.TryParseAgain(name, out _));
+        disk.Shown().Any(name => SegmentName.TryParse(name, out _)) && !disk.Shown().Any(name => SegmentName.TryParseTemporary(name, out _));
 
     /// <summary>Returns the records that are known to be durable, in order.</summary>
     private static List<Found> Records(SimulatedDisk disk, LogAddress reach)

@@ -116,24 +116,24 @@ internal sealed partial class SimulatedNode : IPassPort
         _reached = 0;
         if (Running.Raft.HoldsLeaseAt(now)) _leasedAt = began;
         bool mustCampaign = !IsWitness && MembershipChecker.MustCampaign(Running.Raft, now);
-        _conduct!.Begin(now);
+        _behavior!.Begin(now);
         _administration!.BeforePass(now);
         if (Running.Archive is not null) _world.Archive!.Checker.BeforePass(this);
         Pages?.IsOnLoop = true;
         _pass!.Run();
         Pages?.IsOnLoop = false;
         if (Running.Raft.HoldsLeaseAt(now)) _leasedAt = began;
-        if (Faults.AreReadsFailing || Pages?.Store.HasFailedReads == true) _conduct.OnReadsFailing();
-        _conduct.OnPass();
+        if (Faults.AreReadsFailing || Pages?.Store.HasFailedReads == true) _behavior.OnReadsFailing();
+        _behavior.OnPass();
         _operations.OnPassEnded();
-        Home.Times.Look(this, began);
+        Home.Times.Observe(this, began);
         _administration.OnPass();
         if (mustCampaign && Running.Raft.Role == Role.Follower)
         {
             throw new ViolationException(
                 $"LIVE {Id} lets its election timeout pass, although it may be the only node that can be elected; the members are {Running.Raft.Membership}");
         }
-        if (_plan.Clocks.IsBounded && HasOwnDirectory && _world.Queue.Now == began) _world.Tenures.Look(this, began);
+        if (_plan.Clocks.IsBounded && HasOwnDirectory && _world.Queue.Now == began) _world.Tenures.Observe(this, began);
         _isInPass = false;
         _isDropDue = false;
         NoticeDeadlines(logged);
@@ -168,8 +168,8 @@ internal sealed partial class SimulatedNode : IPassPort
     /// <summary>Schedules a pass after an input has arrived.</summary>
     private void OnInput()
     {
-        _conduct!.OnInput(Now);
-        Home.Times.Look(this, _world.Queue.Now);
+        _behavior!.OnInput(Now);
+        Home.Times.Observe(this, _world.Queue.Now);
         _world.Passes.OnInput(Position);
         SchedulePump();
     }

@@ -45,7 +45,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// <summary>
     /// The peer incarnations from which the node has received a frame in its current incarnation. The first frame stands in for the handshake.
     /// </summary>
-    private readonly HashSet<(int From, Incarnation Life)> _greeted = [];
+    private readonly HashSet<(int From, Incarnation Life)> _handshakes = [];
 
     private SimulatedFrame? _currentFrame;
     private TimeSpan? _reportedWitnessAheadAt;
@@ -89,10 +89,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         NodeId leader = Running.Raft.Leader;
         long compared = Running.ConfirmedDigestIndex;
         long confirmed = IsLeader ? Running.Raft.ConfirmedRound : long.MaxValue;
-        _conduct!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
+        _behavior!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         _administration!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         int eventsBefore = Running.Raft.Effects.Events.Count;
-        if (sent.Sender.Stamp.AuthenticationRule != default && _greeted.Add((from, sent.Sender.Stamp.Incarnation))) Running.Authentication.OnHandshake(sent.Sender.Stamp);
+        if (sent.Sender.Stamp.AuthenticationRule != default && _handshakes.Add((from, sent.Sender.Stamp.Incarnation))) Running.Authentication.OnHandshake(sent.Sender.Stamp);
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.IncarnationAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
@@ -105,8 +105,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
         // Like a forged frame, a frame that is rejected because of an outdated release does not require the node to do anything.
         bool isOutdated = Running.Raft.Effects.Events.FindIndex(eventsBefore, happened => happened is OutdatedProgram) >= 0;
-        _conduct.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged || isOutdated);
-        if (FrameFormat.KindOf(sent.Bytes) == MessageKind.Heartbeat && _conduct.WasFrameValid) Home.Times.OnHeartbeat(this, ReceivedFrame.Read<Heartbeat>(sent.Bytes));
+        _behavior.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged || isOutdated);
+        if (FrameFormat.KindOf(sent.Bytes) == MessageKind.Heartbeat && _behavior.WasFrameValid) Home.Times.OnHeartbeat(this, ReceivedFrame.Read<Heartbeat>(sent.Bytes));
         OnInput();
     }
 
@@ -125,20 +125,20 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             return;
         }
 
-        _conduct!.Begin(Now);
+        _behavior!.Begin(Now);
         bool isRead = request.Kind is RequestKind.Read or RequestKind.Scan;
         if (isRead ? request.Consistency != ReadConsistency.Eventual : request.Kind != RequestKind.Operation)
-            _conduct.Requests.OnAsked((ulong)number, isRead, Now, request.Consistency == ReadConsistency.Lease, request.MachinePrefix);
+            _behavior.Requests.OnAsked((ulong)number, isRead, Now, request.Consistency == ReadConsistency.Lease, request.MachinePrefix);
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:
                 // Mark the caller as a connection does for an authenticated client, once the node knows that authentication is required.
                 ReadOnlyMemory<byte> payload = request.EntryKind == EntryKind.RegisterSession && Running.Access.Published.IsEnabled ? CallerMark.Trusted.ToArray() : request.Payload;
-                _conduct.Deadlines.OnWrite((ulong)number, payload.Length, Now);
+                _behavior.Deadlines.OnWrite((ulong)number, payload.Length, Now);
                 Running.SubmitCommand((ulong)number, request.EntryKind, payload, Now);
                 break;
             case RequestKind.Operation:
-                _conduct.Deadlines.OnOperation((ulong)number, Now + request.Timeout);
+                _behavior.Deadlines.OnOperation((ulong)number, Now + request.Timeout);
                 _operations!.Submit(new HostOperation(request.Payload, request.Timeout, (outcome, reply) => RespondToOperation(number, outcome, reply))
                 {
                     Fence = request.Fence,
@@ -146,7 +146,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 });
                 break;
             case RequestKind.Read or RequestKind.Scan:
-                _conduct.Deadlines.OnRead((ulong)number, request.Consistency);
+                _behavior.Deadlines.OnRead((ulong)number, request.Consistency);
                 Running.SubmitRead((ulong)number, Reads.Of(request.Consistency == Reads.Default ? null : request.Consistency));
                 break;
             default:
@@ -158,7 +158,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public void TransferLeadership(NodeId target)
     {
-        _conduct!.Successors.OnNamed(target, Now);
+        _behavior!.Successors.OnNamed(target, Now);
         Running.TransferLeadership(target, Now);
         OnInput();
     }
@@ -181,7 +181,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public PendingOrder SubmitAdminRequest(MemberOrder order, TimeSpan timeout, CallerMark? caller = null)
     {
         PendingOrder pending = caller is { } named ? Running.SubmitOrder(order, Now + timeout, named) : Running.SubmitOrder(order, Now + timeout);
-        _conduct!.OnAdminRequest(pending);
+        _behavior!.OnAdminRequest(pending);
         _administration!.OnAdminRequest(pending);
         _world.AdminRequests.OnGiven(this, order, pending);
         OnInput();
@@ -208,13 +208,13 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public void AskForRead(ReadConsistency consistency)
     {
-        Running.SubmitRead(OfNobody, consistency);
+        Running.SubmitRead(NoClientToken, consistency);
         OnInput();
     }
 
     public void SaveSnapshot()
     {
-        _conduct!.Begin(Now);
+        _behavior!.Begin(Now);
         Running.SaveSnapshot();
         OnInput();
     }
@@ -235,7 +235,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (ticket > 0)
         {
             Home.Checker.DiskOf(Position).OnDurable(ticket);
-            _conduct!.OnDurable(ticket);
+            _behavior!.OnDurable(ticket);
             if (!HasLeftLoop) Running.OnPersisted(ticket, Now);
         }
 
@@ -250,7 +250,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         Faults.Reads.EndStep(Id, result, _plan.Disk.PortionBytes);
         CheckDiskStep();
         Faults.Cuts!.Check();
-        Faults.Spares!.OnStep(owesOlder: result is SnapshotResult.Saved { IsCheckpoint: true } && IsDiskAtEase && _plan.Disk.SnapshotsRetained > 1);
+        Faults.Spares!.OnStep(owesOlder: result is SnapshotResult.Saved { IsCheckpoint: true } && IsDiskHealthy && _plan.Disk.SnapshotsRetained > 1);
         if (result is null && pages.Except(Pages?.Store.Volume.Pages ?? []).Any(page => page.LiveCount > 0)) OnCleaning();
         if (result is SnapshotResult.ForStore done) _world.Contents.OnStoreJob(done.Job);
         if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);
@@ -260,7 +260,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _world.Contents.OnSaved(Disk, saved.Snapshot);
         bool hasOlder = !Running.Raft.Snapshot.IsNone && Running.Raft.Snapshot.Last != saved.Snapshot.Last;
         if (saved.IsCheckpoint) _world.Contents.OnCheckpoint(Pages!.Store.Engine.Keys.Rows);
-        if (IsDiskAtEase && hasOlder && !saved.IsCheckpoint && _plan.Disk.SnapshotsRetained > 1 && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
+        if (IsDiskHealthy && hasOlder && !saved.IsCheckpoint && _plan.Disk.SnapshotsRetained > 1 && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
             throw new ViolationException($"SNAP {Id} has free space, but keeps no older snapshot to fall back on");
         _world.OnMoment(this, Moment.Saved);
         if (saved.Snapshot.Last.Index > Running.Raft.DurableIndex) _world.OnMoment(this, Moment.Outrun);
@@ -281,11 +281,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _isDropDue |= result is SnapshotResult.Saved or SnapshotResult.Received;
         if (result is SnapshotResult.Received) SnapshotsReceived++;
         if (result is SnapshotResult.Reloaded) _world.Contents.Add(Quantity.ReloadedStores);
-        _conduct!.OnResult(result, Now);
+        _behavior!.OnResult(result, Now);
         if (!IsCorrupted && !Faults.HasFailedRead) _resume!.OnResult(result, _world.Nodes.ToArray().Select(node => node.Disk));
-        if (result is SnapshotResult.BytesRead read) Holdings.OnLent(read.Bytes);
+        if (result is SnapshotResult.BytesRead read) Resources.OnLent(read.Bytes);
         Running.OnSnapshot(result, Now);
-        if (_snapshots.IsIdle && Running.Raft.Effects.Snapshots.Count == 0) Holdings.OnIdle();
+        if (_snapshots.IsIdle && Running.Raft.Effects.Snapshots.Count == 0) Resources.OnIdle();
 
         // The node has promised nothing about a snapshot that it does not install.
         if (result is SnapshotResult.Received received && Running.Raft.Snapshot == (received.Restore.KeptAs.IsNone ? received.Snapshot : received.Restore.KeptAs))
@@ -307,7 +307,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// </summary>
     public void OnArchiveResponse(SimulatedArchiveTask task)
     {
-        _conduct!.Begin(Now);
+        _behavior!.Begin(Now);
         _world.Archive!.Checker.OnJobResult(this, task.Job);
         Running.Archive!.OnDone(task.Job, Now);
         if (task.HasCaptureFailed) Running.SaveSnapshot();
@@ -356,17 +356,17 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         disk.OnSubmitted(batch, log);
         _retainedLog?.OnSubmitted(batch, () => Branch);
         if (batch.DropBefore is not null) _dropTicket = batch.Ticket;
-        _conduct!.OnSubmitted(batch.Ticket);
+        _behavior!.OnSubmitted(batch.Ticket);
         _worker.Submit(batch);
     }
 
     void ISnapshotPort.Submit(SnapshotRequest request)
     {
         CountEffect();
-        _conduct!.OnSubmitted(request, _isInPass);
+        _behavior!.OnSubmitted(request, _isInPass);
         if (request is SnapshotRequest.Save save) Home.Levels.OnSaving(Id, save.Capture);
         if (request is SnapshotRequest.Build && Running.IsStoreReleased) _world.Contents.Add(Quantity.ReleasedStores);
-        if (request is SnapshotRequest.Store store) Holdings.OnLent(store.Bytes);
+        if (request is SnapshotRequest.Store store) Resources.OnLent(store.Bytes);
         if (request is SnapshotRequest.Read read) _world.Limits.OnChunkAsked(Running, Position, read.Length, Now);
         OnSnapshotRequest(request);
         _snapshots.Submit(request);
@@ -398,7 +398,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         CountEffect();
         Home.Promises.OnSend(Running, Position, target, frame);
-        _conduct!.OnSent(target, frame);
+        _behavior!.OnSent(target, frame);
         _administration!.OnSent(target, frame);
         if (FrameFormat.KindOf(frame) == MessageKind.VoteResponse) Home.Times.OnVote(this, target, ReceivedFrame.Read<VoteResponse>(frame));
         if (FrameFormat.KindOf(frame) == MessageKind.IdentityNotice)
@@ -416,12 +416,12 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
         // A single node rejects a write that needs a value which it has just failed to read.
         bool mayReject = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Corruption is not null);
-        _conduct!.Requests.OnResponded(token, isFailed: !mayReject && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
+        _behavior!.Requests.OnResponded(token, isFailed: !mayReject && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         bool areKeysFull = OwnReplica?.Code?.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
         bool isOfQuota = RejectionCodec.CauseIn(status, reply) == RejectionCause.QuotaUndecided;
         bool isOfSlowCode = RejectionCodec.CauseIn(status, reply) == RejectionCause.SlowMachine && _applicationClock is { HasBeenSlow: true };
         if (isOfSlowCode) _world.Contents.Add(Quantity.SlowMachineRefusals);
-        _conduct.Deadlines.OnResponded(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull && !isOfQuota && !isOfSlowCode);
+        _behavior.Deadlines.OnResponded(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull && !isOfQuota && !isOfSlowCode);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);
         _world.Respond(this, (long)token, new NodeResponse { Status = status, Leader = leader, Reply = reply.ToArray() });
         if (status == CommandStatus.Applied) _world.OnMoment(this, Moment.Answer);
@@ -437,7 +437,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     private void RespondToOperation(long number, OperationOutcome outcome, byte[] reply)
     {
-        _conduct!.Deadlines.OnResponded((ulong)number);
+        _behavior!.Deadlines.OnResponded((ulong)number);
         if (outcome == OperationOutcome.Applied && _world.RequestOf(number).Fence != 0) _world.Contents.Add(Quantity.FencedOperations);
         _world.Respond(this, number, new NodeResponse { Outcome = outcome, Reply = reply });
     }
@@ -445,10 +445,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IReplySink.OnReadResult(ulong token, ReadStatus status, long appliedIndex)
     {
         CountEffect();
-        _conduct!.Requests.OnResponded(token, isFailed: status == ReadStatus.NoLeader, Now);
-        _conduct.Deadlines.OnResponded(token, isServed: status == ReadStatus.Ready, isOverloaded: status == ReadStatus.Overloaded);
-        if (token == OfNobody && status == ReadStatus.Ready) OwnReadsServed++;
-        if (token == OfNobody) return;
+        _behavior!.Requests.OnResponded(token, isFailed: status == ReadStatus.NoLeader, Now);
+        _behavior.Deadlines.OnResponded(token, isServed: status == ReadStatus.Ready, isOverloaded: status == ReadStatus.Overloaded);
+        if (token == NoClientToken && status == ReadStatus.Ready) OwnReadsServed++;
+        if (token == NoClientToken) return;
         if (status == ReadStatus.Ready) DivergenceChecker.OnServed(this, Running);
 
         // A read from a diverged state that has not been detected yet is not evidence against the other nodes.
@@ -477,8 +477,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void INodeObserver.OnEvent(NodeEvent happened)
     {
         // A startup applies the committed entries before the conduct checkers exist, and may fail to read a value for one of them.
-        if (_conduct is null && happened is PageUnreadable) return;
-        _conduct!.OnEvent(happened);
+        if (_behavior is null && happened is PageUnreadable) return;
+        _behavior!.OnEvent(happened);
         _administration!.OnEvent(happened);
         if (happened is MembershipEvent claim) ClaimChecker.OnEvent(_world, this, claim);
         switch (happened)
@@ -528,7 +528,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case RefusedWord rejected:
                 _world.OnRejected(this, rejected);
                 break;
-            case StateDiffers { Other: var other } when !_world.IsLiar(other):
+            case StateDiffers { Other: var other } when !_world.IsForger(other):
                 // A node that received a forged digest may suspect its own state until it has asked the other nodes.
                 _world.Divergence.OnDigestMismatch(this);
                 break;

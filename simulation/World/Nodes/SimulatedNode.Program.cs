@@ -11,20 +11,20 @@ internal sealed partial class SimulatedNode
     public NodeRelease Installed { get; set; }
 
     /// <summary>The release that this incarnation runs or, while the process is down, that the last one ran.</summary>
-    public NodeRelease Program { get; private set; }
+    public NodeRelease Release { get; private set; }
 
     /// <summary>Whether the last startup rejected the data directory as too new. The node stays down until another release is installed.</summary>
-    public bool NeedsNewerProgram { get; set; }
+    public bool NeedsNewerRelease { get; set; }
 
     /// <summary>The node's preferred leaders. Every incarnation reads this same list, so clearing it ends the preference without a restart.</summary>
     public List<NodeId> PreferredLeaders => field ??= [.. _plan.Preference.ListOf(Position, _plan.NodeCount)];
 
-    private NodeOptions OptionsOfProgram(uint starts)
+    private NodeOptions OptionsOfRelease(uint starts)
     {
         NodeOptions options = _plan.OptionsOf(Position);
         return options with
         {
-            Raft = options.Raft with { KnownLevel = Program.Level, IsRelease5 = Position < _plan.Release5Nodes && starts % 2 == 1 },
+            Raft = options.Raft with { KnownLevel = Release.Level, IsRelease5 = Position < _plan.Release5Nodes && starts % 2 == 1 },
             Memory = options.Memory is { } budget ? budget with { HasPages = Pages is not null, CountsValues = Pages is null } : null,
             Store = _plan.StoreBounds,
             PreferredLeaders = PreferredLeaders,

@@ -34,8 +34,8 @@ internal sealed partial class SimulatedNode
     {
         int at = FindWaitingJob(part);
         if (at < 0) return null;
-        SimulationEvent job = _putOff[at];
-        _putOff.RemoveAt(at);
+        SimulationEvent job = _deferred[at];
+        _deferred.RemoveAt(at);
         return job;
     }
 
@@ -51,7 +51,7 @@ internal sealed partial class SimulatedNode
 
     private int FindWaitingJob(DiskPart part) => PausedUntil > _world.Queue.Now
         ? -1
-        : _putOff.FindIndex(job => TakesIn(job)
+        : _deferred.FindIndex(job => Accepts(job)
             && (job.Kind, part) is (EventKind.DiskDone or EventKind.FlushDue, not DiskPart.Snapshots) or (EventKind.SnapshotStep, not DiskPart.Log));
 
     private Found? FindWholeFile(string file) => Disk.Shown().Contains(file, StringComparer.Ordinal) ? new Found(file, 0, Disk.Peek(file).Length) : null;

@@ -17,7 +17,7 @@ internal sealed partial class SimulatedNode : IStopView
     private StopChecker? _stopChecker;
     private TimeSpan _stopBegan;
     private TimeSpan _stopDown;
-    private bool _isStopHeldUp;
+    private bool _isStopDelayed;
     private bool _ledAtStop;
     private long? _logBytesAtStop;
 
@@ -43,29 +43,29 @@ internal sealed partial class SimulatedNode : IStopView
         if (IsStopping) return;
         _stop = new StopSequence(Running, StopLimits, this);
         _stopChecker = new StopChecker(Running, StopLimits, this);
-        _conduct!.Requests.IsStopping = true;
+        _behavior!.Requests.IsStopping = true;
         _stopBegan = Now;
         _stopDown = down;
         _ledAtStop = IsLeader;
-        _isStopHeldUp = _worker.HangsUntil > _world.Queue.Now;
+        _isStopDelayed = _worker.HangsUntil > _world.Queue.Now;
         ScheduleStopPoll();
     }
 
     /// <summary>
     /// Returns whether an event is for the current incarnation of the process. After the event loop has ended, only disk events are accepted.
     /// </summary>
-    public bool TakesIn(in SimulationEvent happened)
+    public bool Accepts(in SimulationEvent happened)
     {
         if (Node is null || (happened.IncarnationNumber >= 0 && happened.IncarnationNumber != IncarnationNumber)) return false;
         return !HasLeftLoop || happened.Kind is EventKind.DiskDone or EventKind.SnapshotStep;
     }
 
     /// <summary>Records that a scheduled event has to wait because the process is paused or its disk hangs. A shutdown may then take longer.</summary>
-    public void OnHeldUp() => _isStopHeldUp = true;
+    public void OnDelayed() => _isStopDelayed = true;
 
     public void OnStopPoll()
     {
-        _conduct!.Begin(Now);
+        _behavior!.Begin(Now);
         bool isOver = _stopChecker!.Check(_stop!.Step, Now);
         OnInput();
         if (!isOver)
@@ -84,7 +84,7 @@ internal sealed partial class SimulatedNode : IStopView
     {
         StopLimits limits = StopLimits;
         TimeSpan longest = limits.Drain + limits.HandOver + limits.Disk + (_plan.Disk.LatencyMax * 100);
-        if (_plan.Clocks.IsBounded && !_isStopHeldUp && Now - _stopBegan > longest)
+        if (_plan.Clocks.IsBounded && !_isStopDelayed && Now - _stopBegan > longest)
             throw new ViolationException($"STOP {Id} has taken {(Now - _stopBegan).TotalMilliseconds} ms to stop; {longest.TotalMilliseconds} are allowed");
 
         bool isCleanStop = !Running.IsStorageFull && _worker.HasNotedEnd;

@@ -7,7 +7,7 @@ internal sealed partial class SimulatedNode
     /// <summary>Ends the connection from a peer, whether or not that peer is running.</summary>
     public void Suspect(NodeId peer)
     {
-        _conduct!.Begin(Now);
+        _behavior!.Begin(Now);
         Running.Suspect(peer, Now);
         OnInput();
     }

@@ -42,7 +42,7 @@ internal sealed partial class SimulatedNode
     private static readonly TimeSpan PassTime = TimeSpan.FromMicroseconds(20);
 
     /// <summary>The token of commands that no client waits for.</summary>
-    private const ulong OfNobody = 1UL << 62;
+    private const ulong NoClientToken = 1UL << 62;
 
     private readonly SimulatedWorld _world;
     private readonly RunPlan _plan;
@@ -50,7 +50,7 @@ internal sealed partial class SimulatedNode
     private readonly SimulatedDiskWorker _worker;
     private readonly SimulatedSnapshotWorker _snapshots;
     private OnceOnlyStore? _store;
-    private NodeBehaviorChecker? _conduct;
+    private NodeBehaviorChecker? _behavior;
     private LatenessChecker? _lateness;
     private ResumeChecker? _resume;
     private AdministrationChecker? _administration;
@@ -63,10 +63,10 @@ internal sealed partial class SimulatedNode
     private TimeSpan _downAfterEffect;
     private int _slowness = 1;
     private TimeSpan _slowUntil;
-    private List<SimulationEvent> _putOff = [];
+    private List<SimulationEvent> _deferred = [];
     private long _proposed;
     private long _machineRuns = 1;
-    private bool _hasBeenTight;
+    private bool _hasBeenLowOnSpace;
     private bool _hasLostPower;
     private bool _mayLackUnsynced;
     private bool _mayBeTorn;
@@ -81,7 +81,7 @@ internal sealed partial class SimulatedNode
         _streams = new RandomStreams(plan.Seed);
         Position = position;
         Id = new NodeId((uint)position + 1);
-        Program = Installed = plan.FirstProgramOf(position);
+        Release = Installed = plan.FirstReleaseOf(position);
         double off = (2 * _streams.Of(Concern.ClockRate, position).NextDouble()) - 1;
         Clock = new SimulatedClock(1 + (plan.Clocks.Drift * (plan.Clocks.IsAtBounds ? Math.Sign(off) : off)));
         Faults = new DiskFaults();
@@ -183,7 +183,7 @@ internal sealed partial class SimulatedNode
     public KeyValueView View() => _store!.Inner.View();
 
     /// <summary>Whether the node's state has diverged, because a command had a different effect on it than on the other nodes.</summary>
-    public bool HasDiverged => Node is not null && _store!.HasGoneWrong;
+    public bool HasDiverged => Node is not null && _store!.HasDiverged;
 
     /// <summary>
     /// Returns whether the node is currently serving lease reads, on the event loop or on callers' threads. The node may be in the middle of a pass.
@@ -197,11 +197,11 @@ internal sealed partial class SimulatedNode
     public void Start(Membership membership)
     {
         IncarnationNumber++;
-        (Program, NeedsNewerProgram) = (Installed, false);
+        (Release, NeedsNewerRelease) = (Installed, false);
         PausedUntil = TimeSpan.Zero;
         BeginApplication();
-        _putOff.Clear();
-        _greeted.Clear();
+        _deferred.Clear();
+        _handshakes.Clear();
         _pumpScheduled = false;
         _isDropDue = _isMajorityLost = false;
         _sendsFrom = null;
@@ -210,14 +210,14 @@ internal sealed partial class SimulatedNode
         _effectsUntilCrash = long.MaxValue;
         _passes.AsSpan().Clear();
         (_wasLogCorrupted, _readsReported, Faults.FailedReads) = (false, 0, 0);
-        bool hasPages = _plan.Pages.PageBytes > 0 && Program.Level >= FeatureLevel.Third && !_streams.Of(Concern.Pages, Position, IncarnationNumber).Chance(_plan.Pages.InMemory);
+        bool hasPages = _plan.Pages.PageBytes > 0 && Release.Level >= FeatureLevel.Third && !_streams.Of(Concern.Pages, Position, IncarnationNumber).Chance(_plan.Pages.InMemory);
         _hitPages.IntersectWith(PageCopies.In(Disk).Concat(new NamedPages(Disk).All));
 
         // Use pages if any are corrupted. A store without pages reads every value at startup, and the oracle models only what a store with pages reads.
         hasPages |= _hitPages.Count > 0;
         Pages = hasPages ? new SimulatedPages(Id, Disk, PageOptions, _hitPages) { Sectors = Faults.Sectors } : null;
         _store = new OnceOnlyStore(Id, _plan.TreeFill, Pages);
-        _conduct = null;
+        _behavior = null;
         Faults.Syncs = new SyncChecker(Id, _plan.Disk.PortionBytes);
         (Faults.Files, Faults.Cuts, Faults.Spares, _retainedLog) = (null, null, null, null);
         _resume = new ResumeChecker(Id, Disk);
@@ -252,8 +252,8 @@ internal sealed partial class SimulatedNode
         Home.Reads.OnStarted(Position, mayForget: Faults.TakeWriteRejection() || !wasAsStopped || recovery.Storage.Recovery != RecoveryReason.None);
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
-        _world.Levels.OnStarted(Id, incarnation.Incarnation, Program.Level);
-        NodeStart start = recovery.Begin(Id, membership, OptionsOfProgram(incarnation.Incarnation.Starts), machine, incarnation.Stamp with { AuthenticationRule = _world.Administrators.RememberedBy(incarnation.Directory) }) with { Listed = _world.FileOf(this) };
+        _world.Levels.OnStarted(Id, incarnation.Incarnation, Release.Level);
+        NodeStart start = recovery.Begin(Id, membership, OptionsOfRelease(incarnation.Incarnation.Starts), machine, incarnation.Stamp with { AuthenticationRule = _world.Administrators.RememberedBy(incarnation.Directory) }) with { Listed = _world.FileOf(this) };
         _worker.Start(watched);
         var ports = new NodePorts(this, this, this, this, this)
         {
@@ -261,7 +261,7 @@ internal sealed partial class SimulatedNode
             SubmitCheck = SubmitCheck,
             Clock = _applicationClock is { } clock ? clock.Read : null,
             CallWatcher = _applicationClock,
-            Archive = Program.Level >= FeatureLevel.Fourth && !HasForeignDirectory ? _world.Archive?.Connect(this, Holdings) : null,
+            Archive = Release.Level >= FeatureLevel.Fourth && !HasForeignDirectory ? _world.Archive?.Connect(this, Resources) : null,
         };
         Node = new Node(start, ports, _streams.Of(Concern.Node, Position, IncarnationNumber), Now);
 
@@ -271,7 +271,7 @@ internal sealed partial class SimulatedNode
         WatchSaves(hasLostSnapshot: startupChecker?.Corruption.HasFlag(PastCorruption.Snapshot) == true && recovery.Storage is { Recovery: RecoveryReason.Damaged, MayBeFilled: false });
         if (Node.Archive is not null) _world.Archive!.Checker.OnStarted(this);
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
-        _conduct = new NodeBehaviorChecker(
+        _behavior = new NodeBehaviorChecker(
             Node, start.Options, this, reads, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.CorruptedSnapshots.WasHit(last), Now);
         _lateness = new LatenessChecker(Node, start.Options.Raft);
         _administration = new AdministrationChecker(
@@ -363,24 +363,24 @@ internal sealed partial class SimulatedNode
     public void SlowDown(int factor, TimeSpan until) => (_slowness, _slowUntil) = (factor, until);
 
     /// <summary>Defers an event until the process or its disk resumes, at a time that is not known yet.</summary>
-    public void PutOff(in SimulationEvent happened) => _putOff.Add(happened);
+    public void Defer(in SimulationEvent happened) => _deferred.Add(happened);
 
-    public List<SimulationEvent> TakePutOff()
+    public List<SimulationEvent> TakeDeferred()
     {
-        List<SimulationEvent> taken = _putOff;
-        _putOff = [];
+        List<SimulationEvent> taken = _deferred;
+        _deferred = [];
         return taken;
     }
 
     /// <summary>Appends commands that no client waits for to the log, if the node is the leader.</summary>
     public void Propose(int count)
     {
-        _conduct!.Begin(Now);
+        _behavior!.Begin(Now);
         _world.Floods.Expect(count);
         for (int i = 0; i < count; i++)
         {
             byte[] payload = Encoding.UTF8.GetBytes($"proposal {++_proposed} of {Id}");
-            Running.SubmitCommand(OfNobody, EntryKind.Command, payload, Now);
+            Running.SubmitCommand(NoClientToken, EntryKind.Command, payload, Now);
         }
 
         OnInput();
@@ -400,19 +400,19 @@ internal sealed partial class SimulatedNode
 
     public void LimitFreeSpace(long freeSpace)
     {
-        _hasBeenTight = true;
+        _hasBeenLowOnSpace = true;
         Disk.CapacityBytes = Math.Min(_plan.Disk.CapacityBytes, Disk.UsedBytes + freeSpace);
     }
 
-    public void GoWrong() => _store!.GoWrong();
+    public void Diverge() => _store!.Diverge();
 
     public void OnFreeSpace(long freeBytes) => Running.OnRoom(freeBytes);
 
     public void SetStorageFull(bool isFull)
     {
         if (isFull && !Running.IsStorageFull) _world.Contents.Add(Quantity.FullDisks);
-        _hasBeenTight |= isFull;
-        if (isFull) _conduct!.OnStorageFull();
+        _hasBeenLowOnSpace |= isFull;
+        if (isFull) _behavior!.OnStorageFull();
         Running.IsStorageFull = isFull;
     }
 

@@ -121,13 +121,13 @@ internal sealed class ArchiveReplay : IDisposable
     }
 
     /// <summary>Makes each state machine that is halted, or whose code is not available here, read its last good state.</summary>
-    public void RecallMachines() => (_machine as IMachineSetHolder)?.Set.PrepareCapture(_machineParts, _machinePartsId);
+    public void ReloadMachines() => (_machine as IMachineSetHolder)?.Set.PrepareCapture(_machineParts, _machinePartsId);
 
     /// <summary>Writes the current state as a backup. The backup is valid only after <see cref="ConfirmRestOfRun"/> has succeeded.</summary>
     /// <param name="receive">Receives the bytes of the backup in order. They are valid only during the call.</param>
     public void WriteBackup(Action<ReadOnlyMemory<byte>> receive)
     {
-        RecallMachines();
+        ReloadMachines();
         (_machine as IMachineSetHolder)?.Set.EndArchive();
         using SnapshotCapture capture = Applier.Capture(level: Applier.Level);
         var writer = new BackupWriter(capture);

@@ -53,8 +53,8 @@ internal sealed class Salvage
     /// </summary>
     public void Copy(IDisk source, IReadOnlyList<string> names, IDisk copy)
     {
-        foreach (string name in names.Where(name => _attempt != Attempt.WithoutLog || !IsOfLog(name))) CopyFile(source, name, copy);
-        if (!copy.List().Any(static name => IsOfLog(name) && name != HardStateFile.Name)) TakeBackNewest(copy);
+        foreach (string name in names.Where(name => _attempt != Attempt.WithoutLog || !IsLogFile(name))) CopyFile(source, name, copy);
+        if (!copy.List().Any(static name => IsLogFile(name) && name != HardStateFile.Name)) ReinstateNewest(copy);
     }
 
     /// <summary>Loads a checkpoint's file, omitting the history and the keys that its pages no longer have.</summary>
@@ -72,11 +72,11 @@ internal sealed class Salvage
     /// <summary>Called when output begins. Bytes of the backup cannot be taken back, so any later failure is final.</summary>
     public void OnWriting() => _isWriting = true;
 
-    private static bool IsOfLog(string name) =>
+    private static bool IsLogFile(string name) =>
         name.StartsWith("wal-", StringComparison.Ordinal) || name.StartsWith("faster-log.", StringComparison.Ordinal) || name.StartsWith(HardStateFile.Name, StringComparison.Ordinal);
 
     /// <summary>Reinstates the newest snapshot if it was set aside. Without a log, nothing else would show that this snapshot is missing.</summary>
-    private static void TakeBackNewest(IDisk copy)
+    private static void ReinstateNewest(IDisk copy)
     {
         LogPosition newest = default;
         foreach (string name in copy.List())

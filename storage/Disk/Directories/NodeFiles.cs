@@ -24,7 +24,7 @@ internal static class NodeFiles
     /// </summary>
     public static bool IsRestoreLeftover(string name) => name is SnapshotName.New or "values.scratch" || SnapshotName.IsPart(name);
 
-    public static bool IsCompleteSnapshot(string name) => SnapshotName.TryParse(name, out _) || SnapshotName.TryParseAgain(name, out _);
+    public static bool IsCompleteSnapshot(string name) => SnapshotName.TryParse(name, out _) || SnapshotName.TryParseTemporary(name, out _);
 
     private static bool IsNumbered(string name, string prefix) =>
         name.StartsWith(prefix, StringComparison.Ordinal) && name.Skip(prefix.Length).TakeWhile(char.IsAsciiHexDigitLower).Count() == NumberDigits;

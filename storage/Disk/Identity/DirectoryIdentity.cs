@@ -21,10 +21,10 @@ public static class DirectoryIdentity
     public const string FileName = "identity";
 
     private const string UnfinishedName = "identity.new";
-    private const string AgainName = "identity.again";
+    private const string TemporaryName = "identity.again";
 
     /// <summary>Whether a file with this name records the directory's owner. A file that still has its temporary name does not.</summary>
-    internal static bool IsNameOf(string file) => file is FileName or AgainName;
+    internal static bool IsNameOf(string file) => file is FileName or TemporaryName;
 
     /// <summary>Durably begins a new incarnation of a directory. Call it once at startup, before anything else in the directory is used.</summary>
     /// <param name="disk">The directory.</param>
@@ -46,13 +46,13 @@ public static class DirectoryIdentity
     {
         ArgumentNullException.ThrowIfNull(disk);
         ArgumentNullException.ThrowIfNull(draw);
-        bool isBetweenNames = !disk.Exists(FileName) && disk.Exists(AgainName);
-        bool isThere = isBetweenNames || disk.Exists(FileName);
-        Found found = isThere ? Read(disk, isBetweenNames ? AgainName : FileName, hasLog) : default;
-        if (found.Record is { } other && other.Owner != owner) throw Wrong(other.Owner, owner);
-        if (hasLog && found.Record is null) throw CorruptionError(isThere);
-        if (!hasLog && isOnlyVoter && found.Record is { InLog: > 0 }) throw LogGone();
-        if (isBetweenNames) disk.Rename(AgainName, FileName);
+        bool isBetweenNames = !disk.Exists(FileName) && disk.Exists(TemporaryName);
+        bool exists = isBetweenNames || disk.Exists(FileName);
+        Found found = exists ? Read(disk, isBetweenNames ? TemporaryName : FileName, hasLog) : default;
+        if (found.Record is { } other && other.Owner != owner) throw WrongDirectoryError(other.Owner, owner);
+        if (hasLog && found.Record is null) throw CorruptionError(exists);
+        if (!hasLog && isOnlyVoter && found.Record is { InLog: > 0 }) throw MissingLogError();
+        if (isBetweenNames) disk.Rename(TemporaryName, FileName);
 
         IdentityRecord before = hasLog && found.Record is { } same
             ? same
@@ -62,10 +62,10 @@ public static class DirectoryIdentity
             Incarnation = new Incarnation(checked(before.Incarnation.Starts + 1), nonce),
             Past = before.Past.After(before.Incarnation),
         };
-        if (isThere)
+        if (exists)
         {
             Overwrite(disk, next, found.Copy);
-            NameAgain(disk);
+            RenameAndRestore(disk);
         }
         else
         {
@@ -146,10 +146,10 @@ public static class DirectoryIdentity
     /// <summary>
     /// Renames the file and renames it back. A directory sync that failed in an earlier process can leave a name that is visible but not on the device.
     /// </summary>
-    private static void NameAgain(IDisk disk)
+    private static void RenameAndRestore(IDisk disk)
     {
-        disk.Rename(FileName, AgainName);
-        disk.Rename(AgainName, FileName);
+        disk.Rename(FileName, TemporaryName);
+        disk.Rename(TemporaryName, FileName);
     }
 
     /// <summary>Creates the file under a temporary name and then renames it, so that a file with the final name is always complete.</summary>
@@ -174,18 +174,18 @@ public static class DirectoryIdentity
         disk.Rename(UnfinishedName, FileName);
     }
 
-    private static WrongDirectoryException Wrong(DirectoryOwner found, DirectoryOwner owner) =>
+    private static WrongDirectoryException WrongDirectoryError(DirectoryOwner found, DirectoryOwner owner) =>
         new($"The data directory belongs to {found}, so {owner} cannot use it. Nothing has been changed.", found, owner);
 
-    private static StorageDamagedException LogGone() => new(
+    private static StorageDamagedException MissingLogError() => new(
         $"The log is missing, although the file '{FileName}' shows that this directory had one. Nothing has been changed. Restore the missing files. If they "
         + "are lost, keep a copy of the directory, and try 'dengine snapshot save FILE --data-dir DIR', which saves the newest snapshot if there is one. Only "
         + "then empty the directory ('dengine reset --data-dir DIR --yes'), and start from scratch or from a backup ('dengine snapshot restore'). If voters "
         + "have since been added to the cluster, list the other voters in cluster.initial_cluster before you start the node, and then run 'dengine replace N', "
         + "where N is the node ID.");
 
-    private static StorageDamagedException CorruptionError(bool isThere) => new(
-        $"The file '{FileName}', which identifies the data directory and its node, {(isThere ? "cannot be read" : "is missing")}, but the directory contains a "
+    private static StorageDamagedException CorruptionError(bool exists) => new(
+        $"The file '{FileName}', which identifies the data directory and its node, {(exists ? "cannot be read" : "is missing")}, but the directory contains a "
         + "log. The directory is corrupted, or is a partial copy of another one. Nothing has been changed. Restore the file or the whole directory if you can. "
         + $"{ResetAdvice.Text}");
 

@@ -18,7 +18,7 @@ internal sealed class CommitFile : IDisposable
     public const string Name = "faster-log.commit";
 
     private const string NewName = "faster-log.commit.new";
-    private const string AgainName = "faster-log.commit.again";
+    private const string TemporaryName = "faster-log.commit.again";
     private const int PageBytes = 4096;
     private const int Turns = 2;
     private const int Copies = 2;
@@ -44,7 +44,7 @@ internal sealed class CommitFile : IDisposable
     /// <summary>The number of copies that could not be read. <see cref="Renew"/> rewrites them.</summary>
     public int Repairs => BitOperations.PopCount(_unreadable);
 
-    public static bool IsIn(IDisk disk) => disk.Exists(Name) || disk.Exists(AgainName);
+    public static bool IsIn(IDisk disk) => disk.Exists(Name) || disk.Exists(TemporaryName);
 
     /// <summary>Creates the file with its first commit, which is durable on return.</summary>
     public static CommitFile Create(IDisk disk, FasterCommit first)
@@ -71,7 +71,7 @@ internal sealed class CommitFile : IDisposable
     /// <exception cref="StorageDamagedException">A commit in it cannot be read, and may have been the newest.</exception>
     public static CommitFile Open(IDisk disk)
     {
-        IDiskFile file = disk.Open(disk.Exists(Name) ? Name : AgainName);
+        IDiskFile file = disk.Open(disk.Exists(Name) ? Name : TemporaryName);
         FasterCommit? newest = null;
         uint unreadable = file.Length < FileBytes ? uint.MaxValue : 0;
         Span<byte> sector = stackalloc byte[FasterCommit.Bytes];
@@ -98,11 +98,11 @@ internal sealed class CommitFile : IDisposable
         for (int turn = _unreadable == 0 ? 1 : 0; turn < Turns; turn++)
         {
             found = found with { Sequence = found.Sequence + 1 };
-            WriteApart(found);
+            WriteCopiesSeparately(found);
         }
 
-        if (disk.Exists(Name)) disk.Rename(Name, AgainName);
-        disk.Rename(AgainName, Name);
+        if (disk.Exists(Name)) disk.Rename(Name, TemporaryName);
+        disk.Rename(TemporaryName, Name);
         disk.SyncDirectory();
     }
 
@@ -110,7 +110,7 @@ internal sealed class CommitFile : IDisposable
     /// Writes and syncs the two copies one after the other, starting with an unreadable one, because the state of the other copy on the device is unknown
     /// before a sync.
     /// </summary>
-    private void WriteApart(FasterCommit commit)
+    private void WriteCopiesSeparately(FasterCommit commit)
     {
         int turn = (int)(commit.Sequence % Turns);
         int first = (int)(_unreadable >> (Turns + turn) & 1);

@@ -119,8 +119,8 @@ public sealed partial class FasterLogStorage
         _recovery = commit.Recovery;
         _chain = commit.Chain;
         _chainBefore = commit.ChainBefore;
-        _places.AddRange(replay.Places);
-        _firstPlace = replay.Entries.Count > 0 ? replay.Entries[0].Index : 1;
+        _locations.AddRange(replay.Locations);
+        _firstLocationIndex = replay.Entries.Count > 0 ? replay.Entries[0].Index : 1;
         _commits!.Renew(_disk, commit with
         {
             IncarnationNumber = _options.Life,

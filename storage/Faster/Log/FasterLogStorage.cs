@@ -28,8 +28,8 @@ public sealed partial class FasterLogStorage : ILogStorage
 
     private readonly IDisk _disk;
     private readonly FasterLogOptions _options;
-    private readonly List<EntryLocation> _places = [];
-    private long _firstPlace = 1;
+    private readonly List<EntryLocation> _locations = [];
+    private long _firstLocationIndex = 1;
     private LogExtent _extent = LogExtent.New;
     private LogExtent _extentBefore = LogExtent.New;
     private DroppedPrefix _dropped;
@@ -181,7 +181,7 @@ public sealed partial class FasterLogStorage : ILogStorage
             bool isNews = from <= _extent.Last;
             _extent.Truncate(from);
             _dropped.Cut(batch.RestartsBehind);
-            TruncatePlaces(from);
+            TruncateLocations(from);
             // If an entry replaces the suffix, that entry's own record implies the truncation.
             if (isNews && batch.EntryCount == 0) Enqueue(log, new FasterRecord(FasterRecordKind.Truncate, default, 0, from, 0), default);
         }
@@ -203,7 +203,7 @@ public sealed partial class FasterLogStorage : ILogStorage
         if (entry.Index != _extent.Last + 1)
         {
             kind = FasterRecordKind.Restart;
-            TruncatePlaces(0);
+            TruncateLocations(0);
             _extent.Restart(entry.Index);
             _dropped.Restart(entry.Index);
         }
@@ -212,12 +212,12 @@ public sealed partial class FasterLogStorage : ILogStorage
             _extent.Append(entry.Index);
             _dropped.Append(entry.Index);
         }
-        if (_places.Count == 0) _firstPlace = entry.Index;
+        if (_locations.Count == 0) _firstLocationIndex = entry.Index;
         ReadOnlySpan<byte> payload = entry.Payload.Span;
         uint chainBefore = _chain;
         int count = Math.Min(payload.Length, _fragmentBytesMax);
         long address = Enqueue(log, new FasterRecord(kind, entry.Kind, payload.Length, entry.Index, entry.Term, entry.Stamp), payload[..count]);
-        _places.Add(new EntryLocation(address, chainBefore));
+        _locations.Add(new EntryLocation(address, chainBefore));
         for (payload = payload[count..]; !payload.IsEmpty; payload = payload[count..])
         {
             count = Math.Min(payload.Length, _fragmentBytesMax);
@@ -243,14 +243,14 @@ public sealed partial class FasterLogStorage : ILogStorage
         _dropped.Drop(index);
         if (index <= _extent.First) return;
         _extent.Drop(index);
-        int dropped = (int)Math.Clamp(index - _firstPlace, 0, _places.Count);
-        _places.RemoveRange(0, dropped);
-        _firstPlace += dropped;
-        if (_places.Count > 0)
+        int dropped = (int)Math.Clamp(index - _firstLocationIndex, 0, _locations.Count);
+        _locations.RemoveRange(0, dropped);
+        _firstLocationIndex += dropped;
+        if (_locations.Count > 0)
         {
-            _begin = _places[0].Address;
-            _chainBefore = _places[0].ChainBefore;
-            _extentBefore = new LogExtent(_firstPlace, _firstPlace - 1);
+            _begin = _locations[0].Address;
+            _chainBefore = _locations[0].ChainBefore;
+            _extentBefore = new LogExtent(_firstLocationIndex, _firstLocationIndex - 1);
         }
         else
         {
@@ -260,10 +260,10 @@ public sealed partial class FasterLogStorage : ILogStorage
         }
     }
 
-    private void TruncatePlaces(long from)
+    private void TruncateLocations(long from)
     {
-        int kept = (int)Math.Clamp(from - _firstPlace, 0, _places.Count);
-        _places.RemoveRange(kept, _places.Count - kept);
+        int kept = (int)Math.Clamp(from - _firstLocationIndex, 0, _locations.Count);
+        _locations.RemoveRange(kept, _locations.Count - kept);
     }
 
     private void Commit(FasterLog log)

@@ -18,7 +18,7 @@ internal readonly record struct EntryLocation(long Address, uint ChainBefore);
 internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keepEntry)
 {
     private readonly List<Entry> _entries = [];
-    private readonly List<EntryLocation> _places = [];
+    private readonly List<EntryLocation> _locations = [];
     private LogExtent _extent = commit.ExtentBefore;
     private uint _chain = commit.ChainBefore;
     private byte[] _payload = [];
@@ -28,7 +28,7 @@ internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keep
     public IReadOnlyList<Entry> Entries => _entries;
 
     /// <summary>The location of each surviving entry.</summary>
-    public IReadOnlyList<EntryLocation> Places => _places;
+    public IReadOnlyList<EntryLocation> Locations => _locations;
 
     /// <param name="pages">The pages of the commit.</param>
     /// <exception cref="StorageDamagedException">A record is missing or is not what was written.</exception>
@@ -78,7 +78,7 @@ internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keep
         _payload = record.PayloadBytes == 0 ? [] : GC.AllocateUninitializedArray<byte>(record.PayloadBytes);
         _missing = record.PayloadBytes;
         _entries.Add(new Entry(new LogPosition(record.Term, record.Index), record.EntryKind, _payload, record.Stamp));
-        _places.Add(new EntryLocation(address, _chain));
+        _locations.Add(new EntryLocation(address, _chain));
     }
 
     private void Truncate(long from)
@@ -87,7 +87,7 @@ internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keep
         if (_entries.Count == 0) return;
         int kept = (int)Math.Clamp(from - _entries[0].Index, 0, _entries.Count);
         _entries.RemoveRange(kept, _entries.Count - kept);
-        _places.RemoveRange(kept, _places.Count - kept);
+        _locations.RemoveRange(kept, _locations.Count - kept);
     }
 
     private StorageDamagedException CorruptionAt(long address) => FasterLogErrors.Record(address, _extent.Last + 1, commit.Extent.Last);

@@ -27,7 +27,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
     private readonly PublishedRootCell<NoSteps> _published = new();
     private readonly OpenViews _views = new();
     private readonly ReleasedValues _released;
-    private readonly CompactionThread _housekeeper;
+    private readonly CompactionThread _compactionThread;
     private StoreEngine _engine;
     private ValueVolume _volume;
     private Action? _onChanged;
@@ -45,7 +45,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         _options = options ?? new FasterKeyValueOptions();
         _options.Check();
         _disk = new RealDisk(directory);
-        _housekeeper = new CompactionThread();
+        _compactionThread = new CompactionThread();
         try
         {
             DeleteFiles(_disk);
@@ -53,7 +53,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         }
         catch
         {
-            _housekeeper.Dispose();
+            _compactionThread.Dispose();
             _disk.Dispose();
             throw;
         }
@@ -150,7 +150,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         _isDisposed = true;
         _released.Dispose();
         _volume.Dispose();
-        _housekeeper.Dispose();
+        _compactionThread.Dispose();
         _disk.Dispose();
     }
 
@@ -166,7 +166,7 @@ public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader
         return _published.Open(_views, options);
     }
 
-    private ValueVolume NewVolume() => new(_disk, $"{Prefix}{Interlocked.Increment(ref _volumeCount)}-", _options, _housekeeper);
+    private ValueVolume NewVolume() => new(_disk, $"{Prefix}{Interlocked.Increment(ref _volumeCount)}-", _options, _compactionThread);
 
     private static void DeleteFiles(RealDisk disk)
     {

@@ -8,7 +8,7 @@ namespace DEngine.Storage.Faster.KeyValue;
 internal sealed class ReleasedValues(OpenViews views) : IDisposable
 {
     /// <summary>Limits the removals per call, so that the end of a long read does not block the loop.</summary>
-    private const int RemovalsAtOnceMax = 4096;
+    private const int RemovalsPerStepMax = 4096;
 
     /// <summary>A value counts as at least this many bytes, because its entry in this queue takes memory while a view retains it.</summary>
     private const int ValueBytesMin = 2 << 10;
@@ -30,7 +30,7 @@ internal sealed class ReleasedValues(OpenViews views) : IDisposable
             if (oldest.Values is null) oldest.Volume.Dispose();
             for (; oldest.Values is [.., var value]; oldest.Values.RemoveAt(oldest.Values.Count - 1))
             {
-                if (removals++ == RemovalsAtOnceMax) return;
+                if (removals++ == RemovalsPerStepMax) return;
                 oldest.Volume.Remove(value);
             }
         }

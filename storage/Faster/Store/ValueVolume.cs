@@ -30,7 +30,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     private const int OverheadBytes = HeaderBytes + 36;
 
     /// <summary>The limit on lookups per read, which is far more than the number of times that files can be compacted away during one read.</summary>
-    private const int LooksMax = 100;
+    private const int LookupsMax = 100;
 
     private readonly FasterKeyValueOptions _options;
     private readonly IDisk _disk;
@@ -41,7 +41,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     private readonly ConcurrentBag<ValueSession> _readers = [];
     private readonly ActiveReads _reads = new();
     private readonly int _partBytesMax;
-    private readonly CompactionThread _housekeeper;
+    private readonly CompactionThread _compactionThread;
     private readonly CompactionPace _pace;
     private byte[] _buffer = new byte[4 << 10];
     private List<StoredValue>? _released;
@@ -55,10 +55,10 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     /// <param name="disk">The disk that holds the files. Several threads use it concurrently. The caller still owns it.</param>
     /// <param name="prefix">The prefix of the file names, which no other file may have.</param>
     /// <param name="options">The options, which must have been validated.</param>
-    /// <param name="housekeeper">The background thread, which the caller still owns.</param>
-    public ValueVolume(IDisk disk, string prefix, FasterKeyValueOptions options, CompactionThread housekeeper)
+    /// <param name="compactionThread">The background thread, which the caller still owns.</param>
+    public ValueVolume(IDisk disk, string prefix, FasterKeyValueOptions options, CompactionThread compactionThread)
     {
-        _housekeeper = housekeeper;
+        _compactionThread = compactionThread;
         _pace = new CompactionPace(options.GarbageBytes / 2);
         _options = options;
         _disk = disk;
@@ -188,7 +188,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
         if (fileBytes - (2 * _liveBytes) > _options.GarbageBytes && _pace.TryBegin())
         {
             _hasNewGarbage = false;
-            _housekeeper.Post(Compact);
+            _compactionThread.Post(Compact);
         }
     }
 
@@ -196,7 +196,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     public void Dispose()
     {
         _isDisposed = true;
-        _housekeeper.Post(Close);
+        _compactionThread.Post(Close);
     }
 
     private int PartsOf(StoredValue stored) => 1 + ((stored.Length - 1) / _partBytesMax);
@@ -219,7 +219,7 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     /// <summary>Reads one part, and retries if it is not found, because files may be compacted away between the lookup and the end of the read.</summary>
     private ReadOnlySpan<byte> Read(ValueSession session, ValueKey key, byte[] buffer)
     {
-        for (int look = 1; look < LooksMax; look++)
+        for (int look = 1; look < LookupsMax; look++)
         {
             if (TryRead(session, key, buffer, out ReadOnlySpan<byte> bytes)) return bytes;
         }
@@ -281,6 +281,6 @@ internal sealed class ValueVolume : IValueStore, IDisposable
     private void ThrowIfFailed()
     {
         _device.ThrowIfFailed();
-        _housekeeper.ThrowIfFailed();
+        _compactionThread.ThrowIfFailed();
     }
 }

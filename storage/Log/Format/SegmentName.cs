@@ -9,7 +9,7 @@ internal static class SegmentName
     private const string LogSuffix = ".log";
     private const string NewSuffix = ".new";
     private const string OldSuffix = ".old";
-    private const string AgainSuffix = ".again";
+    private const string TemporarySuffix = ".again";
     private const int Digits = 16;
 
     /// <summary>Returns the name of a segment.</summary>
@@ -22,18 +22,18 @@ internal static class SegmentName
     public static string Old(long sequence) => Name(sequence, OldSuffix);
 
     /// <summary>Returns the temporary name that a segment has during <see cref="SegmentFiles.RenameAndRestore"/>.</summary>
-    public static string Again(long sequence) => Name(sequence, AgainSuffix);
+    public static string Temporary(long sequence) => Name(sequence, TemporarySuffix);
 
     public static bool TryParse(string name, out long sequence) => TryParse(name, LogSuffix, out sequence);
 
-    public static bool TryParseAgain(string name, out long sequence) => TryParse(name, AgainSuffix, out sequence);
+    public static bool TryParseTemporary(string name, out long sequence) => TryParse(name, TemporarySuffix, out sequence);
 
     /// <summary>Whether a file was left behind by an earlier process, and can be deleted without losing data.</summary>
     public static bool IsLeftover(string name) =>
         name.StartsWith(Prefix, StringComparison.Ordinal)
         && (name.EndsWith(NewSuffix, StringComparison.Ordinal)
             || name.EndsWith(OldSuffix, StringComparison.Ordinal)
-            || name.EndsWith(AgainSuffix, StringComparison.Ordinal));
+            || name.EndsWith(TemporarySuffix, StringComparison.Ordinal));
 
     private static bool TryParse(string name, string suffix, out long sequence)
     {

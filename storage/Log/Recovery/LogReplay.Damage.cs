@@ -15,7 +15,7 @@ internal sealed partial class LogReplay
     private readonly List<(LostRegion Place, LogAddress End)> _marked = [];
     private readonly List<(long Sequence, string Text)> _corruptions = [];
     private byte[] _repaired = [];
-    private TailScan _behind;
+    private TailScan _tailScan;
     private bool _isAfterCorruption;
     private long _corruptedAt;
 
@@ -173,11 +173,11 @@ internal sealed partial class LogReplay
     {
         if (reader.TryReadRecord(address, end.Limit, out record, out payload) && record.PreviousChecksum == Chain) return true;
         if (end.IsAtChecksum && Chain == end.Checksum) return false;
-        _behind = TailScan.Run(reader, address, isRecycled);
-        bool wasDurable = !end.IsTail || _behind.IsCorruption || (end.IsLast && address.Packed < reach.Packed);
+        _tailScan = TailScan.Run(reader, address, isRecycled);
+        bool wasDurable = !end.IsTail || _tailScan.IsCorruption || (end.IsLast && address.Packed < reach.Packed);
 
         // A segment that has a successor was synced, even if corruption in the successor hides where it ends (D8).
-        wasDurable |= !end.IsLast && _behind.HasRecords;
+        wasDurable |= !end.IsLast && _tailScan.HasRecords;
         var place = new RecordLocation(address, end.Limit, Chain, !wasDurable && end.IsLast, isRecycled, options.MendBytesMax);
         switch (RecordRepair.Examine(reader, place, out _repaired, out ByteRepair repair))
         {
@@ -190,7 +190,7 @@ internal sealed partial class LogReplay
                 SkipAmbiguousRecord(ref address);
                 return TryReadNext(reader, ref address, end, isRecycled, out record, out payload);
             default:
-                return wasDurable && TryPassOver(reader, ref address, end, out record, out payload);
+                return wasDurable && TrySkipCorruption(reader, ref address, end, out record, out payload);
         }
     }
 
@@ -202,7 +202,7 @@ internal sealed partial class LogReplay
     {
         RecordHeader.TryRead(_repaired, address.Sequence, out RecordHeader record);
         bool isEntry = record.Kind is RecordKind.Entry or RecordKind.Restart or RecordKind.Fill;
-        if (isEntry) _behind = _behind with { HighestIndex = Math.Max(_behind.HighestIndex, record.Index) };
+        if (isEntry) _tailScan = _tailScan with { HighestIndex = Math.Max(_tailScan.HighestIndex, record.Index) };
         ReportLost(address.Sequence, address.Offset, "the record is intact except for one bit");
         _corruptedAt = long.MaxValue;
         _lost.Add(new LostRegion(address, (int)record.Total, Chain, record.Checksum));
@@ -210,7 +210,7 @@ internal sealed partial class LogReplay
         address = LogAddress.At(address.Sequence, address.Offset + record.Total);
     }
 
-    private bool TryPassOver(SegmentReader reader, ref LogAddress address, SegmentEnd end, out RecordHeader record, out ReadOnlySpan<byte> payload)
+    private bool TrySkipCorruption(SegmentReader reader, ref LogAddress address, SegmentEnd end, out RecordHeader record, out ReadOnlySpan<byte> payload)
     {
         LogAddress bad = address;
         record = default;
@@ -231,9 +231,9 @@ internal sealed partial class LogReplay
             return false;
         }
 
-        ReportLost(bad.Sequence, bad.Offset, _behind.IsCorruption
-            ? $"the record at offset {_behind.WitnessOffset} shows that this data had been fsynced"
-            : end.IsLast ? WitnessOfCopy : "a later segment shows that this data had been fsynced");
+        ReportLost(bad.Sequence, bad.Offset, _tailScan.IsCorruption
+            ? $"the record at offset {_tailScan.WitnessOffset} shows that this data had been fsynced"
+            : end.IsLast ? EvidenceFromCopy : "a later segment shows that this data had been fsynced");
         _corruptedAt = long.MaxValue;
         if (!isFound) address = LogAddress.At(bad.Sequence, Math.Max(end.Limit, bad.Offset + RecordHeader.Bytes));
         uint next = isFound ? record.PreviousChecksum : end.Checksum;
@@ -242,7 +242,7 @@ internal sealed partial class LogReplay
         return isFound;
     }
 
-    private string WitnessOfCopy => reach == HardStateFile.LostReach
+    private string EvidenceFromCopy => reach == HardStateFile.LostReach
         ? $"the log may have been longer: an earlier startup found its end missing, or found {HardStateFile.Name} corrupted"
         : $"{HardStateFile.Name} shows that the log was durable up to offset {reach.Offset} of {SegmentName.Of(reach.Sequence)}";
 
@@ -253,7 +253,7 @@ internal sealed partial class LogReplay
     private void LoseTail(LogAddress from)
     {
         IsTailLost = true;
-        ReportLost(from.Sequence, from.Offset, WitnessOfCopy);
+        ReportLost(from.Sequence, from.Offset, EvidenceFromCopy);
     }
 
     /// <summary>
@@ -285,7 +285,7 @@ internal sealed partial class LogReplay
         _isAfterCorruption = true;
         Gaps.Open(sequence);
         IsHardStateCertain = false;
-        long highest = Math.Max(_behind.HighestIndex, _extent.Last);
+        long highest = Math.Max(_tailScan.HighestIndex, _extent.Last);
         _corruptions.Add((sequence, LogErrors.Describe(SegmentName.Of(sequence), offset, _extent.Last + 1, highest, witness)));
     }
 
@@ -303,7 +303,7 @@ internal sealed partial class LogReplay
         IsCorrupted = false;
         _corruptedAt = 0;
         _entries.ForgetPieces();
-        TakeSound();
+        KeepEntriesBeforeGap();
     }
 
     /// <summary>Drops the entries that the snapshot covers if there is a gap among them, so that they do not count as missing.</summary>
@@ -317,7 +317,7 @@ internal sealed partial class LogReplay
     }
 
     /// <summary>Limits the log to the entries before the first gap.</summary>
-    private void TakeSound()
+    private void KeepEntriesBeforeGap()
     {
         ReadOnlySpan<Entry> sound = Entries;
         _extent = sound.IsEmpty ? new LogExtent(_extent.First, _extent.First - 1) : new LogExtent(sound[0].Index, sound[^1].Index);
@@ -340,9 +340,9 @@ internal sealed partial class LogReplay
         else if (IsCorrupted && at.Packed >= _corruptedAt)
         {
             // From here on, the log consisted of what the node had been given at startup: the entries before the first gap (damage-before-everything.scenario).
-            _entries.ForgetBehindGap(_extent.First);
+            _entries.SetAsideAfterGap(_extent.First);
             _entries.BeginIncarnation(_extent.First);
-            TakeSound();
+            KeepEntriesBeforeGap();
             _isAfterCorruption = false;
             if (incarnation.Recovery == RecoveryReason.None)
             {

@@ -119,7 +119,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         if (sequences[first] > FirstNeeded && !isNoteLost) throw LogErrors.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
         if (!IsCorrupted) return;
         Cover();
-        TakeSound();
+        KeepEntriesBeforeGap();
     }
 
     private void ReadSegment(long sequence, SegmentHeader? found, SegmentHeader? next, uint? chainOfNext, bool isFirst, bool isLast)
@@ -137,7 +137,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
             isLast);
         LogAddress address = LogAddress.At(sequence, SegmentHeader.Bytes);
         long highestIndex = 0;
-        _behind = default;
+        _tailScan = default;
         while (address.Offset < end.Limit && TryReadNext(reader, ref address, end, header.IsRecycled, out RecordHeader record, out ReadOnlySpan<byte> payload))
         {
             OnRecord?.Invoke(new LoggedRecord(name, address.Offset, record, payload));
@@ -151,14 +151,14 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         _highestClosed = Math.Max(_highestClosed, highestIndex);
         End = address;
         if (!isLast) return;
-        TornBytes = IsTailLost ? 0 : Math.Max(0, _behind.TornEnd - address.Offset);
+        TornBytes = IsTailLost ? 0 : Math.Max(0, _tailScan.TornEnd - address.Offset);
 
         // Only the lost header could show that the data after the end is from the file's previous use, and is not a vote.
         if (IsReachUncertain && found is null && !IsTailLost && TailScan.Run(reader, address, isRecycled: false).TornEnd > address.Offset) LoseTail(address);
 
         // A segment that is not full has space after its last record. Without that space, the file was truncated, and a vote may be lost.
         long nextEnd = address.Offset + RecordHeader.Bytes;
-        if (IsReachUncertain && !IsTailLost && reader.Length < nextEnd && nextEnd + OpenSegment.NoteBytes <= options.SegmentBytes) LoseTail(address);
+        if (IsReachUncertain && !IsTailLost && reader.Length < nextEnd && nextEnd + OpenSegment.ControlRecordBytes <= options.SegmentBytes) LoseTail(address);
 
         // The header was synced before the segment became visible, so everything in a segment without records is known to be synced.
         if (address.Offset == SegmentHeader.Bytes) SyncedThrough = address;

@@ -59,7 +59,7 @@ internal sealed class NeededSegments(IDisk disk, LogAddress reach, WriteAheadLog
                 RecordCorruption corruption = RecordRepair.Examine(reader, place, out byte[] repaired, out _);
                 if (corruption == RecordCorruption.Unknown)
                 {
-                    offset = wasDurable && behind.HasRecords ? FindRecordBehind(reader, address) : reader.Length;
+                    offset = wasDurable && behind.HasRecords ? FindRecordAfter(reader, address) : reader.Length;
                     continue;
                 }
 
@@ -76,7 +76,7 @@ internal sealed class NeededSegments(IDisk disk, LogAddress reach, WriteAheadLog
     }
 
     /// <returns>The offset of the next valid record, or an offset at or beyond the end of the file if there is none.</returns>
-    private static long FindRecordBehind(SegmentReader reader, LogAddress bad)
+    private static long FindRecordAfter(SegmentReader reader, LogAddress bad)
     {
         long offset = bad.Offset + RecordHeader.Bytes;
         while (offset < reader.Length && !reader.TryReadRecord(LogAddress.At(bad.Sequence, offset), reader.Length, out _, out _))

@@ -107,7 +107,7 @@ internal sealed class SparseLog
     public void BeginIncarnation(long first)
     {
         Settle();
-        if (IsSeen) (_from, _last) = (first, first + CountSound(first) - 1);
+        if (IsSeen) (_from, _last) = (first, first + CountContiguous(first) - 1);
         else MarkAllUncertain();
     }
 
@@ -129,7 +129,7 @@ internal sealed class SparseLog
     {
         Settle();
         int at = Find(snapshot.Index);
-        if (snapshot.Index == 0 || at == _entries.Count || CountSound(first) > at) return false;
+        if (snapshot.Index == 0 || at == _entries.Count || CountContiguous(first) > at) return false;
         Entry next = _entries[at];
         if (next.Index == snapshot.Index) return next.Position == snapshot;
         return next.Index > snapshot.Index + 1 || _termsBefore[at] == snapshot.Term || next.Term == snapshot.Term;
@@ -137,10 +137,10 @@ internal sealed class SparseLog
 
     /// <summary>Removes the entries after the first gap from the log, and sets them aside.</summary>
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
-    public void ForgetBehindGap(long first)
+    public void SetAsideAfterGap(long first)
     {
         Settle();
-        int sound = CountSound(first);
+        int sound = CountContiguous(first);
         SetAside(sound);
         RemoveAt(sound);
     }
@@ -170,7 +170,7 @@ internal sealed class SparseLog
     public ReadOnlySpan<Entry> BeforeFirstGap(long first)
     {
         Settle();
-        return CollectionsMarshal.AsSpan(_entries)[..CountSound(first)];
+        return CollectionsMarshal.AsSpan(_entries)[..CountContiguous(first)];
     }
 
     /// <summary>
@@ -180,7 +180,7 @@ internal sealed class SparseLog
     public ReadOnlySpan<Entry> AfterLastGap(long first)
     {
         Settle();
-        return !_isEndKnown || CountSound(first) == _entries.Count ? [] : CollectionsMarshal.AsSpan(_entries)[StartOfPiece(_entries.Count - 1)..];
+        return !_isEndKnown || CountContiguous(first) == _entries.Count ? [] : CollectionsMarshal.AsSpan(_entries)[StartOfPiece(_entries.Count - 1)..];
     }
 
     /// <summary>Returns true if there is no gap, and no unreadable data followed the last entry.</summary>
@@ -188,7 +188,7 @@ internal sealed class SparseLog
     public bool IsComplete(long first)
     {
         Settle();
-        return _isEndKnown && CountSound(first) == _entries.Count;
+        return _isEndKnown && CountContiguous(first) == _entries.Count;
     }
 
     /// <summary>
@@ -198,7 +198,7 @@ internal sealed class SparseLog
     public List<Entry[]> PiecesAfterGap(long first)
     {
         Settle();
-        return [.. _aside, .. PiecesFrom(CountSound(first))];
+        return [.. _aside, .. PiecesFrom(CountContiguous(first))];
     }
 
     private void SetAside(int at) => _aside.AddRange(PiecesFrom(at));
@@ -260,7 +260,7 @@ internal sealed class SparseLog
         return at;
     }
 
-    private int CountSound(long first)
+    private int CountContiguous(long first)
     {
         if (_entries.Count == 0 || _entries[0].Index != first) return 0;
         int count = 1;

@@ -107,7 +107,7 @@ internal sealed class ComparedCluster
             _cluster = cluster;
             var options = new NodeOptions { DigestInterval = TimeSpan.FromMilliseconds(200) };
             var start = new NodeStart(id, new Membership(voters), options, default, new RaftLog(), _store);
-            if (entriesInSnapshot > 0) start = LoneNode.BehindSnapshot(start, entriesInSnapshot);
+            if (entriesInSnapshot > 0) start = LoneNode.AfterSnapshot(start, entriesInSnapshot);
             Node = new Node(start, new NodePorts(this, this, this, this, this), new DeterministicRandom(id.Value), default);
         }
 

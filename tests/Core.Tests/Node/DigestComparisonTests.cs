@@ -138,9 +138,9 @@ public sealed class DigestComparisonTests
     {
         var cluster = new ComparedCluster(3);
         cluster.Put("k", "1");
-        ComparedCluster.Member away = cluster.Followers[0];
+        ComparedCluster.Member downNode = cluster.Followers[0];
         ComparedCluster.Member wrong = cluster.Followers[1];
-        cluster.CutOff(away);
+        cluster.CutOff(downNode);
         wrong.Turn("k");
         cluster.Put("k", "2");
         cluster.Run(LongEnough);

@@ -8,7 +8,7 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Tests.Nodes;
 
 /// <summary>Covers a node whose log has a gap, and the messages that it receives meanwhile (Y5).</summary>
-public sealed class FillingTests
+public sealed class GapFillerTests
 {
     private static readonly NodeId Leader = new(2);
     private static readonly NodeId Other = new(3);

@@ -40,7 +40,7 @@ internal sealed class LoneNode : INetwork, IPersistence, ISnapshotPort, IReplySi
     }
 
     /// <summary>Returns the initial state of a node whose snapshot holds this many entries of term 1, and whose log begins after it.</summary>
-    public static NodeStart BehindSnapshot(in NodeStart start, long entries)
+    public static NodeStart AfterSnapshot(in NodeStart start, long entries)
     {
         var applier = new Applier(new KeyValueStore(), start.Options.Sessions);
         for (long index = 1; index <= entries; index++) applier.Apply(new Entry(new LogPosition(1, index), EntryKind.Noop, default), out _);

@@ -33,7 +33,7 @@ public sealed class NodeWaitsTests
     public void A_confirmed_read_waits_until_the_leader_is_known_to_have_what_was_applied_here()
     {
         var world = new LoneNode();
-        Node follower = world.Start(voters: 3, start => LoneNode.BehindSnapshot(start, entries: 9));
+        Node follower = world.Start(voters: 3, start => LoneNode.AfterSnapshot(start, entries: 9));
         AskAndConfirm(world, follower, term: 2);
         Assert.Empty(world.Reads);
 

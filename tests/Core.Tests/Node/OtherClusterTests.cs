@@ -25,19 +25,19 @@ public sealed class OtherClusterTests
     {
         Node node = StartAlone(listed: 3);
         Assert.True(Serves(node));
-        Greet(node, 2, Other);
+        SendHandshake(node, 2, Other);
         Assert.True(Serves(node));
-        Greet(node, 3, Other with { History = new HistoryId(0, 3, 3) });
+        SendHandshake(node, 3, Other with { History = new HistoryId(0, 3, 3) });
         Assert.True(Serves(node));
 
-        Greet(node, 3, Other);
+        SendHandshake(node, 3, Other);
         Assert.Equal(DirectoryStanding.OtherCluster, node.Raft.Standing);
         Assert.False(Serves(node));
         Assert.True(node.Gate.Admits(ReadConsistency.Eventual, _now));
         PassElections(node);
         Assert.False(Serves(node));
 
-        Greet(node, 2, Other with { History = HistoryId.None });
+        SendHandshake(node, 2, Other with { History = HistoryId.None });
         Assert.Equal(DirectoryStanding.Member, node.Raft.Standing);
         PassElections(node);
         Assert.True(Serves(node));
@@ -48,7 +48,7 @@ public sealed class OtherClusterTests
     public void A_lone_node_with_two_listed_nodes_keeps_serving_whatever_the_other_reports()
     {
         Node node = StartAlone(listed: 2);
-        Greet(node, 2, Other);
+        SendHandshake(node, 2, Other);
         PassElections(node);
         Assert.True(Serves(node));
     }
@@ -79,7 +79,7 @@ public sealed class OtherClusterTests
         return node;
     }
 
-    private void Greet(Node node, uint peer, DirectoryStamp reported)
+    private void SendHandshake(Node node, uint peer, DirectoryStamp reported)
     {
         node.OnGreeting(new NodeId(peer), reported, _now);
         node.Pump(_now);

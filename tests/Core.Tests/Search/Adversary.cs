@@ -29,7 +29,7 @@ internal sealed class Adversary(BareCluster cluster)
         if (kind == StepKind.Campaign) return step with { Choice = 1 + NextRandom(7) };
         if (kind == StepKind.ChangeMembers) return step with { Group = NextRandom(1 << cluster.Nodes.Count) };
         if (kind is not (StepKind.Deliver or StepKind.Repeat or StepKind.Drop) || cluster.Mail.Count == 0) return step;
-        Parcel parcel = cluster.Mail[NextRandom(cluster.Mail.Count)];
+        InFlightMessage parcel = cluster.Mail[NextRandom(cluster.Mail.Count)];
         return step with { Node = parcel.To, Peer = parcel.From, Choice = _random.Chance(0.6) ? 0 : step.Choice };
     }
 

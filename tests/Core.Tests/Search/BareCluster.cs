@@ -12,7 +12,7 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Tests.Search;
 
 /// <summary>An in-flight message, with its sender's directory stamp.</summary>
-internal sealed record Parcel(int From, int To, MessageKind Kind, object Message, Entry[] Entries, int Bytes, DirectoryStamp Sender);
+internal sealed record InFlightMessage(int From, int To, MessageKind Kind, object Message, Entry[] Entries, int Bytes, DirectoryStamp Sender);
 
 /// <summary>A cluster of passive bare nodes. It executes the adversary's steps, and checks the properties after every input to a node.</summary>
 internal sealed class BareCluster
@@ -24,7 +24,7 @@ internal sealed class BareCluster
     private const int MailMax = 60;
 
     private readonly BareNode[] _nodes;
-    private readonly List<Parcel> _mail = [];
+    private readonly List<InFlightMessage> _mail = [];
     private readonly MessageDecoder _decoder = new();
     private readonly LossBudget _losses;
     private readonly CommitRule _commits = new();
@@ -68,14 +68,14 @@ internal sealed class BareCluster
 
     public IReadOnlyList<BareNode> Nodes => _nodes;
 
-    public IReadOnlyList<Parcel> Mail => _mail;
+    public IReadOnlyList<InFlightMessage> Mail => _mail;
 
     private int Recovering => Enumerable.Range(0, _nodes.Length).Sum(node => _nodes[node].Disk.Recovery == RecoveryReason.None ? 0 : 1 << node);
 
     public void Post(BareNode from, NodeId to, ReadOnlySpan<byte> frame)
     {
         if (_mail.Count == MailMax) _mail.RemoveAt(0);
-        var office = new PostOffice(this, from, to);
+        var office = new MessageRouter(this, from, to);
         Assert.Equal(DecodeError.None, _decoder.DecodePeerMessage(frame.ToArray(), ref office));
     }
 
@@ -136,9 +136,9 @@ internal sealed class BareCluster
         switch (step.Kind)
         {
             case StepKind.Deliver or StepKind.Repeat:
-                List<Parcel> link = _mail.FindAll(parcel => parcel.From == step.Peer && parcel.To == step.Node);
+                List<InFlightMessage> link = _mail.FindAll(parcel => parcel.From == step.Peer && parcel.To == step.Node);
                 if (link.Count == 0) return false;
-                Parcel chosen = link[step.Choice % link.Count];
+                InFlightMessage chosen = link[step.Choice % link.Count];
                 if (step.Kind == StepKind.Deliver) _mail.Remove(chosen);
                 Deliver(chosen);
                 return true;
@@ -201,7 +201,7 @@ internal sealed class BareCluster
     {
         _inputs++;
         Properties.CheckLog(_nodes[node].Raft);
-        DiskProperties.CheckOwnWord(_nodes[node]);
+        DiskProperties.CheckDurabilityClaims(_nodes[node]);
         DiskProperties.CheckMatches(_nodes[node], _nodes);
         _commits.Check(_nodes[node].Raft, _nodes);
         if (endsPass)
@@ -229,7 +229,7 @@ internal sealed class BareCluster
         }
     }
 
-    private void Deliver(Parcel parcel)
+    private void Deliver(InFlightMessage parcel)
     {
         (BareNode node, NodeId from) = (_nodes[parcel.To], IdOf(parcel.From));
         _story?.Add($"{node.Raft.Id} gets from {from}: {$"{parcel.Message}".Split(", SentIn")[0]} }}");
@@ -269,10 +269,10 @@ internal sealed class BareCluster
                 }
             }
 
-            List<Parcel> inside = _mail.FindAll(parcel => step.Has(parcel.From) && step.Has(parcel.To));
+            List<InFlightMessage> inside = _mail.FindAll(parcel => step.Has(parcel.From) && step.Has(parcel.To));
             if (inside.Count == 0) return;
             _mail.RemoveAll(parcel => step.Has(parcel.From) && step.Has(parcel.To));
-            foreach (Parcel parcel in inside)
+            foreach (InFlightMessage parcel in inside)
             {
                 Deliver(parcel);
                 AfterInput(parcel.To, endsPass: true);
@@ -347,12 +347,12 @@ internal sealed class BareCluster
         return true;
     }
 
-    private readonly struct PostOffice(BareCluster cluster, BareNode from, NodeId to) : IPeerMessageHandler
+    private readonly struct MessageRouter(BareCluster cluster, BareNode from, NodeId to) : IPeerMessageHandler
     {
         public void OnMessage<TMessage>(in TMessage message, in Attachment attachment)
             where TMessage : struct, IPeerMessage<TMessage>
         {
-            cluster._mail.Add(new Parcel(
+            cluster._mail.Add(new InFlightMessage(
                 (int)from.Raft.Id.Value - 1, (int)to.Value - 1, TMessage.Kind, message, attachment.Entries.ToArray(), attachment.Bytes.Length, from.Raft.Stamp));
             DiskProperties.OnSent(from, to, cluster._mail[^1].Message);
         }

@@ -39,18 +39,18 @@ internal sealed class BareDisk(NodeIdentity identity)
     public Image? Snapshot => Snapshots.Count == 0 ? null : Snapshots.Count == 1 ? Snapshots[0] : Snapshots.MaxBy(image => image.Id.Last.Index);
 
     /// <summary>Where the log would end after a restart.</summary>
-    public LogPosition Last => LogGoesOn ? Entries[^1].Position : Snapshot?.Id.Last ?? LogPosition.Origin;
+    public LogPosition Last => LogContinuesSnapshot ? Entries[^1].Position : Snapshot?.Id.Last ?? LogPosition.Origin;
 
     /// <summary>Whether the entries continue from the snapshot. Otherwise a restart discards them.</summary>
-    private bool LogGoesOn => Entries.Count > 0 && (Snapshot is not { Id.Last: var last } || Entries[0].Index == last.Index + 1 || HasEntry(last));
+    private bool LogContinuesSnapshot => Entries.Count > 0 && (Snapshot is not { Id.Last: var last } || Entries[0].Index == last.Index + 1 || HasEntry(last));
 
-    public bool Holds(LogPosition position) => position.Index <= (Snapshot?.Id.Last.Index ?? 0) || (LogGoesOn && HasEntry(position));
+    public bool Holds(LogPosition position) => position.Index <= (Snapshot?.Id.Last.Index ?? 0) || (LogContinuesSnapshot && HasEntry(position));
 
     /// <summary>The configuration that a restart would find, or null if the directory belongs to no cluster yet.</summary>
     public Membership? FindMembers()
     {
         long covered = Snapshot?.Id.Last.Index ?? 0;
-        int last = LogGoesOn ? Entries.FindLastIndex(entry => entry.Kind == EntryKind.Membership && entry.Index > covered) : -1;
+        int last = LogContinuesSnapshot ? Entries.FindLastIndex(entry => entry.Kind == EntryKind.Membership && entry.Index > covered) : -1;
         if (last < 0) return Snapshot?.Members;
         if (_parsed.Position != Entries[last].Position) _parsed = (Entries[last].Position, MembershipFormat.TryRead(Entries[last].Payload.Span));
         return _parsed.Members;

@@ -50,7 +50,7 @@ internal static class DiskProperties
     /// <summary>
     /// Checks that what a node considers durable is on its disk, and that a recovered node has regained the committed entries it lost.
     /// </summary>
-    public static void CheckOwnWord(BareNode node)
+    public static void CheckDurabilityClaims(BareNode node)
     {
         (RaftNode raft, BareDisk disk) = (node.Raft, node.Disk);
         LogPosition durable = raft.DurableIndex >= raft.Log.FirstIndex ? raft.Log[raft.DurableIndex].Position : LogPosition.Origin;

@@ -12,8 +12,8 @@ public sealed class AccessSurvivalTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, Configure);
         EmbeddedEngine leader = await cluster.LeaderAsync();
-        int away = (int)cluster.Running.First(engine => engine != leader).NodeId;
-        await cluster.StopNodeAsync(away);
+        int downNode = (int)cluster.Running.First(engine => engine != leader).NodeId;
+        await cluster.StopNodeAsync(downNode);
         await SecuredCluster.SecureAsync(leader);
         string token = await leader.TokenOfAsync("app");
         await using DEngineClient app = cluster.Connect("app", (int)leader.NodeId);
@@ -24,7 +24,7 @@ public sealed class AccessSurvivalTests
             return cluster.Running.All(engine => engine.Metrics.FirstIndex > written);
         });
 
-        EmbeddedEngine back = await cluster.StartNodeAsync(away);
+        EmbeddedEngine back = await cluster.StartNodeAsync(downNode);
         await cluster.UntilLoggedAsync("Received a snapshot");
         await AssertKeptAsync(back, token);
 

@@ -20,7 +20,7 @@ public sealed class OutdatedUsersTests
         await using DEngineClient reader = cluster.Connect("app", node: 3);
 
         Task<KeyValueEntry?> read = reader.GetAsync("new/read").AsTask();
-        await UntilTurnedAwayAsync(cluster, read);
+        await UntilRejectedAsync(cluster, read);
         for (int node = 1; node <= 2; node++) await cluster.StartNodeAsync(node);
 
         Assert.Equal("granted", (await read)?.ValueText);
@@ -38,7 +38,7 @@ public sealed class OutdatedUsersTests
         await cluster.StartNodeAsync(3);
 
         Task<long> write = writer.PutAsync("new/k", "granted").AsTask();
-        await UntilTurnedAwayAsync(cluster, write);
+        await UntilRejectedAsync(cluster, write);
         for (int node = 1; node <= 2; node++) await cluster.StartNodeAsync(node);
 
         Assert.True(await write > 0);
@@ -71,6 +71,6 @@ public sealed class OutdatedUsersTests
             (options.ReadConsistency.DefaultPolicy, options.ReadConsistency.AllowClientOverride) = (ReadPolicy.EventualConsistency, false);
     }
 
-    private static Task UntilTurnedAwayAsync(EngineCluster cluster, Task request) => EngineCluster.UntilAsync(
+    private static Task UntilRejectedAsync(EngineCluster cluster, Task request) => EngineCluster.UntilAsync(
         () => request.IsCompleted || cluster.Loggers.LinesOf("DEngine.Audit").Any(line => line.Contains(ErrorCodes.NotReady, StringComparison.Ordinal)));
 }

@@ -5,7 +5,7 @@ namespace DEngine.Hosting.Tests.Configuration;
 
 public sealed class CheckTests : IDisposable
 {
-    private readonly Workplace _place = new();
+    private readonly ConfigurationDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 

@@ -14,7 +14,7 @@ public sealed class LayeredMembersTests : IDisposable
     private const string Text = "\"[{ id = 1, address = '127.0.0.1:1' }, { id = 2, address = '127.0.0.1:2' }]\"";
     private const string Own = """[{ "Id": 1, "Address": "127.0.0.1:9" }]""";
 
-    private readonly Workplace _place = new();
+    private readonly ConfigurationDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 

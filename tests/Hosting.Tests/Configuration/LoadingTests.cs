@@ -5,7 +5,7 @@ namespace DEngine.Hosting.Tests.Configuration;
 
 public sealed class LoadingTests : IDisposable
 {
-    private readonly Workplace _place = new();
+    private readonly ConfigurationDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 
@@ -182,10 +182,10 @@ public sealed class LoadingTests : IDisposable
     public void A_path_may_leave_out_the_extension_or_name_the_directory()
     {
         string file = _place.Write("config/n1.toml", _place.Cluster());
-        Assert.NotNull(Workplace.LoadPath(file).Options);
-        Assert.NotNull(Workplace.LoadPath(_place.In("config/n1")).Options);
-        Assert.NotNull(Workplace.LoadPath(_place.In("config")).Options);
-        Assert.NotNull(Workplace.LoadPath(_place.In("config/")).Options);
+        Assert.NotNull(ConfigurationDirectory.LoadPath(file).Options);
+        Assert.NotNull(ConfigurationDirectory.LoadPath(_place.In("config/n1")).Options);
+        Assert.NotNull(ConfigurationDirectory.LoadPath(_place.In("config")).Options);
+        Assert.NotNull(ConfigurationDirectory.LoadPath(_place.In("config/")).Options);
     }
 
     [Fact]
@@ -211,15 +211,15 @@ public sealed class LoadingTests : IDisposable
             ["config/n4: found no such file, allowed: the path of a file, with or without its .toml extension, "
                 + "or of a directory that contains exactly one .toml file; files in the same directory: config/n1.toml"],
             Shown("config/n4"));
-        _ = Assert.Single(Workplace.LoadPath("").Mistakes);
-        _ = Assert.Single(Workplace.LoadPath("no/such/place").Mistakes);
+        _ = Assert.Single(ConfigurationDirectory.LoadPath("").Mistakes);
+        _ = Assert.Single(ConfigurationDirectory.LoadPath("no/such/place").Mistakes);
     }
 
     [Fact]
     public void A_file_too_large_is_a_mistake()
     {
         string file = _place.Write("big.toml", new string('#', ConfigurationFile.BytesMax + 1));
-        Assert.EndsWith("found 1048577 bytes, allowed: at most 1048576 bytes", Assert.Single(Workplace.LoadPath(file).Mistakes).ToString(), StringComparison.Ordinal);
+        Assert.EndsWith("found 1048577 bytes, allowed: at most 1048576 bytes", Assert.Single(ConfigurationDirectory.LoadPath(file).Mistakes).ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -233,5 +233,5 @@ public sealed class LoadingTests : IDisposable
     }
 
     private string[] Shown(string path) =>
-        [.. Workplace.LoadPath(_place.In(path)).Mistakes.Select(m => m.ToString().Replace(_place.Root + "/", "", StringComparison.Ordinal))];
+        [.. ConfigurationDirectory.LoadPath(_place.In(path)).Mistakes.Select(m => m.ToString().Replace(_place.Root + "/", "", StringComparison.Ordinal))];
 }

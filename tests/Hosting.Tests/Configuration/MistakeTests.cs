@@ -2,9 +2,9 @@ using DEngine.Configuration.Loading;
 
 namespace DEngine.Hosting.Tests.Configuration;
 
-public sealed class MistakeTests : IDisposable
+public sealed class ConfigurationErrorTests : IDisposable
 {
-    private readonly Workplace _place = new();
+    private readonly ConfigurationDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 
@@ -27,7 +27,7 @@ public sealed class MistakeTests : IDisposable
                 + "a string must be enclosed in straight quotes",
             "n1.toml:16: storage.log: found \"fast\", allowed: \"wal\", \"memory\", \"faster\"",
         ],
-        _place.Mistakes("""
+        _place.Errors("""
             [cluster]
             node_id = 0
             listen_address = "nowhere"
@@ -51,7 +51,7 @@ public sealed class MistakeTests : IDisposable
     [InlineData("election_timeout_min = 100", "n1.toml:8: raft.read_consistency.lease_duration_ms: found 500 (the default), allowed: less than raft.election.election_timeout_min (100 ms), allowing for 5% clock drift on each node: at most 90 ms")]
     [InlineData("election_timeout_max = 1000", "n1.toml:8: raft.election.election_timeout_min: found 1000 (the default), allowed: less than raft.election.election_timeout_max (1000 ms)")]
     public void Conflicting_timeouts_are_reported_at_the_line_of_the_one_that_was_set(string line, string expected) =>
-        Assert.Contains(expected, _place.Mistakes(_place.Cluster($"[raft.election]\n{line}")));
+        Assert.Contains(expected, _place.Errors(_place.Cluster($"[raft.election]\n{line}")));
 
     [Theory]
     [InlineData(499, 904, true)]
@@ -71,7 +71,7 @@ public sealed class MistakeTests : IDisposable
     [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = []", "n1.toml:4: cluster.initial_cluster: found [], allowed: 1 to 101 members such as { id = 1, address = \"127.0.0.1:9081\" }")]
     [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [7]", "n1.toml:4: cluster.initial_cluster[0]: found 7, allowed: { id = 1, address = \"127.0.0.1:9081\" }")]
     [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'LOCALHOST:1' }, { id = 2, address = 'localhost:1' }]", "n1.toml:4: cluster.initial_cluster[1].address: found \"localhost:1\", allowed: a unique address; cluster.initial_cluster[0] already has this address")]
-    public void An_inconsistent_member_list_gives_one_mistake(string cluster, string expected) => Assert.Equal([expected], _place.Mistakes(WithDirectories(cluster)));
+    public void An_inconsistent_member_list_gives_one_mistake(string cluster, string expected) => Assert.Equal([expected], _place.Errors(WithDirectories(cluster)));
 
     [Theory]
     [InlineData("[raft.persistence]\nflush_policy = \"Sometimes\"", "n1.toml:8: raft.persistence.flush_policy: found \"Sometimes\", allowed: \"Immediate\" or { Batch = { threshold = 100, interval_ms = 20 } }")]
@@ -92,16 +92,16 @@ public sealed class MistakeTests : IDisposable
     [InlineData("[raft.batching]\nmax_batch_size = 99999999999999", "n1.toml:8: raft.batching.max_batch_size: found 99999999999999, allowed: 1 to 100000 requests")]
     [InlineData("[raft.batching]\nmax_batch_size = 10.0", "n1.toml:8: raft.batching.max_batch_size: found 10.0, allowed: an integer, 1 to 100000 requests")]
     [InlineData("[raft.batching]\nmax_batch_size = 07", "n1.toml:8: syntax: found max_batch_size = 07 (column 18), allowed: TOML 1.1 (Unexpected leading zero (`0`) for integer `07`)")]
-    public void One_mistake_gives_one_line(string rest, string expected) => Assert.Equal([expected], _place.Mistakes(_place.Cluster(rest)));
+    public void One_mistake_gives_one_line(string rest, string expected) => Assert.Equal([expected], _place.Errors(_place.Cluster(rest)));
 
     [Theory]
     [InlineData("role = 3, status = 3", "status: found 3")]
     [InlineData("role = 4, status = 1", "role: found 4")]
     public void A_member_in_the_later_numbering_of_d_engine_gets_the_advice_to_use_names(string numbers, string found)
     {
-        string mistake = Assert.Single(_place.Mistakes(_place.Cluster().Replace("9082\"", $"9082\", {numbers}", StringComparison.Ordinal)));
-        Assert.Contains(found, mistake, StringComparison.Ordinal);
-        Assert.EndsWith("replace every role and status number with its name", mistake, StringComparison.Ordinal);
+        string error = Assert.Single(_place.Errors(_place.Cluster().Replace("9082\"", $"9082\", {numbers}", StringComparison.Ordinal)));
+        Assert.Contains(found, error, StringComparison.Ordinal);
+        Assert.EndsWith("replace every role and status number with its name", error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -111,8 +111,8 @@ public sealed class MistakeTests : IDisposable
     [InlineData("[raft.persistence.flush_policy.Batch]\nidle_flush_interval_ms = 9", "raft.persistence.flush_policy.Batch.idle_flush_interval_ms", "interval_ms instead")]
     public void A_setting_that_only_d_engine_has_is_not_taken_for_a_typo(string rest, string field, string advice)
     {
-        ConfigurationMistake mistake = Assert.Single(_place.Load(_place.Cluster(rest)).Mistakes);
-        Assert.Equal((field, "a setting of d-engine that DEngine does not have", advice), (mistake.Field, mistake.Found, mistake.Allowed));
+        ConfigurationMistake error = Assert.Single(_place.Load(_place.Cluster(rest)).Mistakes);
+        Assert.Equal((field, "a setting of d-engine that DEngine does not have", advice), (error.Field, error.Found, error.Allowed));
     }
 
     [Fact]
@@ -120,25 +120,25 @@ public sealed class MistakeTests : IDisposable
     {
         Assert.Equal(
             ["n1.toml:1: cluster.node_id: ", "n1.toml:1: cluster.listen_address: ", "n1.toml:1: cluster.initial_cluster: "],
-            _place.Mistakes("").Select(UpToFound));
+            _place.Errors("").Select(UpToFound));
         Assert.Equal(
             ["n1.toml:3: cluster.node_id: ", "n1.toml:3: cluster.listen_address: ", "n1.toml:3: cluster.initial_cluster: "],
-            _place.Mistakes("\n\n[cluster]").Select(UpToFound));
+            _place.Errors("\n\n[cluster]").Select(UpToFound));
     }
 
     [Fact]
     public void A_field_that_may_be_in_an_unparsable_section_is_not_reported_as_missing() =>
-        Assert.Equal(["n1.toml:1: syntax: "], _place.Mistakes("[?]\nnode_id = 1").Select(UpToFound));
+        Assert.Equal(["n1.toml:1: syntax: "], _place.Errors("[?]\nnode_id = 1").Select(UpToFound));
 
     [Fact]
     public void A_directory_that_is_a_file_or_lies_in_one_is_a_mistake()
     {
         string file = _place.Write("taken", "");
         string text = _place.Cluster().Replace(_place.In("db"), file, StringComparison.Ordinal).Replace(_place.In("logs"), file + "/logs", StringComparison.Ordinal);
-        IReadOnlyList<ConfigurationMistake> mistakes = _place.Load(text).Mistakes;
-        Assert.Equal([("cluster.db_root_dir", 5), ("cluster.log_dir", 6)], mistakes.Select(m => (m.Field, m.Line ?? 0)));
-        Assert.Equal($"\"{file}\", a file", mistakes[0].Found);
-        Assert.All(mistakes, m => Assert.Equal("a directory that this process can create and write to", m.Allowed));
+        IReadOnlyList<ConfigurationMistake> errors = _place.Load(text).Mistakes;
+        Assert.Equal([("cluster.db_root_dir", 5), ("cluster.log_dir", 6)], errors.Select(m => (m.Field, m.Line ?? 0)));
+        Assert.Equal($"\"{file}\", a file", errors[0].Found);
+        Assert.All(errors, m => Assert.Equal("a directory that this process can create and write to", m.Allowed));
     }
 
     [Theory]

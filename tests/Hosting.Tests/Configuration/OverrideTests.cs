@@ -5,7 +5,7 @@ namespace DEngine.Hosting.Tests.Configuration;
 
 public sealed class OverrideTests : IDisposable
 {
-    private readonly Workplace _place = new();
+    private readonly ConfigurationDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 
@@ -97,7 +97,7 @@ public sealed class OverrideTests : IDisposable
             "--raft.limits.max-key: raft.limits.max_key: found an unknown name, allowed: the nearest known name is --raft.limits.max_key_bytes",
             "--raft.limits.max_key_bytes: raft.limits.max_key_bytes: found 0, allowed: 1 to 65536 bytes",
             "--cluster.listen_address: cluster.listen_address: found \"somewhere\", allowed: HOST:PORT or [IPv6]:PORT, port 1 to 65535",
-        ], _place.Mistakes(result));
+        ], _place.Errors(result));
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class OverrideTests : IDisposable
         Assert.Equal(
             ["DENGINE__RAFT__REPLICATION__RPC_APPEND_ENTRIES_CLOCK_IN_MS: raft.replication.rpc_append_entries_clock_in_ms: "
                 + "found 600, allowed: less than half of raft.election.election_timeout_min (1000 ms): at most 499 ms"],
-            _place.Mistakes(result));
+            _place.Errors(result));
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class OverrideTests : IDisposable
             _place.Cluster(), new Dictionary<string, string> { ["DENGINE__CLUSTER__INITIAL_CLUSTER"] = "[{ id = 1 }]" });
         Assert.Equal(
             ["DENGINE__CLUSTER__INITIAL_CLUSTER: cluster.initial_cluster[0].address: found nothing, allowed: HOST:PORT or [IPv6]:PORT, port 1 to 65535 (required)"],
-            _place.Mistakes(result));
+            _place.Errors(result));
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace DEngine.Hosting.Tests.Configuration;
 /// <summary>Paths that begin with ~ or a variable.</summary>
 public sealed class PathTests : IDisposable
 {
-    private readonly Workplace _place = new();
+    private readonly ConfigurationDirectory _place = new();
 
     /// <summary>A variable that is unique to this test. Taken literally, it names a directory in the working directory.</summary>
     private readonly string _variable = $"DATA_{Guid.NewGuid():N}";

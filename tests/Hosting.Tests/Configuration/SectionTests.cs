@@ -11,7 +11,7 @@ namespace DEngine.Hosting.Tests.Configuration;
 /// <summary>Options from appsettings.json and environment variables.</summary>
 public sealed class SectionTests : IDisposable
 {
-    private readonly Workplace _place = new();
+    private readonly ConfigurationDirectory _place = new();
 
     /// <summary>Replaces "DEngine", because environment variables are process-wide and other tests read those that begin with DENGINE__.</summary>
     private readonly string _section = $"Engine{Guid.NewGuid():N}";
@@ -43,7 +43,7 @@ public sealed class SectionTests : IDisposable
         foreach (ConfigurationField<DEngineOptions> field in ConfigurationSchema.Fields)
         {
             foreach (string name in (string[])[field.Option.Replace('.', ':'), field.Path.Replace('.', ':')])
-                Assert.StartsWith($"DEngine:{name}: found \"\\u0000\"", Assert.Single(Mistakes($$"""{ "{{name}}": "\u0000" }""")), StringComparison.Ordinal);
+                Assert.StartsWith($"DEngine:{name}: found \"\\u0000\"", Assert.Single(Errors($$"""{ "{{name}}": "\u0000" }""")), StringComparison.Ordinal);
         }
     }
 
@@ -101,7 +101,7 @@ public sealed class SectionTests : IDisposable
                 "DEngine:Storage:Log: found a section or a list, allowed: \"wal\", \"memory\", \"faster\"",
                 "DEngine:Tls: found \"True\", allowed: a section with settings in it",
             ],
-            Mistakes("""
+            Errors("""
                 {
                   "Cluster": { "InitialCluster": { "7": { "Id": 1, "Adress": "c:3" } } },
                   "Batching": { "MaxBatchSize": "many" },
@@ -116,7 +116,7 @@ public sealed class SectionTests : IDisposable
 
     [Fact]
     public void Two_spellings_in_one_source_must_agree() => Assert.Contains(
-        "a duplicate setting", Assert.Single(Mistakes("""{ "Cluster": { "ClusterId": "a", "cluster_id": "b" } }""")), StringComparison.Ordinal);
+        "a duplicate setting", Assert.Single(Errors("""{ "Cluster": { "ClusterId": "a", "cluster_id": "b" } }""")), StringComparison.Ordinal);
 
     [Fact]
     public void Code_may_replace_a_placeholder_and_its_own_invalid_values_are_attributed_to_it()
@@ -170,6 +170,6 @@ public sealed class SectionTests : IDisposable
         return provider.GetRequiredService<IOptions<DEngineOptions>>().Value;
     }
 
-    private IEnumerable<string> Mistakes(string json) => Assert.Throws<OptionsValidationException>(() => Read(json)).Failures.Select(
+    private IEnumerable<string> Errors(string json) => Assert.Throws<OptionsValidationException>(() => Read(json)).Failures.Select(
         failure => failure.Replace(_section, "DEngine", StringComparison.Ordinal).Replace(_section.ToUpperInvariant(), "DENGINE", StringComparison.Ordinal));
 }

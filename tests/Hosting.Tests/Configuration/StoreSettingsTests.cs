@@ -4,7 +4,7 @@ namespace DEngine.Hosting.Tests.Configuration;
 
 public sealed class StoreSettingsTests : IDisposable
 {
-    private readonly Workplace _place = new();
+    private readonly ConfigurationDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 
@@ -22,7 +22,7 @@ public sealed class StoreSettingsTests : IDisposable
 
     [Fact]
     public void A_negative_bound_is_a_mistake() => Assert.Equal(
-        ["n1.toml:8: store.keep_minutes: found -1, allowed: 0 to 5256000 minutes"], _place.Mistakes(_place.Cluster("[store]\nkeep_minutes = -1")));
+        ["n1.toml:8: store.keep_minutes: found -1, allowed: 0 to 5256000 minutes"], _place.Errors(_place.Cluster("[store]\nkeep_minutes = -1")));
 
     private static (long, long, long, long) ValuesOf(DEngineOptions options) =>
         (options.Store.KeepMinutes, options.Store.KeepBytes, options.Store.KeepRevisions, options.Store.MaxBytes);

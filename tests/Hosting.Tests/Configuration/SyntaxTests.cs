@@ -8,7 +8,7 @@ namespace DEngine.Hosting.Tests.Configuration;
 /// <summary>Tests files that are spelled unusually, or are not valid TOML.</summary>
 public sealed class SyntaxTests : IDisposable
 {
-    private readonly Workplace _place = new();
+    private readonly ConfigurationDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 
@@ -20,7 +20,7 @@ public sealed class SyntaxTests : IDisposable
     public void A_file_from_Windows_reads_like_any_other(string line, string expected)
     {
         File.WriteAllText(_place.In("n1.toml"), _place.Cluster(line).ReplaceLineEndings("\r\n"), new UTF8Encoding(encoderShouldEmitUTF8Identifier: true));
-        ConfigurationResult result = Workplace.LoadPath(_place.In("n1.toml"));
+        ConfigurationResult result = ConfigurationDirectory.LoadPath(_place.In("n1.toml"));
         Assert.Empty(result.Mistakes);
         Assert.Equal(expected, result.Options!.Cluster.ClusterId);
     }
@@ -44,8 +44,8 @@ public sealed class SyntaxTests : IDisposable
     [InlineData("db_root_dir", "[cluster]\ndb_root_dir", 5)]
     public void One_syntax_error_gives_one_mistake_on_its_line(string from, string to, int line)
     {
-        ConfigurationMistake mistake = Assert.Single(_place.Load(_place.Cluster().Replace(from, to, StringComparison.Ordinal)).Mistakes);
-        Assert.Equal((_place.In("n1.toml"), line, "syntax"), (mistake.Source, mistake.Line, mistake.Field));
+        ConfigurationMistake error = Assert.Single(_place.Load(_place.Cluster().Replace(from, to, StringComparison.Ordinal)).Mistakes);
+        Assert.Equal((_place.In("n1.toml"), line, "syntax"), (error.Source, error.Line, error.Field));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class SyntaxTests : IDisposable
         File.WriteAllText(_place.In("n1.toml"), _place.Cluster("# café"), Encoding.Latin1);
         Assert.Equal(
             ["n1.toml:7: syntax: found the byte 0xE9, which is not valid UTF-8 (column 6), allowed: UTF-8 text"],
-            _place.Mistakes(Workplace.LoadPath(_place.In("n1.toml"))));
+            _place.Errors(ConfigurationDirectory.LoadPath(_place.In("n1.toml"))));
     }
 
     [Theory]
@@ -71,10 +71,10 @@ public sealed class SyntaxTests : IDisposable
     {
         var encoding = new UnicodeEncoding(isBigEndian, hasMark);
         File.WriteAllText(_place.In("n1.toml"), _place.Cluster("[tls]\nserver_certificate_path = 'café'").ReplaceLineEndings("\r\n"), encoding);
-        Assert.Equal("café", Workplace.LoadPath(_place.In("n1.toml")).Options?.Tls.ServerCertificatePath);
+        Assert.Equal("café", ConfigurationDirectory.LoadPath(_place.In("n1.toml")).Options?.Tls.ServerCertificatePath);
 
         File.AppendAllText(_place.In("n1.toml"), "\n");
-        Assert.Contains("a UTF-16 file that is truncated", Assert.Single(_place.Mistakes(Workplace.LoadPath(_place.In("n1.toml")))), StringComparison.Ordinal);
+        Assert.Contains("a UTF-16 file that is truncated", Assert.Single(_place.Errors(ConfigurationDirectory.LoadPath(_place.In("n1.toml")))), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -87,7 +87,7 @@ public sealed class SyntaxTests : IDisposable
     [InlineData("[raft.snapshot]\nenable = True", "true or false in lower case")]
     [InlineData("[raft.election]\nelection_timeout_min = 1000ms", "without a unit")]
     public void A_common_syntax_error_gets_a_plain_hint(string lines, string hint) =>
-        Assert.Contains(hint, string.Concat(_place.Mistakes(_place.Load(_place.Cluster(lines)))), StringComparison.Ordinal);
+        Assert.Contains(hint, string.Concat(_place.Errors(_place.Load(_place.Cluster(lines)))), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("node_id = ", "[", "")]
@@ -101,7 +101,7 @@ public sealed class SyntaxTests : IDisposable
         ConfigurationResult result = _place.Load($"[cluster]\n{hostile}", new Dictionary<string, string> { ["DENGINE__CLUSTER__INITIAL_CLUSTER"] = hostile });
         Assert.Contains(result.Mistakes, m => m.Field == "syntax");
         Assert.Contains(result.Mistakes, m => m.Field == "cluster.initial_cluster");
-        Assert.InRange(_place.Mistakes(result).Sum(line => line.Length), 1, 20_000);
+        Assert.InRange(_place.Errors(result).Sum(line => line.Length), 1, 20_000);
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using DEngine.Configuration.Loading;
 namespace DEngine.Hosting.Tests.Configuration;
 
 /// <summary>A temporary directory for one test, with helpers that load configurations in it.</summary>
-internal sealed class Workplace : IDisposable
+internal sealed class ConfigurationDirectory : IDisposable
 {
     private static readonly Dictionary<string, string> NoEnvironment = [];
 
@@ -40,10 +40,10 @@ internal sealed class Workplace : IDisposable
     public static ConfigurationResult LoadPath(string path) => ConfigurationLoader.Load(path, NoEnvironment, []);
 
     /// <summary>The mistakes as lines of text, with file paths relative to the test's directory.</summary>
-    public IReadOnlyList<string> Mistakes(ConfigurationResult result) =>
+    public IReadOnlyList<string> Errors(ConfigurationResult result) =>
         [.. result.Mistakes.Select(m => m.ToString().Replace(Root + Path.DirectorySeparatorChar, "", StringComparison.Ordinal))];
 
-    public IReadOnlyList<string> Mistakes(string text) => Mistakes(Load(text));
+    public IReadOnlyList<string> Errors(string text) => Errors(Load(text));
 
     public DEngineOptions Options(string text)
     {

@@ -11,7 +11,7 @@ public sealed class ProjectItemsTests
     [Fact]
     public async Task A_project_includes_its_own_files_and_none_that_a_node_writes()
     {
-        using var place = new Workplace();
+        using var place = new ConfigurationDirectory();
         await RunNodeAsync(place.In("db"), 1, options => options.Backup.To = Directory.CreateDirectory(place.In("archive")).FullName);
         await RunNodeAsync(place.In("wwwroot/data"), 20,
             options => (options.Storage.Log, options.Storage.StateMachine) = (LogStorageKind.Faster, StateMachineKind.Faster));

@@ -13,7 +13,7 @@ public sealed class WorkingDirectoryTests : IDisposable
 {
     private const string Advice = "If this node should already have data";
 
-    private readonly Workplace _place = new();
+    private readonly ConfigurationDirectory _place = new();
 
     /// <summary>All tests share the process's working directory, so each has a name of its own in it.</summary>
     private readonly string _relative = $"db-{Guid.NewGuid():N}";

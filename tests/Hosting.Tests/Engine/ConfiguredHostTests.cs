@@ -41,9 +41,9 @@ public sealed class ConfiguredHostTests
     {
         await using var cluster = new EngineCluster(1);
         using IHost host = HostWith(services => services.AddDEngine(SectionOf(cluster, ("Cluster:NodeId", "0"), ("Batching:MaxBatchSiz", "1"))));
-        OptionsValidationException mistakes = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
-        Assert.Contains(mistakes.Failures, failure => failure.StartsWith("DEngine:Cluster:NodeId: found 0", StringComparison.Ordinal));
-        Assert.Contains(mistakes.Failures, failure => failure.StartsWith("DEngine:Batching:MaxBatchSiz: found an unknown name", StringComparison.Ordinal));
+        OptionsValidationException errors = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+        Assert.Contains(errors.Failures, failure => failure.StartsWith("DEngine:Cluster:NodeId: found 0", StringComparison.Ordinal));
+        Assert.Contains(errors.Failures, failure => failure.StartsWith("DEngine:Batching:MaxBatchSiz: found an unknown name", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -85,19 +85,19 @@ public sealed class ConfiguredHostTests
         IConfiguration configuration = new ConfigurationBuilder()
             .AddInMemoryCollection(new Dictionary<string, string?> { ["Store:Endpoint"] = "a:1", ["Store:RequestTimeout"] = "soon" }).Build();
         using IHost host = HostWith(services => services.AddDEngineClient(configuration.GetSection("Store")));
-        OptionsValidationException mistakes = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
-        Assert.Equal(["Store:Endpoint", "Store:RequestTimeout", "Store"], mistakes.Failures.Select(failure => failure.Split(": ")[0]));
+        OptionsValidationException errors = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+        Assert.Equal(["Store:Endpoint", "Store:RequestTimeout", "Store"], errors.Failures.Select(failure => failure.Split(": ")[0]));
     }
 
     [Fact]
     public async Task A_mistake_in_a_file_fails_the_startup_and_names_its_line()
     {
-        using var place = new Configuration.Workplace();
+        using var place = new Configuration.ConfigurationDirectory();
         string file = place.In("n1.toml");
         await File.WriteAllTextAsync(file, "[cluster]\nnode_id = 0\n");
         using IHost host = HostWith(services => services.AddDEngine(file));
-        ConfigurationException mistakes = await Assert.ThrowsAsync<ConfigurationException>(() => host.StartAsync());
-        Assert.Contains("n1.toml:2: cluster.node_id: found 0", mistakes.Message, StringComparison.Ordinal);
+        ConfigurationException errors = await Assert.ThrowsAsync<ConfigurationException>(() => host.StartAsync());
+        Assert.Contains("n1.toml:2: cluster.node_id: found 0", errors.Message, StringComparison.Ordinal);
     }
 
     [Fact]

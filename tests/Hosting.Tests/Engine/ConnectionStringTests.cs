@@ -70,7 +70,7 @@ public sealed class ConnectionStringTests
     public void A_misplaced_password_is_rejected_and_not_echoed_in_the_error(string text)
     {
         Assert.DoesNotContain("secret", Assert.Throws<ArgumentException>(() => ConnectionString.Parse(text)).Message, StringComparison.Ordinal);
-        Assert.False(ConnectionString.TryParseEndpoints(text, out _, out string? mistake));
-        Assert.DoesNotContain("secret", mistake, StringComparison.Ordinal);
+        Assert.False(ConnectionString.TryParseEndpoints(text, out _, out string? error));
+        Assert.DoesNotContain("secret", error, StringComparison.Ordinal);
     }
 }

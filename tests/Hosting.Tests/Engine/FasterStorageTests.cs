@@ -42,14 +42,14 @@ public sealed class FasterStorageTests
             options.Snapshot.RetainedLogEntries = 10;
             options.Snapshot.ChunkSizeBytes = 1024;
         });
-        int away = (int)(await cluster.LeaderAsync()).NodeId;
-        await cluster.StopNodeAsync(away);
+        int downNode = (int)(await cluster.LeaderAsync()).NodeId;
+        await cluster.StopNodeAsync(downNode);
         await PutAsync(cluster, "first");
         await PutAsync(cluster, "second");
         EmbeddedEngine leader = await cluster.LeaderAsync();
         await Waiting.UntilAsync(() => leader.Metrics is { SnapshotIndex: > Keys, FirstIndex: > Keys / 2 });
 
-        EmbeddedEngine back = await cluster.StartNodeAsync(away);
+        EmbeddedEngine back = await cluster.StartNodeAsync(downNode);
         await Waiting.UntilAsync(() => back.Metrics.AppliedIndex >= leader.Metrics.AppliedIndex);
         ScanPage page = await back.Client.ScanAsync("", limit: Keys + 1, consistency: ReadConsistency.Eventual);
         Assert.Equal(Keys, page.Entries.Count);

@@ -12,9 +12,9 @@ public sealed partial class HostCodeTests
     [Fact]
     public async Task A_node_is_elected_and_serves_while_its_logger_hangs_and_loses_no_line()
     {
-        using var goOn = new ManualResetEventSlim();
+        using var resume = new ManualResetEventSlim();
         await using var cluster = new EngineCluster(1);
-        cluster.Loggers.OnLine = _ => goOn.Wait(2 * EngineCluster.WaitLimit);
+        cluster.Loggers.OnLine = _ => resume.Wait(2 * EngineCluster.WaitLimit);
         try
         {
             EmbeddedEngine engine = await cluster.StartNodeAsync(1);
@@ -23,7 +23,7 @@ public sealed partial class HostCodeTests
         }
         finally
         {
-            goOn.Set();
+            resume.Set();
         }
 
         await cluster.StopNodeAsync(1);
@@ -33,12 +33,12 @@ public sealed partial class HostCodeTests
     [Fact]
     public async Task Lines_beyond_the_queues_limit_are_dropped_and_counted()
     {
-        using var goOn = new ManualResetEventSlim();
-        using var recorded = new RecordingLoggers { OnLine = _ => goOn.Wait(EngineCluster.WaitLimit) };
+        using var resume = new ManualResetEventSlim();
+        using var recorded = new RecordingLoggers { OnLine = _ => resume.Wait(EngineCluster.WaitLimit) };
         using var loggers = new SafeLoggerFactory(recorded);
         ILogger log = loggers.CreateLogger("test");
         for (int i = 1; i <= 5000; i++) Line(log, i);
-        goOn.Set();
+        resume.Set();
 
         await EngineCluster.UntilAsync(() => recorded.LinesOf("test").Contains("5000"));
         int dropped = recorded.LinesOf(EngineLog.EngineCategory).Sum(line => int.Parse(line.Split(' ')[0], provider: null));
@@ -51,7 +51,7 @@ public sealed partial class HostCodeTests
     {
         const uint Node = 4711;
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var goOn = new TaskCompletionSource();
+        var resume = new TaskCompletionSource();
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
@@ -60,22 +60,22 @@ public sealed partial class HostCodeTests
         listener.SetMeasurementEventCallback<double>((_, _, _, _) =>
         {
             reached.TrySetResult();
-            goOn.Task.Wait(2 * EngineCluster.WaitLimit);
+            resume.Task.Wait(2 * EngineCluster.WaitLimit);
         });
         listener.Start();
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => options.Cluster.NodeId = options.Cluster.InitialCluster[0].Id = Node);
         await reached.Task.WaitAsync(EngineCluster.WaitLimit);
         for (int i = 0; i < 3; i++) await cluster.Any.Client.PutAsync("a", $"{i}");
-        goOn.SetResult();
+        resume.SetResult();
         Assert.Equal("2", (await cluster.Any.Client.GetAsync("a"))?.ValueText);
     }
 
     [Fact]
     public async Task An_apply_that_blocks_the_loop_is_logged_with_its_entry_before_and_after_it_returns()
     {
-        using var goOn = new ManualResetEventSlim();
+        using var resume = new ManualResetEventSlim();
         await using var cluster = new EngineCluster(1) { RequestTimeout = EngineCluster.WaitLimit };
-        cluster.StateMachines["bank"] = () => new BlockingMachine(() => goOn.Wait(EngineCluster.WaitLimit));
+        cluster.StateMachines["bank"] = () => new BlockingMachine(() => resume.Wait(EngineCluster.WaitLimit));
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
         long before = await engine.Client.PutAsync("a", "1");
 
@@ -84,7 +84,7 @@ public sealed partial class HostCodeTests
         string line = cluster.Loggers.LinesOf(EngineLog.EngineCategory).First(text => text.Contains(" has not returned", StringComparison.Ordinal));
         long entry = long.Parse(line.Split("Apply of the state machine \"bank\" at entry ")[1].Split(' ')[0], CultureInfo.InvariantCulture);
         Assert.InRange(entry, before + 1, long.MaxValue);
-        goOn.Set();
+        resume.Set();
         await proposal;
         await cluster.UntilLoggedAsync($" ms by Apply of the state machine \"bank\" at entry {entry}.");
     }
@@ -92,18 +92,18 @@ public sealed partial class HostCodeTests
     [Fact]
     public async Task A_version_raise_that_blocks_the_loop_is_logged_with_its_state_machine()
     {
-        using var goOn = new ManualResetEventSlim();
+        using var resume = new ManualResetEventSlim();
         await using var cluster = new EngineCluster(1) { RequestTimeout = EngineCluster.WaitLimit };
-        cluster.StateMachines["till"] = () => new SlowToRaise(version: 1, goOn);
+        cluster.StateMachines["till"] = () => new SlowToRaise(version: 1, resume);
         await (await cluster.StartNodeAsync(1)).Service("till").SendAsync(new Sell());
         await cluster.StopNodeAsync(1);
-        cluster.StateMachines["till"] = () => new SlowToRaise(version: 2, goOn);
+        cluster.StateMachines["till"] = () => new SlowToRaise(version: 2, resume);
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
         await EngineCluster.UntilAsync(async () => (await engine.GetStateMachinesAsync()).Single().Members.Single().Version == 2);
 
         Task raise = engine.RaiseVersionAsync("till");
         await cluster.UntilLoggedAsync("OnVersionRaised of the state machine \"till\" at entry ");
-        goOn.Set();
+        resume.Set();
         await raise;
     }
 
@@ -116,10 +116,10 @@ public sealed partial class HostCodeTests
     {
         private readonly ManualResetEventSlim _goOn;
 
-        public SlowToRaise(int version, ManualResetEventSlim goOn)
+        public SlowToRaise(int version, ManualResetEventSlim resume)
             : base(0, version)
         {
-            _goOn = goOn;
+            _goOn = resume;
             AddCommand<Sell, int>((sold, _, _) => (sold + 1, sold + 1));
         }
 

@@ -81,19 +81,19 @@ public sealed class LeadershipTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3);
         EmbeddedEngine leader = await cluster.LeaderAsync();
-        int away = (int)cluster.Running.First(engine => engine != leader).NodeId;
-        await cluster.StopNodeAsync(away);
+        int downNode = (int)cluster.Running.First(engine => engine != leader).NodeId;
+        await cluster.StopNodeAsync(downNode);
         await Waiting.UntilAsync(async () =>
         {
             await leader.Client.PutAsync("a", "1");
             EngineStatus status = await leader.GetStatusAsync();
             Assert.Equal([1u, 2u, 3u], status.Members.Select(m => m.Id));
-            return status.Members[away - 1].Role == NodeRole.Unknown;
+            return status.Members[downNode - 1].Role == NodeRole.Unknown;
         });
-        Assert.True((await leader.GetStatusAsync()).Members[away - 1].Lag > 0);
+        Assert.True((await leader.GetStatusAsync()).Members[downNode - 1].Lag > 0);
 
-        await cluster.StartNodeAsync(away);
-        await Waiting.UntilAsync(async () => (await leader.GetStatusAsync()).Members[away - 1] is { Role: NodeRole.Follower, Lag: 0 });
+        await cluster.StartNodeAsync(downNode);
+        await Waiting.UntilAsync(async () => (await leader.GetStatusAsync()).Members[downNode - 1] is { Role: NodeRole.Follower, Lag: 0 });
     }
 
     [Fact]

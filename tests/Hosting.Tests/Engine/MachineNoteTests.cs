@@ -3,7 +3,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Hosting.Tests.Engine;
 
-public sealed class MachineNoteTests
+public sealed class SharedMemoryMarkerTests
 {
     [Fact]
     public void The_marker_is_found_by_the_next_process_on_the_same_data_directory_until_it_is_removed()

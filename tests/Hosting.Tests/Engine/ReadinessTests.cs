@@ -54,7 +54,7 @@ public sealed class ReadinessTests
     [Fact]
     public async Task A_node_that_has_not_caught_up_with_its_leader_is_not_ready()
     {
-        using var goOn = new ManualResetEventSlim();
+        using var resume = new ManualResetEventSlim();
         var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         uint blocked = 0;
         await using var cluster = new EngineCluster(3);
@@ -62,7 +62,7 @@ public sealed class ReadinessTests
         {
             cluster.StateMachines["blocking"] = () => new BlockingMachine(() =>
             {
-                if (node == blocked && reached.TrySetResult()) goOn.Wait(EngineCluster.WaitLimit);
+                if (node == blocked && reached.TrySetResult()) resume.Wait(EngineCluster.WaitLimit);
             });
             await cluster.StartNodeAsync(node);
         }
@@ -74,7 +74,7 @@ public sealed class ReadinessTests
         await leader.StateMachine<BlockingMachine>().ProposeAsync(1);
         await reached.Task.WaitAsync(EngineCluster.WaitLimit);
         Readiness behind = await follower.GetReadinessAsync();
-        goOn.Set();
+        resume.Set();
         Assert.Contains("has not caught up", behind.Reason, StringComparison.Ordinal);
         await follower.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
     }

@@ -17,14 +17,14 @@ public sealed class SnapshotTests
             options.Snapshot.ChunkSizeBytes = 1024;
             options.Storage.StateMachine = StateMachineKind.Memory;
         });
-        int away = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;
-        await cluster.StopNodeAsync(away);
+        int downNode = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;
+        await cluster.StopNodeAsync(downNode);
         await PutAsync(cluster, "first");
         await PutAsync(cluster, "second");
         EmbeddedEngine leader = await cluster.LeaderAsync();
         await Waiting.UntilAsync(() => leader.Metrics is { SnapshotIndex: > Keys, FirstIndex: > Keys / 2 });
 
-        EmbeddedEngine back = await cluster.StartNodeAsync(away);
+        EmbeddedEngine back = await cluster.StartNodeAsync(downNode);
         await Waiting.UntilAsync(() => back.Metrics.AppliedIndex >= leader.Metrics.AppliedIndex);
         await cluster.UntilLoggedAsync("Received a snapshot");
         ScanPage page = await back.Client.ScanAsync("", limit: Keys + 1, consistency: ReadConsistency.Eventual);

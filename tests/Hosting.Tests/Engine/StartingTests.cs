@@ -18,8 +18,8 @@ public sealed class StartingTests
     public async Task All_mistakes_of_a_configuration_are_listed()
     {
         var error = await Assert.ThrowsAsync<ConfigurationException>(() => EmbeddedEngine.StartAsync(new DEngineOptions()));
-        Assert.Contains(error.Mistakes, mistake => mistake.Field == "Cluster.NodeId");
-        Assert.Contains(error.Mistakes, mistake => mistake.Field == "Cluster.ListenAddress");
+        Assert.Contains(error.Mistakes, problem => problem.Field == "Cluster.NodeId");
+        Assert.Contains(error.Mistakes, problem => problem.Field == "Cluster.ListenAddress");
         Assert.Equal(error.Mistakes.Count, error.Message.Split(Environment.NewLine).Length);
         await Assert.ThrowsAsync<ConfigurationException>(() => EmbeddedEngine.StartAsync("no-such-file.toml"));
     }
@@ -30,8 +30,8 @@ public sealed class StartingTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         DEngineOptions samePort = cluster.OptionsOf(1);
         samePort.Cluster.DbRootDir += "-other";
-        var mistake = await Assert.ThrowsAsync<ConfigurationException>(() => EmbeddedEngine.StartAsync(samePort));
-        Assert.Equal("cluster.listen_address", Assert.Single(mistake.Mistakes).Field);
+        var problem = await Assert.ThrowsAsync<ConfigurationException>(() => EmbeddedEngine.StartAsync(samePort));
+        Assert.Equal("cluster.listen_address", Assert.Single(problem.Mistakes).Field);
 
         await using var other = new EngineCluster(1);
         DEngineOptions sameDirectory = other.OptionsOf(1);

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Hosting.Tests.Engine;
 
 /// <summary>Unexpected exceptions stop only what they must, and no caller waits forever.</summary>
-public sealed class UnforeseenTests
+public sealed class UnexpectedExceptionTests
 {
     [Fact]
     public async Task A_logger_that_throws_neither_ends_a_node_nor_leaves_its_directory_locked()

@@ -37,7 +37,7 @@ public sealed class LaggingNodeTests
         EmbeddedEngine leader = await cluster.StartNodeAsync(1);
         EmbeddedEngine lagging = cluster.Engines[1] = await EmbeddedEngine.StartAsync(cluster.OptionsOf(2), new EngineServices
         {
-            LogStorage = _ => new TroubledLog(() =>
+            LogStorage = _ => new FaultInjectingLog(() =>
             {
                 if (trouble == Trouble.DiskHangs) isWell.Wait();
                 if (trouble == Trouble.DiskIsFull && !isWell.IsSet) throw new DiskFullException("The test's disk is full.");

@@ -207,7 +207,7 @@ public sealed class MemoryBudgetTests
     {
         var options = new DEngineOptions { Memory = { MaxBytes = 512 } };
 
-        Assert.Contains(ConfigurationLoader.Check(options).Mistakes, mistake => mistake.ToString().Contains("the value is in bytes", StringComparison.Ordinal));
+        Assert.Contains(ConfigurationLoader.Check(options).Mistakes, error => error.ToString().Contains("the value is in bytes", StringComparison.Ordinal));
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]

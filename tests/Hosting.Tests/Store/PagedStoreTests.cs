@@ -123,13 +123,13 @@ public sealed class PagedStoreTests
         // A new leader has no backlog.
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, (Action<DEngineOptions>)Small + EngineCluster.Steady);
         EmbeddedEngine leader = await cluster.LeaderAsync();
-        int away = (int)cluster.Running.First(engine => engine != leader).NodeId;
+        int downNode = (int)cluster.Running.First(engine => engine != leader).NodeId;
         await FillAsync(leader.Client, round: 0);
-        await cluster.Engines[away - 1]!.Client.GetAsync("k0");
-        await cluster.StopNodeAsync(away);
+        await cluster.Engines[downNode - 1]!.Client.GetAsync("k0");
+        await cluster.StopNodeAsync(downNode);
         await FillAsync(leader.Client, round: 1);
 
-        EmbeddedEngine returned = await cluster.StartNodeAsync(away);
+        EmbeddedEngine returned = await cluster.StartNodeAsync(downNode);
 
         await VerifyAsync(returned.Client, round: 1);
         Assert.DoesNotContain(cluster.Loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory), line => line.Contains("Received a snapshot", StringComparison.Ordinal));

@@ -31,12 +31,12 @@ public sealed class SurvivalTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, options => Configure(options, kind));
         EmbeddedEngine leader = await cluster.LeaderAsync();
-        int away = (int)cluster.Running.First(engine => engine != leader).NodeId;
-        await cluster.StopNodeAsync(away);
+        int downNode = (int)cluster.Running.First(engine => engine != leader).NodeId;
+        await cluster.StopNodeAsync(downNode);
         Written written = await WriteAsync(leader);
         foreach (EmbeddedEngine engine in cluster.Running) await DropLogAsync(engine, written.Expiring);
 
-        EmbeddedEngine back = await cluster.StartNodeAsync(away);
+        EmbeddedEngine back = await cluster.StartNodeAsync(downNode);
         await cluster.UntilLoggedAsync("Received a snapshot");
         long last = await AssertKeptAsync(back, written);
         await EngineCluster.UntilAsync(() => back.Metrics.ConfirmedDigestIndex >= last);

@@ -27,7 +27,7 @@ public sealed class DiskWorkerTests : IDisposable
     {
         _log.Hang();
         for (long ticket = 1; ticket <= 10; ticket++) _worker.Submit(new PersistBatch { Ticket = ticket });
-        _log.GoOn();
+        _log.Continue();
         await TestWait.UntilAsync(() => _durable.LastOrDefault() == 10);
         Assert.Equal([.. Enumerable.Range(1, 10).Select(ticket => $"write {ticket}")], _log.Calls.Where(call => call != "sync"));
         Assert.InRange(_worker.Syncs, 1, 2);
@@ -105,7 +105,7 @@ public sealed class DiskWorkerTests : IDisposable
         PersistBatch vote = Entries(1, 0);
         vote.HardState = new HardState(3, new NodeId(1));
         worker.Submit(vote);
-        log.GoOn();
+        log.Continue();
         await TestWait.UntilAsync(() => _durable.Contains(1));
         Assert.Equal(1, worker.Syncs);
         log.FailsSync = true;
@@ -157,7 +157,7 @@ public sealed class DiskWorkerTests : IDisposable
 
     public void Dispose()
     {
-        _log.GoOn();
+        _log.Continue();
         _worker.Stop();
         _log.Dispose();
     }

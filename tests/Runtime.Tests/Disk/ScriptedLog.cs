@@ -10,7 +10,7 @@ internal sealed class ScriptedLog : ILogStorage
 {
     private readonly Lock _gate = new();
     private readonly List<string> _calls = [];
-    private readonly ManualResetEventSlim _mayGoOn = new(initialState: true);
+    private readonly ManualResetEventSlim _mayContinue = new(initialState: true);
 
     public volatile bool IsFull;
 
@@ -37,13 +37,13 @@ internal sealed class ScriptedLog : ILogStorage
 
     public LogRecovery Open(Action<Entry> onEntry, LogPosition snapshot = default) => new(default, LogPosition.Origin, IsNew: true, TornBytes: 0);
 
-    public void Hang() => _mayGoOn.Reset();
+    public void Hang() => _mayContinue.Reset();
 
-    public void GoOn() => _mayGoOn.Set();
+    public void Continue() => _mayContinue.Set();
 
     public void Write(PersistBatch batch)
     {
-        _mayGoOn.Wait();
+        _mayContinue.Wait();
         if (IsFull) throw new Core.Persistence.DiskFullException("no room");
         Committed = batch.Committed;
         lock (_gate) _calls.Add($"write {batch.Ticket}");
@@ -62,5 +62,5 @@ internal sealed class ScriptedLog : ILogStorage
         lock (_gate) _calls.Add("stop");
     }
 
-    public void Dispose() => _mayGoOn.Dispose();
+    public void Dispose() => _mayContinue.Dispose();
 }

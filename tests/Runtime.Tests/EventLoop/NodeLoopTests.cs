@@ -29,14 +29,14 @@ public sealed class NodeLoopTests
     public async Task Cancelled_calls_do_not_pile_up_while_the_loop_hangs()
     {
         await using var alone = new LoopAlone(new MemoryLog());
-        using var goOn = new ManualResetEventSlim();
+        using var resume = new ManualResetEventSlim();
         using var giveUp = new CancellationTokenSource();
-        Task hanging = alone.Loop.CallAsync((_, _) => goOn.Wait(TestWait.Long));
+        Task hanging = alone.Loop.CallAsync((_, _) => resume.Wait(TestWait.Long));
         int ran = 0;
         Task calls = Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => alone.Loop.CallAsync((_, _) => ++ran, giveUp.Token)));
         await giveUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => calls);
-        goOn.Set();
+        resume.Set();
         await hanging;
         Assert.InRange(await alone.Loop.CallAsync((_, _) => ran), 1, 64);
     }
@@ -77,7 +77,7 @@ public sealed class NodeLoopTests
         Assert.Equal(OperationOutcome.Unknown, await waiting);
         Assert.False(alone.Loop.StorageReleased.IsCompleted);
 
-        log.GoOn();
+        log.Continue();
         await alone.Loop.StorageReleased.WaitAsync(TestWait.Long);
         Assert.Equal(1, alone.Store.View().Count);
     }

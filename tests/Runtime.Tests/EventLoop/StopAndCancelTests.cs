@@ -54,7 +54,7 @@ public sealed class StopAndCancelTests
         alone.Loop.Cancel(waiter);
         await PassesAsync(alone);
         bool hasResponse = waiter.Outcome.Task.IsCompleted;
-        log.GoOn();
+        log.Continue();
         Assert.True(hasResponse);
         Assert.Equal((OperationOutcome.Unknown, OperationOutcome.Applied), (await cancelled, await other));
     }
@@ -70,7 +70,7 @@ public sealed class StopAndCancelTests
         Task<OperationOutcome> later = alone.PutAsync("b", "2");
         alone.Loop.Cancel(responded);
         await PassesAsync(alone);
-        log.GoOn();
+        log.Continue();
         Assert.Equal(OperationOutcome.Applied, await later);
     }
 

@@ -19,7 +19,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
 
     private static int _attempts;
 
-    private readonly List<string> _mistakes = [];
+    private readonly List<string> _errors = [];
 
     private IKeyValueClient Store => node.Engine.Client;
 
@@ -49,7 +49,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
             });
         }
 
-        AssertNoMistake();
+        AssertNoErrors();
     }
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
             });
         }
 
-        AssertNoMistake();
+        AssertNoErrors();
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
         }
 
         foreach (string path in (string[])["/version", "/health", "/livez"]) Assert.Equal(200, (await node.SendAsync(path, null, token: null)).Status);
-        AssertNoMistake();
+        AssertNoErrors();
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
             });
         }
 
-        AssertNoMistake();
+        AssertNoErrors();
     }
 
     private static IEnumerable<string> NativeRequests()
@@ -149,7 +149,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
             : $"{code} {text}";
     }
 
-    private void AssertNoMistake() => Assert.True(_mistakes.Count == 0, string.Join('\n', _mistakes));
+    private void AssertNoErrors() => Assert.True(_errors.Count == 0, string.Join('\n', _errors));
 
     private DEngineClient Connect(string? user, string? password) =>
         new(new DEngineClientOptions { Endpoints = [node.Address], RequestTimeout = RealCluster.WaitLimit, User = user, Password = password });
@@ -170,8 +170,8 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
             (long?, long) before = await StateAsync(attempt.Key);
             string outcome = await ask(attempt);
             if (outcome == Failed && need is Need.Nothing or Need.Root) outcome = Done;
-            if (outcome != expected) _mistakes.Add($"{operation} by {user ?? "no user"} on {prefix}: expected {expected}, found {outcome}");
-            if (expected != Done && before != await StateAsync(attempt.Key)) _mistakes.Add($"{operation} by {user ?? "no user"} has changed something");
+            if (outcome != expected) _errors.Add($"{operation} by {user ?? "no user"} on {prefix}: expected {expected}, found {outcome}");
+            if (expected != Done && before != await StateAsync(attempt.Key)) _errors.Add($"{operation} by {user ?? "no user"} has changed something");
             if (!(await Store.Auth.GetStatusAsync()).IsEnabled) await Store.Auth.EnableAsync();
         }
     }

@@ -7,7 +7,7 @@ using DEngine.Server.Tests.Processes;
 namespace DEngine.Server.Tests.CommandLine;
 
 [Collection(nameof(Flood))]
-public sealed class TruthTests
+public sealed class AccurateOutputTests
 {
     [Theory]
     [InlineData("KILL", true, "refused the connection")]

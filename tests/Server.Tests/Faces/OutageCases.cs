@@ -41,17 +41,17 @@ public sealed class OutageCases
                 policy = rows.Key;
                 EmbeddedEngine alone = await cluster.Nodes.StartNodeAsync(1, FrontEndCluster.ServicesWith(Brief));
                 await RealCluster.UntilAsync(() => Task.FromResult(alone.Metrics.AppliedIndex > 0));
-                string?[] mistakes = await Task.WhenAll(
+                string?[] errors = await Task.WhenAll(
                     from row in rows
                     from frontEnd in AllFrontEnds
                     let expected = frontEnd switch { FrontEnd.Embedded => row.Embedded, FrontEnd.Native => row.Native, FrontEnd.Http => row.Http, _ => row.Etcd }
                     from read in cluster.Connect(frontEnd, timeout: expected == Waits ? Brief : null).ReadsOf("key", row.Asked)
-                    select MistakeAsync($"{frontEnd} {read.Name}, {row.Asked} under {policy}", expected, read.ReadAsync()));
-                Assert.True(mistakes.All(mistake => mistake is null), string.Join('\n', mistakes.OfType<string>()));
+                    select MismatchAsync($"{frontEnd} {read.Name}, {row.Asked} under {policy}", expected, read.ReadAsync()));
+                Assert.True(errors.All(error => error is null), string.Join('\n', errors.OfType<string>()));
             }
         });
 
-        static async Task<string?> MistakeAsync(string name, string expected, Task<string?> read)
+        static async Task<string?> MismatchAsync(string name, string expected, Task<string?> read)
         {
             string? found = await read.OutcomeAsync() is not Ok and var code ? code : await read;
             return found == expected ? null : $"{name}: expected {expected}, found {found}";

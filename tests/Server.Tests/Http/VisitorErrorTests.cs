@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Server.Tests.Http;
 
 /// <summary>A web application with a remote cluster.</summary>
-public sealed class VisitorErrorTests
+public sealed class EndUserErrorTests
 {
     [Theory]
     [InlineData("Production")]

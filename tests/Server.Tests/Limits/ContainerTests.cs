@@ -15,7 +15,7 @@ public sealed class ContainerTests
     public async Task Full_nodes_reject_new_data_and_survive_overwrites_and_a_state_transfer()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, RealCluster.DefaultTimeouts + "[storage]\nstate_machine = 'memory'", Limited);
-        int away = (await cluster.LeaderAsync() % 3) + 1;
+        int downNode = (await cluster.LeaderAsync() % 3) + 1;
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
         int keys = 0;
         await Assert.ThrowsAsync<StorageFullException>(async () =>
@@ -24,12 +24,12 @@ public sealed class ContainerTests
         });
         Assert.InRange(keys * Value.Length, 50 << 20, 54 << 20);
 
-        await cluster[away].KillAsync();
+        await cluster[downNode].KillAsync();
         await OverwriteAsync(client, keys);
-        cluster.Start(away, Limited);
+        cluster.Start(downNode, Limited);
         await OverwriteAsync(client, keys);
 
-        await using DEngineClient returned = DEngineClient.Connect(cluster.Addresses[away - 1]);
+        await using DEngineClient returned = DEngineClient.Connect(cluster.Addresses[downNode - 1]);
         await client.PutAsync("k0", "last");
         await RealCluster.UntilAsync(async () => (await returned.GetAsync("k0", Protocol.Messages.ReadConsistency.Eventual))?.ValueText == "last");
         Assert.All([1, 2, 3], node => Assert.DoesNotContain("OutOfMemory", cluster.LogOf(node), StringComparison.Ordinal));

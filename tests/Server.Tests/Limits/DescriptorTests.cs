@@ -38,7 +38,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
     [Trait("Size", "Long")]
     public async Task Connection_floods_do_not_lock_out_members_or_health_checks_and_leak_no_descriptors()
     {
-        using NodeEyes eyes = new(_cluster);
+        using NodeInspector eyes = new(_cluster);
         Start(1);
         await _cluster.UntilLoggedAsync(1, "listens on");
         await using (await Flood.StartAsync(_cluster.Addresses[0], Connections, number => Kinds[number % Kinds.Length].Opening(number)))
@@ -87,7 +87,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         _cluster.Start(node, "env", "LOG_LEVEL=info", $"DENGINE__MONITORING__PROMETHEUS_PORT={_metrics[node - 1]}", "prlimit", $"--nofile={files}");
 
     /// <summary>The flooded node is the leader, so the restarted member and the third node's clients all depend on it.</summary>
-    private async Task FloodAsync(NodeEyes eyes, int node, (string Name, Func<int, byte[]> Opening) kind)
+    private async Task FloodAsync(NodeInspector eyes, int node, (string Name, Func<int, byte[]> Opening) kind)
     {
         (int restarted, int third) = ((node % 3) + 1, ((node + 1) % 3) + 1);
         Assert.Equal("", (await _cluster.Run("transfer", $"{node}")).Error);

@@ -19,7 +19,7 @@ namespace DEngine.Server.Tests.Limits;
 /// <summary>No caller can lock others out by holding resources. The users are root, app and noisy. Both app and noisy may use own/.</summary>
 public sealed class OwnerTests : IDisposable
 {
-    private const int Places = 8;
+    private const int Slots = 8;
 
     private readonly List<IDisposable> _held = [];
 
@@ -38,7 +38,7 @@ public sealed class OwnerTests : IDisposable
         Assert.Equal(frontEnd == FrontEnd.Native ? ErrorCodes.NoLeader : ErrorCodes.Overloaded, rejection.Code);
         await cluster.Connect(frontEnd, user: "app").PutAsync("own/k", "v");
         await cluster.Connect(frontEnd, user: "root").PutAsync("k", "v");
-        Assert.InRange(cluster.Leader.Metrics.ClientConnections, 1, Places);
+        Assert.InRange(cluster.Leader.Metrics.ClientConnections, 1, Slots);
     });
 
     [Theory]
@@ -50,7 +50,7 @@ public sealed class OwnerTests : IDisposable
         long lease = (await holder.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
         await holder.RenewLeaseAsync(lease);
         List<Watching> leaked = [];
-        while (cluster.Leader.Metrics.ClientConnections < Places) leaked.Add(await Watching.BeginAsync(cluster.Connect(FrontEnd.Native, user: "noisy"), "own/k"));
+        while (cluster.Leader.Metrics.ClientConnections < Slots) leaked.Add(await Watching.BeginAsync(cluster.Connect(FrontEnd.Native, user: "noisy"), "own/k"));
 
         await cluster.Connect(FrontEnd.Http, user: "app").PutAsync("own/k", "v");
 
@@ -63,7 +63,7 @@ public sealed class OwnerTests : IDisposable
     public Task A_connection_with_a_watch_outlasts_the_idle_ones_of_its_user(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
     {
         await using Watching watch = await Watching.BeginAsync(cluster.Connect(frontEnd, user: "noisy"), "own/k");
-        await LeakAsync(cluster, "noisy", Places - cluster.Leader.Metrics.ClientConnections);
+        await LeakAsync(cluster, "noisy", Slots - cluster.Leader.Metrics.ClientConnections);
 
         long written = await cluster.Connect(FrontEnd.Http, user: "app").PutAsync("own/k", "v");
 
@@ -76,7 +76,7 @@ public sealed class OwnerTests : IDisposable
     {
         IKeyValueClient oldest = cluster.Connect(frontEnd, user: "noisy");
         await oldest.PutAsync("own/k", "v");
-        await LeakAsync(cluster, "noisy", Places - cluster.Leader.Metrics.ClientConnections);
+        await LeakAsync(cluster, "noisy", Slots - cluster.Leader.Metrics.ClientConnections);
         await oldest.PutAsync("own/k", "v");
 
         await cluster.Connect(FrontEnd.Http, user: "app").PutAsync("own/k", "v");
@@ -100,8 +100,8 @@ public sealed class OwnerTests : IDisposable
         await SecureAsync(cluster.Nodes[1].Client.Auth);
         Uri address = new($"https://{cluster.Nodes.Endpoints[0]}");
         List<HttpStatusCode> responses = [];
-        for (int i = 0; i <= Places; i++) responses.Add(await GetAsync(HttpOf("noisy"), new Uri(address, "/scan?prefix=own/")));
-        Assert.Equal([.. Enumerable.Repeat(HttpStatusCode.OK, Places), HttpStatusCode.TooManyRequests], responses);
+        for (int i = 0; i <= Slots; i++) responses.Add(await GetAsync(HttpOf("noisy"), new Uri(address, "/scan?prefix=own/")));
+        Assert.Equal([.. Enumerable.Repeat(HttpStatusCode.OK, Slots), HttpStatusCode.TooManyRequests], responses);
 
         Assert.Equal(HttpStatusCode.OK, await GetAsync(HttpOf("app"), new Uri(address, "/scan?prefix=own/")));
         await new KV.KVClient(Held(GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpClient = HttpOf("root") }))).PutAsync(new() { Key = GrpcNode.Utf8("k") });
@@ -118,7 +118,7 @@ public sealed class OwnerTests : IDisposable
         await LeakAsync(cluster, user: null);
         Assert.Equal(HttpStatusCode.TooManyRequests, await GetAsync(Http(cluster, token: null), new Uri("/scan?prefix=own/", UriKind.Relative)));
         Session top = await Session.Run("top", "--once", "--endpoints", cluster.Nodes.Endpoints[0]);
-        Assert.Matches($@"CROWDED: node 1 has {Places} of {Places} connections[\s\S]* {Places}( +-){{4}}  127\.0\.0\.1", top.Out);
+        Assert.Matches($@"CROWDED: node 1 has {Slots} of {Slots} connections[\s\S]* {Slots}( +-){{4}}  127\.0\.0\.1", top.Out);
 
         // Only Linux has further addresses on loopback.
         if (OperatingSystem.IsLinux())
@@ -247,7 +247,7 @@ public sealed class OwnerTests : IDisposable
         IKeyValueClient client = cluster.Connect(FrontEnd.Native, user: "noisy", timeout: TimeSpan.FromSeconds(3));
         await TokenOfAsync(cluster, "noisy");
         await client.PutAsync("own/k", "opens the session");
-        await LeakAsync(cluster, "noisy", Places - 1);
+        await LeakAsync(cluster, "noisy", Slots - 1);
 
         // The connection that has been idle longest is evicted, and the client reconnects.
         await cluster.Connect(FrontEnd.Http, user: "app").PutAsync("own/other", "v");
@@ -264,7 +264,7 @@ public sealed class OwnerTests : IDisposable
         await SecureAsync(cluster.Nodes[1].Client.Auth);
         cluster.Write("client", TlsCluster.Issue(cluster.Authority, "noisy"));
         Uri address = new($"https://{cluster.Nodes.Endpoints[0]}");
-        for (int i = 0; i < Places; i++) Assert.Equal(HttpStatusCode.OK, await GetAsync(Https(), new Uri(address, "/scan?prefix=own/")));
+        for (int i = 0; i < Slots; i++) Assert.Equal(HttpStatusCode.OK, await GetAsync(Https(), new Uri(address, "/scan?prefix=own/")));
         string password = SecuredNode.PasswordOf("root");
 
         Session put = await Session.Run(["put", "k", "v", "--user", $"root:{password}", .. cluster.ArgumentsFor(1)]);
@@ -282,7 +282,7 @@ public sealed class OwnerTests : IDisposable
             [.. cluster.Nodes.Endpoints, $"{settings},cacert={cluster.PathOf("ca.pem")},cert={cluster.PathOf("client.pem")},key={cluster.PathOf("client-key.pem")}"]);
     }
 
-    private static void NineCalls(DEngineOptions options) => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (Places, 1);
+    private static void NineCalls(DEngineOptions options) => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (Slots, 1);
 
     private static async Task RenewAsync(KeepAlive stream)
     {
@@ -290,7 +290,7 @@ public sealed class OwnerTests : IDisposable
         Assert.True(await stream.ResponseStream.MoveNext(CancellationToken.None));
     }
 
-    private static void FewConnections(DEngineOptions options) => options.Limits.MaxConnections = Places;
+    private static void FewConnections(DEngineOptions options) => options.Limits.MaxConnections = Slots;
 
     private static Task RunAsync(Action<DEngineOptions>? configure, Func<FrontEndCluster, Task> test) => FrontEndCluster.RunAsync(1, configure, async cluster =>
     {
@@ -314,7 +314,7 @@ public sealed class OwnerTests : IDisposable
     }
 
     /// <summary>Fills connection slots with idle connections, by default all of them.</summary>
-    private async Task LeakAsync(FrontEndCluster cluster, string? user, int count = Places)
+    private async Task LeakAsync(FrontEndCluster cluster, string? user, int count = Slots)
     {
         string? token = user is null ? null : await TokenOfAsync(cluster, user);
         for (int i = 0; i < count; i++) Assert.Equal(HttpStatusCode.OK, await GetAsync(Http(cluster, token), new Uri("/scan?prefix=own/", UriKind.Relative)));

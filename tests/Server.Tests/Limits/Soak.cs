@@ -22,19 +22,19 @@ internal sealed class Soak : IDisposable
     private long _notDone;
 
     /// <summary>Writes a value, or reads the key if the value is null.</summary>
-    private delegate Task Way(string key, string? value);
+    private delegate Task WriteMethod(string key, string? value);
 
     public void Dispose() => _cluster.Dispose();
 
     /// <exception cref="FindingException">Memory, descriptors or disk usage grew.</exception>
     public async Task RunAsync(int minutes)
     {
-        using NodeEyes eyes = new(_cluster);
+        using NodeInspector eyes = new(_cluster);
         for (int node = 1; node <= 3; node++) _cluster.Start(node);
         await _cluster.PutAsync("first", "1");
         await using DEngineClient native = new(new DEngineClientOptions { Endpoints = _cluster.Addresses, RequestTimeout = TimeSpan.FromSeconds(5) });
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(8) };
-        Way[] ways = [(key, value) => AskAsync(native, key, value), .. _cluster.Addresses.Select(address => new Way((key, value) => AskAsync(http, address, key, value)))];
+        WriteMethod[] ways = [(key, value) => AskAsync(native, key, value), .. _cluster.Addresses.Select(address => new WriteMethod((key, value) => AskAsync(http, address, key, value)))];
         using CancellationTokenSource stop = new();
         Task[] callers = [.. Enumerable.Range(0, Callers).Select(caller => CallAsync(caller, ways, stop.Token))];
         List<long[]> samples = [];
@@ -89,7 +89,7 @@ internal sealed class Soak : IDisposable
     }
 
     /// <summary>Alternates between writes and reads.</summary>
-    private async Task CallAsync(int caller, Way[] ways, CancellationToken stop)
+    private async Task CallAsync(int caller, WriteMethod[] ways, CancellationToken stop)
     {
         long start = Stopwatch.GetTimestamp();
         for (int step = 0; !stop.IsCancellationRequested; step++)

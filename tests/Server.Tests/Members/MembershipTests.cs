@@ -128,7 +128,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await StartAsync(cluster, 1, 2, 3);
         await RunAdminCommandAsync(cluster, "promote", "2", "3");
 
-        using NodeEyes eyes = new(cluster);
+        using NodeInspector eyes = new(cluster);
         for (int node = 1; node <= 3; node++)
             Assert.Equal(Enumerable.Range(0, 10).ToDictionary(i => $"key{i}", i => $"{i}"), await eyes.ScanAsync(node, "key"));
         Assert.Null(await eyes.FindDifferenceAsync());
@@ -141,7 +141,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
     private static async Task StartAsync(RealCluster cluster, params int[] nodes)
     {
-        using NodeEyes eyes = new(cluster);
+        using NodeInspector eyes = new(cluster);
         foreach (int node in nodes) cluster.Start(node);
         foreach (int node in nodes) await eyes.ReadyAsync(node);
     }
@@ -159,7 +159,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
     /// <summary>Returns the members as a node sees them once it is up to date.</summary>
     private static async Task<string> MembersAsync(RealCluster cluster, int node)
     {
-        using NodeEyes eyes = new(cluster);
+        using NodeInspector eyes = new(cluster);
         await eyes.ReadyAsync(node);
         using JsonDocument shown = JsonDocument.Parse((await Session.Run("cluster", "--json", "--endpoints", cluster.Addresses[node - 1])).Out);
         return string.Join(", ", shown.RootElement.GetProperty("members").EnumerateArray().Select(m => $"{m.GetProperty("id")} {m.GetProperty("status")}"));

@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>Inspects individual nodes over HTTP.</summary>
-internal sealed class NodeEyes(RealCluster cluster) : IDisposable
+internal sealed class NodeInspector(RealCluster cluster) : IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(10) };
 

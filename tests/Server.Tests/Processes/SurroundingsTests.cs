@@ -6,7 +6,7 @@ using DEngine.Server.Tests.S3;
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>The server under a supervisor, and on a minimal machine.</summary>
-public sealed class SurroundingsTests : IDisposable
+public sealed class HostEnvironmentTests : IDisposable
 {
     private readonly RealCluster _cluster = new(nodes: 1);
 

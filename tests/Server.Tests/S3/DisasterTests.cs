@@ -141,9 +141,9 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
                 last = string.Join('\n', spans);
                 return spans.Any(span => span.LastRevision >= revision);
             }
-            catch (IOException away)
+            catch (IOException outage)
             {
-                last = away.Message;
+                last = outage.Message;
                 return false;
             }
         }

@@ -52,7 +52,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
     {
         TimeSpan timeToLive = TimeSpan.FromSeconds(10), killInterval = TimeSpan.FromSeconds(4), second = TimeSpan.FromSeconds(1);
         using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts);
-        using NodeEyes eyes = new(cluster);
+        using NodeInspector eyes = new(cluster);
         await using DEngineClient client = cluster.ClientOf(1, 2, 3);
         var clock = Stopwatch.StartNew();
         await client.PutAsync("key", "value", timeToLive);
@@ -89,7 +89,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
     {
         TimeSpan timeToLive = TimeSpan.FromSeconds(20);
         using RealCluster cluster = await RealCluster.StartAsync(3, StoreCluster.ShortLog + RealCluster.DefaultTimeouts);
-        using NodeEyes eyes = new(cluster);
+        using NodeInspector eyes = new(cluster);
         int late = StoreCluster.OthersThan(await cluster.LeaderAsync())[0];
         await cluster[late].KillAsync();
         await using DEngineClient writer = cluster.ClientOf(StoreCluster.OthersThan(late));

@@ -25,7 +25,7 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
     {
         int seconds = int.Parse(Environment.GetEnvironmentVariable("DENGINE_KILL_SECONDS") ?? "30", CultureInfo.InvariantCulture);
         using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts);
-        using NodeEyes eyes = new(cluster);
+        using NodeInspector eyes = new(cluster);
         using CancellationTokenSource enough = new();
         DEngineClient[] clients = [.. Enumerable.Range(0, Writers + Watchers).Select(i => cluster.ClientOf([(i % 3) + 1, .. StoreCluster.OthersThan((i % 3) + 1)]))];
         Observer[] observers = [.. Enumerable.Range(0, Watchers).Select(_ => new Observer())];

@@ -5,7 +5,7 @@ using DEngine.Server.Tests.Processes;
 namespace DEngine.Server.Tests.Tls;
 
 /// <summary>A container often runs under a user id that the password file lacks, and without <c>HOME</c>.</summary>
-public sealed class HomelessUserTests
+public sealed class NoHomeDirectoryTests
 {
     /// <summary>The user id differs only inside the namespace, so the process keeps its permissions on the test's files.</summary>
     private static readonly string[] Homeless = ["unshare", "--user", "--map-user=54321", "env", "-u", "HOME"];

@@ -1,7 +1,7 @@
 namespace DEngine.Server.Tests.Torture;
 
 /// <summary>The tasks of a run. The first one that fails ends all others, and its error is the run's.</summary>
-internal sealed class Crew : IDisposable
+internal sealed class TaskGroup : IDisposable
 {
     private readonly CancellationTokenSource _abort = new();
     private readonly List<Task> _tasks = [];

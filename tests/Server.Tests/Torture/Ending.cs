@@ -7,13 +7,13 @@ using DEngine.Server.Tests.Torture.Load;
 namespace DEngine.Server.Tests.Torture;
 
 /// <summary>The final phase, after all faults are healed and all callers have stopped. The cluster converges, and its archive is restored.</summary>
-internal sealed class Ending(TortureCluster cluster, Workload workload, History history, CancellationToken abort)
+internal sealed class FinalPhase(TortureCluster cluster, Workload workload, History history, CancellationToken abort)
 {
     /// <summary>Waits for the last lease and timer, reads all keys from every node for the checker, and compares the nodes' digests.</summary>
     /// <returns>The revision of the run's last write, which the history has seen.</returns>
     public async Task<long> ConvergeAsync()
     {
-        foreach (TortureNode node in cluster.Voters) await Patiently.UntilAsync($"node {node.Id} is ready", node.IsReadyAsync, abort);
+        foreach (TortureNode node in cluster.Voters) await TortureWait.UntilAsync($"node {node.Id} is ready", node.IsReadyAsync, abort);
         using Link any = workload.Connect();
         await DoneAsync("the service takes a command", workload.LedgerCallerOf(any).EnterAsync);
         await UntilAsync("all leases have ended", async () => !await any.Store.ListLeasesAsync(abort).AnyAsync(abort));
@@ -42,7 +42,7 @@ internal sealed class Ending(TortureCluster cluster, Workload workload, History 
         await RunAsync("backup", "verify", "--from", cluster.Archive);
         await RunAsync("snapshot", "restore", "--from", cluster.Archive, "--revision", $"{revision}", "--config", config);
         cluster.Restored.Start(config, isApplication: true);
-        await Patiently.UntilAsync("the restored node is ready", cluster.Restored.IsReadyAsync, abort);
+        await TortureWait.UntilAsync("the restored node is ready", cluster.Restored.IsReadyAsync, abort);
 
         using Link restored = workload.Connect(cluster.Restored);
         (List<Row> rows, Ledger.Head? head) = ([], null);
@@ -60,7 +60,7 @@ internal sealed class Ending(TortureCluster cluster, Workload workload, History 
     {
         string command = $"dengine {string.Join(' ', arguments)}";
         using RealNode process = RealNode.Run([RealNode.Executable, .. arguments]);
-        await Patiently.UntilAsync($"{command} has ended", () => Task.FromResult(process.HasExited), abort);
+        await TortureWait.UntilAsync($"{command} has ended", () => Task.FromResult(process.HasExited), abort);
         if (await process.WaitForExitAsync() != 0) throw new FindingException($"{command} fails: {process.Output}");
     }
 
@@ -82,7 +82,7 @@ internal sealed class Ending(TortureCluster cluster, Workload workload, History 
     private async Task<CallResponse> DoneAsync(string what, Func<Task<CallResponse>> call)
     {
         CallResponse? response = null;
-        await Patiently.UntilAsync(what, async () => (response = await call()).Outcome == Outcome.Done, abort, () => response?.Text);
+        await TortureWait.UntilAsync(what, async () => (response = await call()).Outcome == Outcome.Done, abort, () => response?.Text);
         return response!;
     }
 
@@ -90,7 +90,7 @@ internal sealed class Ending(TortureCluster cluster, Workload workload, History 
     private Task UntilAsync(string what, Func<Task<bool>> isSo)
     {
         Exception? last = null;
-        return Patiently.UntilAsync(what, TryAsync, abort, () => last?.Message);
+        return TortureWait.UntilAsync(what, TryAsync, abort, () => last?.Message);
 
         async Task<bool> TryAsync()
         {

@@ -3,7 +3,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Torture;
 
-internal static class Patiently
+internal static class TortureWait
 {
     /// <summary>Waits for what the cluster has to bring about by itself.</summary>
     /// <exception cref="FindingException">It has not happened within <see cref="TorturePlan.WaitLimit"/>.</exception>

@@ -16,7 +16,7 @@ internal sealed class TortureRun : IDisposable
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(45);
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private readonly Crew _crew = new();
+    private readonly TaskGroup _crew = new();
     private readonly TorturePlan _plan;
     private readonly Action<string> _log;
     private readonly TextWriter _file;
@@ -94,7 +94,7 @@ internal sealed class TortureRun : IDisposable
         abort.ThrowIfCancellationRequested();
 
         Log("All faults are healed.");
-        Ending ending = new(_cluster, _workload, _store, abort);
+        FinalPhase ending = new(_cluster, _workload, _store, abort);
         long last = await ending.ConvergeAsync();
         lock (_checker) _checker.Finish();
         Ledger.Head ledger = LedgerHistoryChecker.Check(_service.Take().Calls, [.. _workload.Reader.Entries], Tally);

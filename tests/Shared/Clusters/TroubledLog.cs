@@ -6,7 +6,7 @@ using DEngine.Storage;
 namespace DEngine.Tests.Shared;
 
 /// <summary>A log in memory whose writes a test can block or fail.</summary>
-internal sealed class TroubledLog(Action beforeWrite) : ILogStorage
+internal sealed class FaultInjectingLog(Action beforeWrite) : ILogStorage
 {
     private readonly MemoryLog _log = new();
 

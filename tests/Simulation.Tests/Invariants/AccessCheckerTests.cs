@@ -46,9 +46,9 @@ public sealed class AccessCheckerTests
     public void A_node_that_has_required_authentication_must_continue_to_require_it()
     {
         AdministratorChecker checker = _stage.World.Administrators;
-        checker.Look(_stage[2], isPass: true);
+        checker.Observe(_stage[2], isPass: true);
         _stage.Node(2).Access.State = AccessState.Blank;
         _stage.Node(2).Access.Publish();
-        Red("AUTH", "now lets anyone in", () => checker.Look(_stage[2], isPass: true));
+        Red("AUTH", "now lets anyone in", () => checker.Observe(_stage[2], isPass: true));
     }
 }

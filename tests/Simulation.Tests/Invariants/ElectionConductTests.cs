@@ -8,7 +8,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 namespace DEngine.Simulation.Tests.Invariants;
 
 /// <summary>Election timeouts are 100 to 200 ms.</summary>
-public sealed class ElectionConductTests
+public sealed class ElectionBehaviorTests
 {
     private static readonly LogPosition First = new(1, 1);
 
@@ -64,7 +64,7 @@ public sealed class ElectionConductTests
     [Fact]
     public void A_leader_steps_down_for_a_silent_quorum_or_a_hanging_disk_and_for_nothing_else()
     {
-        (LeadershipChecker checker, RoleState led) = Reign();
+        (LeadershipChecker checker, RoleState led) = LeaderTerm();
         _stage.Raft(1).OnStaleTerm(N2, new StaleTerm(2), _stage[1].Now);
         Red("TERM", "although a quorum responds to it", () => checker.OnPass(led, Ms(10)));
         checker.OnPass(led, Ms(100));
@@ -75,7 +75,7 @@ public sealed class ElectionConductTests
     [Fact]
     public void A_leader_neither_outlasts_its_quorum_nor_transfers_leadership_without_a_request()
     {
-        (LeadershipChecker checker, RoleState led) = Reign();
+        (LeadershipChecker checker, RoleState led) = LeaderTerm();
         checker.OnPass(led, Ms(400));
         Red("WAIT", "continues to lead", () => checker.OnPass(led, Ms(1000)));
         _stage.Raft(1).TransferLeadership(N2, _stage[1].Now);
@@ -87,7 +87,7 @@ public sealed class ElectionConductTests
     private CampaignChecker Campaigns() => new(_stage.Raft(2), _stage.Options, _disk, Now - Ms(1000));
 
     /// <summary>Creates the checker for the leader n1, which last heard from its peers at 0 ms.</summary>
-    private (LeadershipChecker Checker, RoleState Led) Reign()
+    private (LeadershipChecker Checker, RoleState Led) LeaderTerm()
     {
         RaftNode leader = _stage.Raft(1);
         var peers = new PeerViews(leader);

@@ -43,9 +43,9 @@ public sealed class ExemptionTests
     public void A_cluster_may_make_no_progress_only_when_too_few_nodes_have_the_required_data(string settings, string faults, string exemption)
     {
         var stage = new Stage($"{Write}; {faults}; wait 100ms", settings);
-        foreach (var node in stage.World.Nodes) node.LookAtDisk();
+        foreach (var node in stage.World.Nodes) node.InspectDisk();
         ExemptionTracker book = stage.World.Exemptions;
-        book.DeadEnds.Take("LIVE no progress");
+        book.Liveness.Take("LIVE no progress");
         Assert.Equal(exemption, string.Join(' ', book.Taken));
     }
 
@@ -55,7 +55,7 @@ public sealed class ExemptionTests
     public void A_correct_node_may_stop_or_stay_undecided_only_when_a_majority_has_diverged(string faults, bool isExempt)
     {
         var stage = new Stage($"{faults}; {Write}");
-        DivergedStateExemption wrong = stage.World.Exemptions.WrongStates;
+        DivergedStateExemption wrong = stage.World.Exemptions.DivergedStates;
         Assert.Equal((isExempt, isExempt), (wrong.ExemptsStop(stage[1]), wrong.ExemptsUndecided()));
     }
 

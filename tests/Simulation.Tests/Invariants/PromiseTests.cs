@@ -30,7 +30,7 @@ public sealed class PromiseTests
     public void A_leader_counts_only_what_a_peer_holds()
     {
         var stage = new Stage("drop n1>n2; propose n1; wait 9ms");
-        ReplicationProgressChecker checker = stage.World.Accounts;
+        ReplicationProgressChecker checker = stage.World.ReplicationProgress;
         checker.Check(0, stage.Node(1));
         stage.Raft(1).OnAppendAccepted(N2, new AppendAccepted(1, new LogPosition(1, 2), 0, 0, stage[2].Identity), stage[1].Now);
         Red("ACC", "wrongly assumes that n2 has 2 entries", () => checker.Check(0, stage.Node(1)));
@@ -41,9 +41,9 @@ public sealed class PromiseTests
     public void A_node_that_exceeds_a_configured_limit_is_detected()
     {
         var stage = new Stage("isolate n1; propose n1 x3");
-        stage.World.Limits.Look(stage.Node(1));
+        stage.World.Limits.Observe(stage.Node(1));
         var strict = new LimitsChecker(stage.Plan with { Node = stage.Plan.Node with { PendingWritesMax = 1 } });
-        Red("LIM", "3 write requests are pending", () => strict.Look(stage.Node(1)));
+        Red("LIM", "3 write requests are pending", () => strict.Observe(stage.Node(1)));
         strict.OnEntries(stage.Node(1), [EntryAt(1, 1, bytes: 9000)]);
         Red("LIM", "bytes of entries are in one message", () => strict.OnEntries(stage.Node(1), [EntryAt(1, 1, bytes: 9000), EntryAt(1, 2)]));
     }
@@ -77,9 +77,9 @@ public sealed class PromiseTests
         var first = new Stage("wait 200ms");
         var second = new Stage("transfer n1 to n2; wait 200ms");
         var checker = new TenureChecker();
-        checker.Look(first[1], first.World.Queue.Now);
-        Red("TEN", "that of term 1 lasts", () => checker.Look(second[2], first.World.Queue.Now));
-        checker.Look(second[2], first.World.Queue.Now + Ms(100));
+        checker.Observe(first[1], first.World.Queue.Now);
+        Red("TEN", "that of term 1 lasts", () => checker.Observe(second[2], first.World.Queue.Now));
+        checker.Observe(second[2], first.World.Queue.Now + Ms(100));
     }
 
     [Fact]

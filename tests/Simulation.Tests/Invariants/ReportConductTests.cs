@@ -10,7 +10,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-public sealed class ReportConductTests
+public sealed class ReportBehaviorTests
 {
     [Fact]
     public void Each_change_is_reported_once_and_nothing_else_is_reported()

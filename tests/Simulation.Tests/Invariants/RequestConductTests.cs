@@ -9,7 +9,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 namespace DEngine.Simulation.Tests.Invariants;
 
 /// <summary>n1 leads, and all have applied five entries.</summary>
-public sealed class RequestConductTests
+public sealed class RequestBehaviorTests
 {
     private readonly Stage _stage = new("propose n1 x4; wait 9ms");
 

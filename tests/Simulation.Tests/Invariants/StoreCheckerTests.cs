@@ -82,12 +82,12 @@ public sealed class StoreCheckerTests
     {
         var checker = new HolderChecker(_stage.World);
         checker.OnLockAcquired("one", "x", Ms(100), fencing: 5);
-        checker.Look();
+        checker.Observe();
         Red("LOCK", "other and one believe", () => checker.OnLockAcquired("other", "y", Ms(100), fencing: 6));
         checker.OnLockEnded("one");
         Red("LOCK", "fencing number 4 after 5", () => checker.OnLockAcquired("other", "y", Ms(100), fencing: 4));
         checker.OnLockAcquired("other", "y", Ms(100), fencing: 6);
-        Red("LOCK", "its key y is gone", checker.Look);
+        Red("LOCK", "its key y is gone", checker.Observe);
     }
 
     [Fact]
@@ -100,10 +100,10 @@ public sealed class StoreCheckerTests
     [Fact]
     public void History_must_shrink_back_within_its_bounds()
     {
-        Assert.Empty(StoreMaintenanceChecker.FindUntended(_stage.World, _stage.Plan, Ms(100)));
+        Assert.Empty(StoreMaintenanceChecker.FindUnexpired(_stage.World, _stage.Plan, Ms(100)));
 
         // The nodes were started with wider bounds than these.
         NodeOptions narrow = _stage.Plan.Node with { Store = new StoreBounds { HistoryRevisionsMax = 1 } };
-        Red("LIVE", "history keeps 2 revisions", StoreMaintenanceChecker.FindUntended(_stage.World, _stage.Plan with { Node = narrow }, Ms(100)));
+        Red("LIVE", "history keeps 2 revisions", StoreMaintenanceChecker.FindUnexpired(_stage.World, _stage.Plan with { Node = narrow }, Ms(100)));
     }
 }

@@ -70,6 +70,6 @@ public sealed class TimeCheckerTests
     private static void Look(Stage stage, int node)
     {
         TimeChecker checker = stage.World.Times;
-        checker.Look(stage[node], stage.World.Queue.Now);
+        checker.Observe(stage[node], stage.World.Queue.Now);
     }
 }

@@ -9,7 +9,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 namespace DEngine.Simulation.Tests.Invariants;
 
 /// <summary>n1 leads, all have five entries, and election timeouts are 100 to 200 ms.</summary>
-public sealed class TrafficConductTests
+public sealed class TrafficBehaviorTests
 {
     private static readonly SnapshotId Snapshot = new(new LogPosition(1, 5), 100, 0);
 
@@ -17,7 +17,7 @@ public sealed class TrafficConductTests
     private readonly PeerViews _peers;
     private readonly TrafficChecker _traffic;
 
-    public TrafficConductTests()
+    public TrafficBehaviorTests()
     {
         _peers = new PeerViews(_stage.Raft(1));
         _peers.Refresh(Now);

@@ -157,7 +157,7 @@ public sealed class DurableMachineTests
 
     private static string ExemptionFor(Stage stage, string failure)
     {
-        stage.World.Exemptions.DeadEnds.Take(failure);
+        stage.World.Exemptions.Liveness.Take(failure);
         return string.Join(' ', stage.World.Exemptions.Taken);
     }
 

@@ -76,7 +76,7 @@ internal sealed class CorruptedCopies(RunPlan plan) : IWorldWatcher
         Assert.Throws<ForeignStorageException>(() => Start(node, copy, node.LogOptionsForCopy() with { Owner = new NodeIdentity(~node.Identity.Value) }));
     }
 
-    private static bool IsSegment(string name) => SegmentName.TryParse(name, out _) || SegmentName.TryParseAgain(name, out _);
+    private static bool IsSegment(string name) => SegmentName.TryParse(name, out _) || SegmentName.TryParseTemporary(name, out _);
 
     private static DirectoryLife BeginIncarnation(SimulatedNode node, SimulatedDisk copy) =>
         DirectoryIdentity.Begin(copy, new DirectoryOwner(Cluster, node.Id), WriteAheadLog.IsIn(copy), () => node.Identity.Value, nonce: 1);

@@ -21,7 +21,7 @@ public sealed class ClientQueryResponseTests
 
     private SimulatedClient Client => World.Clients[0];
 
-    private NativeClientTransport Way => Client.Native!;
+    private NativeClientTransport Transport => Client.Native!;
 
     private Entry Written => World.States.EntryAt(World.States.LastIndex);
 
@@ -79,17 +79,17 @@ public sealed class ClientQueryResponseTests
 
     [Fact]
     public void A_router_completes_an_operation_only_once() =>
-        Red("ANS", "received the outcome of its operation 1 twice", () => ((IClientPort)Way).Complete(1, OperationOutcome.Applied, Reply));
+        Red("ANS", "received the outcome of its operation 1 twice", () => ((IClientPort)Transport).Complete(1, OperationOutcome.Applied, Reply));
 
     [Fact]
     public void Only_an_operation_that_was_sent_can_have_an_unknown_outcome()
     {
         ClientOperation sent = Begin(ClientFunction.Write);
-        ((IClientPort)Way).Complete(2, OperationOutcome.Unknown, []);
+        ((IClientPort)Transport).Complete(2, OperationOutcome.Unknown, []);
         Assert.Equal("Info", sent.Outcome);
-        Way.OnClosed(Way.Wire!);
+        Transport.OnClosed(Transport.Wire!);
         Begin(ClientFunction.Delete, number: 3);
-        Red("ANS", "none of its attempts can have been applied", () => ((IClientPort)Way).Complete(3, OperationOutcome.Unknown, []));
+        Red("ANS", "none of its attempts can have been applied", () => ((IClientPort)Transport).Complete(3, OperationOutcome.Unknown, []));
     }
 
     [Fact]
@@ -97,9 +97,9 @@ public sealed class ClientQueryResponseTests
     {
         ClientOperation operation = Begin(ClientFunction.Read);
         operation.GiveUpAt = World.Queue.Now;
-        Way.OnWake();
+        Transport.OnWake();
         operation.GiveUpAt -= TimeSpan.FromTicks(1);
-        Red("ANS", "has not received the outcome of Read x", Way.OnWake);
+        Red("ANS", "has not received the outcome of Read x", Transport.OnWake);
     }
 
     [Fact]
@@ -107,14 +107,14 @@ public sealed class ClientQueryResponseTests
     {
         void RespondAndWait(SimulatedWire wire)
         {
-            Way.OnResponse(new Request(0, RequestKind.Read) { Attempt = 77 }, wire, new NodeResponse { ReadStatus = ReadStatus.NoLeader });
+            Transport.OnResponse(new Request(0, RequestKind.Read) { Attempt = 77 }, wire, new NodeResponse { ReadStatus = ReadStatus.NoLeader });
             World.RunUntil(World.Queue.Now + NativeClientPlan.RouterOf(_stage.Plan).LeaderlessMax + Ms(50));
-            Way.OnWake();
+            Transport.OnWake();
         }
 
         // The router does not know the second connection, so it never closes it.
-        RespondAndWait(Way.Wire!);
-        SimulatedWire unknown = new Stage().World.Wires.Dial(Way, 0, 77, 0);
+        RespondAndWait(Transport.Wire!);
+        SimulatedWire unknown = new Stage().World.Wires.Dial(Transport, 0, 77, 0);
         Red("ANS", "stays with a node that has found no leader", () => RespondAndWait(unknown));
     }
 

@@ -10,7 +10,7 @@ using Step = DEngine.Simulation.Scenarios.Steps.Step;
 namespace DEngine.Simulation.Tests.Runs;
 
 [Trait("Size", "Medium")]
-public sealed class ContentsTests
+public sealed class RunCoverageTests
 {
     private const int SeedsForAll = 360, RunsOfAPathMin = 3;
 

@@ -34,7 +34,7 @@ public sealed class CheckerTests
         {
             var stage = new Stage(settings: settings);
             var watch = new LeaseWatch(stage.World, plan);
-            stage.World.RunUntil(Ms(1000), watch.Look);
+            stage.World.RunUntil(Ms(1000), watch.Observe);
             return watch.FindLack();
         }
 

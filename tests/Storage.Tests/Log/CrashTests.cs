@@ -55,7 +55,7 @@ public sealed class CrashTests(ITestOutputHelper output)
         {
             LogState found = LogHarness.Recover(disk, out LogRecovery again);
             Assert.Equal(0, again.TornBytes);
-            CheckWriteGoesOn(disk.Copy(), found);
+            CheckWriteContinues(disk.Copy(), found);
             LogHarness.LoseEverythingUnsynced(disk);
             if (_model.PartAfter(_model.Find(found)) is { DropBefore: null } lost) WriteTheLostPartAgain(disk, found, lost);
         }
@@ -63,7 +63,7 @@ public sealed class CrashTests(ITestOutputHelper output)
         /// <summary>
         /// The next incarnation writes and syncs immediately, before anything else has made the previous one's files and names durable.
         /// </summary>
-        private static void CheckWriteGoesOn(SimulatedDisk disk, LogState found)
+        private static void CheckWriteContinues(SimulatedDisk disk, LogState found)
         {
             if (found.Entries.Count == 0) return;
             Entry entry = StorageUnderTest.MakeEntry(98, found.Entries[^1].Index + 1);

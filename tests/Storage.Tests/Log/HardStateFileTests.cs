@@ -11,7 +11,7 @@ namespace DEngine.Storage.Tests.Wal;
 /// <summary>The hard-state file distinguishes a torn write from corruption.</summary>
 public class HardStateFileTests
 {
-    private const int PlaceBytes = HardStateFile.SlotBytes;
+    private const int SlotBytes = HardStateFile.SlotBytes;
 
     [Fact]
     public void A_write_that_is_torn_at_any_byte_leaves_the_file_readable()
@@ -30,15 +30,15 @@ public class HardStateFileTests
         }
 
         byte[] after = disk.Peek(HardStateFile.Name);
-        int start = before.AsSpan(0, PlaceBytes).SequenceEqual(after.AsSpan(0, PlaceBytes)) ? PlaceBytes : 0;
-        for (int written = 0; written <= PlaceBytes; written++)
+        int start = before.AsSpan(0, SlotBytes).SequenceEqual(after.AsSpan(0, SlotBytes)) ? SlotBytes : 0;
+        for (int written = 0; written <= SlotBytes; written++)
         {
             disk.Poke(HardStateFile.Name, 0, before);
             disk.Poke(HardStateFile.Name, start, after.AsSpan(start, written));
             using var torn = new HardStateFile(disk);
             long term = torn.Read()!.Value.Term;
             Assert.InRange(term, 5, 6);
-            Assert.True(written < PlaceBytes || term == 6);
+            Assert.True(written < SlotBytes || term == 6);
         }
     }
 
@@ -53,7 +53,7 @@ public class HardStateFileTests
         copy.Open(new HardState(2, new NodeId(1)), LogCompleteness.Whole, default);
         copy.Write(new HardState(3, new NodeId(1)), default);
         copy.Sync();
-        disk.Poke(HardStateFile.Name, (1 - from) * PlaceBytes, disk.Peek(HardStateFile.Name).AsSpan(from * PlaceBytes, PlaceBytes));
+        disk.Poke(HardStateFile.Name, (1 - from) * SlotBytes, disk.Peek(HardStateFile.Name).AsSpan(from * SlotBytes, SlotBytes));
         using var again = new HardStateFile(disk);
         Assert.Null(again.Read());
         Assert.True(copy.Repair());
@@ -118,7 +118,7 @@ public class HardStateFileTests
         var vote = new HardState(5, new NodeId(2));
         var disk = new SimulatedDisk(new NthFault(DiskOperationKind.Sync, 1, new DiskFault(DiskFaultKind.IoError)));
         using (var copy = new HardStateFile(disk)) Assert.Throws<IOException>(() => copy.Open(vote, LogCompleteness.Whole, default));
-        disk.Faults = new NthFault(DiskOperationKind.Write, 2, new DiskFault(DiskFaultKind.Full, KeptBytes: PlaceBytes / 3));
+        disk.Faults = new NthFault(DiskOperationKind.Write, 2, new DiskFault(DiskFaultKind.Full, KeptBytes: SlotBytes / 3));
         using (var copy = new HardStateFile(disk)) Assert.Throws<DiskFullException>(() => copy.Open(vote, LogCompleteness.Whole, default));
         disk.Faults = null;
         using (var copy = new HardStateFile(disk)) copy.Open(vote, LogCompleteness.Whole, default);
@@ -146,8 +146,8 @@ public class HardStateFileTests
         int total = (int)RecordHeader.TotalBytes(40);
         disk.Poke(SegmentName.Of(1), SegmentHeader.Bytes + (4 * total) + 40, [1, 2, 3, 4]);
         byte[] copy = disk.Peek(HardStateFile.Name);
-        bool isFirstNewer = BitConverter.ToInt64(copy, 8) > BitConverter.ToInt64(copy, PlaceBytes + 8);
-        disk.Poke(HardStateFile.Name, isFirstNewer ? 0 : PlaceBytes, new byte[PlaceBytes]);
+        bool isFirstNewer = BitConverter.ToInt64(copy, 8) > BitConverter.ToInt64(copy, SlotBytes + 8);
+        disk.Poke(HardStateFile.Name, isFirstNewer ? 0 : SlotBytes, new byte[SlotBytes]);
         var rejected = Assert.Throws<StorageDamagedException>(() => LogHarness.Recover(disk));
         Assert.Contains(HardStateFile.Name, rejected.Message, StringComparison.Ordinal);
     }
@@ -156,9 +156,9 @@ public class HardStateFileTests
     private static void Misplace(SimulatedDisk disk, byte[] before)
     {
         byte[] after = disk.Peek(HardStateFile.Name);
-        int newest = BitConverter.ToInt64(after, 8) > BitConverter.ToInt64(after, PlaceBytes + 8) ? 0 : PlaceBytes;
+        int newest = BitConverter.ToInt64(after, 8) > BitConverter.ToInt64(after, SlotBytes + 8) ? 0 : SlotBytes;
         disk.Poke(HardStateFile.Name, 0, before);
-        disk.Poke(HardStateFile.Name, PlaceBytes - newest, after.AsSpan(newest, PlaceBytes));
+        disk.Poke(HardStateFile.Name, SlotBytes - newest, after.AsSpan(newest, SlotBytes));
     }
 
     /// <summary>Fails the n-th operation of a kind, counted from 1.</summary>

@@ -14,7 +14,7 @@ using static DEngine.Storage.Tests.GappedLog;
 namespace DEngine.Storage.Tests.Wal;
 
 /// <summary>Repairing the entries that corruption has destroyed restores the original log, despite any crash in between (Y5).</summary>
-public sealed class LogFillTests(ITestOutputHelper output)
+public sealed class LogRepairTests(ITestOutputHelper output)
 {
     private const int Entries = 120;
 

@@ -66,7 +66,7 @@ public sealed class LogOwnerTests
 
     [Theory]
     [InlineData(HardStateFile.Name)]
-    [InlineData(HardStateFile.AgainName)]
+    [InlineData(HardStateFile.TemporaryName)]
     public void A_log_of_which_only_the_hard_state_file_is_left_is_rejected_at_every_startup_with_the_same_message(string name)
     {
         var disk = new SimulatedDisk();

@@ -104,7 +104,7 @@ public sealed class OldLogTests
     public void A_segment_between_two_renames_is_read()
     {
         OldLogWriter old = new OldLogWriter().Entries(1, 1, 1).NextSegment().Entries(1, 2, 2);
-        old.Disk.Rename(old.Segment, SegmentName.Again(2));
+        old.Disk.Rename(old.Segment, SegmentName.Temporary(2));
         Assert.Equal("1:1 1:2", Positions(Migrate(old).Entries));
     }
 

@@ -12,7 +12,7 @@ namespace DEngine.Storage.Tests.Pages;
 /// <summary>
 /// Compares a paged store that has tiny pages and almost no cache with the in-memory store. It uses more and longer keys than the simulator.
 /// </summary>
-public sealed class PagedStoreBesideMemoryTests : IDisposable
+public sealed class PagedStoreComparisonTests : IDisposable
 {
     private const int Keys = 600;
 
@@ -25,7 +25,7 @@ public sealed class PagedStoreBesideMemoryTests : IDisposable
     private DeterministicRandom _random = new(1);
     private long _index = 1;
 
-    public PagedStoreBesideMemoryTests() => _paged = new PagedStore(_files = new PageFiles(_disk, new DiskPageReads(_disk), Tiny));
+    public PagedStoreComparisonTests() => _paged = new PagedStore(_files = new PageFiles(_disk, new DiskPageReads(_disk), Tiny));
 
     public void Dispose() => _disk.Dispose();
 

@@ -17,5 +17,5 @@ public sealed class LogWritingPropertyTests
     public void The_log_in_memory_behaves_like_a_list() => Seeds.Check(100, MemoryLogProperty.Run);
 
     [Fact]
-    public void Gaps_extents_and_addresses_of_a_log_agree_with_plain_lists() => Seeds.Check(200, LogBooksProperty.Run);
+    public void Gaps_extents_and_addresses_of_a_log_agree_with_plain_lists() => Seeds.Check(200, LogBookkeepingProperty.Run);
 }

@@ -28,7 +28,7 @@ public sealed class CorruptedDirectoryBackupTests
     {
         using SimulatedDisk disk = SnapshotAtTenOfThirty();
         LogCorruptor.Garble(disk, 25);
-        LogCorruptor.LosePlaceOfCopy(disk, 0);
+        LogCorruptor.LoseHardStateSlot(disk, 0);
         Assert.StartsWith($"{SegmentName.Of(1)} is corrupted", BackUp(disk, out long last), StringComparison.Ordinal);
         Assert.Equal(24, last);
     }

@@ -43,20 +43,20 @@ internal static partial class EtcdErrors
 
     public static RpcException LeaseNotFound() => Of(StatusCode.NotFound, "requested lease not found");
 
-    public static RpcException UserNotFound() => Unmet("user name not found");
+    public static RpcException UserNotFound() => FailedPrecondition("user name not found");
 
-    public static RpcException RoleNotFound() => Unmet("role name not found");
+    public static RpcException RoleNotFound() => FailedPrecondition("role name not found");
 
     public static RpcException InvalidAuthManagement() => Invalid("invalid auth management");
 
-    public static RpcException Of(RequestError mistake) => mistake.Kind switch
+    public static RpcException Of(RequestError requestError) => requestError.Kind switch
     {
         RequestErrorKind.EmptyKey => Invalid("key is not provided"),
         RequestErrorKind.TooLarge => TooLarge(),
         RequestErrorKind.TooManyOperations => TooManyOperations(),
         RequestErrorKind.DuplicateKey => Invalid("duplicate key given in txn request"),
         RequestErrorKind.TimeToLive => Of(StatusCode.OutOfRange, "too large lease TTL"),
-        _ => Own(StatusCode.InvalidArgument, mistake.Message),
+        _ => Own(StatusCode.InvalidArgument, requestError.Message),
     };
 
     /// <summary>Converts an exception from a service to the error that the client receives. An unexpected exception is logged.</summary>
@@ -86,7 +86,7 @@ internal static partial class EtcdErrors
         }
     }
 
-    private static RpcException Unmet(string text) => Of(StatusCode.FailedPrecondition, text);
+    private static RpcException FailedPrecondition(string text) => Of(StatusCode.FailedPrecondition, text);
 
     private static RpcException Translate(DEngineException rejection, EtcdNode node, HttpContext context) => rejection.Code switch
     {
@@ -105,15 +105,15 @@ internal static partial class EtcdErrors
         ErrorCodes.FutureRevision => FutureRevision(),
         ErrorCodes.Unauthenticated => Callers.TokenOf(context) is null ? Invalid("user name is empty") : Of(StatusCode.Unauthenticated, "invalid auth token"),
         ErrorCodes.PermissionDenied => Of(StatusCode.PermissionDenied, "permission denied"),
-        ErrorCodes.AuthNotEnabled => Unmet("authentication is not enabled"),
-        ErrorCodes.UserExists => Unmet("user name already exists"),
+        ErrorCodes.AuthNotEnabled => FailedPrecondition("authentication is not enabled"),
+        ErrorCodes.UserExists => FailedPrecondition("user name already exists"),
         ErrorCodes.UserNotFound => UserNotFound(),
-        ErrorCodes.RoleExists => Unmet("role name already exists"),
+        ErrorCodes.RoleExists => FailedPrecondition("role name already exists"),
         ErrorCodes.RoleNotFound => RoleNotFound(),
-        ErrorCodes.RoleNotGranted => Unmet("role is not granted to the user"),
-        ErrorCodes.PermissionNotGranted => Unmet("permission is not granted to the role"),
-        ErrorCodes.RootUserMissing => Unmet("root user does not exist"),
-        ErrorCodes.RootRoleMissing => Unmet("root user does not have root role"),
+        ErrorCodes.RoleNotGranted => FailedPrecondition("role is not granted to the user"),
+        ErrorCodes.PermissionNotGranted => FailedPrecondition("permission is not granted to the role"),
+        ErrorCodes.RootUserMissing => FailedPrecondition("root user does not exist"),
+        ErrorCodes.RootRoleMissing => FailedPrecondition("root user does not have root role"),
         ErrorCodes.RootRequired => InvalidAuthManagement(),
         ErrorCodes.InvalidRequest => Own(StatusCode.InvalidArgument, rejection.Message),
         _ => Own(StatusCode.FailedPrecondition, rejection.Message),

@@ -167,7 +167,7 @@ public sealed class StoreAuth
 
     private async Call<bool> SendAsync(AccessCommand command, CancellationToken cancellationToken)
     {
-        if (command.ValidationError is { } mistake) throw new InvalidRequestException(mistake);
+        if (command.ValidationError is { } error) throw new InvalidRequestException(error);
         return await _calls.ChangeAsync(command, cancellationToken) is not AccessStatus.Ok and var status ? throw ErrorOf(status, command) : true;
     }
 }

@@ -28,25 +28,25 @@ internal static class TcpDialer
     /// </summary>
     /// <inheritdoc cref="DialAsync" path="/exception"/>
     public static async Task<(Socket Socket, T Answer)> DialStreamAsync<T>(
-        string host, int port, ConnectionOptions options, Func<Stream, CancellationToken, Task<T>> greet, CancellationToken cancellationToken)
+        string host, int port, ConnectionOptions options, Func<Stream, CancellationToken, Task<T>> handshake, CancellationToken cancellationToken)
     {
         try
         {
-            return await DialAsync(host, port, options, OpenAndGreetAsync, cancellationToken).ConfigureAwait(false);
+            return await DialAsync(host, port, options, OpenAndHandshakeAsync, cancellationToken).ConfigureAwait(false);
         }
         catch (TlsException error) when (error.HasNoCertificate && options.Tls is { AllowsClearText: true })
         {
-            return await DialStreamAsync(host, port, options with { Tls = null }, greet, cancellationToken).ConfigureAwait(false);
+            return await DialStreamAsync(host, port, options with { Tls = null }, handshake, cancellationToken).ConfigureAwait(false);
         }
 
-        async Task<T> OpenAndGreetAsync(Socket socket, CancellationToken lost)
+        async Task<T> OpenAndHandshakeAsync(Socket socket, CancellationToken lost)
         {
             Stream stream = options.Tls is { } tls
                 ? await WithinTimeoutAsync(options, TimeProvider.System, deadline => tls.SecureAsync(new MovableStream(socket), host, deadline), lost).ConfigureAwait(false)
                 : new NetworkStream(socket, ownsSocket: true);
             try
             {
-                return await greet(stream, lost).ConfigureAwait(false);
+                return await handshake(stream, lost).ConfigureAwait(false);
             }
             catch
             {
@@ -56,12 +56,12 @@ internal static class TcpDialer
         }
     }
 
-    /// <summary>Returns the first connection over which <paramref name="greet"/> succeeds, and its result. All other connections are closed.</summary>
+    /// <summary>Returns the first connection over which <paramref name="handshake"/> succeeds, and its result. All other connections are closed.</summary>
     /// <exception cref="SocketException">The name cannot be resolved, or no address accepts the connection.</exception>
     /// <exception cref="IOException">The name lookup or the remote side is too slow, or the handshake failed.</exception>
     public static async Task<(Socket Socket, T Answer)> DialAsync<T>(
-        string host, int port, ConnectionOptions options, Func<Socket, CancellationToken, Task<T>> greet, CancellationToken cancellationToken) =>
-        await RaceAsync(host, port, options, TimeProvider.System, (target, lost) => AttemptAsync(target, options, greet, lost), cancellationToken);
+        string host, int port, ConnectionOptions options, Func<Socket, CancellationToken, Task<T>> handshake, CancellationToken cancellationToken) =>
+        await RaceAsync(host, port, options, TimeProvider.System, (target, lost) => AttemptAsync(target, options, handshake, lost), cancellationToken);
 
     /// <summary>
     /// Returns the result of the first <paramref name="attempt"/> that succeeds. It needs the thread pool only if the attempts or <paramref name="time"/> do.
@@ -160,14 +160,14 @@ internal static class TcpDialer
     }
 
     private static async Task<(Socket Socket, T Answer)> AttemptAsync<T>(
-        IPEndPoint target, ConnectionOptions options, Func<Socket, CancellationToken, Task<T>> greet, CancellationToken cancellationToken)
+        IPEndPoint target, ConnectionOptions options, Func<Socket, CancellationToken, Task<T>> handshake, CancellationToken cancellationToken)
     {
         Socket socket = SocketFor(target);
         try
         {
             await WithinTimeoutAsync(options, TimeProvider.System, ConnectAsync, cancellationToken).ConfigureAwait(false);
             OnConnected(socket, options);
-            return (socket, await greet(socket, cancellationToken).ConfigureAwait(false));
+            return (socket, await handshake(socket, cancellationToken).ConfigureAwait(false));
         }
         catch
         {

@@ -91,10 +91,10 @@ internal static class TcpSockets
         // A peer performs the handshake on one address at a time, because a node closes a peer's connection when a later one sends its handshake.
         using var turn = new SemaphoreSlim(hello.Role == ConnectionRole.Client ? int.MaxValue : 1);
         (Socket socket, (Stream stream, ServerHello serverHello)) =
-            await TcpDialer.DialStreamAsync(host, port, options, GreetInTurnAsync, cancellationToken).ConfigureAwait(false);
+            await TcpDialer.DialStreamAsync(host, port, options, ExchangeHellosAsync, cancellationToken).ConfigureAwait(false);
         return new EstablishedConnection(socket, serverHello) { Stream = stream };
 
-        async Task<(Stream, ServerHello)> GreetInTurnAsync(Stream opened, CancellationToken lost)
+        async Task<(Stream, ServerHello)> ExchangeHellosAsync(Stream opened, CancellationToken lost)
         {
             await turn.WaitAsync(lost).ConfigureAwait(false);
             try

@@ -10,7 +10,7 @@ namespace DEngine.Connection;
 /// </summary>
 internal sealed class WatchCredit(WatchCredit.Pool pool)
 {
-    private static readonly TimeSpan BriskTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FastReadThreshold = TimeSpan.FromSeconds(1);
 
     private int _window = WatchWindow.Weight;
     private int _owed;
@@ -27,7 +27,7 @@ internal sealed class WatchCredit(WatchCredit.Pool pool)
         _owed += weight;
         if (_lap.Taken >= _window)
         {
-            if (now - _lap.BeganAt < BriskTime) _owed += Widen();
+            if (now - _lap.BeganAt < FastReadThreshold) _owed += Widen();
             _lap = default;
         }
 

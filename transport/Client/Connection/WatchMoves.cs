@@ -9,7 +9,7 @@ internal sealed class WatchMoves
     private static readonly TimeSpan StayMin = TimeSpan.FromSeconds(2), StayMax = TimeSpan.FromMinutes(5);
 
     /// <summary>After this long without a rejection, the next one counts as the first. It is longer than the delay between a view's attempts.</summary>
-    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(30);
 
     private TimeSpan _firstRejectionAt;
     private TimeSpan? _lastRejectionAt;
@@ -20,7 +20,7 @@ internal sealed class WatchMoves
     /// <returns>Whether the client should switch to another node now.</returns>
     public bool OnRejected(int endpoints, TimeSpan now)
     {
-        if (_lastRejectionAt is null || now - _lastRejectionAt > Calm) (_firstRejectionAt, _nextRoundAt, _movesLeft) = (now, now, 0);
+        if (_lastRejectionAt is null || now - _lastRejectionAt > QuietPeriod) (_firstRejectionAt, _nextRoundAt, _movesLeft) = (now, now, 0);
         _lastRejectionAt = now;
         if (endpoints == 1) return false;
         if (_movesLeft == 0 && now >= _nextRoundAt) _movesLeft = endpoints;

@@ -104,7 +104,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     /// </summary>
     private async Task<Observation> ReadAfterAsync(Observation seen, CancellationToken cancellationToken)
     {
-        Observation present = await ReadPatientlyAsync(0, cancellationToken).ConfigureAwait(false);
+        Observation present = await ReadWithRetriesAsync(0, cancellationToken).ConfigureAwait(false);
         if (present.Revision >= seen.Revision) return present;
         return await IsOfThisHistoryAsync(seen, cancellationToken).ConfigureAwait(false) ? seen : throw StoreErrors.HistoryChanged();
     }
@@ -118,7 +118,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         {
             // Candidates that join or leave the queue after the leader do not change who leads.
             if (seen.Leader is { } leader && !batch.Events.Any(change => change.Entry.Key.Span.SequenceEqual(leader.Key.Span))) continue;
-            yield return seen = await ReadPatientlyAsync(batch.Revision, cancellationToken).ConfigureAwait(false);
+            yield return seen = await ReadWithRetriesAsync(batch.Revision, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -130,7 +130,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     {
         try
         {
-            KeyValueEntry? leader = (await ReadPatientlyAsync(seen.Revision, cancellationToken).ConfigureAwait(false)).Leader;
+            KeyValueEntry? leader = (await ReadWithRetriesAsync(seen.Revision, cancellationToken).ConfigureAwait(false)).Leader;
             return (leader?.Revision, leader?.Lease) == (seen.Leader?.Revision, seen.Leader?.Lease);
         }
         catch (DEngineException error) when (error.Code == ErrorCodes.FutureRevision)
@@ -143,7 +143,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     /// Reads the leader, and retries through a failover, as the watch does. A node that is not ready may have stopped permanently, so that error is thrown
     /// immediately.
     /// </summary>
-    private async Task<Observation> ReadPatientlyAsync(long revision, CancellationToken cancellationToken)
+    private async Task<Observation> ReadWithRetriesAsync(long revision, CancellationToken cancellationToken)
     {
         for (long start = Stopwatch.GetTimestamp(); ;)
         {

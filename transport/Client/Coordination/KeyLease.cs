@@ -215,10 +215,10 @@ public sealed class KeyLease : IAsyncDisposable
         catch (Exception error)
         {
             // The revocation is also retried after its own timeout and when a disk is full, because others are waiting for the lease's keys to be deleted.
-            bool mayPass = TransientErrors.IsTransientForIdempotentWrite(error) || error is OperationCanceledException or StorageFullException;
+            bool isTransient = TransientErrors.IsTransientForIdempotentWrite(error) || error is OperationCanceledException or StorageFullException;
 
             // A stopped node does not come back, and a retry timer would keep it in memory.
-            if (mayPass && !HasNodeStopped) Step(_renewalScheduler.OnRevocationFailed);
+            if (isTransient && !HasNodeStopped) Step(_renewalScheduler.OnRevocationFailed);
         }
 
         return _revoked.TrySetResult();

@@ -226,8 +226,8 @@ internal sealed class KeyMonitor
 
     private void OnReadFailed(FollowedKey key, Exception error)
     {
-        bool mayPass = error is OperationCanceledException || (TransientErrors.IsTransientForIdempotentWrite(error) && !key.Lease.HasNodeStopped);
+        bool isTransient = error is OperationCanceledException || (TransientErrors.IsTransientForIdempotentWrite(error) && !key.Lease.HasNodeStopped);
         lock (_gate) key.ReadError = error is OperationCanceledException ? null : error;
-        if (!mayPass && !key.ToleratesRejections) End(key, error);
+        if (!isTransient && !key.ToleratesRejections) End(key, error);
     }
 }

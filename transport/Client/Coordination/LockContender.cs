@@ -43,7 +43,7 @@ internal sealed class LockContender : IAsyncDisposable
 
     public TxnCondition HasKey => Txn.CreateRevision(Key).Is(CreateRevision);
 
-    private string KeyHasGone => $"its key {Key} has been deleted, or its lease has ended";
+    private string KeyLostReason => $"its key {Key} has been deleted, or its lease has ended";
 
     /// <returns>The contender, which is now the owner, or null if another contender is still the owner when the caller's timeout expires.</returns>
     public static async Call<LockContender?> AcquireAsync(
@@ -101,7 +101,7 @@ internal sealed class LockContender : IAsyncDisposable
         return new ValueTask(_leaving.Value);
     }
 
-    private bool IsWorthRepeating(DEngineException error) => TransientErrors.IsTransientForIdempotentWrite(error) && !_lease.HasNodeStopped;
+    private bool IsRetryable(DEngineException error) => TransientErrors.IsTransientForIdempotentWrite(error) && !_lease.HasNodeStopped;
 
     private async Call<bool> ContendAsync(byte[] value, TimeSpan waitTimeout, CancellationToken cancellationToken)
     {
@@ -120,7 +120,7 @@ internal sealed class LockContender : IAsyncDisposable
             try
             {
                 TxnResult seen = await ReadAsync([Txn.Get(_queue.Keys, LockQueue.PredecessorOf(CreateRevision))], either.Token);
-                if (!seen.Succeeded) throw LostWhileWaiting(KeyHasGone);
+                if (!seen.Succeeded) throw LostWhileWaiting(KeyLostReason);
                 if (seen.Responses[0].Entry is not { } predecessor)
                 {
                     _lease.CheckHistory();
@@ -133,7 +133,7 @@ internal sealed class LockContender : IAsyncDisposable
                 _queue.ThrowUnlessContender(predecessor);
                 if (!await WaitAsync(token => WaitForAnyDeletionAsync([predecessor], seen.Revision, token))) return false;
             }
-            catch (DEngineException error) when (IsWorthRepeating(error) || error is RevisionCompactedException)
+            catch (DEngineException error) when (IsRetryable(error) || error is RevisionCompactedException)
             {
                 await _lease.PauseAsync(either.Token);
             }
@@ -172,7 +172,7 @@ internal sealed class LockContender : IAsyncDisposable
                     return true;
                 }
             }
-            catch (DEngineException error) when (IsWorthRepeating(error))
+            catch (DEngineException error) when (IsRetryable(error))
             {
                 // Retrying the same transaction reveals the outcome of this attempt. The caller does not wait for that indefinitely.
                 if (_lease.Time.GetElapsedTime(start) >= _lease.TimeToLive && !Loss.Ending.IsCancellationRequested) OnKeyEnded(error);
@@ -212,7 +212,7 @@ internal sealed class LockContender : IAsyncDisposable
     /// <param name="error">Null if the key has been deleted. Otherwise, the key may still exist.</param>
     private void OnKeyEnded(Exception? error)
     {
-        _lossReason = error is null ? KeyHasGone : $"its place in the queue could not be confirmed ({error.Message.TrimEnd('.')})";
+        _lossReason = error is null ? KeyLostReason : $"its place in the queue could not be confirmed ({error.Message.TrimEnd('.')})";
         Loss.Announce();
         if (error is null) Loss.Detach();
 

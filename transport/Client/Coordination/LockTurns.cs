@@ -5,16 +5,16 @@ namespace DEngine;
 /// </summary>
 internal sealed class LockTurns
 {
-    private readonly Dictionary<string, LinkedList<TaskCompletionSource<bool>>> _lines = [];
+    private readonly Dictionary<string, LinkedList<TaskCompletionSource<bool>>> _queues = [];
 
     /// <param name="name">The name of the lock.</param>
     /// <param name="end">Ends the turn, or gives it up before it has begun. Call it once.</param>
     /// <returns>A task that completes when all earlier turns for the name have ended.</returns>
     public Task<bool> Take(string name, out Action end)
     {
-        lock (_lines)
+        lock (_queues)
         {
-            if (!_lines.TryGetValue(name, out LinkedList<TaskCompletionSource<bool>>? line)) _lines[name] = line = [];
+            if (!_queues.TryGetValue(name, out LinkedList<TaskCompletionSource<bool>>? line)) _queues[name] = line = [];
             LinkedListNode<TaskCompletionSource<bool>> turn = line.AddLast(new TaskCompletionSource<bool>());
             if (line.Count == 1) turn.Value.SetResult(true);
             end = () => End(name, turn);
@@ -25,12 +25,12 @@ internal sealed class LockTurns
     private void End(string name, LinkedListNode<TaskCompletionSource<bool>> turn)
     {
         TaskCompletionSource<bool>? next;
-        lock (_lines)
+        lock (_queues)
         {
-            LinkedList<TaskCompletionSource<bool>> line = _lines[name];
+            LinkedList<TaskCompletionSource<bool>> line = _queues[name];
             line.Remove(turn);
             next = line.First?.Value;
-            if (next is null) _lines.Remove(name);
+            if (next is null) _queues.Remove(name);
         }
 
         next?.TrySetResult(true);

@@ -29,7 +29,7 @@ internal readonly record struct EventResponse(EventPage? Page, ExceptionDispatch
             ServiceResponse response = await channel.ReadAsync(read, consistency: null, cancellationToken).ConfigureAwait(false);
             return new EventResponse(((ServiceResponse.Events)response).Page, Error: null);
         }
-        catch (DEngineException passing) when (TransientErrors.IsTransientForRead(passing) && passing is not NotReadyException)
+        catch (DEngineException transient) when (TransientErrors.IsTransientForRead(transient) && transient is not NotReadyException)
         {
             // NotReadyException is not retried, because the node may have stopped permanently, and nothing else would end its readers.
             await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);

@@ -77,7 +77,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     private long _readingSince;
 
     /// <summary>The progress request that all waiting callers share. It is guarded by the lock.</summary>
-    private Task<Published?>? _asking;
+    private Task<Published?>? _progressRequest;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     internal KeyView(IKeyValueClient client, string prefix, Func<KeyValueEntry, T> read, Action<Exception>? onError)
@@ -130,15 +130,15 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     public async ValueTask<KeyViewState<T>> WaitForAsync(long revision, CancellationToken cancellationToken = default)
     {
         WatchHandle? watchAtCall = _published?.Watch is { IsInCurrentLineage: true } present ? present : null;
-        (Task? delay, Task<Published?>? asking) = (null, null);
+        (Task? delay, Task<Published?>? progressRequest) = (null, null);
         while (true)
         {
             Task changed = Volatile.Read(ref _changed).Task;
             Published? newest = _published;
-            if (asking is { IsCompleted: true })
+            if (progressRequest is { IsCompleted: true })
             {
-                if (await asking.ConfigureAwait(false) is { } confirmed && confirmed.State.Revision >= revision) newest = confirmed;
-                (delay, asking) = (null, null);
+                if (await progressRequest.ConfigureAwait(false) is { } confirmed && confirmed.State.Revision >= revision) newest = confirmed;
+                (delay, progressRequest) = (null, null);
             }
 
             bool isReached = newest?.State.Revision >= revision && newest.Watch.IsInCurrentLineage;
@@ -147,8 +147,8 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
 
             // A write that changed none of the view's keys has no event, and unrequested progress notifications are infrequent.
             delay ??= Task.Delay(ProgressRequestDelay, CancellationToken.None);
-            if (delay.IsCompleted) asking ??= JoinAsking();
-            ObjectDisposedException.ThrowIf(!await _following.UntilAsync(Task.WhenAny(changed, asking ?? delay), cancellationToken).ConfigureAwait(false), this);
+            if (delay.IsCompleted) progressRequest ??= JoinProgressRequest();
+            ObjectDisposedException.ThrowIf(!await _following.UntilAsync(Task.WhenAny(changed, progressRequest ?? delay), cancellationToken).ConfigureAwait(false), this);
         }
     }
 
@@ -183,9 +183,9 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         }
     }
 
-    private Task<Published?> JoinAsking()
+    private Task<Published?> JoinProgressRequest()
     {
-        lock (_gate) return _asking is { IsCompleted: false } ? _asking : _asking = Task.Run(AskAsync);
+        lock (_gate) return _progressRequest is { IsCompleted: false } ? _progressRequest : _progressRequest = Task.Run(AskAsync);
     }
 
     /// <summary>Requests a progress notification from the watch, which is published like any other batch.</summary>

@@ -89,7 +89,7 @@ internal sealed class RestartingWorker
     /// <summary>
     /// Returns whether the store has changed in a way that invalidates an attempt, so that the next attempt must start from the current state.
     /// </summary>
-    private static bool IsOvertaken(Exception error) =>
+    private static bool IsInvalidated(Exception error) =>
         error is DEngineException { Code: ErrorCodes.Compacted or ErrorCodes.HistoryChanged or ErrorCodes.FutureRevision or ErrorCodes.LeaseNotFound };
 
     private static bool HasStopped(IKeyValueClient client)
@@ -121,7 +121,7 @@ internal sealed class RestartingWorker
                 if (_stopping.IsCancellationRequested) break;
                 onFailed(error);
                 bool isOver = error is ObjectDisposedException || HasStopped(client);
-                if (isOver || !(IsOvertaken(error) || (isPatient && TransientErrors.IsTransientForIdempotentWrite(error)))) isOver |= _started.TrySetException(error);
+                if (isOver || !(IsInvalidated(error) || (isPatient && TransientErrors.IsTransientForIdempotentWrite(error)))) isOver |= _started.TrySetException(error);
                 if (isOver) break;
                 if (TransientErrors.IsTransientForCurrentRead(error) && pause > PauseInOutageMax) pause = PauseInOutageMax;
             }

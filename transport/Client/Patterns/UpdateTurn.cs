@@ -10,11 +10,11 @@ namespace DEngine;
 /// </summary>
 internal sealed class UpdateTurn : IDisposable
 {
-    private static readonly ConditionalWeakTable<object, Dictionary<string, LinkedList<UpdateTurn>>> LinesByClient = [];
+    private static readonly ConditionalWeakTable<object, Dictionary<string, LinkedList<UpdateTurn>>> QueuesByClient = [];
 
     /// <summary>The client's queues, by key. This object is also the lock that guards all of them.</summary>
-    private readonly Dictionary<string, LinkedList<UpdateTurn>> _lines;
-    private readonly LinkedList<UpdateTurn> _line;
+    private readonly Dictionary<string, LinkedList<UpdateTurn>> _queues;
+    private readonly LinkedList<UpdateTurn> _queue;
     private readonly LinkedListNode<UpdateTurn> _place;
     private readonly string _key;
     private TaskCompletionSource<bool>? _waiting;
@@ -23,12 +23,12 @@ internal sealed class UpdateTurn : IDisposable
     public UpdateTurn(IKeyValueClient client, ReadOnlySpan<byte> key)
     {
         // A host injects a new wrapper each time, but all wrappers share the channel.
-        _lines = LinesByClient.GetOrCreateValue(StoreCalls.ChannelOf(client) ?? (object)client);
+        _queues = QueuesByClient.GetOrCreateValue(StoreCalls.ChannelOf(client) ?? (object)client);
         _key = Encoding.Latin1.GetString(key);
-        lock (_lines)
+        lock (_queues)
         {
-            _line = _lines.GetValueOrDefault(_key) ?? (_lines[_key] = []);
-            _place = _line.AddLast(this);
+            _queue = _queues.GetValueOrDefault(_key) ?? (_queues[_key] = []);
+            _place = _queue.AddLast(this);
         }
     }
 
@@ -36,9 +36,9 @@ internal sealed class UpdateTurn : IDisposable
     /// <returns>True if it is the caller's turn, or false if <see cref="ReleaseWaiters"/> has let it try out of turn.</returns>
     public ValueTask<bool> WaitAsync(CancellationToken cancellationToken)
     {
-        lock (_lines)
+        lock (_queues)
         {
-            if (_line.First == _place) return new(true);
+            if (_queue.First == _place) return new(true);
             _waiting = new(TaskCreationOptions.RunContinuationsAsynchronously);
             return new(_waiting.Task.WaitAsync(cancellationToken));
         }
@@ -49,20 +49,20 @@ internal sealed class UpdateTurn : IDisposable
     /// </summary>
     public void ReleaseWaiters()
     {
-        lock (_lines)
+        lock (_queues)
         {
-            foreach (UpdateTurn other in _line) other._waiting?.TrySetResult(false);
+            foreach (UpdateTurn other in _queue) other._waiting?.TrySetResult(false);
         }
     }
 
     /// <summary>Leaves the queue.</summary>
     public void Dispose()
     {
-        lock (_lines)
+        lock (_queues)
         {
-            _line.Remove(_place);
-            if (_line.First is { } next) next.Value._waiting?.TrySetResult(true);
-            else _lines.Remove(_key);
+            _queue.Remove(_place);
+            if (_queue.First is { } next) next.Value._waiting?.TrySetResult(true);
+            else _queues.Remove(_key);
         }
     }
 }

@@ -98,9 +98,9 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         return channel.WatchAsync(new WatchRequest(keys.Copy(), options), cancellationToken);
     }
 
-    private static void ThrowIf(RequestError? mistake)
+    private static void ThrowIf(RequestError? error)
     {
-        if (mistake is not null) throw mistake.ToException();
+        if (error is not null) throw error.ToException();
     }
 
     private async Call<TxnResult> EvaluateAsync(Txn transaction, ReadConsistency? consistency, IResponseMemory? memory, CancellationToken cancellationToken)

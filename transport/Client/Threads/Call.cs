@@ -53,7 +53,7 @@ internal static class Call
     {
         if (task.IsCompletedSuccessfully) return new Call<T>(task.Result);
         var source = new CallSource<T>();
-        _ = task.AsTask().ContinueWith(source.CompleteAs, CancellationToken.None, TaskContinuationOptions.HideScheduler, AtOnce.Scheduler);
+        _ = task.AsTask().ContinueWith(source.CompleteAs, CancellationToken.None, TaskContinuationOptions.HideScheduler, InlineScheduler.Scheduler);
         return source.Call;
     }
 
@@ -66,7 +66,7 @@ internal static class Call
     {
         var source = new CallSource<bool>();
         _ = task.ContinueWith(
-            ended => source.Complete(ended.Exception is null && !ended.IsCanceled), CancellationToken.None, TaskContinuationOptions.HideScheduler, AtOnce.Scheduler);
+            ended => source.Complete(ended.Exception is null && !ended.IsCanceled), CancellationToken.None, TaskContinuationOptions.HideScheduler, InlineScheduler.Scheduler);
         return source.Call;
     }
 
@@ -77,7 +77,7 @@ internal static class Call
     public static async Call<T> WaitAsync<T>(Task<T> task, CancellationToken cancellationToken)
     {
         var source = new CallSource<T>();
-        _ = task.ContinueWith(source.CompleteAs, CancellationToken.None, TaskContinuationOptions.HideScheduler, AtOnce.Scheduler);
+        _ = task.ContinueWith(source.CompleteAs, CancellationToken.None, TaskContinuationOptions.HideScheduler, InlineScheduler.Scheduler);
         using CancellationTokenRegistration leaving = cancellationToken.UnsafeRegister((_, token) => source.Fail(new OperationCanceledException(token)), null);
         return await source.Call;
     }
@@ -102,9 +102,9 @@ internal static class Call
         return source.Call;
     }
 
-    private sealed class AtOnce : TaskScheduler
+    private sealed class InlineScheduler : TaskScheduler
     {
-        public static AtOnce Scheduler { get; } = new();
+        public static InlineScheduler Scheduler { get; } = new();
 
         protected override void QueueTask(Task task) => TryExecuteTask(task);
 

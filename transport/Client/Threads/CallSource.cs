@@ -9,7 +9,7 @@ namespace DEngine.Threads;
 /// <remarks>The base class only saves an allocation. Do not use its completion methods, which would not resume a waiting method.</remarks>
 internal class CallSource<T>() : TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
-    private static readonly Action Over = static () => { };
+    private static readonly Action CompletedSentinel = static () => { };
 
     private Action? _continuation;
 
@@ -53,7 +53,7 @@ internal class CallSource<T>() : TaskCompletionSource<T>(TaskCreationOptions.Run
     /// </summary>
     private void Continue()
     {
-        if (Interlocked.Exchange(ref _continuation, Over) is not { } continuation) return;
+        if (Interlocked.Exchange(ref _continuation, CompletedSentinel) is not { } continuation) return;
         if (RuntimeHelpers.TryEnsureSufficientExecutionStack()) continuation();
         else DedicatedThread.Start("dengine-calls", continuation.Invoke);
     }

@@ -9,9 +9,9 @@ internal sealed class PoolProbe : IDisposable
     private static readonly TimeSpan IntervalMin = TimeSpan.FromMilliseconds(250), IntervalMax = TimeSpan.FromSeconds(1);
     private static readonly MonotonicClock Clock = new();
     private static readonly HashSet<PoolProbe> Probes = [];
-    private static readonly ITimer Timer = TimerThread.Shared.CreateTimer(static _ => Look(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    private static readonly ITimer Timer = TimerThread.Shared.CreateTimer(static _ => Check(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     private static Task _item = Task.CompletedTask;
-    private static TimeSpan _waited, _lookedAt, _interval = TimeSpan.MaxValue;
+    private static TimeSpan _waited, _checkedAt, _interval = TimeSpan.MaxValue;
 
     private readonly TimeSpan _threshold;
     private readonly bool _repeats;
@@ -26,7 +26,7 @@ internal sealed class PoolProbe : IDisposable
         lock (Probes)
         {
             Probes.Add(this);
-            LookWithin(threshold);
+            CheckWithin(threshold);
         }
     }
 
@@ -44,7 +44,7 @@ internal sealed class PoolProbe : IDisposable
         lock (Probes) Probes.Remove(this);
     }
 
-    private static void LookWithin(TimeSpan threshold)
+    private static void CheckWithin(TimeSpan threshold)
     {
         TimeSpan interval = AtMostOneInterval(threshold);
         if (interval < _interval) Timer.Change(_interval = interval, Timeout.InfiniteTimeSpan);
@@ -52,7 +52,7 @@ internal sealed class PoolProbe : IDisposable
 
     private static TimeSpan AtMostOneInterval(TimeSpan time) => time < IntervalMax ? time : IntervalMax;
 
-    private static void Look()
+    private static void Check()
     {
         PoolProbe[] due;
         lock (Probes)
@@ -62,10 +62,10 @@ internal sealed class PoolProbe : IDisposable
 
             // A late check counts as at most one interval, so that a pause of the whole process is not blamed on the thread pool.
             TimeSpan now = Clock.Now;
-            (_item, _waited) = _item.IsCompleted ? (Task.Run(static () => { }), TimeSpan.Zero) : (_item, _waited + AtMostOneInterval(now - _lookedAt));
-            _lookedAt = now;
+            (_item, _waited) = _item.IsCompleted ? (Task.Run(static () => { }), TimeSpan.Zero) : (_item, _waited + AtMostOneInterval(now - _checkedAt));
+            _checkedAt = now;
             due = [.. Probes.Where(static probe => _waited >= probe._threshold && (probe._repeats || probe._lateItem != _item))];
-            LookWithin(Probes.Min(static probe => probe._threshold));
+            CheckWithin(Probes.Min(static probe => probe._threshold));
         }
 
         foreach (PoolProbe probe in due)

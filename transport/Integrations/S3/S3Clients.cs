@@ -16,8 +16,8 @@ namespace DEngine.S3;
 internal sealed class S3Clients : IDisposable
 {
     private readonly GivenCredentials _credentials = new();
-    private readonly Connections _usual;
-    private readonly Connections _joining;
+    private readonly Connections _standardConnections;
+    private readonly Connections _completionConnections;
 
     /// <remarks>
     /// The SDK uses reflection to create the client that assumes roles. The attributes preserve that client in a trimmed or Native AOT application.
@@ -33,8 +33,8 @@ internal sealed class S3Clients : IDisposable
         Region = address.Region ?? Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION")
             ?? (FallbackRegionFactory.GetRegionEndpoint(includeInstanceMetadata: Endpoint is null) ?? RegionEndpoint.USEast1).SystemName;
         X509ChainPolicy? trust = Endpoint?.Scheme == Uri.UriSchemeHttp ? null : ReadTrust();
-        (_usual, _joining) = (new(limits.InactivityTimeout, limits.InactivityTimeout, trust, Proxy), new(limits.InactivityTimeout, limits.CompletionInactivityTimeout, trust, Proxy));
-        (Standard, MultipartCompletion) = (CreateClient(_usual), CreateClient(_joining));
+        (_standardConnections, _completionConnections) = (new(limits.InactivityTimeout, limits.InactivityTimeout, trust, Proxy), new(limits.InactivityTimeout, limits.CompletionInactivityTimeout, trust, Proxy));
+        (Standard, MultipartCompletion) = (CreateClient(_standardConnections), CreateClient(_completionConnections));
     }
 
     /// <summary>The server's endpoint, or null for Amazon S3.</summary>
@@ -54,7 +54,7 @@ internal sealed class S3Clients : IDisposable
 
     public void Dispose()
     {
-        foreach (IDisposable part in (IDisposable[])[Standard, MultipartCompletion, _usual, _joining]) part.Dispose();
+        foreach (IDisposable part in (IDisposable[])[Standard, MultipartCompletion, _standardConnections, _completionConnections]) part.Dispose();
     }
 
     private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;

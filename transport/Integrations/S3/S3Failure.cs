@@ -11,7 +11,7 @@ namespace DEngine.S3;
 /// Describes an S3 failure, and what to do about it. It has no inner exception, because the SDK's messages may quote a profile, or a response that echoes the
 /// request with its token and signature.
 /// </summary>
-internal sealed partial class S3Failure(string message, S3FailureKind kind = S3FailureKind.Lasting) : IOException(message), IArchiveFailure
+internal sealed partial class S3Failure(string message, S3FailureKind kind = S3FailureKind.Permanent) : IOException(message), IArchiveFailure
 {
     private const int QuoteLengthMax = 400;
 
@@ -23,7 +23,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
     /// <summary>Whether an earlier call has succeeded. Until then, a timeout or a closed port more likely means a wrong endpoint than an outage.</summary>
     public bool IsAfterSuccess { private get; set; }
 
-    public bool IsOutage => kind == S3FailureKind.Busy || (IsAfterSuccess && kind is S3FailureKind.Passing or S3FailureKind.Silent);
+    public bool IsOutage => kind == S3FailureKind.Busy || (IsAfterSuccess && kind is S3FailureKind.Transient or S3FailureKind.Silent);
 
     public bool IsDenied => kind == S3FailureKind.Denied;
 
@@ -41,7 +41,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
         string cause = Find<SocketException>(error)?.Message
             ?? (Find<IOException>(error) is null ? $"the response is not a valid S3 response ({error.GetType().Name})" : "the connection was lost");
         return new S3Failure(
-            $"A request to {call.Server} failed: {cause}. Check the endpoint, and that the server is running and reachable.", S3FailureKind.Passing);
+            $"A request to {call.Server} failed: {cause}. Check the endpoint, and that the server is running and reachable.", S3FailureKind.Transient);
     }
 
     public static S3Failure OfCredentials(Exception error)
@@ -68,23 +68,23 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
         (string advice, S3FailureKind kind) = (code, (int)rejection.StatusCode) switch
         {
             ("NoSuchKey", _) => ("The object does not exist.", S3FailureKind.NoFile),
-            ("NoSuchBucket", _) => ($"The bucket \"{call.Bucket}\" does not exist. Create it, or correct its name.", S3FailureKind.Lasting),
+            ("NoSuchBucket", _) => ($"The bucket \"{call.Bucket}\" does not exist. Create it, or correct its name.", S3FailureKind.Permanent),
             ("InvalidAccessKeyId" or "SignatureDoesNotMatch" or "InvalidToken" or "ExpiredToken", _) =>
                 ("The credentials are invalid or have expired. "
-                    + "Check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile.", S3FailureKind.Lasting),
+                    + "Check AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN, or the profile.", S3FailureKind.Permanent),
             ("RequestTimeTooSkewed", _) =>
                 ("The clock skew between this machine and the server is too large. Correct the clock that is wrong.", S3FailureKind.Skewed),
             ("PermanentRedirect" or "AuthorizationHeaderMalformed" or "IllegalLocationConstraintException" or "InvalidRegion", _) or (_, 301) =>
                 ($"The bucket is not in the region {call.Clients.Region}. "
-                    + "Specify its region with ?region=NAME after the prefix, or in AWS_REGION.", S3FailureKind.Lasting),
+                    + "Specify its region with ?region=NAME after the prefix, or in AWS_REGION.", S3FailureKind.Permanent),
             ("InvalidObjectState", _) => ("The file is in a storage class that cannot be read immediately. Restore it in S3 first.", S3FailureKind.Denied),
             (_, 401 or 403) =>
                 ($"Access is denied. Grant these credentials the permission {call.Permission} "
                     + $"in the bucket \"{call.Bucket}\".{KmsAdvice(call.Permission)}", S3FailureKind.Denied),
-            (_, 412) => ("The file was replaced while it was being read. Try again.", S3FailureKind.Lasting),
+            (_, 412) => ("The file was replaced while it was being read. Try again.", S3FailureKind.Permanent),
             ("RequestTimeout", _) or (_, 200 or 408 or 429 or (>= 500 and not 501)) =>
                 ("The server is busy or failing. If the problem persists, check the server's log.",
-                    isOfS3 || rejection.StatusCode != HttpStatusCode.OK ? S3FailureKind.Busy : S3FailureKind.Passing),
+                    isOfS3 || rejection.StatusCode != HttpStatusCode.OK ? S3FailureKind.Busy : S3FailureKind.Transient),
             _ => ("Check that the endpoint is an S3 server.", S3FailureKind.Unsupported),
         };
         return new S3Failure($"{call.Server} responded with \"{words}\". {advice}", kind);
@@ -119,13 +119,13 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
 internal enum S3FailureKind
 {
     /// <summary>The failure persists until someone fixes its cause.</summary>
-    Lasting,
+    Permanent,
 
     /// <summary>The credentials are valid, but the file's permissions or its storage class forbid the call.</summary>
     Denied,
 
     /// <summary>The same call may succeed a moment later.</summary>
-    Passing,
+    Transient,
 
     /// <summary>The same call may succeed a moment later, and the server itself has reported that.</summary>
     Busy,

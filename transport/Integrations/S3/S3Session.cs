@@ -39,9 +39,9 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
             {
                 S3Failure failure = _isDisposed ? Closed() : S3Failure.OfCall(error, new S3CallContext(address.Bucket, clients, credentials, permission, limits.InactivityTimeout));
                 failure.IsAfterSuccess = _hasSucceeded;
-                bool mayPass = failure.Kind is S3FailureKind.Passing or S3FailureKind.Busy or S3FailureKind.Skewed
+                bool isTransient = failure.Kind is S3FailureKind.Transient or S3FailureKind.Busy or S3FailureKind.Skewed
                     || (failure.Kind == S3FailureKind.Silent && outlastsSilence);
-                if (attempt == Pauses.Length || !mayPass) throw failure;
+                if (attempt == Pauses.Length || !isTransient) throw failure;
             }
 
             Thread.Sleep(Pauses[attempt]);

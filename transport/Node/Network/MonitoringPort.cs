@@ -35,8 +35,8 @@ public sealed class MonitoringPort : IAsyncDisposable
     internal MonitoringPort(Listeners listeners, Func<Socket, bool> http, Action<string> onTrouble, Action<Exception> onFatal)
     {
         (_listeners, _http, _onFatal) = (listeners, http, onFatal);
-        int places = DescriptorLimit.Spare(DescriptorLimit.Read());
-        (_waiting, _served) = (new ConnectionSlots(places), new ConnectionSlots(places));
+        int slots = DescriptorLimit.Spare(DescriptorLimit.Read());
+        (_waiting, _served) = (new ConnectionSlots(slots), new ConnectionSlots(slots));
         _accepting = listeners.AcceptAsync(listener => VitalTask.RunAsync(() => AcceptLoop.RunAsync(listener, TakeAsync, onTrouble), onFatal));
     }
 

@@ -38,7 +38,7 @@ public sealed partial class TcpPort
             if (!isForClient) buffer = new byte[Math.Max(buffer.Length, PlainHttp.HeadBytesMax)];
 
             // A connection that cannot stay open uses HTTP/1.1, in which it can be recognized as a health check, or rejected.
-            bool prefersHttp2 = _services.ServesHttp2 && (isForClient || ConnectionAuthentication.Of(socket)?.MayStay() == true);
+            bool prefersHttp2 = _services.ServesHttp2 && (isForClient || ConnectionAuthentication.Of(socket)?.MayKeepConnection() == true);
             tls = await acceptor.AcceptAsync(socket, buffer, prefersHttp2, deadline.Token).ConfigureAwait(false);
             if (tls is { Certificate: not null, Rejection: null }) ConnectionAuthentication.Of(socket)?.MarkAuthenticated();
             bool isNative = !tls.IsHttp2 && tls.Received.Span is [Handshake.FirstByte, ..];
@@ -59,7 +59,7 @@ public sealed partial class TcpPort
             }
             else if (isNative)
             {
-                await GreetAsync(socket, tls, source, isForClient, buffer, deadline).ConfigureAwait(false);
+                await HandshakeAsync(socket, tls, source, isForClient, buffer, deadline).ConfigureAwait(false);
             }
             else
             {
@@ -83,8 +83,8 @@ public sealed partial class TcpPort
         Func<TlsConnection, bool>? http = _services.HttpsConnections;
         tls = tls with { MayBeMember = _services.AdmitsPeers };
         if (http is not null && isForClient) return http(tls);
-        if (http is not null && PlainHttp.IsHealthCheck(tls.Received.Span)) return await _places.OnHealthCheckAsync(tls.Socket).ConfigureAwait(false) && http(tls);
-        if (http is not null && TryStay(tls.Socket)) return http(tls);
+        if (http is not null && PlainHttp.IsHealthCheck(tls.Received.Span)) return await _slots.OnHealthCheckAsync(tls.Socket).ConfigureAwait(false) && http(tls);
+        if (http is not null && TryKeepConnection(tls.Socket)) return http(tls);
         if (http is null) Reject(source, "it sent an HTTP request, but this embedded node has no HTTP API");
         ReadOnlyMemory<byte> serverHello = tls.IsHttp2 ? Http2Rejection.GoAway(http is null ? "the node has no HTTP API" : "the node has reached its connection limit")
             : http is null ? PlainHttp.NoApi

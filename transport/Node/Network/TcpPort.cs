@@ -37,7 +37,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private readonly Listeners _listeners;
     private readonly TcpPortServices _services;
     private readonly TransportOptions _options;
-    private readonly PortConnectionSlots _places;
+    private readonly PortConnectionSlots _slots;
     private readonly DeletedUsers? _deletedUsers;
     private readonly ByteBudget _memory;
     private readonly ByteBudget _readMemory;
@@ -45,7 +45,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<IPAddress> _rejected = new(RejectionInterval);
     private readonly ConcurrentDictionary<Socket, Task> _connections = new();
-    private readonly Throttle<NodeId> _twice = new(RejectionInterval);
+    private readonly Throttle<NodeId> _duplicatePeerWarnings = new(RejectionInterval);
     private readonly PeerConnections<Socket> _peers = new();
     private readonly PeerConnections<Socket> _heartbeats = new();
     private readonly ConcurrentDictionary<Socket, HistoryId> _histories = new();
@@ -72,15 +72,15 @@ public sealed partial class TcpPort : IAsyncDisposable
         _clients = services.Clients?.Served();
         _options = options;
         HeapAccount? heap = services.Clients?.Loop?.Heap;
-        _places = new PortConnectionSlots(
+        _slots = new PortConnectionSlots(
             options.ConnectionsMax, options.SparePlaces, static socket => ConnectionAuthentication.Of(socket)?.Owner ?? default,
             static socket => ConnectionAuthentication.Of(socket) is { IsLoggingIn: true }, static socket => ConnectionAuthentication.Of(socket)?.Use,
             count => heap is null || heap.Set(HeapUse.Connections, (long)count * TransportOptions.ConnectionBytes) <= 0 || options.IsConnectionsMaxExplicit)
         {
             IsUnauthenticated = static socket => ConnectionAuthentication.Of(socket) is { IsUnauthenticated: true },
         };
-        if (_clients?.StoreService is { } service) _deletedUsers = new DeletedUsers(service.Access, _places);
-        heap?.MeasureConnections = () => (long)_places.Clients * TransportOptions.ConnectionBytes;
+        if (_clients?.StoreService is { } service) _deletedUsers = new DeletedUsers(service.Access, _slots);
+        heap?.MeasureConnections = () => (long)_slots.Clients * TransportOptions.ConnectionBytes;
         if (!options.IsConnectionsMaxExplicit) heap?.SetEvictor(HeapUse.Connections, EvictConnections);
         _memory = new ByteBudget(options.ClientBytesMax);
         _readMemory = new ByteBudget(options.ClientBytesMax / 2) { Heap = heap };
@@ -93,7 +93,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     public int Connections => _connections.Count;
 
     /// <summary>Gets the current number of connections that count against <see cref="TransportOptions.ConnectionsMax"/>.</summary>
-    public int ClientConnections => _places.Clients;
+    public int ClientConnections => _slots.Clients;
 
     /// <summary>Gets the total number of connections that arrived while all client slots were in use.</summary>
     public long BeyondLimit => Interlocked.Read(ref _beyondLimit);
@@ -105,7 +105,7 @@ public sealed partial class TcpPort : IAsyncDisposable
 
     /// <summary>The owner and the address of each of the <see cref="ClientConnections"/>.</summary>
     internal IEnumerable<(Owner Owner, string Origin)> ClientOwners =>
-        _places.ClientSockets.Select(ConnectionAuthentication.Of).OfType<ConnectionAuthentication>().Select(static authentication => (authentication.Owner, authentication.Origin));
+        _slots.ClientSockets.Select(ConnectionAuthentication.Of).OfType<ConnectionAuthentication>().Select(static authentication => (authentication.Owner, authentication.Origin));
 
     /// <summary>Binds and listens, so that connections wait until the port is started. <c>[::]</c> also accepts IPv4, even on a machine without IPv6.</summary>
     /// <exception cref="SocketException">The address is in use, or does not belong to this machine.</exception>
@@ -179,11 +179,11 @@ public sealed partial class TcpPort : IAsyncDisposable
 
     private void EvictConnections(long bytes)
     {
-        while (bytes > 0 && _places.TryEvictClient()) bytes -= TransportOptions.ConnectionBytes;
-        _ = _services.Clients?.Loop?.Heap?.Set(HeapUse.Connections, (long)_places.Clients * TransportOptions.ConnectionBytes);
+        while (bytes > 0 && _slots.TryEvictClient()) bytes -= TransportOptions.ConnectionBytes;
+        _ = _services.Clients?.Loop?.Heap?.Set(HeapUse.Connections, (long)_slots.Clients * TransportOptions.ConnectionBytes);
         if (!_rejected.IsDue(IPAddress.Broadcast, _clock.Now, out _)) return;
         _services.Observer.OnListenerTrouble(
-            $"client connections were closed, because the store has grown and leaves memory for only about {_places.Clients}. "
+            $"client connections were closed, because the store has grown and leaves memory for only about {_slots.Clients}. "
             + "Give the node more memory, delete data, or use fewer connections");
     }
 
@@ -192,9 +192,9 @@ public sealed partial class TcpPort : IAsyncDisposable
         // Get the address now, because a closed socket no longer reports its remote address.
         IPAddress source = TcpSockets.SourceOf(socket);
         string origin = source.Equals(IPAddress.None) ? "unix" : source.ToString();
-        if (_clients?.StoreService is { } service) new ConnectionAuthentication(socket, origin, service.Access, _places, _deletedUsers!).Begin();
-        bool isForClient = _places.Take(socket);
-        if (!isForClient) OnNoPlace();
+        if (_clients?.StoreService is { } service) new ConnectionAuthentication(socket, origin, service.Access, _slots, _deletedUsers!).Begin();
+        bool isForClient = _slots.Take(socket);
+        if (!isForClient) OnNoFreeSlot();
         var started = new TaskCompletionSource();
         Task running = RunAsync(socket, source, isForClient, started.Task);
         _connections.TryAdd(socket, running);
@@ -205,7 +205,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     }
 
     /// <summary>Counts a connection that found no free slot. This is logged at most once a minute, however many sources there are.</summary>
-    private void OnNoPlace()
+    private void OnNoFreeSlot()
     {
         Interlocked.Increment(ref _beyondLimit);
         if (!_rejected.IsDue(IPAddress.Any, _clock.Now, out _)) return;
@@ -267,7 +267,7 @@ public sealed partial class TcpPort : IAsyncDisposable
 
         if (first == Handshake.FirstByte)
         {
-            await GreetAsync(socket, tls: null, source, isForClient, buffer, deadline).ConfigureAwait(false);
+            await HandshakeAsync(socket, tls: null, source, isForClient, buffer, deadline).ConfigureAwait(false);
             return false;
         }
 
@@ -304,9 +304,9 @@ public sealed partial class TcpPort : IAsyncDisposable
         }
         else if (await PlainHttp.PeekHeadAsync(socket, head, deadline).ConfigureAwait(false) is var count && PlainHttp.IsHealthCheck(head.AsSpan(0, count)))
         {
-            return await _places.OnHealthCheckAsync(socket).ConfigureAwait(false) && http(socket);
+            return await _slots.OnHealthCheckAsync(socket).ConfigureAwait(false) && http(socket);
         }
-        else if (count > 0 && TryStay(socket))
+        else if (count > 0 && TryKeepConnection(socket))
         {
             TcpSockets.Prepare(socket, _options);
             return http(socket);
@@ -316,7 +316,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         return false;
     }
 
-    private async Task GreetAsync(Socket socket, TlsConnection? tls, IPAddress source, bool isForClient, byte[] buffer, CancellationTokenSource deadline)
+    private async Task HandshakeAsync(Socket socket, TlsConnection? tls, IPAddress source, bool isForClient, byte[] buffer, CancellationTokenSource deadline)
     {
         int received = tls?.Received.Length ?? 0;
         ClientHello? hello;
@@ -349,7 +349,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         bool readable = status == HelloStatus.Ok && hello is not null;
         ServerHello serverHello = readable ? HandshakePolicy.Answer(hello!, identity) : HandshakePolicy.AnswerInvalid(identity);
         string? name = tls?.Certificate is { } certificate ? CertificateChecks.CommonNameOf(certificate) : null;
-        if (serverHello.Status == HandshakeStatus.Ok && !FindsPlace(socket, hello!, isForClient, name, serverHello.Version))
+        if (serverHello.Status == HandshakeStatus.Ok && !TryFindSlot(socket, hello!, isForClient, name, serverHello.Version))
             serverHello = serverHello with { Status = HandshakeStatus.Full, Version = 0 };
         byte[] responseBytes = new byte[Handshake.HelloBytesMax];
         int responseLength = Handshake.Write(responseBytes, serverHello);
@@ -369,14 +369,14 @@ public sealed partial class TcpPort : IAsyncDisposable
         if (fault is not null) Reject(source, fault);
     }
 
-    private static bool TryStay(Socket socket) => ConnectionAuthentication.Of(socket)?.TryStay() == true;
+    private static bool TryKeepConnection(Socket socket) => ConnectionAuthentication.Of(socket)?.TryKeepConnection() == true;
 
-    private bool FindsPlace(Socket socket, ClientHello hello, bool isForClient, string? certificateName, ushort version)
+    private bool TryFindSlot(Socket socket, ClientHello hello, bool isForClient, string? certificateName, ushort version)
     {
         ConnectionAuthentication? authentication = ConnectionAuthentication.Of(socket);
         if (hello.Role == ConnectionRole.Client)
         {
-            if (!isForClient && !TryStay(socket)) return false;
+            if (!isForClient && !TryKeepConnection(socket)) return false;
 
             // An older client can be rejected reliably only during the handshake.
             if (certificateName is not null) authentication?.OnRequest(Caller.From(authentication.Origin, certificateName: certificateName), mayLogIn: version >= Handshake.CausesVersion);
@@ -384,8 +384,8 @@ public sealed partial class TcpPort : IAsyncDisposable
         }
 
         authentication?.MarkAuthenticated();
-        if (_services.IsMember(hello.Sender, hello.Directory.Directory)) _places.OnMember(socket, hello.Sender);
-        else _places.OnNonMember(socket);
+        if (_services.IsMember(hello.Sender, hello.Directory.Directory)) _slots.OnMember(socket, hello.Sender);
+        else _slots.OnNonMember(socket);
         return true;
     }
 
@@ -396,7 +396,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             : new ClientConnection(stream, _clients!, _options, _memory, _readMemory, hello.FrameBytesMax)
             {
                 SupportsStore = hello.VersionMax >= Handshake.StoreVersion && _services.Clients.StoreService is not null,
-                KnowsCauses = serverHello.Version >= Handshake.CausesVersion,
+                SupportsRejectionCauses = serverHello.Version >= Handshake.CausesVersion,
                 KeepsWatches = hello.VersionMax < Handshake.CurrentWatchesVersion,
                 ResponsePool = _responsePool,
                 Node = _identity.Node,
@@ -419,7 +419,7 @@ public sealed partial class TcpPort : IAsyncDisposable
             foreach (Socket before in over) PolledStream.Close(before);
             _histories[socket] = hello.Directory.History;
             if (!_identity.Directory.History.IsRelatedTo(hello.Directory.History)) return null;
-            if (!isOnly && _twice.IsDue(peer, _clock.Now, out _)) _services.Observer.OnPeerTwice(peer, source.ToString());
+            if (!isOnly && _duplicatePeerWarnings.IsDue(peer, _clock.Now, out _)) _services.Observer.OnPeerTwice(peer, source.ToString());
             _services.OnPeerSeen(peer, hello.Directory);
             var connection = new PeerConnection(stream, hello, _services.Clients.Loop, _options, _services.OnPeerMessage);
             return await connection.RunAsync(received).ConfigureAwait(false);

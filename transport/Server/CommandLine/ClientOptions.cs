@@ -50,8 +50,8 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
             (string source, string text) = EndpointsOf(result);
             if (oneNode && result.GetResult(_endpoints) is null)
                 result.AddError($"{command.Name}: specify the target node with --endpoints HOST:PORT (dengine cluster lists all nodes)");
-            else if (!ConnectionString.TryParseEndpoints(text, out IReadOnlyList<NodeAddress>? endpoints, out string? mistake))
-                result.AddError($"{source}: {mistake}");
+            else if (!ConnectionString.TryParseEndpoints(text, out IReadOnlyList<NodeAddress>? endpoints, out string? error))
+                result.AddError($"{source}: {error}");
             else if (oneNode && endpoints.Count > 1)
                 result.AddError($"--endpoints: found {endpoints.Count} nodes, allowed: one, HOST:PORT; this command applies to a single node");
         });

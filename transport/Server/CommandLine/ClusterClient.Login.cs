@@ -15,24 +15,24 @@ internal sealed partial class ClusterClient
     /// <summary>The credentials, or null to send requests without a token.</summary>
     public UserCredentials? Credentials { get; set; }
 
-    /// <inheritdoc cref="SendAsItIsAsync"/>
+    /// <inheritdoc cref="SendCoreAsync"/>
     private async Task<ClusterReply> SendAsync(
-        HttpMethod method, string path, byte[]? json, bool mayRepeat, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
+        HttpMethod method, string path, byte[]? json, bool mayRetry, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
     {
         if (Credentials is not null && !_hasLoggedIn && await LogInAsync(Credentials, cancellationToken).ConfigureAwait(false) is { } rejection) return rejection;
 
         // A request that is rejected because of its token has had no effect.
-        ClusterReply reply = await SendAsItIsAsync(method, path, json, mayRepeat, receive, cancellationToken).ConfigureAwait(false);
+        ClusterReply reply = await SendCoreAsync(method, path, json, mayRetry, receive, cancellationToken).ConfigureAwait(false);
         if (Credentials is null || reply.Status != HttpStatusCode.Unauthorized) return reply;
         return await LogInAsync(Credentials, cancellationToken).ConfigureAwait(false)
-            ?? await SendAsItIsAsync(method, path, json, mayRepeat, receive, cancellationToken).ConfigureAwait(false);
+            ?? await SendCoreAsync(method, path, json, mayRetry, receive, cancellationToken).ConfigureAwait(false);
     }
 
     /// <returns>The error response, or null if authentication succeeded or is not required.</returns>
     private async Task<ClusterReply?> LogInAsync(UserCredentials credentials, CancellationToken cancellationToken)
     {
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJson.Default.Login);
-        ClusterReply reply = await SendAsItIsAsync(HttpMethod.Post, LoginPath, json, mayRepeat: true, receive: null, cancellationToken).ConfigureAwait(false);
+        ClusterReply reply = await SendCoreAsync(HttpMethod.Post, LoginPath, json, mayRetry: true, receive: null, cancellationToken).ConfigureAwait(false);
         (_hasLoggedIn, _token) = (true, reply.Status == HttpStatusCode.OK ? TokenIn(reply) : null);
 
         // A node of a release without authentication does not know the path.

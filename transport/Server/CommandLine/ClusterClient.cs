@@ -68,7 +68,7 @@ internal sealed partial class ClusterClient : IDisposable
     public bool Waits { get; set; }
 
     /// <summary>A rejection that contains this text reports progress, and restarts the timeout. If it is null, no rejection does.</summary>
-    public string? ProgressWords { get; set; }
+    public string? ProgressText { get; set; }
 
     /// <summary>The revision up to which a watch has received its events. Further requests resume after it.</summary>
     public long? LastEventId { get; set; }
@@ -96,14 +96,14 @@ internal sealed partial class ClusterClient : IDisposable
     public void Dispose() => _http.Dispose();
 
     public Task<ClusterReply> GetAsync(string pathAndQuery, CancellationToken cancellationToken) =>
-        SendAsync(HttpMethod.Get, pathAndQuery, null, mayRepeat: true, receive: null, cancellationToken);
+        SendAsync(HttpMethod.Get, pathAndQuery, null, mayRetry: true, receive: null, cancellationToken);
 
     public Task<ClusterReply> PostAsync(string path, byte[] json, CancellationToken cancellationToken) =>
-        SendAsync(HttpMethod.Post, path, json, mayRepeat: false, receive: null, cancellationToken);
+        SendAsync(HttpMethod.Post, path, json, mayRetry: false, receive: null, cancellationToken);
 
     /// <summary>Posts an admin request that resumes where it left off when it is sent again. It is retried until it completes or the timeout expires.</summary>
     public Task<ClusterReply> PostUntilDoneAsync(string path, byte[] json, CancellationToken cancellationToken) =>
-        SendAsync(HttpMethod.Post, path, json, mayRepeat: true, receive: null, cancellationToken);
+        SendAsync(HttpMethod.Post, path, json, mayRetry: true, receive: null, cancellationToken);
 
     /// <summary>
     /// Requests a response that may be large. The body is passed on as it arrives, and the timeout applies to the time between two chunks. A response with
@@ -111,17 +111,17 @@ internal sealed partial class ClusterClient : IDisposable
     /// </summary>
     /// <exception cref="UnreachableException">The cluster could not be reached, or the connection broke in the middle of the response.</exception>
     public Task<ClusterReply> DownloadAsync(string path, Action<ReadOnlyMemory<byte>> receive, CancellationToken cancellationToken) =>
-        SendAsync(HttpMethod.Get, path, null, mayRepeat: true, receive, cancellationToken);
+        SendAsync(HttpMethod.Get, path, null, mayRetry: true, receive, cancellationToken);
 
     /// <exception cref="UnreachableException">No definite response arrived in time. The message names the node and says what to do.</exception>
-    private async Task<ClusterReply> SendAsItIsAsync(
-        HttpMethod method, string path, byte[]? json, bool mayRepeat, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
+    private async Task<ClusterReply> SendCoreAsync(
+        HttpMethod method, string path, byte[]? json, bool mayRetry, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
     {
         long start = Stopwatch.GetTimestamp();
         string rejection = "";
         NodeAddress? hint = null;
         bool isLeaderKnown = false;
-        var tries = new RequestTries(_endpoints.Count, changes: !mayRepeat, first: 0, deadline: _timeout);
+        var tries = new RequestTries(_endpoints.Count, changes: !mayRetry, first: 0, deadline: _timeout);
         ClusterSurvey survey = Survey = BeginSurvey(tries.PatienceWith(TimeSpan.Zero), cancellationToken);
         while (true)
         {
@@ -143,11 +143,11 @@ internal sealed partial class ClusterClient : IDisposable
             if (isHinted && reply is null)
                 rejection = $"only the leader can handle this request, and the leader at {failure}. "
                     + "Use --endpoints to specify an address at which it is reachable";
-            if (reply is { } received && IsWorthRepeating(received, path, method == HttpMethod.Post && mayRepeat, ref hint, ref failure))
+            if (reply is { } received && IsRetryable(received, path, method == HttpMethod.Post && mayRetry, ref hint, ref failure))
             {
                 end = TryEnd.Refused;
                 isLeaderKnown |= hint is not null;
-                if (ProgressWords is not null && failure.Contains(ProgressWords, StringComparison.Ordinal))
+                if (ProgressText is not null && failure.Contains(ProgressText, StringComparison.Ordinal))
                     start = Stopwatch.GetTimestamp();
 
                 // A node that knows no leader may be partitioned, or not a member at all, so prefer what the other nodes reported.
@@ -172,7 +172,7 @@ internal sealed partial class ClusterClient : IDisposable
                     throw new UnreachableException(
                         $"{failure}. The outcome is unknown: the request may or may not have been applied. Check its effect before you retry");
                 case TryStep.AgainLater:
-                    await ThrowIfHopelessAsync(survey, Stopwatch.GetElapsedTime(start)).ConfigureAwait(false);
+                    await ThrowIfWaitingIsPointlessAsync(survey, Stopwatch.GetElapsedTime(start)).ConfigureAwait(false);
                     await WarnOfSilenceAsync(survey).ConfigureAwait(false);
                     await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
 
@@ -216,7 +216,7 @@ internal sealed partial class ClusterClient : IDisposable
     }
 
     /// <summary>Throws if waiting is pointless. The client waits for an election, but not for nodes that someone has to start.</summary>
-    private async Task ThrowIfHopelessAsync(ClusterSurvey survey, TimeSpan now)
+    private async Task ThrowIfWaitingIsPointlessAsync(ClusterSurvey survey, TimeSpan now)
     {
         if (Waits)
             return;
@@ -352,7 +352,7 @@ internal sealed partial class ClusterClient : IDisposable
     /// overloaded, or a redirect to the leader for a request that only the leader can handle. It is also true of a resumable admin request that may still be in
     /// progress.
     /// </summary>
-    private static bool IsWorthRepeating(ClusterReply reply, string path, bool goesOn, ref NodeAddress? hint, ref string failure)
+    private static bool IsRetryable(ClusterReply reply, string path, bool goesOn, ref NodeAddress? hint, ref string failure)
     {
         bool isNotLeader = reply.Status == HttpStatusCode.Conflict && NeedsLeader(path);
         bool isUnderWay = reply.Status == HttpStatusCode.GatewayTimeout && goesOn;

@@ -17,14 +17,14 @@ internal readonly record struct Attempt(ClusterReply? Reply, string Failure, Try
 internal sealed class ClusterSurvey
 {
     private readonly IReadOnlyList<NodeAddress> _endpoints;
-    private readonly Task<ProbeResult>[] _signs;
+    private readonly Task<ProbeResult>[] _probes;
 
     /// <param name="endpoints">The endpoints, in the order that the user gave.</param>
     /// <param name="get">Requests a path from an endpoint, with a short timeout.</param>
     public ClusterSurvey(IReadOnlyList<NodeAddress> endpoints, Func<NodeAddress, string, Task<Attempt>> get)
     {
         _endpoints = endpoints;
-        _signs = [.. endpoints.Select(endpoint => AskAsync(endpoint, get))];
+        _probes = [.. endpoints.Select(endpoint => AskAsync(endpoint, get))];
     }
 
     /// <summary>
@@ -33,23 +33,23 @@ internal sealed class ClusterSurvey
     /// </summary>
     public async Task<bool> IsWorthAskingAsync(int endpoint)
     {
-        ProbeResult sign = await _signs[endpoint].ConfigureAwait(false);
-        return sign.IsReady || (sign.Attempt.Reply is not null && IsAmongBest(sign, await AllAsync().ConfigureAwait(false)));
+        ProbeResult probe = await _probes[endpoint].ConfigureAwait(false);
+        return probe.IsReady || (probe.Attempt.Reply is not null && IsAmongBest(probe, await AllAsync().ConfigureAwait(false)));
     }
 
     /// <summary>Returns whether the endpoint would keep a request waiting for a leader.</summary>
     public async Task<bool> LacksLeaderAsync(int endpoint) =>
-        (await _signs[endpoint].ConfigureAwait(false)).View is { Standing: EngineStatus.MemberStanding } view
+        (await _probes[endpoint].ConfigureAwait(false)).View is { Standing: EngineStatus.MemberStanding } view
         && (view.Leader is null || MissingOf(view, await AllAsync().ConfigureAwait(false)) is not null);
 
     /// <summary>Returns whether no process accepts a connection at any endpoint.</summary>
-    public async Task<bool> AreAllUnreachableAsync() => (await AllAsync().ConfigureAwait(false)).All(sign => sign.Attempt.End == TryEnd.NotSent);
+    public async Task<bool> AreAllUnreachableAsync() => (await AllAsync().ConfigureAwait(false)).All(probe => probe.Attempt.End == TryEnd.NotSent);
 
-    public async Task<bool> IsSilentAsync() => (await AllAsync().ConfigureAwait(false)).All(sign => sign.Attempt.Reply is null);
+    public async Task<bool> IsSilentAsync() => (await AllAsync().ConfigureAwait(false)).All(probe => probe.Attempt.Reply is null);
 
     /// <summary>Returns whether every endpoint that accepts a connection reports that it does not count as a member.</summary>
     public async Task<bool> HasNoMemberAsync() =>
-        (await AllAsync().ConfigureAwait(false)).All(sign => sign.CountsForNothing || sign.Attempt.End == TryEnd.NotSent);
+        (await AllAsync().ConfigureAwait(false)).All(probe => probe.IsNonMember || probe.Attempt.End == TryEnd.NotSent);
 
     /// <summary>Returns the machine-readable error code that says why a request was not served.</summary>
     public async Task<string> ErrorCodeAsync() =>
@@ -63,55 +63,55 @@ internal sealed class ClusterSurvey
     /// </summary>
     public async Task<string?> MissingMajorityAsync()
     {
-        ProbeResult[] signs = await AllAsync().ConfigureAwait(false);
-        string?[] missing = [.. signs.Where(sign => sign.Attempt.Reply is not null && IsAmongBest(sign, signs))
-            .Select(sign => sign.View is { } view ? MissingOf(view, signs) : null)];
+        ProbeResult[] probes = await AllAsync().ConfigureAwait(false);
+        string?[] missing = [.. probes.Where(probe => probe.Attempt.Reply is not null && IsAmongBest(probe, probes))
+            .Select(probe => probe.View is { } view ? MissingOf(view, probes) : null)];
         return missing.Contains(null) ? null : missing.FirstOrDefault();
     }
 
     /// <summary>Returns a line for each endpoint that is not ready, each preceded by a line break.</summary>
-    public async Task<string> DescribeAsync() => string.Concat((await AllAsync().ConfigureAwait(false)).Select((sign, place) => sign switch
+    public async Task<string> DescribeAsync() => string.Concat((await AllAsync().ConfigureAwait(false)).Select((probe, place) => probe switch
     {
         { IsReady: true } => "",
         { Attempt.Reply: { } reply } =>
-            $"{Environment.NewLine}  {_endpoints[place]}{(sign.View is { } view ? $" (node {view.NodeId})" : "")} responded: "
+            $"{Environment.NewLine}  {_endpoints[place]}{(probe.View is { } view ? $" (node {view.NodeId})" : "")} responded: "
                 + ClusterClient.ReadError(reply).Message,
-        _ => $"{Environment.NewLine}  {sign.Attempt.Failure}",
+        _ => $"{Environment.NewLine}  {probe.Attempt.Failure}",
     }));
 
-    private static bool IsAmongBest(ProbeResult sign, ProbeResult[] signs) =>
-        sign.IsReady || !signs.Any(
-            other => other.IsReady || ((sign.CountsForNothing || sign.IsUnavailable) && other is { View: not null, CountsForNothing: false }));
+    private static bool IsAmongBest(ProbeResult probe, ProbeResult[] probes) =>
+        probe.IsReady || !probes.Any(
+            other => other.IsReady || ((probe.IsNonMember || probe.IsUnavailable) && other is { View: not null, IsNonMember: false }));
 
-    private Task<ProbeResult[]> AllAsync() => Task.WhenAll(_signs);
+    private Task<ProbeResult[]> AllAsync() => Task.WhenAll(_probes);
 
     /// <summary>
     /// Describes the missing voters, or returns null if a majority is available. A voter that has just frozen is still connected to the others, so it also
     /// counts as missing if it did not respond to this survey.
     /// </summary>
-    private string? MissingOf(ClusterResponseBody view, ProbeResult[] signs)
+    private string? MissingOf(ClusterResponseBody view, ProbeResult[] probes)
     {
         MemberResponseBody[] voters = [.. view.Members.Where(member => member.Voter)];
-        MemberResponseBody[] away = [.. voters.Where(voter => IsDown(voter) || LacksDirectory(voter))];
-        string advice = away.All(LacksDirectory) ? "Restore their original data directories"
-            : away.Any(LacksDirectory) ? "Start those that are down" : "Start them";
-        string ifRunning = away.All(LacksDirectory) ? "" : ". If they are running, check their logs for a listen address that is bound to loopback";
+        MemberResponseBody[] unavailable = [.. voters.Where(voter => IsDown(voter) || LacksDirectory(voter))];
+        string advice = unavailable.All(LacksDirectory) ? "Restore their original data directories"
+            : unavailable.Any(LacksDirectory) ? "Start those that are down" : "Start them";
+        string ifRunning = unavailable.All(LacksDirectory) ? "" : ". If they are running, check their logs for a listen address that is bound to loopback";
         int majority = (voters.Length / 2) + 1;
-        return voters.Length - away.Length >= majority
+        return voters.Length - unavailable.Length >= majority
             ? null
             : $"the cluster has no quorum: {majority} of {voters.Length} voters must be running, and node {view.NodeId} is missing "
-                + string.Join(", ", away.Select(voter => string.IsNullOrEmpty(voter.Address) ? $"node {voter.Id} (no address: list it in initial_cluster)" : $"node {voter.Id} at {voter.Address}"))
+                + string.Join(", ", unavailable.Select(voter => string.IsNullOrEmpty(voter.Address) ? $"node {voter.Id} (no address: list it in initial_cluster)" : $"node {voter.Id} at {voter.Address}"))
                 + $". {advice}; if they are permanently lost, see `dengine recover`{ifRunning}";
 
         bool IsDown(MemberResponseBody voter) => voter.Problem == EngineMember.Unreachable || SignOf(voter)?.Attempt.End == TryEnd.Broken;
 
         bool LacksDirectory(MemberResponseBody voter) =>
-            voter.Problem == EngineMember.Replaced || (SignOf(voter) is { CountsForNothing: true } sign && sign.View != view);
+            voter.Problem == EngineMember.Replaced || (SignOf(voter) is { IsNonMember: true } probe && probe.View != view);
 
-        ProbeResult? SignOf(MemberResponseBody voter) => signs.Where((_, place) => IsSamePlace(_endpoints[place], voter.Address)).FirstOrDefault();
+        ProbeResult? SignOf(MemberResponseBody voter) => probes.Where((_, place) => IsSameAddress(_endpoints[place], voter.Address)).FirstOrDefault();
     }
 
-    private static bool IsSamePlace(NodeAddress endpoint, string? member)
+    private static bool IsSameAddress(NodeAddress endpoint, string? member)
     {
         return NodeAddress.TryParse(member, out NodeAddress address) && Dialled(address) == Dialled(endpoint);
 
@@ -139,6 +139,6 @@ internal sealed class ClusterSurvey
 
         public bool IsReady => Attempt.Reply is { Status: HttpStatusCode.OK };
 
-        public bool CountsForNothing => View is { Standing: not EngineStatus.MemberStanding };
+        public bool IsNonMember => View is { Standing: not EngineStatus.MemberStanding };
     }
 }

@@ -45,10 +45,10 @@ internal static class DEngineCommandLine
         if (parsed.Action is ParseErrorAction && arguments.Any(argument => bool.TryParse(argument, out _))
             && Parse(arguments, terminal, flagsTakeValues: false) is { Action: not ParseErrorAction } plain)
             parsed = plain;
-        if (ArgumentErrors.Of(parsed, arguments) is { Count: > 0 } mistakes)
+        if (ArgumentErrors.Of(parsed, arguments) is { Count: > 0 } errors)
         {
-            foreach (string mistake in mistakes)
-                terminal.Warn(mistake);
+            foreach (string error in errors)
+                terminal.Warn(error);
             return ExitCode.UsageError;
         }
 

@@ -66,7 +66,7 @@ internal sealed class DevCommand(Terminal terminal)
 
         return await new NodeProcess(configuration, options, terminal, LogLevel.Warning)
         {
-            Describe = mistake => $"dengine: dev cannot listen on {mistake.Found}. "
+            Describe = error => $"dengine: dev cannot listen on {error.Found}. "
                 + "Choose another address with --listen HOST:PORT, or --listen 0 for any free port",
             ReadyMessage = () => Handshake(member.Address),
         }.RunAsync().ConfigureAwait(false);

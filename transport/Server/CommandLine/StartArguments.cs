@@ -27,12 +27,12 @@ internal sealed class StartArguments(Terminal terminal)
     /// <summary>Reads the configuration and the log level. Returns null if there are errors, all of which have been printed.</summary>
     public (ConfigurationResult Result, DEngineOptions Options, LogLevel Level)? Read(ParseResult parsed, ReadingPurpose purpose)
     {
-        (ConfigurationResult? result, IReadOnlyList<string> mistakes) = StartSettings.Load(parsed.GetValue(Config), parsed.GetValue(Assignments) ?? [], purpose);
+        (ConfigurationResult? result, IReadOnlyList<string> errors) = StartSettings.Load(parsed.GetValue(Config), parsed.GetValue(Assignments) ?? [], purpose);
         string? levelText = Environment.GetEnvironmentVariable(LevelVariable);
         if (!LogLevelName.TryParse(levelText, out LogLevel level))
-            mistakes = [.. mistakes, $"{LevelVariable}: found {levelText}, allowed: {LogLevelName.Allowed}"];
-        foreach (string mistake in mistakes)
-            terminal.Error.WriteLine(mistake);
-        return mistakes.Count == 0 && result?.Options is { } options ? (result, options, level) : null;
+            errors = [.. errors, $"{LevelVariable}: found {levelText}, allowed: {LogLevelName.Allowed}"];
+        foreach (string error in errors)
+            terminal.Error.WriteLine(error);
+        return errors.Count == 0 && result?.Options is { } options ? (result, options, level) : null;
     }
 }

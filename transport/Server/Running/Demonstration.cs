@@ -27,7 +27,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
         await WriteAsync("before", "Each succeeds only after a majority of the nodes has it on disk", ct).ConfigureAwait(false);
         LeaderInfo second = await StopLeaderAsync(first, ct).ConfigureAwait(false);
         await WriteAsync("after", "Two of three nodes are a majority, so the cluster keeps working", ct).ConfigureAwait(false);
-        await BringBackAsync(first.NodeId, second, ct).ConfigureAwait(false);
+        await RestartNodeAsync(first.NodeId, second, ct).ConfigureAwait(false);
         return await ReadBackAsync(first.NodeId, ct).ConfigureAwait(false);
     }
 
@@ -89,7 +89,7 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
         }
     }
 
-    private async Task BringBackAsync(uint node, LeaderInfo leader, CancellationToken ct)
+    private async Task RestartNodeAsync(uint node, LeaderInfo leader, CancellationToken ct)
     {
         long start = Stopwatch.GetTimestamp();
         await StartNodeAsync(node, ct).ConfigureAwait(false);

@@ -27,15 +27,15 @@ internal sealed class GarbageLimit : IDisposable
     /// <summary>
     /// A node that allocates no more than this between two checks is idle. It is then checked less often, because the checks would be a large part of its work.
     /// </summary>
-    private const long RestBytesMax = 256 << 10;
+    private const long IdleBytesMax = 256 << 10;
 
-    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(50), RestInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(50), IdleInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A time that exceeds the duration of a call, even among a thousand concurrent calls.</summary>
     private static readonly TimeSpan CallTime = TimeSpan.FromMilliseconds(250);
 
     private readonly long _youngBytesMax = Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / YoungShare, YoungBytesMin, GrowthMin);
-    private readonly PeriodicTimer _timer = new(RestInterval);
+    private readonly PeriodicTimer _timer = new(IdleInterval);
     private long _lowest;
 
     /// <summary>The collection count, the allocated bytes and the time at the check that noticed the last collection.</summary>
@@ -57,8 +57,8 @@ internal sealed class GarbageLimit : IDisposable
 
                 // Memory that was allocated during startup stays alive, so it is no reason to collect.
                 if (before == 0) _collected.AllocatedBytes = allocated;
-                Look(allocated);
-                _timer.Period = allocated - before > RestBytesMax ? BusyInterval : RestInterval;
+                Check(allocated);
+                _timer.Period = allocated - before > IdleBytesMax ? BusyInterval : IdleInterval;
                 before = allocated;
             }
         }
@@ -68,13 +68,13 @@ internal sealed class GarbageLimit : IDisposable
         }
     }
 
-    private void Look(long allocated)
+    private void Check(long allocated)
     {
         long young = allocated - _collected.AllocatedBytes;
         bool isDue = young >= _youngBytesMax || (young >= YoungBytesMin && Stopwatch.GetElapsedTime(_collected.Timestamp) >= CallTime);
         if (isDue && GC.CollectionCount(Youngest) == _collected.Count) GC.Collect(Youngest, GCCollectionMode.Forced, blocking: false);
         if (GC.CollectionCount(Youngest) == _collected.Count) return;
-        LookAtOldest(GC.GetGCMemoryInfo());
+        CheckOldestGeneration(GC.GetGCMemoryInfo());
         _collected = (GC.CollectionCount(Youngest), allocated, Stopwatch.GetTimestamp());
     }
 
@@ -82,7 +82,7 @@ internal sealed class GarbageLimit : IDisposable
     /// Starts a background collection of the oldest generation if the heap has grown enough. The cost of a collection depends on the live small objects, so if
     /// there are many, the heap may first grow by half of their size.
     /// </summary>
-    private void LookAtOldest(GCMemoryInfo last)
+    private void CheckOldestGeneration(GCMemoryInfo last)
     {
         long heap = last.HeapSizeBytes - last.FragmentedBytes;
         _lowest = Math.Min(_lowest, heap);

@@ -27,7 +27,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
     private readonly TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Formats a configuration error that is detected only at startup, such as a port that is in use.</summary>
-    public Func<ConfigurationMistake, string> Describe { get; init; } = mistake => mistake.ToString();
+    public Func<ConfigurationMistake, string> Describe { get; init; } = error => error.ToString();
 
     /// <summary>Produces the text that is printed when the node first becomes ready. If null, nothing is printed.</summary>
     public Func<string>? ReadyMessage { get; init; }
@@ -53,8 +53,8 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         }
         catch (ConfigurationException e)
         {
-            foreach (ConfigurationMistake mistake in e.Mistakes)
-                terminal.Error.WriteLine(Describe(mistake));
+            foreach (ConfigurationMistake error in e.Mistakes)
+                terminal.Error.WriteLine(Describe(error));
 
             // A service manager does not restart a node that exits with a usage error.
             return EnginePorts.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.UsageError;

@@ -19,7 +19,7 @@ internal static class StartSettings
     public static (ConfigurationResult? Result, IReadOnlyList<string> Mistakes) Load(
         string? configOption, IReadOnlyList<string> assignments, ReadingPurpose purpose = ReadingPurpose.Server)
     {
-        List<string> mistakes = [];
+        List<string> errors = [];
         string? path = configOption;
         List<KeyValuePair<string, string>> overrides = [];
         foreach (string assignment in assignments)
@@ -27,9 +27,9 @@ internal static class StartSettings
             int equals = assignment.IndexOf('=', StringComparison.Ordinal);
             string name = equals < 0 ? PathVariable : assignment[..equals];
             if (equals == 0)
-                mistakes.Add($"{ScreenText.Quote(assignment)} has no name before the '=': use section.field=VALUE, without spaces");
+                errors.Add($"{ScreenText.Quote(assignment)} has no name before the '=': use section.field=VALUE, without spaces");
             else if (name == PathVariable && path is not null)
-                mistakes.Add($"{ScreenText.Quote(assignment)} specifies a second configuration file in addition to {ScreenText.Quote(path)}: "
+                errors.Add($"{ScreenText.Quote(assignment)} specifies a second configuration file in addition to {ScreenText.Quote(path)}: "
                     + "specify only one file, and override settings with section.field=VALUE");
             else if (name == PathVariable)
                 path = assignment[(equals + 1)..];
@@ -39,10 +39,10 @@ internal static class StartSettings
 
         path ??= Environment.GetEnvironmentVariable(PathVariable);
         if (path is null)
-            mistakes.Add($"no configuration file was specified: run 'dengine {(purpose == ReadingPurpose.Check ? "check" : "start")} FILE', "
+            errors.Add($"no configuration file was specified: run 'dengine {(purpose == ReadingPurpose.Check ? "check" : "start")} FILE', "
                 + "or use --config FILE or CONFIG_PATH=FILE");
-        if (mistakes.Count > 0)
-            return (null, mistakes);
+        if (errors.Count > 0)
+            return (null, errors);
 
         ConfigurationResult result = ConfigurationLoader.Load(path!, EnvironmentVariables(), overrides, purpose);
         return (result, [.. result.Mistakes.Select(m => m.ToString())]);

@@ -18,11 +18,11 @@ internal sealed class RecordCopier(JsonTypeInfo json, RecordCopier.Part[] parts,
     /// </summary>
     public static RecordCopier? Of(JsonTypeInfo json, Func<Type, TryCopy?> copierOf)
     {
-        if (HasOwnWays(json)) return null;
+        if (HasCustomSerialization(json)) return null;
         List<Part> parts = [];
         foreach (JsonPropertyInfo property in json.Properties.Where(static property => property is not { Get: null, Set: null, AssociatedParameter: null }))
         {
-            if (HasOwnWays(property) || copierOf(property.PropertyType) is not { } tryCopy) return null;
+            if (HasCustomSerialization(property) || copierOf(property.PropertyType) is not { } tryCopy) return null;
             parts.Add(new Part(property, property.AssociatedParameter, tryCopy));
         }
 
@@ -68,13 +68,13 @@ internal sealed class RecordCopier(JsonTypeInfo json, RecordCopier.Part[] parts,
         return true;
     }
 
-    private static bool HasOwnWays(JsonTypeInfo json) => json is not
+    private static bool HasCustomSerialization(JsonTypeInfo json) => json is not
     {
         PolymorphismOptions: null, PreferredPropertyObjectCreationHandling: null,
         OnSerializing: null, OnSerialized: null, OnDeserializing: null, OnDeserialized: null,
     };
 
-    private static bool HasOwnWays(JsonPropertyInfo property) => property is not
+    private static bool HasCustomSerialization(JsonPropertyInfo property) => property is not
     {
         Get: not null, Set: not null, CustomConverter: null, NumberHandling: null, ObjectCreationHandling: null, IsExtensionData: false,
         AssociatedParameter: null or { IsMemberInitializer: false },

@@ -25,7 +25,7 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
     /// <summary>The maximum length of a string that is copied. The JSON writer's own limit is far higher.</summary>
     private const int TextLengthMax = 1 << 24;
 
-    private TryCopy Root => field ??= (WritesAllAsItIs(exact.Options) ? new Maker(exact.Options).Of(exact.Type) : null) ?? CopyNothing;
+    private TryCopy Root => field ??= (WritesValuesUnchanged(exact.Options) ? new Maker(exact.Options).Of(exact.Type) : null) ?? CopyNothing;
 
     /// <summary>Returns true if the value is certain to pass <see cref="RoundTrip"/>. False means only that this could not be determined.</summary>
     /// <param name="value">The value to check.</param>
@@ -55,7 +55,7 @@ internal sealed class ValueCopier(JsonTypeInfo exact)
     }
 
 #pragma warning disable SYSLIB0020 // An application may still set the obsolete option.
-    private static bool WritesAllAsItIs(JsonSerializerOptions options) => !options.NumberHandling.HasFlag(JsonNumberHandling.WriteAsString) && options is
+    private static bool WritesValuesUnchanged(JsonSerializerOptions options) => !options.NumberHandling.HasFlag(JsonNumberHandling.WriteAsString) && options is
     {
         ReferenceHandler: null, IgnoreNullValues: false, DefaultIgnoreCondition: JsonIgnoreCondition.Never,
         PreferredObjectCreationHandling: JsonObjectCreationHandling.Replace,

@@ -26,8 +26,8 @@ internal sealed class CallQueue
     private CallId _newest = CallId.First;
     private int _restores;
     private int _running;
-    private bool _isTurnOfRepeat;
-    private bool _isTurnOfInherited;
+    private bool _isRetryTurn;
+    private bool _isInheritedTurn;
 
     /// <summary>Begins a tenure. The calls that are already pending count as retries, because an earlier leader may have attempted them.</summary>
     /// <param name="service">The service, whose published calls are read.</param>
@@ -52,7 +52,7 @@ internal sealed class CallQueue
         while (TakeNew() is { } inherited)
         {
             inherited.IsInherited = true;
-            Repeat(inherited);
+            ScheduleRetry(inherited);
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class CallQueue
     /// <summary>Whether the rejected outcomes use so much memory that no new attempt may begin.</summary>
     public bool IsFull => _rejected.IsFull;
 
-    private bool HasPlace => _running < _concurrency && !_service.IsCongested && !IsFull;
+    private bool HasFreeSlot => _running < _concurrency && !_service.IsCongested && !IsFull;
 
     /// <summary>Returns whether a call is still pending in the published state. Thread-safe.</summary>
     public bool IsPending(TriedCall tried) => IsPending(tried.Call.Id);
@@ -96,7 +96,7 @@ internal sealed class CallQueue
 
     /// <summary>Returns a pending call that keeps failing, or null if there is none.</summary>
     public TriedCall? FindFailing() => _tried.Values.FirstOrDefault(tried =>
-        tried.Stage <= CallStage.Asking && tried.Failures >= (LineOf(tried).IsDown ? 1 : RetryBackoff.StuckFailures) && IsPending(tried));
+        tried.Stage <= CallStage.Asking && tried.Failures >= (QueueOf(tried).IsDown ? 1 : RetryBackoff.StuckFailures) && IsPending(tried));
 
     /// <summary>
     /// Begins an attempt, which ends with <see cref="OnOutcome"/>, <see cref="OnFailed"/> or <see cref="OnInterrupted"/>. Returns null if no attempt can begin
@@ -106,11 +106,11 @@ internal sealed class CallQueue
     {
         ForgetEnded(_own);
         ForgetEnded(_inherited);
-        if (!HasPlace) return null;
-        TriedCall? next = _isTurnOfRepeat ? TakeRepeat(now) ?? TakeNew() : TakeNew() ?? TakeRepeat(now);
+        if (!HasFreeSlot) return null;
+        TriedCall? next = _isRetryTurn ? TakeRetry(now) ?? TakeNew() : TakeNew() ?? TakeRetry(now);
         if (next is null) return null;
         next.Enter(CallStage.Asking, now);
-        (_isTurnOfRepeat, _running) = (!next.IsRetry, _running + 1);
+        (_isRetryTurn, _running) = (!next.IsRetry, _running + 1);
         return next;
     }
 
@@ -121,11 +121,11 @@ internal sealed class CallQueue
 
     public void OnFailed(TriedCall tried, string error, TimeSpan now)
     {
-        FreePlace(tried);
+        ReleaseSlot(tried);
         (tried.Failures, tried.Error) = (tried.Failures + 1, error);
         tried.Enter(CallStage.Waiting, now + _pauses.After(tried.Failures));
-        LineOf(tried).OnFailure();
-        Repeat(tried);
+        QueueOf(tried).OnFailure();
+        ScheduleRetry(tried);
     }
 
     /// <summary>
@@ -133,9 +133,9 @@ internal sealed class CallQueue
     /// </summary>
     public void OnInterrupted(TriedCall tried, TimeSpan now)
     {
-        FreePlace(tried);
+        ReleaseSlot(tried);
         tried.Enter(CallStage.Waiting, now);
-        Repeat(tried);
+        ScheduleRetry(tried);
     }
 
     /// <summary>
@@ -159,7 +159,7 @@ internal sealed class CallQueue
     {
         Invariant.Holds(tried.Stage is CallStage.Recording or CallStage.Offered, "only a call whose outcome is being recorded or offered ends (U12)");
         if (tried.Stage == CallStage.Offered) _rejected.OnTaken(tried);
-        else FreePlace(tried);
+        else ReleaseSlot(tried);
         Expiring.OnEnded(tried.Call.Id);
         _tried.Remove(tried.Call.Id);
     }
@@ -176,7 +176,7 @@ internal sealed class CallQueue
             return;
         }
 
-        FreePlace(tried);
+        ReleaseSlot(tried);
         _rejected.Add(tried);
     }
 
@@ -198,38 +198,38 @@ internal sealed class CallQueue
 
     private bool NeedsAttempt(TriedCall tried) => IsPending(tried) && !IsBeingGivenUp(tried.Call);
 
-    private RetryQueue LineOf(TriedCall tried) => tried.IsInherited ? _inherited : _own;
+    private RetryQueue QueueOf(TriedCall tried) => tried.IsInherited ? _inherited : _own;
 
     /// <summary>
     /// Returns when a queue's next retry may start, or null if no slot is free or no call is waiting. Inherited calls leave one of the retry slots free,
     /// because their attempts may hang for longer than another call's longest pause.
     /// </summary>
-    private TimeSpan? RetryAtOf(RetryQueue line)
+    private TimeSpan? RetryAtOf(RetryQueue queue)
     {
-        int lineSlots = line == _inherited ? Math.Max(1, _retrySlots - 1) : _retrySlots;
-        return HasPlace && _own.Running + _inherited.Running < _retrySlots && line.Running < lineSlots ? line.RetryAt : null;
+        int lineSlots = queue == _inherited ? Math.Max(1, _retrySlots - 1) : _retrySlots;
+        return HasFreeSlot && _own.Running + _inherited.Running < _retrySlots && queue.Running < lineSlots ? queue.RetryAt : null;
     }
 
-    private void FreePlace(TriedCall tried)
+    private void ReleaseSlot(TriedCall tried)
     {
         _running--;
-        if (tried.IsRetry) LineOf(tried).OnSlotFreed();
+        if (tried.IsRetry) QueueOf(tried).OnSlotFreed();
         int repeating = _own.Running + _inherited.Running;
-        Invariant.Holds(LineOf(tried).Running >= 0 && repeating <= _running, "an attempt releases its slot only once (U12)", repeating, _running);
+        Invariant.Holds(QueueOf(tried).Running >= 0 && repeating <= _running, "an attempt releases its slot only once (U12)", repeating, _running);
     }
 
-    private void Repeat(TriedCall tried)
+    private void ScheduleRetry(TriedCall tried)
     {
         tried.IsRetry = true;
-        LineOf(tried).Add(tried);
+        QueueOf(tried).Add(tried);
     }
 
     /// <summary>Releases the memory of calls that have expired, even while hung attempts keep the queue from moving.</summary>
-    private void ForgetEnded(RetryQueue line)
+    private void ForgetEnded(RetryQueue queue)
     {
-        while (line.First is { } first && !NeedsAttempt(first))
+        while (queue.First is { } first && !NeedsAttempt(first))
         {
-            line.Remove(first);
+            queue.Remove(first);
             _tried.Remove(first.Call.Id);
         }
     }
@@ -248,21 +248,21 @@ internal sealed class CallQueue
         return null;
     }
 
-    private TriedCall? TakeRepeat(TimeSpan now) =>
-        _isTurnOfInherited ? TakeRepeat(_inherited, now) ?? TakeRepeat(_own, now) : TakeRepeat(_own, now) ?? TakeRepeat(_inherited, now);
+    private TriedCall? TakeRetry(TimeSpan now) =>
+        _isInheritedTurn ? TakeRetry(_inherited, now) ?? TakeRetry(_own, now) : TakeRetry(_own, now) ?? TakeRetry(_inherited, now);
 
     /// <summary>
     /// Takes the next due retry from a queue, or returns null. It also discards the calls that it encounters which have been given up, or are about to be.
     /// </summary>
-    private TriedCall? TakeRepeat(RetryQueue line, TimeSpan now)
+    private TriedCall? TakeRetry(RetryQueue queue, TimeSpan now)
     {
-        if (!(RetryAtOf(line) <= now)) return null;
-        while (line.Take(now) is { } tried)
+        if (!(RetryAtOf(queue) <= now)) return null;
+        while (queue.Take(now) is { } tried)
         {
             if (NeedsAttempt(tried))
             {
-                line.OnStarted(now);
-                _isTurnOfInherited = !tried.IsInherited;
+                queue.OnStarted(now);
+                _isInheritedTurn = !tried.IsInherited;
                 return tried;
             }
 

@@ -16,15 +16,15 @@ internal sealed class RetryQueue(int downFailures)
         one.Since != other.Since ? one.Since.CompareTo(other.Since) : PendingCalls.ByAge.Compare(one.Call.Id, other.Call.Id));
 
     /// <summary>The call with the fewest failures is likeliest to succeed. Among equals it is the newest, for which a caller may still wait.</summary>
-    private static readonly Comparer<TriedCall> ByChance = Comparer<TriedCall>.Create(static (one, other) =>
+    private static readonly Comparer<TriedCall> BySuccessLikelihood = Comparer<TriedCall>.Create(static (one, other) =>
         one.Failures != other.Failures ? one.Failures.CompareTo(other.Failures) : PendingCalls.ByAge.Compare(other.Call.Id, one.Call.Id));
 
     private readonly SortedSet<TriedCall> _pausing = new(ByDueTime);
     private readonly SortedSet<TriedCall> _dueByTime = new(ByDueTime);
-    private readonly SortedSet<TriedCall> _dueByChance = new(ByChance);
+    private readonly SortedSet<TriedCall> _dueBySuccessLikelihood = new(BySuccessLikelihood);
     private int _failuresInARow;
     private bool _isTurnOfDueLongest;
-    private TimeSpan _repeatedAt;
+    private TimeSpan _retriedAt;
 
     /// <summary>The number of this group's retries that occupy a slot.</summary>
     public int Running { get; private set; }
@@ -35,14 +35,14 @@ internal sealed class RetryQueue(int downFailures)
     public TriedCall? First => _dueByTime.Min ?? _pausing.Min;
 
     /// <summary>When the next retry may start, or null if no call waits.</summary>
-    public TimeSpan? RetryAt => IsDown && First?.Since < _repeatedAt + ProbePause ? _repeatedAt + ProbePause : First?.Since;
+    public TimeSpan? RetryAt => IsDown && First?.Since < _retriedAt + ProbePause ? _retriedAt + ProbePause : First?.Since;
 
     /// <param name="tried">The call to add. Its due time and its failure count must not change while it is in the queue.</param>
     public void Add(TriedCall tried) => _pausing.Add(tried);
 
     public void Remove(TriedCall tried)
     {
-        if (_dueByTime.Remove(tried)) _dueByChance.Remove(tried);
+        if (_dueByTime.Remove(tried)) _dueBySuccessLikelihood.Remove(tried);
         else _pausing.Remove(tried);
     }
 
@@ -53,16 +53,16 @@ internal sealed class RetryQueue(int downFailures)
         {
             _pausing.Remove(first);
             _dueByTime.Add(first);
-            _dueByChance.Add(first);
+            _dueBySuccessLikelihood.Add(first);
         }
 
-        Invariant.Holds(_dueByTime.Count == _dueByChance.Count, "a due call is in both sorted sets (U12)", _dueByTime.Count, _dueByChance.Count);
-        if ((_isTurnOfDueLongest ? _dueByTime : _dueByChance).Min is not { } next) return null;
+        Invariant.Holds(_dueByTime.Count == _dueBySuccessLikelihood.Count, "a due call is in both sorted sets (U12)", _dueByTime.Count, _dueBySuccessLikelihood.Count);
+        if ((_isTurnOfDueLongest ? _dueByTime : _dueBySuccessLikelihood).Min is not { } next) return null;
         Remove(next);
         return next;
     }
 
-    public void OnStarted(TimeSpan now) => (Running, _repeatedAt, _isTurnOfDueLongest) = (Running + 1, now, !_isTurnOfDueLongest);
+    public void OnStarted(TimeSpan now) => (Running, _retriedAt, _isTurnOfDueLongest) = (Running + 1, now, !_isTurnOfDueLongest);
 
     public void OnSlotFreed() => Running--;
 
@@ -74,6 +74,6 @@ internal sealed class RetryQueue(int downFailures)
     {
         _pausing.Clear();
         _dueByTime.Clear();
-        _dueByChance.Clear();
+        _dueBySuccessLikelihood.Clear();
     }
 }

@@ -73,7 +73,7 @@ internal sealed record RememberedKeys
     /// Returns whether a new key of this caller must be rejected, because the caller has used up its share and no key can be evicted for it yet.
     /// </summary>
     public bool IsFullAt(TimeSpan time, IdempotencyBounds bounds, string? caller = null, FeatureLevel level = default) =>
-        Bytes > bounds.BytesMax && OwnedWith(KeyOf(caller, "")) is var own && HasItsShare(own, bounds) && ToForget(own, time, bounds, level) is null;
+        Bytes > bounds.BytesMax && OwnedWith(KeyOf(caller, "")) is var own && IsShareUsedUp(own, bounds) && ToForget(own, time, bounds, level) is null;
 
     /// <summary>Adds a call from a snapshot.</summary>
     public RememberedKeys Restored(RememberedKey call)
@@ -99,12 +99,12 @@ internal sealed record RememberedKeys
     private RememberedKey? ToForget(Owned writer, TimeSpan time, IdempotencyBounds bounds, FeatureLevel level)
     {
         if (level < FeatureLevel.Fifth) return IfOld(InOrder[0]);
-        return IfOld(Owners.Max!.Keys.Peek()) ?? (HasItsShare(writer, bounds) ? IfOld(writer.Keys.Peek()) : null);
+        return IfOld(Owners.Max!.Keys.Peek()) ?? (IsShareUsedUp(writer, bounds) ? IfOld(writer.Keys.Peek()) : null);
 
         RememberedKey? IfOld(RememberedKey key) => time - key.Time >= bounds.AgeMin ? key : null;
     }
 
-    private bool HasItsShare(Owned own, IdempotencyBounds bounds) => OwnerShare.IsUsedUp(own.Bytes, (long)bounds.BytesMax + (bounds.BytesMax / ReserveShare) - Bytes);
+    private bool IsShareUsedUp(Owned own, IdempotencyBounds bounds) => OwnerShare.IsUsedUp(own.Bytes, (long)bounds.BytesMax + (bounds.BytesMax / ReserveShare) - Bytes);
 
     /// <summary>Returns the keys of the owner that is named in the first line of a key.</summary>
     private Owned OwnedWith(string key)

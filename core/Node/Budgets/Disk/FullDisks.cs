@@ -91,9 +91,9 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// </summary>
     private bool HasQuorumWithoutLeader() => raft.Membership.Level >= FeatureLevel.Third && raft.Membership.IsQuorum(node => node != raft.Id && HasFreeSpace(node));
 
-    private bool LacksQuorumWithFreeSpace() => raft.Membership.IsQuorum(IsInReach) && !raft.Membership.IsQuorum(HasFreeSpace);
+    private bool LacksQuorumWithFreeSpace() => raft.Membership.IsQuorum(IsReachable) && !raft.Membership.IsQuorum(HasFreeSpace);
 
-    private bool HasFreeSpace(NodeId node) => IsInReach(node) && !IsFull(node);
+    private bool HasFreeSpace(NodeId node) => IsReachable(node) && !IsFull(node);
 
-    private bool IsInReach(NodeId node) => node == raft.Id || network.IsConnected(node);
+    private bool IsReachable(NodeId node) => node == raft.Id || network.IsConnected(node);
 }

@@ -14,7 +14,7 @@ internal sealed class MemoryCheck(Applier applier, MemoryBudgetCheck memory, Sav
     /// Whether the history is so large that puts must wait for its compaction, whose entries also need space in the log. The newest revision is never
     /// compacted.
     /// </summary>
-    public bool IsHistoryInTheWay => store?.Engine.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > space.HistoryBytesMax;
+    public bool IsBlockedByHistory => store?.Engine.Keys is { HistoryRevisions: > 1 } keys && keys.HistoryBytes / 2 > space.HistoryBytesMax;
 
     public WriteCheckResult Check(in Write write, TimeSpan now)
     {
@@ -22,6 +22,6 @@ internal sealed class MemoryCheck(Applier applier, MemoryBudgetCheck memory, Sav
         bool isOutgrown = saves.IsOutgrown(memory.Budget);
         if (isOutgrown && write.Machine is not null) return Rejection.MemoryInUse;
         if (write.IsForNamedMachine) return default;
-        return memory.Check(write.Command, isOutgrown || IsHistoryInTheWay, applier.Applied);
+        return memory.Check(write.Command, isOutgrown || IsBlockedByHistory, applier.Applied);
     }
 }

@@ -39,7 +39,7 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
     public int PartsMax => StoreLimits.PartsPerOperation * operationsMax;
 
     /// <summary>The maximum size of an encoded transaction. The largest compare-and-swap has the same size, so it fits in a frame.</summary>
-    public long TransactionBytesMax { get; } = Math.Max(StoreLimits.TransactionBytesLeast, keyBytesMax + (2L * valueBytesMax));
+    public long TransactionBytesMax { get; } = Math.Max(StoreLimits.TransactionBytesFloor, keyBytesMax + (2L * valueBytesMax));
 
     public static RequestError? Validate(TimeSpan timeToLive) =>
         timeToLive >= TimeSpan.FromMilliseconds(StoreLimits.TimeToLiveMsMin) && timeToLive <= TimeSpan.FromMilliseconds(StoreLimits.TimeToLiveMsMax)
@@ -98,7 +98,7 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
 
         foreach (TxnCondition condition in transaction.Conditions)
         {
-            if ((Validate(condition.Keys) ?? ValidateValue(condition.Value.Length)) is { } mistake) return mistake;
+            if ((Validate(condition.Keys) ?? ValidateValue(condition.Value.Length)) is { } error) return error;
         }
 
         return ShapeErrorOf(transaction.Success, operationsLeft - longest, depth, ref parts)
@@ -109,14 +109,14 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
     {
         foreach (TxnOperation operation in branch)
         {
-            RequestError? mistake = operation switch
+            RequestError? error = operation switch
             {
                 PutOperation put => Validate(put),
                 DeleteOperation delete => Validate(delete.Keys),
                 GetOperation get => Validate(get.Keys) ?? Validate(get.Options),
                 _ => ShapeErrorOf((Txn)operation, nestedOperationsMax, depth + 1, ref parts),
             };
-            if (mistake is not null) return mistake;
+            if (error is not null) return error;
         }
 
         return null;

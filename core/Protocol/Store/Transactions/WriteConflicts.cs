@@ -30,11 +30,11 @@ internal static class WriteConflicts
                 if ((furthest?.Owner == write.Owner ? runnerUp : furthest) is { } deletion && deletion.EndsAbove(write.Start.Span)) return true;
                 put = write;
             }
-            else if (write.Outreaches(furthest))
+            else if (write.EndsAfter(furthest))
             {
                 (furthest, runnerUp) = (write, furthest?.Owner == write.Owner ? runnerUp : furthest);
             }
-            else if (furthest?.Owner != write.Owner && write.Outreaches(runnerUp))
+            else if (furthest?.Owner != write.Owner && write.EndsAfter(runnerUp))
             {
                 runnerUp = write;
             }
@@ -71,6 +71,6 @@ internal static class WriteConflicts
     {
         public bool EndsAbove(ReadOnlySpan<byte> key) => End.IsEmpty || End.Span.SequenceCompareTo(key) > 0;
 
-        public bool Outreaches(Write? other) => other is not { } known || (!known.End.IsEmpty && EndsAbove(known.End.Span));
+        public bool EndsAfter(Write? other) => other is not { } known || (!known.End.IsEmpty && EndsAbove(known.End.Span));
     }
 }

@@ -55,13 +55,13 @@ public sealed class EmptiedFounderTests
     [InlineData(true, false, true)]
     [InlineData(true, true, false)]
     [InlineData(false, false, false)]
-    public void An_empty_sole_voter_forms_a_cluster_unless_bootstrap_is_off_or_a_member_has_sent_a_handshake(bool bootstrap, bool isGreeted, bool forms)
+    public void An_empty_sole_voter_forms_a_cluster_unless_bootstrap_is_off_or_a_member_has_sent_a_handshake(bool bootstrap, bool hasHandshake, bool forms)
     {
         RaftNode node = Start("new 1", bootstrap);
-        if (isGreeted) node.OnGreeting(N2, OfFormerCluster, TimeSpan.Zero);
+        if (hasHandshake) node.OnGreeting(N2, OfFormerCluster, TimeSpan.Zero);
         Run(node);
         Assert.Equal(forms ? 1 : 0, node.Term);
-        Assert.Equal(forms ? [] : [new WaitingForMembers(isGreeted ? N2 : NodeId.None)], node.Effects.Events.OfType<WaitingForMembers>());
+        Assert.Equal(forms ? [] : [new WaitingForMembers(hasHandshake ? N2 : NodeId.None)], node.Effects.Events.OfType<WaitingForMembers>());
     }
 
     [Theory]

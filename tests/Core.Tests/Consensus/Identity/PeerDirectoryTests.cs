@@ -36,7 +36,7 @@ public sealed class PeerDirectoryTests
     public void A_leader_stops_counting_a_member_on_another_directory_reports_it_once_and_notifies_the_member_each_time()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
-        n1.Beat();
+        n1.RunHeartbeat();
         n1.Stamps[2] = Wiped;
         n1.ReceiveFrom(2);
         n1.ReceiveFrom(2);
@@ -52,11 +52,11 @@ public sealed class PeerDirectoryTests
     public void A_member_counts_again_when_its_own_directory_responds_to_a_later_round()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
-        n1.Beat();
+        n1.RunHeartbeat();
         n1.Admits(2, Wiped, MessageKind.HeartbeatResponse);
         n1.ReceiveFrom(2);
         Assert.False(n1.Raft.ProgressOf(N2)!.Counts);
-        n1.Beat(2);
+        n1.RunHeartbeat(2);
         Assert.True(n1.Raft.ProgressOf(N2)!.Counts);
     }
 
@@ -67,13 +67,13 @@ public sealed class PeerDirectoryTests
         PeerProgress peer = n1.Raft.ProgressOf(N4)!;
         n1.Acknowledge(4);
         Assert.Equal((NodeIdentity.None, 0, false), (peer.Identity, peer.Match, peer.IsReplaced));
-        n1.Beat();
+        n1.RunHeartbeat();
         n1.Acknowledge(4);
         Assert.Equal((DirectoryOf(4), 1, false), (peer.Identity, peer.Match, peer.IsReplaced));
         n1.Stamps[4] = Wiped;
         long round = n1.Raft.Round;
         n1.ReceiveFrom(4);
-        n1.Beat(4);
+        n1.RunHeartbeat(4);
         Assert.Equal((DirectoryOf(4), 0, 2, true, round), (peer.Identity, peer.Match, peer.Next, peer.IsReplaced, peer.ReplacedInRound));
     }
 
@@ -81,7 +81,7 @@ public sealed class PeerDirectoryTests
     public void A_late_response_from_a_member_does_not_change_its_progress()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l?").Elect();
-        n1.Beat();
+        n1.RunHeartbeat();
         n1.Acknowledge(4);
         n1.Acknowledge(4);
         n1.Receive(4, new HeartbeatResponse(2, 0, DirectoryOf(4)));
@@ -125,11 +125,11 @@ public sealed class PeerDirectoryTests
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         PeerProgress peer = n1.Raft.ProgressOf(N2)!;
         DirectoryStamp stamp = isFork ? Fork : StampOf(2, incarnation: 3);
-        n1.Beat();
+        n1.RunHeartbeat();
         long round = n1.Raft.Round;
         Assert.False(n1.Raft.Admits(N2, stamp, IncarnationOf(2), MessageKind.HeartbeatResponse, n1.Now));
         Assert.Equal((0, 2, round, false), (peer.Match, peer.Next, peer.ForkedInRound, peer.IsReplaced));
-        n1.Beat();
+        n1.RunHeartbeat();
         Assert.False(n1.Raft.Admits(N2, stamp, IncarnationOf(2), MessageKind.HeartbeatResponse, n1.Now));
         Assert.Equal(round, peer.ForkedInRound);
         Assert.Equal(isFork ? 2 : 0, Notices(n1).Count);

@@ -46,7 +46,7 @@ public sealed class SuccessorPolicyTests
         _n1.Propose();
         _n1.Acknowledge(2);
         Assert.Equal(N3, _n1.Raft.FindSuccessor());
-        BeatFor(ScriptedRaft.Options.ElectionTimeoutMin, 2, 3);
+        RunHeartbeatsFor(ScriptedRaft.Options.ElectionTimeoutMin, 2, 3);
         Assert.Equal(N2, _n1.Raft.FindSuccessor());
     }
 
@@ -54,7 +54,7 @@ public sealed class SuccessorPolicyTests
     public void A_silent_voter_does_not_count_as_healthy()
     {
         _health[N2] = HealthOf("full");
-        BeatFor(ScriptedRaft.Options.ElectionTimeoutMin, 2);
+        RunHeartbeatsFor(ScriptedRaft.Options.ElectionTimeoutMin, 2);
         Assert.Equal(N2, _n1.Raft.FindSuccessor());
     }
 
@@ -63,17 +63,17 @@ public sealed class SuccessorPolicyTests
     {
         _health[N2] = HealthOf("one halt");
         Assert.True(_n1.Raft.TransferLeadership(NodeId.None, _n1.Now));
-        BeatFor(ScriptedRaft.Options.ElectionTimeoutMax, 2, 3);
+        RunHeartbeatsFor(ScriptedRaft.Options.ElectionTimeoutMax, 2, 3);
         Assert.Equal(N2, _n1.Raft.FindSuccessor());
-        BeatFor(ScriptedRaft.Options.ElectionTimeoutMax * 2, 2, 3);
+        RunHeartbeatsFor(ScriptedRaft.Options.ElectionTimeoutMax * 2, 2, 3);
         Assert.Equal(N3, _n1.Raft.FindSuccessor());
     }
 
     private static PeerHealth HealthOf(string text) =>
         new(IsDisconnected: text == "disconnected", IsDiskFull: text == "full", UnavailableMachines: text == "one halt" ? 1 : text == "two halts" ? 2 : 0);
 
-    private void BeatFor(TimeSpan time, params uint[] responding)
+    private void RunHeartbeatsFor(TimeSpan time, params uint[] responding)
     {
-        for (TimeSpan end = _n1.Now + time; _n1.Now < end;) _n1.Beat(responding);
+        for (TimeSpan end = _n1.Now + time; _n1.Now < end;) _n1.RunHeartbeat(responding);
     }
 }

@@ -206,7 +206,7 @@ public sealed class ReplacementTests
     private static void Turn(Cluster cluster, uint leader)
     {
         cluster.Run();
-        cluster.Beat(leader);
+        cluster.RunHeartbeat(leader);
         cluster.Run();
     }
 

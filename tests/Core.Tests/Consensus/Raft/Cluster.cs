@@ -55,7 +55,7 @@ internal sealed class Cluster
     public TimeSpan Now { get; private set; } = TimeSpan.FromSeconds(100);
 
     /// <summary>The messages in flight, oldest first. The test may remove, copy and reorder them.</summary>
-    public List<Letter> Mail { get; } = [];
+    public List<SentMessage> Mail { get; } = [];
 
     public Member this[uint id] => _members[(int)id - 1];
 
@@ -111,7 +111,7 @@ internal sealed class Cluster
         this[to].Pump();
     }
 
-    public void Deliver(Letter letter) => Deliver(letter.From, letter.Sender, letter.To, letter.Message, letter.Entries);
+    public void Deliver(SentMessage letter) => Deliver(letter.From, letter.Sender, letter.To, letter.Message, letter.Entries);
 
     /// <summary>Delivers the messages in flight, and those that they cause, until none are left. Messages on a cut link are lost.</summary>
     public void Run()
@@ -119,17 +119,17 @@ internal sealed class Cluster
         for (int i = 0; Mail.Count > 0; i++)
         {
             Assert.True(i < 10_000, "the cluster talks without end");
-            Letter letter = Mail[0];
+            SentMessage letter = Mail[0];
             Mail.RemoveAt(0);
             if (!_cut.Contains((letter.From, letter.To))) Deliver(letter);
         }
     }
 
     /// <summary>Takes letters of one kind out of the mailbox.</summary>
-    public List<Letter> Take<TMessage>(uint from = 0, uint to = 0)
+    public List<SentMessage> Take<TMessage>(uint from = 0, uint to = 0)
     {
-        bool Matches(Letter letter) => letter.Message is TMessage && (from == 0 || letter.From == from) && (to == 0 || letter.To == to);
-        List<Letter> taken = Mail.FindAll(Matches);
+        bool Matches(SentMessage letter) => letter.Message is TMessage && (from == 0 || letter.From == from) && (to == 0 || letter.To == to);
+        List<SentMessage> taken = Mail.FindAll(Matches);
         Mail.RemoveAll(Matches);
         return taken;
     }
@@ -154,7 +154,7 @@ internal sealed class Cluster
     }
 
     /// <summary>Makes the leader send its next heartbeat, and delivers nothing.</summary>
-    public void Beat(uint leader)
+    public void RunHeartbeat(uint leader)
     {
         Pass(Options.HeartbeatInterval);
         this[leader].Tick();

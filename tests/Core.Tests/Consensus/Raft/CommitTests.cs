@@ -63,7 +63,7 @@ public sealed class CommitTests
     {
         Cluster cluster = FigureEight(out Member first);
         cluster.Cut(1, 4, 5);
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         Assert.Equal("1 2 4", Cluster.Terms(cluster[2].Raft));
         Assert.Equal(3, first.Raft.CommitIndex);
@@ -139,7 +139,7 @@ public sealed class CommitTests
         follower.DiskIsSlow = true;
         cluster.Deliver(2, 1, new AppendRequest(2, default, 0, 0, 2), Cluster.Entries(1, 2, 2));
         cluster.Deliver(3, 1, new AppendRequest(3, new LogPosition(2, 1), 0, 0, 1), Cluster.Entries(2, 3));
-        Assert.Equal(2, follower.TicketsUnderWay);
+        Assert.Equal(2, follower.TicketsInFlight);
         Assert.Equal("2 3", Cluster.Terms(follower.Raft));
         follower.CompleteTicket();
         Assert.Equal(1, follower.Raft.DurableIndex);
@@ -169,7 +169,7 @@ public sealed class CommitTests
         Member leader = cluster.Elect(1);
         leader.DiskIsSlow = true;
         for (byte i = 0; i < 5; i++) leader.Propose(i);
-        Assert.Equal(5, leader.TicketsUnderWay);
+        Assert.Equal(5, leader.TicketsInFlight);
         leader.Raft.OnPersisted(leader.Raft.LastTicket, cluster.Now);
         Assert.Equal(6, leader.Raft.DurableIndex);
         Assert.Equal(6, leader.Raft.CommitIndex);
@@ -185,7 +185,7 @@ public sealed class CommitTests
         cluster.Campaign(1);
         while (cluster[1].Raft.Role != Role.Leader)
         {
-            Letter letter = cluster.Mail[0];
+            SentMessage letter = cluster.Mail[0];
             cluster.Mail.RemoveAt(0);
             if (letter.From != 5 && letter.To != 5) cluster.Deliver(letter);
         }

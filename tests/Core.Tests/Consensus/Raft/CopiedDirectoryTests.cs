@@ -18,7 +18,7 @@ public sealed class CopiedDirectoryTests
         Member leader = _cluster.Elect(1);
         for (int i = 0; i < 20; i++)
         {
-            _cluster.Beat(1);
+            _cluster.RunHeartbeat(1);
             _cluster.Run();
             for (uint copy = 1; copy <= 3; copy++)
             {
@@ -32,7 +32,7 @@ public sealed class CopiedDirectoryTests
         Assert.True(leader.Raft.IsLeader);
         leader.Propose(1);
         _cluster.Run();
-        _cluster.Beat(1);
+        _cluster.RunHeartbeat(1);
         _cluster.Run();
         for (uint id = 1; id <= 3; id++)
         {
@@ -78,7 +78,7 @@ public sealed class CopiedDirectoryTests
         StartWithLeader();
         Restart(3);
         SendFromCopy(of: 2, to: 3);
-        Beat(3);
+        RunHeartbeat(3);
         _cluster.Cut(1);
         ExpectLeaderOf(2, 3);
     }
@@ -90,7 +90,7 @@ public sealed class CopiedDirectoryTests
         Restart(3);
         SendFromCopy(of: 1, to: 3);
         SendFromCopy(of: 2, to: 3);
-        Beat(10);
+        RunHeartbeat(10);
         ExpectLeaderOf(1, 2, 3);
     }
 
@@ -100,7 +100,7 @@ public sealed class CopiedDirectoryTests
     {
         StartWithLeader();
         Restart(3);
-        _cluster.Beat(1);
+        _cluster.RunHeartbeat(1);
         _cluster.Run();
         Assert.Contains(_cluster[1].Raft.Membership.Members.ToArray(), member => member.Id.Value == 3 && member.Incarnation == _cluster[3].Raft.Incarnation);
     }
@@ -108,7 +108,7 @@ public sealed class CopiedDirectoryTests
     private void StartWithLeader()
     {
         _cluster.Elect(1);
-        Beat(5);
+        RunHeartbeat(5);
     }
 
     private void Restart(uint id)
@@ -117,11 +117,11 @@ public sealed class CopiedDirectoryTests
         _cluster[id].Pump();
     }
 
-    private void Beat(int times)
+    private void RunHeartbeat(int times)
     {
         for (int i = 0; i < times; i++)
         {
-            _cluster.Beat(1);
+            _cluster.RunHeartbeat(1);
             _cluster.Run();
         }
     }

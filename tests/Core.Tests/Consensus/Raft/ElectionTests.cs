@@ -24,7 +24,7 @@ public sealed class ElectionTests
     {
         var cluster = new Cluster(nodes);
         cluster.Campaign(1);
-        foreach (Letter letter in cluster.Take<PreVoteRequest>()) cluster.Deliver(letter.To, 1, new PreVoteResponse(1, Granted: true));
+        foreach (SentMessage letter in cluster.Take<PreVoteRequest>()) cluster.Deliver(letter.To, 1, new PreVoteResponse(1, Granted: true));
         for (uint voter = 2; voter < 2 + grantsNeeded; voter++)
         {
             Assert.Equal(Role.Candidate, cluster[1].Raft.Role);
@@ -238,7 +238,7 @@ public sealed class ElectionTests
         TimeSpan start = cluster.Now;
         while (cluster.Now - start < cluster.Options.ElectionTimeoutMax * 2)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 
@@ -247,7 +247,7 @@ public sealed class ElectionTests
         start = cluster.Now;
         while (cluster[1].Raft.Role == Role.Leader)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
             Assert.True(cluster.Now - start < cluster.Options.ElectionTimeoutMax + TimeSpan.FromSeconds(1), "check-quorum is late");
         }

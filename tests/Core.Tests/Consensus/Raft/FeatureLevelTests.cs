@@ -105,7 +105,7 @@ public sealed class FeatureLevelTests
     {
         for (int i = 0; i < 3; i++)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
     }

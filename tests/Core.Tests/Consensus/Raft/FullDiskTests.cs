@@ -13,7 +13,7 @@ public sealed class FullDiskTests
         cluster.Run();
         for (int i = 0; i < 100; i++)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 

@@ -20,7 +20,7 @@ public sealed class IdentityTests
         leader.Propose(1);
         cluster.Run();
         cluster[2].Wipe();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         Assert.True(leader.Raft.Peers[0].IsReplaced);
         long members = leader.Raft.MembershipIndex;
@@ -28,7 +28,7 @@ public sealed class IdentityTests
         cluster[3].Restart();
         for (int i = 0; i < 3; i++)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 
@@ -130,7 +130,7 @@ public sealed class IdentityTests
         }
 
         cluster.Heal();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         Assert.Equal(Role.Leader, cluster[1].Raft.Role);
     }
@@ -146,7 +146,7 @@ public sealed class IdentityTests
         Assert.Equal(Role.Follower, cluster[1].Raft.Role);
 
         var fresh = new Cluster(1, isForming: true);
-        fresh.Beat(1);
+        fresh.RunHeartbeat(1);
         Assert.Equal(Role.Leader, fresh[1].Raft.Role);
     }
 
@@ -219,7 +219,7 @@ public sealed class IdentityTests
         Assert.Equal([MembershipStage.Replaced], cluster[3].Membership);
 
         // The wiped node gets heartbeats but no entries, because a snapshot would be wasted on it.
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         Assert.Single(cluster.Take<Heartbeat>(1, 3));
         Assert.Empty(cluster.Take<AppendRequest>(1, 3));
     }
@@ -231,7 +231,7 @@ public sealed class IdentityTests
         cluster[3].Wipe();
         Change(cluster, 3, MembershipTarget.Removed);
         Change(cluster, 3, MembershipTarget.Learner);
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         cluster[1].Tick();
         cluster.Run();
@@ -255,7 +255,7 @@ public sealed class IdentityTests
         cluster.Deliver(3, 1, new AppendAccepted(term, new LogPosition(term, 1), 0, 0, new NodeIdentity(3000)));
         cluster.Deliver(3, 1, new HeartbeatResponse(term, 0, new NodeIdentity(3000)));
         cluster.Run();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         Assert.Equal(new NodeIdentity(3001), cluster[1].Raft.Membership.IdentityOf(new NodeId(3)));
     }
@@ -266,7 +266,7 @@ public sealed class IdentityTests
         Assert.Equal(MembershipStatus.Proposed, status);
         cluster[1].Pump();
         cluster.Run();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
     }
 

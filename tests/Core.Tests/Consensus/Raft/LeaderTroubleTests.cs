@@ -17,11 +17,11 @@ public sealed class LeaderTroubleTests
     public void A_leader_that_commits_nothing_reports_the_lagging_peers_steps_down_and_delays_its_next_campaign()
     {
         _n1.Propose();
-        Beat(50);
+        RunHeartbeat(50);
         CommitsStalled stalled = Assert.Single(_n1.EventsOf<CommitsStalled>());
         Assert.Equal(_n1.Raft.Log.LastIndex, stalled.Index);
         Assert.Equal([N2, N3], stalled.Lacking);
-        Beat(15);
+        RunHeartbeat(15);
         Assert.Equal([new LeaderGivesWay(LeaderTrouble.NoCommit, NodeId.None)], _n1.EventsOf<LeaderGivesWay>());
         Assert.Equal([false, false, true], [_n1.Campaigns(), _n1.Campaigns(), _n1.Campaigns()]);
     }
@@ -36,7 +36,7 @@ public sealed class LeaderTroubleTests
         leader.Elect().Raft.OnResources(new NodeResources { IsStateUnavailable = isStateUnavailable }, leader.Now);
         leader.Receive(2, new AppendRejected(leader.Raft.Term, 40, default, leader.Raft.Round, DirectoryOf(2)));
 
-        for (int i = 0; i < 200 && leader.Raft.IsLeader; i++) leader.Beat(2);
+        for (int i = 0; i < 200 && leader.Raft.IsLeader; i++) leader.RunHeartbeat(2);
 
         Assert.Equal(isStateUnavailable, !leader.Raft.IsLeader);
     }
@@ -45,9 +45,9 @@ public sealed class LeaderTroubleTests
     public void A_stall_ends_with_the_next_commit()
     {
         _n1.Propose();
-        Beat(50);
+        RunHeartbeat(50);
         _n1.Acknowledge(2);
-        Beat(100);
+        RunHeartbeat(100);
         Assert.Single(_n1.EventsOf<CommitsResumed>());
         Assert.True(_n1.Raft.IsLeader);
     }
@@ -58,11 +58,11 @@ public sealed class LeaderTroubleTests
         _n1.Propose(10);
         _n1.Acknowledge(2, 3);
         _n1.Propose(2);
-        Beat(55);
+        RunHeartbeat(55);
 
         _n1.AcknowledgeUpTo(2, _n1.Raft.CommitIndex + 1);
         _n1.Raft.ProgressOf(N2)!.BeginLife(_n1.Raft.Log.LastIndex + 1);
-        Beat(20);
+        RunHeartbeat(20);
 
         Assert.True(_n1.Raft.IsLeader);
     }
@@ -75,7 +75,7 @@ public sealed class LeaderTroubleTests
         {
             _n1.Receive(2, new AppendRejected(_n1.Raft.Term, 2, _n1.Raft.Log[1].Position, _n1.Raft.Round, DirectoryOf(2)));
             _n1.AcknowledgeUpTo(2, 1);
-            Beat(1);
+            RunHeartbeat(1);
         }
 
         Assert.False(_n1.Raft.IsLeader);
@@ -89,7 +89,7 @@ public sealed class LeaderTroubleTests
         _n1.Propose();
         for (int index = 2; index <= 11; index++)
         {
-            Beat(30);
+            RunHeartbeat(30);
             _n1.AcknowledgeUpTo(3, index);
         }
 
@@ -102,10 +102,10 @@ public sealed class LeaderTroubleTests
     {
         const int EntryBytes = 10_000, BytesPerHeartbeat = 6_250;
         for (int i = 0; i < 100; i++) _n1.Raft.Propose(EntryKind.Command, new byte[EntryBytes], _n1.Now, out _);
-        Beat(1);
+        RunHeartbeat(1);
         foreach ((_, AppendRequest append) in _n1.Take<AppendRequest>().Where(sent => sent.To == N2))
         {
-            Beat(append.EntryCount * EntryBytes / BytesPerHeartbeat);
+            RunHeartbeat(append.EntryCount * EntryBytes / BytesPerHeartbeat);
             _n1.AcknowledgeUpTo(2, append.Previous.Index + append.EntryCount);
         }
 
@@ -117,7 +117,7 @@ public sealed class LeaderTroubleTests
     public void A_large_entry_gets_more_time()
     {
         _n1.Raft.Propose(EntryKind.Command, new byte[1 << 20], _n1.Now, out _);
-        Beat(120);
+        RunHeartbeat(120);
         Assert.True(_n1.Raft.IsLeader);
     }
 
@@ -127,7 +127,7 @@ public sealed class LeaderTroubleTests
         _n1.DiskHangs = true;
         _n1.Propose();
         _n1.Acknowledge(2);
-        Beat(25);
+        RunHeartbeat(25);
         Assert.Equal([new LeaderGivesWay(LeaderTrouble.LogHangs, N2)], _n1.EventsOf<LeaderGivesWay>());
     }
 
@@ -138,24 +138,24 @@ public sealed class LeaderTroubleTests
         node.Follow(term: 2);
         Write(node, () => node.Follow(term: 3), () => node.Pass(TimeSpan.FromSeconds(3)));
         node.Lead();
-        for (int i = 0; i < 40; i++) Write(node, () => ProposeAndCommit(node), () => Beat(node, 60));
+        for (int i = 0; i < 40; i++) Write(node, () => ProposeAndCommit(node), () => RunHeartbeat(node, 60));
         Assert.Empty(node.EventsOf<LeaderGivesWay>());
 
-        Write(node, () => ProposeAndCommit(node), () => Beat(node, 250));
+        Write(node, () => ProposeAndCommit(node), () => RunHeartbeat(node, 250));
         Assert.False(node.Raft.IsLeader);
     }
 
     [Fact]
     public void A_disk_that_is_fast_again_gets_no_more_time_than_any_other()
     {
-        Write(_n1, () => ProposeAndCommit(_n1), () => Beat(19));
+        Write(_n1, () => ProposeAndCommit(_n1), () => RunHeartbeat(19));
         for (int i = 0; i < 130; i++)
         {
             ProposeAndCommit(_n1);
-            Beat(10);
+            RunHeartbeat(10);
         }
 
-        Write(_n1, () => ProposeAndCommit(_n1), () => Beat(25));
+        Write(_n1, () => ProposeAndCommit(_n1), () => RunHeartbeat(25));
         Assert.Equal([new LeaderGivesWay(LeaderTrouble.LogHangs, N2)], _n1.EventsOf<LeaderGivesWay>());
     }
 
@@ -174,10 +174,10 @@ public sealed class LeaderTroubleTests
         node.Pump();
     }
 
-    private static void Beat(ScriptedRaft node, int times)
+    private static void RunHeartbeat(ScriptedRaft node, int times)
     {
-        for (int i = 0; i < times && node.Raft.IsLeader; i++) node.Beat(2, 3);
+        for (int i = 0; i < times && node.Raft.IsLeader; i++) node.RunHeartbeat(2, 3);
     }
 
-    private void Beat(int times) => Beat(_n1, times);
+    private void RunHeartbeat(int times) => RunHeartbeat(_n1, times);
 }

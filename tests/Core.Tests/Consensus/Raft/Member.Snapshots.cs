@@ -61,7 +61,7 @@ internal sealed partial class Member
                 if (!Raft.MaySendSnapshot(read, count, _cluster.Now)) return;
                 SnapshotBytesSent += count;
                 if (count > 0) _sent[(read.Snapshot, read.Offset)] = count;
-                _cluster.Mail.Add(new Letter(Id.Value, read.Peer.Value, new SnapshotChunk(read.Term, read.Snapshot, read.Offset), [], Raft.Stamp));
+                _cluster.Mail.Add(new SentMessage(Id.Value, read.Peer.Value, new SnapshotChunk(read.Term, read.Snapshot, read.Offset), [], Raft.Stamp));
                 break;
             case SnapshotRequest.Store store:
                 Store(store);

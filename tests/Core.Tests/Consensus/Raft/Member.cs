@@ -50,7 +50,7 @@ internal sealed partial class Member
     /// <summary>Whether tickets return only through <see cref="CompleteTicket"/>.</summary>
     public bool DiskIsSlow { get; set; }
 
-    public int TicketsUnderWay => _writes.Count;
+    public int TicketsInFlight => _writes.Count;
 
     /// <summary>The recovery stages that the node has reported.</summary>
     public List<RecoveryStage> Recovery { get; } = [];
@@ -191,7 +191,7 @@ internal sealed partial class Member
             effects.Persist = new PersistBatch();
         }
 
-        var sender = new MessageSender(Raft, new Post(_cluster, Raft));
+        var sender = new MessageSender(Raft, new TestNetwork(_cluster, Raft));
         sender.Send(effects.Outbox);
         effects.Outbox.Clear();
         _held.Add(Raft.LastTicket, effects.AfterPersist);
@@ -243,21 +243,21 @@ internal sealed partial class Member
     }
 
     /// <summary>Decodes frames into messages again, so that tests can read them and create their own.</summary>
-    private sealed class Post(Cluster cluster, RaftNode raft) : INetwork
+    private sealed class TestNetwork(Cluster cluster, RaftNode raft) : INetwork
     {
         private readonly MessageDecoder _decoder = new();
 
         public void Send(NodeId target, ReadOnlySpan<byte> frame)
         {
-            var letters = new Letters(cluster, raft, target);
+            var letters = new MessageCollector(cluster, raft, target);
             Assert.Equal(DecodeError.None, _decoder.DecodePeerMessage(frame, ref letters));
         }
     }
 
-    private readonly struct Letters(Cluster cluster, RaftNode raft, NodeId target) : IPeerMessageHandler
+    private readonly struct MessageCollector(Cluster cluster, RaftNode raft, NodeId target) : IPeerMessageHandler
     {
         public void OnMessage<TMessage>(in TMessage message, in Attachment attachment)
             where TMessage : struct, IPeerMessage<TMessage> =>
-            cluster.Mail.Add(new Letter(raft.Id.Value, target.Value, message, attachment.Entries.ToArray(), raft.Stamp));
+            cluster.Mail.Add(new SentMessage(raft.Id.Value, target.Value, message, attachment.Entries.ToArray(), raft.Stamp));
     }
 }

@@ -22,7 +22,7 @@ public sealed class PreVoteTests
 
         Assert.Equal(Role.PreCandidate, cluster[1].Raft.Role);
         Assert.Equal(new HardState(0, NodeId.None), cluster[1].Raft.HardState);
-        Assert.Equal(0, cluster[1].TicketsUnderWay);
+        Assert.Equal(0, cluster[1].TicketsInFlight);
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class PreVoteTests
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         cluster.Pass(cluster.Options.ElectionTimeoutMin - TimeSpan.FromTicks(1));
         cluster.Deliver(3, 2, new PreVoteRequest(9, new LogPosition(9, 9)));
@@ -136,7 +136,7 @@ public sealed class PreVoteTests
         cluster.Elect(1);
         cluster.Deliver(2, 3, new AppendRequest(5, default, 0, 0, 0));
         cluster.Mail.Clear();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         Assert.Equal(Role.Follower, cluster[1].Raft.Role);
         Assert.Equal(5, cluster[1].Raft.Term);

@@ -18,7 +18,7 @@ public sealed class ReadTests
         cluster.Cut(1, 4, 5);
         leader.Read(7);
         Assert.Empty(leader.Reads);
-        List<Letter> beats = cluster.Take<Heartbeat>();
+        List<SentMessage> beats = cluster.Take<Heartbeat>();
         cluster.Deliver(beats.Single(letter => letter.To == 2));
         cluster.Run();
         Assert.Empty(leader.Reads);
@@ -33,12 +33,12 @@ public sealed class ReadTests
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
-        cluster.Beat(1);
-        List<Letter> earlier = cluster.Take<Heartbeat>();
+        cluster.RunHeartbeat(1);
+        List<SentMessage> earlier = cluster.Take<Heartbeat>();
         leader.Read(7);
         cluster.Mail.Clear();
-        foreach (Letter letter in earlier) cluster.Deliver(letter);
-        foreach (Letter letter in cluster.Take<HeartbeatResponse>()) cluster.Deliver(letter);
+        foreach (SentMessage letter in earlier) cluster.Deliver(letter);
+        foreach (SentMessage letter in cluster.Take<HeartbeatResponse>()) cluster.Deliver(letter);
         Assert.Empty(leader.Reads);
         cluster.Run();
         Assert.Single(leader.Reads);
@@ -125,12 +125,12 @@ public sealed class ReadTests
         }
 
         Member leader = cluster[1];
-        List<Letter> appends = cluster.Take<AppendRequest>();
+        List<SentMessage> appends = cluster.Take<AppendRequest>();
         leader.Read(7);
         cluster.Run();
         Assert.Empty(leader.Reads);
         Assert.False(leader.HoldsLease());
-        foreach (Letter letter in appends) cluster.Deliver(letter);
+        foreach (SentMessage letter in appends) cluster.Deliver(letter);
         cluster.Run();
         Assert.Equal(3, leader.Reads[7]);
     }
@@ -168,7 +168,7 @@ public sealed class ReadTests
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         TimeSpan sent = cluster.Now;
         cluster.Pass(TimeSpan.FromMilliseconds(300));
         cluster.Run();
@@ -184,12 +184,12 @@ public sealed class ReadTests
     {
         var cluster = new Cluster(5);
         Member leader = cluster.Elect(1);
-        cluster.Beat(1);
-        List<Letter> first = cluster.Take<Heartbeat>();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
+        List<SentMessage> first = cluster.Take<Heartbeat>();
+        cluster.RunHeartbeat(1);
         cluster.Run();
         TimeSpan? until = leader.Raft.LeaseUntil;
-        foreach (Letter letter in first) cluster.Deliver(letter);
+        foreach (SentMessage letter in first) cluster.Deliver(letter);
         cluster.Run();
         Assert.Equal(until, leader.Raft.LeaseUntil);
     }
@@ -199,7 +199,7 @@ public sealed class ReadTests
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         Assert.True(leader.HoldsLease());
         cluster.Deliver(2, 1, new StaleTerm(5));
@@ -215,7 +215,7 @@ public sealed class ReadTests
         Member leader = cluster.Elect(1);
         cluster.Cut(1, 3);
         leader.Propose(1);
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         Assert.True(leader.HoldsLease());
         Assert.True(leader.Raft.TransferLeadership(new NodeId(3), cluster.Now));
@@ -223,7 +223,7 @@ public sealed class ReadTests
         TimeSpan end = cluster.Now + cluster.Options.ElectionTimeoutMax;
         while (cluster.Now <= end)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 
@@ -243,7 +243,7 @@ public sealed class ReadTests
         TimeSpan end = cluster.Now + cluster.Options.ElectionTimeoutMax;
         while (cluster.Now <= end)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 

@@ -33,10 +33,10 @@ public sealed class ReplicationTests
         int rejections = 0;
         for (int beats = 0; beats < 10; beats++)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             while (cluster.Mail.Count > 0)
             {
-                Letter letter = cluster.Mail[0];
+                SentMessage letter = cluster.Mail[0];
                 cluster.Mail.RemoveAt(0);
                 if (letter is { From: 3, Message: AppendRejected }) rejections++;
                 cluster.Deliver(letter);
@@ -55,7 +55,7 @@ public sealed class ReplicationTests
         Member leader = cluster.Elect(1);
         for (byte i = 0; i < 3; i++) leader.Propose(i);
         cluster.Run();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         cluster[3].RestartShort(1);
         cluster.Cut(2);
@@ -63,7 +63,7 @@ public sealed class ReplicationTests
         for (int i = 0; i < 5; i++)
         {
             cluster.Run();
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
         }
 
         cluster.Run();
@@ -104,7 +104,7 @@ public sealed class ReplicationTests
         leader.Propose(1);
         cluster.Run();
         Assert.Equal(3, leader.Raft.CommitIndex);
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         Assert.Equal(3, Assert.IsType<Heartbeat>(cluster.Take<Heartbeat>(1, 2)[^1].Message).CommitIndex);
         Heartbeat toDivergent = cluster.TakeOne<Heartbeat>(1, 3);
         Assert.Equal(0, toDivergent.CommitIndex);
@@ -212,7 +212,7 @@ public sealed class ReplicationTests
         cluster.Mail.Clear();
         for (int i = 0; i < 3; i++)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 

@@ -38,7 +38,7 @@ public sealed class ShorterTimeoutTests
     private void Start()
     {
         _cluster.Elect(1);
-        _cluster.Beat(1);
+        _cluster.RunHeartbeat(1);
         _cluster.Run();
         _cluster[2].ProtectedMs = (uint)Before.TotalMilliseconds;
         _cluster[2].Restart();

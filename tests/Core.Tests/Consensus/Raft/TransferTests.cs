@@ -54,7 +54,7 @@ public sealed class TransferTests
         {
             Assert.Equal(N2, leader.Raft.TransferTarget);
             Assert.True(leader.Raft.NextDeadline <= start + cluster.Options.ElectionTimeoutMax);
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 

@@ -16,7 +16,7 @@ namespace DEngine.Core.Tests.Recovery;
 /// <summary>Covers how startup handles the snapshots and the log that it finds (K4, D10, Y4). A snapshot prefixed with "!" is corrupt.</summary>
 public sealed class NodeRecoveryTests
 {
-    private static readonly LogRecovery Sound = new(new HardState(3, new NodeId(2)), default, IsNew: false, TornBytes: 0);
+    private static readonly LogRecovery Intact = new(new HardState(3, new NodeId(2)), default, IsNew: false, TornBytes: 0);
 
     private readonly List<string> _changes = [];
 
@@ -26,7 +26,7 @@ public sealed class NodeRecoveryTests
     [InlineData("1:1 1:2", "1:1 1:2 1:3", 0, "1:2 to 1:3")]
     [InlineData("1:2", "", 3, "1:2 to 1:2")]
     public void An_intact_directory_starts_with_its_newest_snapshot_and_is_not_changed(string snapshots, string log, long droppedBefore, string expected) =>
-        Assert.Equal($"{expected}, None", Start(snapshots, log, Sound with { DroppedBefore = droppedBefore }));
+        Assert.Equal($"{expected}, None", Start(snapshots, log, Intact with { DroppedBefore = droppedBefore }));
 
     [Theory]
     [InlineData("1:2 !1:4", "1:3 1:4", 0, "1:2 to 1:4, None, set aside 1:4")]
@@ -35,29 +35,29 @@ public sealed class NodeRecoveryTests
     [InlineData("1:2 !1:4", "1:5 1:6", 5, "1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 2, sync, set aside 1:4")]
     [InlineData("2:3 !2:5", "1:1 1:2 1:3", 0, "2:3 to 2:3, Damaged, write Damaged, sync, write Damaged, restart behind 3, sync, set aside 2:5")]
     public void A_corrupt_snapshot_is_set_aside_after_any_resulting_loss_is_recorded(string snapshots, string log, long droppedBefore, string expected) =>
-        Assert.Equal(expected, Start(snapshots, log, Sound with { DroppedBefore = droppedBefore }));
+        Assert.Equal(expected, Start(snapshots, log, Intact with { DroppedBefore = droppedBefore }));
 
     [Theory]
     [InlineData("", RecoveryReason.None, "1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 3, sync")]
     [InlineData("1:4", RecoveryReason.UnsyncedLost, "1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 2, sync")]
     [InlineData("", RecoveryReason.Superseded, "1:2 to 1:2, Superseded, write Superseded, sync")]
     public void A_log_that_depends_on_a_missing_snapshot_is_corrupt_and_a_stale_copy_stays_a_stale_copy(string log, RecoveryReason found, string expected) =>
-        Assert.Equal(expected, Start("1:2", log, Sound with { DroppedBefore = 4, Recovery = found }));
+        Assert.Equal(expected, Start("1:2", log, Intact with { DroppedBefore = 4, Recovery = found }));
 
     [Fact]
     public void A_log_that_begins_too_late_lacks_a_snapshot_even_if_no_record_shows_that() =>
-        Assert.Equal("1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 2, sync", Start("1:2", "1:4", Sound));
+        Assert.Equal("1:2 to 1:2, Damaged, write Damaged, sync, write Damaged, restart behind 2, sync", Start("1:2", "1:4", Intact));
 
     [Fact]
     public void A_corrupt_log_that_begins_too_late_is_discarded() =>
-        Assert.Equal("1:2 to 1:2, Damaged, restart behind 2, sync", Start("1:2", "1:4", Sound with { Recovery = RecoveryReason.Damaged }));
+        Assert.Equal("1:2 to 1:2, Damaged, restart behind 2, sync", Start("1:2", "1:4", Intact with { Recovery = RecoveryReason.Damaged }));
 
     [Theory]
     [InlineData("2:3", "1:1 1:2 1:3", 0, "0:0 to 1:3")]
     [InlineData("2:3", "1:1 3:2", 0, "0:0 to 3:2")]
     [InlineData("1:1 2:3", "1:2 1:3 1:4", 2, "1:1 to 1:4")]
     public void A_log_that_differs_from_the_newest_snapshot_is_trusted_and_used_with_the_previous_snapshot(string snapshots, string log, long droppedBefore, string kept) =>
-        Assert.Equal($"{kept}, None, remove 2:3", Start(snapshots, log, Sound with { DroppedBefore = droppedBefore }));
+        Assert.Equal($"{kept}, None, remove 2:3", Start(snapshots, log, Intact with { DroppedBefore = droppedBefore }));
 
     [Theory]
     [InlineData("2:3", "1:1 1:2", 0, RecoveryReason.None)]
@@ -68,7 +68,7 @@ public sealed class NodeRecoveryTests
     [InlineData("!1:1 2:3", "1:2 1:3", 0, RecoveryReason.None)]
     [InlineData("2:3", "1:1 1:2 1:3", 0, RecoveryReason.UnsyncedLost)]
     public void A_log_that_is_overtaken_or_not_usable_without_the_newest_snapshot_is_restarted_after_it(string snapshots, string log, long droppedBefore, RecoveryReason found) =>
-        Assert.Equal($"2:3 to 2:3, {found}, restart behind 3, sync", Start(snapshots, log, Sound with { DroppedBefore = droppedBefore, Recovery = found }));
+        Assert.Equal($"2:3 to 2:3, {found}, restart behind 3, sync", Start(snapshots, log, Intact with { DroppedBefore = droppedBefore, Recovery = found }));
 
     [Theory]
     [InlineData("1:2", 0, "", "")]
@@ -78,7 +78,7 @@ public sealed class NodeRecoveryTests
     [InlineData("1:2", 6, "", "The snapshot of entries up to 5, which the log depends on, is missing")]
     public void All_corruption_and_all_repairs_are_reported(string snapshots, long droppedBefore, string ofLog, string expected)
     {
-        LogRecovery reported = Read(snapshots, [], Sound with { DroppedBefore = droppedBefore, Damage = ofLog, Repairs = 2 }).Storage;
+        LogRecovery reported = Read(snapshots, [], Intact with { DroppedBefore = droppedBefore, Damage = ofLog, Repairs = 2 }).Storage;
         Assert.Equal((expected, 3), (reported.Damage, reported.Repairs));
     }
 
@@ -92,7 +92,7 @@ public sealed class NodeRecoveryTests
     public void A_gap_may_be_filled_only_if_it_follows_the_log_and_nothing_else_is_lost(
         string snapshots, string log, string pieces, bool reportsLog, bool mayBeFilled, string kept)
     {
-        LogRecovery found = Sound with { Recovery = RecoveryReason.Damaged, Pieces = Pieces(pieces), MayBeFilled = reportsLog };
+        LogRecovery found = Intact with { Recovery = RecoveryReason.Damaged, Pieces = Pieces(pieces), MayBeFilled = reportsLog };
         LogRecovery reported = Read(snapshots, Entries(log), found).Storage;
         Assert.Equal((mayBeFilled, kept), (reported.MayBeFilled, string.Join(", ", reported.Pieces!.Select(Text))));
     }
@@ -102,27 +102,27 @@ public sealed class NodeRecoveryTests
     [InlineData("", 3, 2)]
     [InlineData("!1:3", 1, 0)]
     public void The_commit_index_at_startup_is_capped_by_the_log_and_is_zero_after_a_loss(string snapshots, long found, long expected) =>
-        Assert.Equal(expected, Read(snapshots, Entries("1:1 1:2"), Sound with { Committed = found }).Storage.Committed);
+        Assert.Equal(expected, Read(snapshots, Entries("1:1 1:2"), Intact with { Committed = found }).Storage.Committed);
 
     [Theory]
     [InlineData("2:5", 3, 2u)]
     [InlineData("3:5", 3, 2u)]
     [InlineData("4:5", 4, 0u)]
     public void The_vote_is_kept_unless_the_snapshot_is_of_a_later_term(string snapshot, long term, uint vote) =>
-        Assert.Equal(new HardState(term, new NodeId(vote)), Read(snapshot, [], Sound).HardState);
+        Assert.Equal(new HardState(term, new NodeId(vote)), Read(snapshot, [], Intact).HardState);
 
     [Fact]
     public void A_term_that_only_the_snapshot_names_is_persisted_before_the_node_acts_in_it() =>
-        Assert.Equal("4:2 to 4:2, None, write term 4, sync", Start("4:2", "", Sound));
+        Assert.Equal("4:2 to 4:2, None, write term 4, sync", Start("4:2", "", Intact));
 
     [Fact]
     public void The_members_are_the_last_that_the_log_names_or_else_the_snapshots()
     {
         Entry[] log = [Naming("1:3", voters: 4), Naming("1:4", voters: 5), .. Entries("1:5")];
-        Assert.Equal(ScriptedNode.Voters(5), Read("1:2", log, Sound, ScriptedNode.Voters(3)).Members);
-        Assert.Equal(ScriptedNode.Voters(4), Read("1:2", log[..1], Sound, ScriptedNode.Voters(3)).Members);
-        Assert.Equal(ScriptedNode.Voters(3), Read("1:2", Entries("1:3"), Sound, ScriptedNode.Voters(3)).Members);
-        Assert.Null(Read("", Entries("1:1"), Sound).Members);
+        Assert.Equal(ScriptedNode.Voters(5), Read("1:2", log, Intact, ScriptedNode.Voters(3)).Members);
+        Assert.Equal(ScriptedNode.Voters(4), Read("1:2", log[..1], Intact, ScriptedNode.Voters(3)).Members);
+        Assert.Equal(ScriptedNode.Voters(3), Read("1:2", Entries("1:3"), Intact, ScriptedNode.Voters(3)).Members);
+        Assert.Null(Read("", Entries("1:1"), Intact).Members);
 
         static Entry Naming(string position, int voters) => new(Position(position), EntryKind.Membership, MembershipFormat.Write(ScriptedNode.Voters(voters)));
     }
@@ -130,11 +130,11 @@ public sealed class NodeRecoveryTests
     [Fact]
     public void Only_a_snapshot_without_members_is_a_backup_that_gives_the_directory_its_lineage()
     {
-        NodeRecovery restored = Read("1:2", [], Sound);
+        NodeRecovery restored = Read("1:2", [], Intact);
         Assert.Equal(HistoryId.OfBackup(restored.Snapshot), restored.History);
         Assert.Equal(restored.History, restored.Begin(new NodeId(1), ScriptedNode.Voters(1), ScriptedNode.Usual, new EchoMachine(), default).Directory.History);
-        Assert.Equal(HistoryId.None, Read("1:2", [], Sound, ScriptedNode.Voters(3)).History);
-        Assert.Equal(HistoryId.None, Read("", [], Sound).History);
+        Assert.Equal(HistoryId.None, Read("1:2", [], Intact, ScriptedNode.Voters(3)).History);
+        Assert.Equal(HistoryId.None, Read("", [], Intact).History);
     }
 
     /// <returns>The range from the snapshot to the log's end, the reason for recovery, and the changes made on disk.</returns>

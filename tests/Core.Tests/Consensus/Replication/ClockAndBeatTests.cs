@@ -4,7 +4,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 namespace DEngine.Core.Tests.Replication;
 
 /// <summary>Covers edge cases of a leader's cluster clock and heartbeat timer.</summary>
-public sealed class ClockAndBeatTests
+public sealed class ClockAndHeartbeatTests
 {
     [Theory]
     [InlineData(499, 600)]

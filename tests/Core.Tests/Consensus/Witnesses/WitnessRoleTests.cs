@@ -19,14 +19,14 @@ public sealed class WitnessRoleTests
         ScriptedRaft n1 = new ScriptedRaft("1 2 3w").Lead();
         PeerProgress witness = n1.Raft.ProgressOf(N3)!;
         n1.Propose();
-        n1.Beat();
+        n1.RunHeartbeat();
         Assert.Equal((false, 2), (n1.Raft.ReliesOnWitness, witness.Next));
-        n1.Beat();
+        n1.RunHeartbeat();
         Assert.Equal((true, 3), (n1.Raft.ReliesOnWitness, witness.Next));
-        n1.Beat();
+        n1.RunHeartbeat();
         n1.Acknowledge(2);
-        n1.Beat();
-        n1.Beat();
+        n1.RunHeartbeat();
+        n1.RunHeartbeat();
         Assert.False(n1.Raft.ReliesOnWitness);
         Assert.Equal([WitnessStage.ReliedOn, WitnessStage.ReliedOn, WitnessStage.Relieved], n1.EventsOf<WitnessEvent>().Select(reported => reported.Stage));
     }
@@ -37,7 +37,7 @@ public sealed class WitnessRoleTests
     public void Only_a_leader_that_has_a_witness_relies_on_it_and_a_new_term_begins_without(string members, bool relies)
     {
         ScriptedRaft n1 = new ScriptedRaft(members).Elect();
-        n1.Beat();
+        n1.RunHeartbeat();
         Assert.Equal(relies, n1.Raft.ReliesOnWitness);
         Assert.False(n1.Follow(term: 3).Raft.ReliesOnWitness);
         Assert.False(n1.Elect().Raft.ReliesOnWitness);
@@ -51,8 +51,8 @@ public sealed class WitnessRoleTests
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3 4w 5w 6l").Lead();
         n1.Propose();
-        n1.Beat();
-        n1.Beat();
+        n1.RunHeartbeat();
+        n1.RunHeartbeat();
         n1.DiskHangs = true;
         n1.Propose();
         n1.Acknowledge(holder);
@@ -64,8 +64,8 @@ public sealed class WitnessRoleTests
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2l 3w").Lead();
         PeerProgress witness = n1.Raft.ProgressOf(N3)!;
-        n1.Beat();
-        n1.Beat();
+        n1.RunHeartbeat();
+        n1.RunHeartbeat();
         n1.DiskHangs = true;
         n1.Propose();
         n1.Acknowledge(2);
@@ -84,8 +84,8 @@ public sealed class WitnessRoleTests
         n1.Acknowledge(2);
         long heldByServer = n1.Raft.Log.LastIndex;
         n1.Propose();
-        n1.Beat();
-        n1.Beat();
+        n1.RunHeartbeat();
+        n1.RunHeartbeat();
         Assert.Equal((true, heldByServer + 1), (n1.Raft.ReliesOnWitness, n1.Raft.ProgressOf(N3)!.Next));
     }
 

@@ -48,9 +48,9 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(2499, 100, false, 1)]
     [InlineData(2499, 100, true, 0)]
     [InlineData(1500, 0, false, 0)]
-    public void Free_space_is_measured_after_each_write_when_it_is_below_twice_the_reserved_amount(long free, long written, bool isBesideSnapshot, int looks)
+    public void Free_space_is_measured_after_each_write_when_it_is_below_twice_the_reserved_amount(long free, long written, bool isDuringSnapshot, int looks)
     {
-        Look(free, isBesideSnapshot);
+        Look(free, isDuringSnapshot);
         if (written > 0) Write(written);
         Assert.True(_freeSpace.Admits(Command, 300));
         Assert.Equal(1 + looks, _log.Looks);
@@ -61,7 +61,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(101, false)]
     public void During_a_snapshot_only_the_logs_own_writes_count(long written, bool isAdmitted)
     {
-        Look(1500, isBesideSnapshot: true);
+        Look(1500, isDuringSnapshot: true);
         _log.FreeSpace = 0;
         Write(written);
         Assert.Equal(isAdmitted, _freeSpace.Admits(Command, 300));
@@ -72,11 +72,11 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(true, true, 0)]
     [InlineData(false, false, 0)]
     [InlineData(false, true, 0)]
-    public void Free_space_is_measured_once_when_a_snapshot_has_ended(bool wasBeside, bool isBeside, int looks)
+    public void Free_space_is_measured_once_when_a_snapshot_has_ended(bool wasDuringSnapshot, bool isDuringSnapshot, int looks)
     {
-        Look(9000, wasBeside);
-        Add(isBeside);
-        Add(isBeside);
+        Look(9000, wasDuringSnapshot);
+        Add(isDuringSnapshot);
+        Add(isDuringSnapshot);
         Assert.True(_freeSpace.Admits(Command, 300));
         Assert.True(_freeSpace.Admits(Command, 300));
         Assert.Equal(1 + looks, _log.Looks);
@@ -86,9 +86,9 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(499, false, 0)]
     [InlineData(500, false, 1)]
     [InlineData(500, true, 0)]
-    public void Free_space_is_measured_once_after_the_configured_number_of_bytes(long written, bool isBesideSnapshot, int looks)
+    public void Free_space_is_measured_once_after_the_configured_number_of_bytes(long written, bool isDuringSnapshot, int looks)
     {
-        Add(isBesideSnapshot);
+        Add(isDuringSnapshot);
         _freeSpace.MeasureIfNeeded();
         Write(written);
         _freeSpace.MeasureIfNeeded();
@@ -101,9 +101,9 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(true, 100, 5000)]
     [InlineData(true, 4900, 5000)]
     [InlineData(true, 4901, 4901)]
-    public void During_a_snapshot_a_later_measurement_counts_only_if_it_finds_more_than_expected(bool isBesideSnapshot, long found, long counted)
+    public void During_a_snapshot_a_later_measurement_counts_only_if_it_finds_more_than_expected(bool isDuringSnapshot, long found, long counted)
     {
-        Look(5000, isBesideSnapshot);
+        Look(5000, isDuringSnapshot);
         Write(100);
         _log.FreeSpace = found;
         _freeSpace.MeasurePeriodically();
@@ -112,13 +112,13 @@ public sealed class LogFreeSpaceTests : IDisposable
 
     public void Dispose() => _log.Dispose();
 
-    private void Add(bool isBesideSnapshot = false) =>
-        _freeSpace.OnAdded(new PersistBatch { LeavesFree = 1000, FullBelow = 2000, IsBesideSnapshot = isBesideSnapshot });
+    private void Add(bool isDuringSnapshot = false) =>
+        _freeSpace.OnAdded(new PersistBatch { LeavesFree = 1000, FullBelow = 2000, IsBesideSnapshot = isDuringSnapshot });
 
-    private void Look(long free, bool isBesideSnapshot)
+    private void Look(long free, bool isDuringSnapshot)
     {
         _log.FreeSpace = free;
-        Add(isBesideSnapshot);
+        Add(isDuringSnapshot);
         _freeSpace.Measure();
     }
 

@@ -60,12 +60,12 @@ public sealed class LogWorkTests : IDisposable
     [Theory]
     [InlineData(true, 5000)]
     [InlineData(false, 1000)]
-    public void Free_space_is_measured_after_the_configured_number_of_bytes_unless_a_snapshot_is_being_written(bool isBesideSnapshot, long expected)
+    public void Free_space_is_measured_after_the_configured_number_of_bytes_unless_a_snapshot_is_being_written(bool isDuringSnapshot, long expected)
     {
         var freeSpace = new LogFreeSpace(_log, new LogWorkOptions { RoomLookBytes = 100 });
         _log.FreeSpace = 5000;
         freeSpace.Measure();
-        freeSpace.OnAdded(new PersistBatch { IsBesideSnapshot = isBesideSnapshot });
+        freeSpace.OnAdded(new PersistBatch { IsBesideSnapshot = isDuringSnapshot });
         freeSpace.OnWritten(100);
         _log.FreeSpace = 1000;
         freeSpace.MeasureIfNeeded();
@@ -143,12 +143,12 @@ public sealed class LogWorkTests : IDisposable
     {
         LogWork work = Begin();
         work.Add(Entries(1, first: 6, count: 1, bytes: 1000));
-        PersistBatch anew = Entries(2, first: 31, count: 1, bytes: 100);
-        anew.TruncateFrom = 1;
-        anew.HardState = new HardState(3, new NodeId(2));
+        PersistBatch restarted = Entries(2, first: 31, count: 1, bytes: 100);
+        restarted.TruncateFrom = 1;
+        restarted.HardState = new HardState(3, new NodeId(2));
         _log.FreeSpace = 500;
         Assert.True(work.Step(_now).Refused);
-        work.Add(anew);
+        work.Add(restarted);
         Assert.True(work.IsDue(_now));
         Assert.Equal(2, work.Step(_now).Ticket);
         Assert.Equal(["term 3, cut 1", "term 3, cut 1, 31..31", "sync"], _log.Calls);

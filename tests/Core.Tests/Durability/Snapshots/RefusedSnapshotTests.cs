@@ -23,7 +23,7 @@ public sealed class RejectedSnapshotTests
     [InlineData(false)]
     public void A_corrupt_snapshot_is_still_replaced_when_a_received_one_is_rejected(bool isOtherCorrupted)
     {
-        Node node = Start(start => LoneNode.BehindSnapshot(start, 10));
+        Node node = Start(start => LoneNode.AfterSnapshot(start, 10));
         node.OnSnapshot(CorruptionFound(node.Raft.Snapshot), TimeSpan.Zero);
         node.OnSnapshot(new SnapshotResult.Received(Sent, node.BeginRestore()), TimeSpan.Zero);
         if (isOtherCorrupted) node.OnSnapshot(CorruptionFound(Sent), TimeSpan.Zero);

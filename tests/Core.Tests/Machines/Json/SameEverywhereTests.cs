@@ -13,7 +13,7 @@ using Names = System.Collections.Immutable.ImmutableSortedSet<string>;
 namespace DEngine.Core.Tests.StateMachine.Json;
 
 /// <summary>A state, a command and a reply are the same on every node, whatever its culture and zone, and whether or not it has restored a snapshot.</summary>
-public sealed class SameEverywhereTests
+public sealed class JsonDeterminismTests
 {
     private static readonly Names Ordinal = Names.Empty.WithComparer(StringComparer.Ordinal);
     private static readonly Box<DateTime> Local = new(new DateTime(2030, 1, 2, 3, 4, 5, DateTimeKind.Local));

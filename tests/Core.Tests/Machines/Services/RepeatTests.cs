@@ -7,7 +7,7 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.Tests.Machines;
 
 /// <summary>Covers which commands with the same idempotency key count as a retry.</summary>
-public sealed partial class RepeatTests
+public sealed partial class RetryTests
 {
     [Theory]
     [InlineData("{'Amount':1.0,'Text':'a'}", "{'Text':'\\u0061','Amount':1.00}")]

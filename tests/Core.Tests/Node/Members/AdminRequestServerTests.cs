@@ -193,7 +193,7 @@ public sealed class AdminRequestServerTests
 
         public void Turn()
         {
-            Cluster.Beat(1);
+            Cluster.RunHeartbeat(1);
             Cluster.Run();
         }
     }

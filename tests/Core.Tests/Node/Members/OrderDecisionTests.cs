@@ -30,7 +30,7 @@ public sealed class AdminRequestDecisionTests
         var desk = new Desk("1 2 3", MemberOrder.Transfer(N3));
         desk.Ask();
         Assert.Equal(OrderStatus.Confirming, desk.Ask().Status);
-        desk.Leader.Beat(2);
+        desk.Leader.RunHeartbeat(2);
         desk.Ask();
         desk.Ask();
         desk.Leader.ReceiveFrom(3);
@@ -100,7 +100,7 @@ public sealed class AdminRequestDecisionTests
     {
         var desk = new Desk("1 2 3", MemberOrder.Change([], [N3]));
         desk.Ask();
-        desk.Leader.Beat(2);
+        desk.Leader.RunHeartbeat(2);
         desk.Leader.Pass(ScriptedRaft.Options.ElectionTimeoutMax);
         Assert.Equal(OrderStatus.NoQuorum, desk.Ask().Status);
     }
@@ -231,7 +231,7 @@ public sealed class AdminRequestDecisionTests
         public OrderAnswer Confirm(params ReadOnlySpan<uint> responding)
         {
             Assert.Equal(OrderStatus.Confirming, Ask().Status);
-            Leader.Beat(responding);
+            Leader.RunHeartbeat(responding);
             return Ask();
         }
 

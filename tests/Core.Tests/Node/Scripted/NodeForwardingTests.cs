@@ -14,7 +14,7 @@ public sealed class NodeForwardingTests
     {
         ScriptedNode follower = Following();
         follower.Submit(7);
-        Letter letter = Assert.Single(follower.TakeLetters<ForwardedCommand>());
+        SentMessage letter = Assert.Single(follower.TakeLetters<ForwardedCommand>());
         var command = (ForwardedCommand)letter.Message;
         Assert.Equal((2u, EntryKind.Command, 1L), (letter.To, command.Kind, command.LeaderTerm));
         Assert.Equal(Command(), letter.Bytes);
@@ -97,7 +97,7 @@ public sealed class NodeForwardingTests
         ScriptedNode leader = Leading();
         Receive(leader, id: 5, term: 1);
         leader.Acknowledge();
-        Letter letter = Assert.Single(leader.TakeLetters<ForwardedResult>());
+        SentMessage letter = Assert.Single(leader.TakeLetters<ForwardedResult>());
         Assert.Equal((3u, new ForwardedResult(5, CommandStatus.Applied)), (letter.To, (ForwardedResult)letter.Message));
         Assert.Equal([1, 1, 1, 1, 1, 1], letter.Bytes);
         Assert.Empty(leader.Commands);

@@ -73,7 +73,7 @@ public sealed class NodeGapTests
     [InlineData("3:4, 3:9", "3:9")]
     public void A_gap_that_does_not_lead_to_the_snapshot_is_given_up(string pieces, string askedLater)
     {
-        var node = new ScriptedNode(change: start => Behind(start, Position("2:2")) with
+        var node = new ScriptedNode(change: start => StartingAfter(start, Position("2:2")) with
         {
             HardState = new HardState(3, NodeId.None),
             Recovery = RecoveryReason.Damaged,

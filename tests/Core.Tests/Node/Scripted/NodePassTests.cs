@@ -22,7 +22,7 @@ public sealed class NodePassTests
     public void A_node_starts_with_the_state_and_the_time_of_its_snapshot_and_as_a_witness_if_that_lacks_data(bool lacksData)
     {
         TimeSpan time = lacksData ? TimeSpan.Zero : TimeSpan.FromHours(1);
-        var node = new ScriptedNode(change: start => Behind(start, new LogPosition(1, 5), time, lacksData));
+        var node = new ScriptedNode(change: start => StartingAfter(start, new LogPosition(1, 5), time, lacksData));
         Assert.Equal((5L, time, lacksData), (node.Node.AppliedIndex, node.Raft.ClusterTime, node.Raft.IsWitness));
         Assert.Equal(!lacksData, node.Node.Gate.Admits(ReadConsistency.Eventual, node.Now));
     }

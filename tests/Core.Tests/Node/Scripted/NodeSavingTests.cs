@@ -66,7 +66,7 @@ public sealed class NodeSavingTests
     [InlineData(true, 30, 100)]
     public void By_default_a_large_state_waits_for_twice_its_bytes_or_ten_times_the_entries(bool scalesWithState, int entries, int size)
     {
-        ScriptedNode node = BehindLargeSnapshot(Policy with { EntriesMax = 3, ScalesWithState = scalesWithState });
+        ScriptedNode node = AfterLargeSnapshot(Policy with { EntriesMax = 3, ScalesWithState = scalesWithState });
         for (int i = 1; i < entries; i++) node.Apply(size: size);
         AssertSaves(node);
         node.Apply(size: size);
@@ -78,7 +78,7 @@ public sealed class NodeSavingTests
     [InlineData(50, 100)]
     public void A_shorter_interval_applies_only_while_snapshots_are_cheap(int entries, int size)
     {
-        ScriptedNode node = BehindLargeSnapshot(Policy with { EntriesMax = 5, EntriesOfCheapSnapshot = 2, ScalesWithState = true });
+        ScriptedNode node = AfterLargeSnapshot(Policy with { EntriesMax = 5, EntriesOfCheapSnapshot = 2, ScalesWithState = true });
         for (int i = 1; i < entries; i++) node.Apply(size: size);
         AssertSaves(node);
         node.Apply(size: size);
@@ -90,7 +90,7 @@ public sealed class NodeSavingTests
     [InlineData(true, 8)]
     public void By_default_the_log_may_grow_to_twice_the_snapshot(bool scalesWithState, int entries)
     {
-        ScriptedNode node = BehindLargeSnapshot(Policy with { LogBytesMax = 10_000, ScalesWithState = scalesWithState });
+        ScriptedNode node = AfterLargeSnapshot(Policy with { LogBytesMax = 10_000, ScalesWithState = scalesWithState });
         for (int i = 0; i < entries; i++) node.Apply(size: 1_000);
         AssertSaves(node);
         node.Apply(size: 1_000);
@@ -182,7 +182,7 @@ public sealed class NodeSavingTests
     [Fact]
     public void A_disk_that_barely_accepts_new_data_does_not_trigger_a_save_after_every_write()
     {
-        ScriptedNode node = BehindLargeSnapshot(Policy with { ReserveBytes = 30_000 });
+        ScriptedNode node = AfterLargeSnapshot(Policy with { ReserveBytes = 30_000 });
         node.Apply(size: 100);
         node.Node.OnRoom(4_100 + 20_000 + 1_000);
         node.Pump();
@@ -198,7 +198,7 @@ public sealed class NodeSavingTests
     [InlineData(1_000, 6_999, true, true)]
     public void Without_space_for_two_snapshots_one_is_saved_if_it_frees_a_good_part_of_its_cost_or_cannot_wait(int bytes, long free, bool isShort, bool saves)
     {
-        ScriptedNode node = BehindLargeSnapshot(Policy);
+        ScriptedNode node = AfterLargeSnapshot(Policy);
         node.Apply(size: bytes);
         node.Node.OnRoom(free);
         node.Pump();
@@ -210,7 +210,7 @@ public sealed class NodeSavingTests
     [Fact]
     public void A_full_disk_calls_for_any_snapshot_then_for_the_removal_of_older_ones_and_again_after_a_pause()
     {
-        ScriptedNode node = BehindLargeSnapshot(Policy);
+        ScriptedNode node = AfterLargeSnapshot(Policy);
         node.Apply();
         node.Node.IsStorageFull = true;
         node.Pump();
@@ -278,7 +278,7 @@ public sealed class NodeSavingTests
     [InlineData(300_000)]
     public void The_log_keeps_the_reserve_of_its_node_and_no_other(long reserve)
     {
-        ScriptedNode node = BehindLargeSnapshot(Policy with { ReserveBytes = reserve });
+        ScriptedNode node = AfterLargeSnapshot(Policy with { ReserveBytes = reserve });
         node.Append();
         node.Pump();
         Assert.Equal((true, false), OnDisk(free: 4_200 + reserve));
@@ -387,7 +387,7 @@ public sealed class NodeSavingTests
 
     private static ScriptedNode Start(SnapshotPolicy policy) => Following(options: new NodeOptions { Snapshots = policy });
 
-    private static ScriptedNode BehindLargeSnapshot(SnapshotPolicy policy)
+    private static ScriptedNode AfterLargeSnapshot(SnapshotPolicy policy)
     {
         ScriptedNode node = Start(policy);
         node.Apply();

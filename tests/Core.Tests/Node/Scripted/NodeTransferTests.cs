@@ -77,7 +77,7 @@ public sealed class NodeTransferTests
         if (!stillLeads) leader.Receive(2, new StaleTerm(2));
         SnapshotBytes bytes = SnapshotBytes.CopyOf("chunk"u8);
         leader.Node.OnSnapshot(new SnapshotResult.BytesRead(read, bytes), leader.Now);
-        List<Letter> sent = leader.TakeLetters<SnapshotChunk>();
+        List<SentMessage> sent = leader.TakeLetters<SnapshotChunk>();
         Assert.Equal(stillLeads ? [(3, new SnapshotChunk(1, read.Snapshot, 0))] : [], sent.Select(letter => (letter.To, (SnapshotChunk)letter.Message)));
         Assert.All(sent, letter => Assert.Equal("chunk"u8, letter.Bytes));
         Assert.Equal(0, bytes.Length);

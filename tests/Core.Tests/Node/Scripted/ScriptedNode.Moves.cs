@@ -27,7 +27,7 @@ internal sealed partial class ScriptedNode
     };
 
     /// <summary>Makes the log begin after a snapshot.</summary>
-    public static NodeStart Behind(NodeStart start, LogPosition last, TimeSpan time = default, bool lacksData = false) => start with
+    public static NodeStart StartingAfter(NodeStart start, LogPosition last, TimeSpan time = default, bool lacksData = false) => start with
     {
         HardState = new HardState(last.Term, NodeId.None),
         Log = new RaftLog(start: last),

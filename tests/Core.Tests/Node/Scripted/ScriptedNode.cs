@@ -24,7 +24,7 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
 
     public static readonly NodeOptions Usual = new() { ForwardTimeout = ForwardTimeout };
 
-    private readonly List<Letter> _sent = [];
+    private readonly List<SentMessage> _sent = [];
     private readonly Queue<long> _tickets = new();
 
     public ScriptedNode(NodeOptions? options = null, Membership? members = null, Func<NodeStart, NodeStart>? change = null)
@@ -68,9 +68,9 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
     public List<(uint To, TMessage Message)> Take<TMessage>() => [.. TakeLetters<TMessage>().Select(letter => (letter.To, (TMessage)letter.Message))];
 
     /// <summary>Takes the sent messages of one kind, with their attachments.</summary>
-    public List<Letter> TakeLetters<TMessage>()
+    public List<SentMessage> TakeLetters<TMessage>()
     {
-        List<Letter> taken = _sent.FindAll(letter => letter.Message is TMessage);
+        List<SentMessage> taken = _sent.FindAll(letter => letter.Message is TMessage);
         _sent.RemoveAll(letter => letter.Message is TMessage);
         return taken;
     }
@@ -157,7 +157,7 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
 
     private void Note(string what) => Trace.Add((what, Machine.PublishedIndex));
 
-    internal sealed record Letter(uint To, object Message, byte[] Bytes, Entry[] Entries);
+    internal sealed record SentMessage(uint To, object Message, byte[] Bytes, Entry[] Entries);
 
     private readonly struct Reader(ScriptedNode node, uint to) : IPeerMessageHandler
     {
@@ -165,7 +165,7 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
             where TMessage : struct, IPeerMessage<TMessage>
         {
             node.Note(typeof(TMessage).Name);
-            node._sent.Add(new Letter(to, message, attachment.Bytes.ToArray(), attachment.Entries.ToArray()));
+            node._sent.Add(new SentMessage(to, message, attachment.Bytes.ToArray(), attachment.Entries.ToArray()));
         }
     }
 }

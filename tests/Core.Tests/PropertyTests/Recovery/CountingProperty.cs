@@ -7,7 +7,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Tests.Shared;
 using static DEngine.Core.Tests.PropertyTests.Recovery.LoneNode;
-using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
+using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryAssert;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
@@ -77,7 +77,7 @@ internal sealed class CountingProperty
         {
             case < 5: _node.Pass(() => Raft.Propose(EntryKind.Noop, default, _node.Now, out _)); break;
             case < 8: _node.Persist(); break;
-            case < 14: Beat(); break;
+            case < 14: RunHeartbeat(); break;
             case < 16: due = [Recover(peer)]; break;
             case < 19: EndRecovery(peer); break;
             case 19 when _dice.Chance(0.5): Abandon(peer); break;
@@ -108,7 +108,7 @@ internal sealed class CountingProperty
         return held.Where(index => held.Count(other => other >= index) * 2 > held.Length).Max();
     }
 
-    private void Beat()
+    private void RunHeartbeat()
     {
         _node.Wait();
         if (!_node.Output.Sent<Heartbeat>().Any(sent => sent.Message.Round > 0)) return;

@@ -14,7 +14,7 @@ using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Tests.Shared;
 using static DEngine.Core.Tests.PropertyTests.Recovery.LoneNode;
-using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
+using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryAssert;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 

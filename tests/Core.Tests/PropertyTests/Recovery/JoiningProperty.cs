@@ -6,7 +6,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Tests.Shared;
-using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
+using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryAssert;
 using Snapshot = DEngine.Core.Tests.PropertyTests.Recovery.FoundStorage.Snapshot;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;

@@ -66,9 +66,9 @@ internal sealed class LogTree
     /// <summary>Asserts that a node's log matches a path.</summary>
     public static void Compare(Entry[] due, RaftLog log)
     {
-        RecoveryPromise.Same("the end of the log", LastOf(due), log.Last);
+        RecoveryAssert.Same("the end of the log", LastOf(due), log.Last);
         for (long index = log.FirstIndex; index <= log.LastIndex; index++)
-            RecoveryPromise.Same("an entry of the log", (due[index - 1].Position, due[index - 1].Kind), (log[index].Position, log[index].Kind));
+            RecoveryAssert.Same("an entry of the log", (due[index - 1].Position, due[index - 1].Kind), (log[index].Position, log[index].Kind));
     }
 
     /// <summary>The log of a term's leader.</summary>

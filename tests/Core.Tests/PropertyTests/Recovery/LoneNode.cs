@@ -49,7 +49,7 @@ internal sealed class LoneNode
         input();
 
         // No entry of a test is stamped with a later time, so the cluster's time is the node's.
-        RecoveryPromise.Holds(Now - Raft.ClusterTime < TimeSpan.FromMilliseconds(1), "a node judges an input at the instant at which it comes");
+        RecoveryAssert.Holds(Now - Raft.ClusterTime < TimeSpan.FromMilliseconds(1), "a node judges an input at the instant at which it comes");
         Raft.FinishPass(Now);
         Effects effects = Raft.Effects;
         if (!effects.Persist.IsEmpty) Raft.SealPersist();

@@ -8,7 +8,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Tests.Shared;
 using static DEngine.Core.Tests.PropertyTests.Recovery.LoneNode;
-using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
+using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryAssert;
 using Standing = DEngine.Core.Tests.PropertyTests.Recovery.PollRecord.MemberStatus;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;

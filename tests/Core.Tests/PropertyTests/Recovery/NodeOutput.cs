@@ -26,7 +26,7 @@ internal sealed class NodeOutput : INetwork, INodeObserver
     public void Send(NodeId target, ReadOnlySpan<byte> frame)
     {
         var reader = new Reader(this, target);
-        RecoveryPromise.Same("what the decoder says of a node's frame", DecodeError.None, _decoder.DecodePeerMessage(frame, ref reader));
+        RecoveryAssert.Same("what the decoder says of a node's frame", DecodeError.None, _decoder.DecodePeerMessage(frame, ref reader));
     }
 
     public void OnEvent(NodeEvent happened)

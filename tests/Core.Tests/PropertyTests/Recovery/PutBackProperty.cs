@@ -6,7 +6,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Tests.Shared;
 using static DEngine.Core.Tests.PropertyTests.Recovery.LoneNode;
-using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
+using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryAssert;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
@@ -14,7 +14,7 @@ namespace DEngine.Core.Tests.PropertyTests.Recovery;
 /// Entries for a gap arrive when the log may have diverged. They are restored if and only if they replace nothing that is committed or that a
 /// leader has matched. The membership and the disk writes must follow the log (Y5).
 /// </summary>
-internal static class PutBackProperty
+internal static class EntryRestoreProperty
 {
     public static void Run(DeterministicRandom random)
     {

@@ -3,7 +3,7 @@ using Xunit.Sdk;
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
 /// <summary>Assertions for the recovery property tests.</summary>
-internal static class RecoveryPromise
+internal static class RecoveryAssert
 {
     public static void Holds(bool isKept, string promise)
     {

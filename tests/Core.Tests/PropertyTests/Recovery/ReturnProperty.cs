@@ -11,7 +11,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Tests.Shared;
 using static DEngine.Core.Tests.PropertyTests.Recovery.LoneNode;
-using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryPromise;
+using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryAssert;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
@@ -19,7 +19,7 @@ namespace DEngine.Core.Tests.PropertyTests.Recovery;
 /// A node rejoins leaders whose logs may lack any of its entries. It must end its recovery as soon as it may and no sooner (Y1), keep and report what
 /// was given up (Y6, Y7), accept entries without data only as a witness (W1), and expose no state that is too old (R8).
 /// </summary>
-internal sealed class ReturnProperty
+internal sealed class RejoinProperty
 {
     private static readonly HistoryId History = new(0, 1, 1);
 
@@ -43,9 +43,9 @@ internal sealed class ReturnProperty
 
     /// <summary>The applied index from which the state may be exposed, or null if no state may be exposed yet.</summary>
     private long? _shownFrom;
-    private Reign _reign;
+    private LeaderTerm _reign;
 
-    private ReturnProperty(TestDice dice)
+    private RejoinProperty(TestDice dice)
     {
         _dice = dice;
         _tree = new LogTree(dice);
@@ -83,7 +83,7 @@ internal sealed class ReturnProperty
         var dice = new TestDice(random);
         for (int start = 0; start < 5; start++)
         {
-            var test = new ReturnProperty(dice);
+            var test = new RejoinProperty(dice);
             for (int step = 0; step < 20; step++) test.Step();
         }
     }
@@ -94,13 +94,13 @@ internal sealed class ReturnProperty
         return new Membership([own, .. Three.Members[1..]], history: History);
     }
 
-    private Reign GenerateLeaderTerm(long term)
+    private LeaderTerm GenerateLeaderTerm(long term)
     {
         var leader = new NodeId((uint)_dice.Between(2, 3));
         AcceptedLosses losses = default;
         for (int count = _dice.OneOf(0, 0, 1, 2); count > 0; count--)
             losses = losses.With(new AcceptedLoss(_dice.Between(1, term), LogTree.LastOf(_tree.GeneratePath())));
-        return new Reign(term, leader, StampOf(leader) with { History = History with { Branch = (ulong)_dice.Between(1, 2) }, Losses = losses });
+        return new LeaderTerm(term, leader, StampOf(leader) with { History = History with { Branch = (ulong)_dice.Between(1, 2) }, Losses = losses });
     }
 
     private void Step()
@@ -109,7 +109,7 @@ internal sealed class ReturnProperty
         switch (_dice.Between(0, 23))
         {
             case < 7: Append(); break;
-            case < 11: Beat(); break;
+            case < 11: RunHeartbeat(); break;
             case < 14 when !_isAbandoned: SetTarget(); break;
             case < 17 when !_isAbandoned: Persist(); break;
             case < 20: Contradict(); break;
@@ -175,7 +175,7 @@ internal sealed class ReturnProperty
         EndIfDue();
     }
 
-    private void Beat()
+    private void RunHeartbeat()
     {
         var heartbeat = new Heartbeat(_reign.Term, _dice.Between(0, _tree.Of(_reign.Term).Length), Round: 1);
         _node.Pass(() => Raft.OnHeartbeat(_reign.Leader, heartbeat, _node.Now));
@@ -298,7 +298,7 @@ internal sealed class ReturnProperty
     }
 
     /// <summary>A term's leader, and what the node has received from it.</summary>
-    private sealed record Reign(long Term, NodeId Leader, DirectoryStamp Stamp)
+    private sealed record LeaderTerm(long Term, NodeId Leader, DirectoryStamp Stamp)
     {
         public bool HasContact { get; set; }
 

@@ -8,7 +8,7 @@ namespace DEngine.Core.Tests.Client;
 /// <summary>Tests which node a client continues with. It has used directories 1, 2 and 3, and no node that it reaches has a leader (Z6).</summary>
 public sealed class HomeClusterTests
 {
-    private static readonly HistoryId Home = new(0, 7, 7), Anew = new(0, 8, 8), Restored = new(5, 9, 9);
+    private static readonly HistoryId Home = new(0, 7, 7), Recreated = new(0, 8, 8), Restored = new(5, 9, 9);
     private static readonly MemberEndpoint[] Members = [.. Enumerable.Range(1, 3).Select(id => new MemberEndpoint(new NodeIdentity((ulong)id), $"n{id}:1"))];
 
     private readonly ScriptedNodes _nodes = new();
@@ -26,7 +26,7 @@ public sealed class HomeClusterTests
         _router.OnReadResult(1, 1, ReadStatus.Ready, _now);
     }
 
-    public static TheoryData<HistoryId> Emptied => [HistoryId.None, Anew];
+    public static TheoryData<HistoryId> Emptied => [HistoryId.None, Recreated];
 
     [Theory]
     [MemberData(nameof(Emptied))]
@@ -51,7 +51,7 @@ public sealed class HomeClusterTests
     public void A_stray_node_without_a_leader_does_not_lock_the_client_out_of_its_cluster()
     {
         Run(1, (11, Restored), null, null);
-        Run(5, (11, Restored), (2, Home), (12, Anew));
+        Run(5, (11, Restored), (2, Home), (12, Recreated));
         Assert.Equal([2UL, 11UL], _used.Order());
     }
 

@@ -77,7 +77,7 @@ public sealed class MalformedBodyTests
     [Fact]
     public void A_truncated_body_is_rejected()
     {
-        foreach (Sample sample in GoldenFramesTests.Samples.Where(sample => sample.Expected.Beside.Length == 0 || HasCounts(sample.Kind)))
+        foreach (Sample sample in GoldenFramesTests.Samples.Where(sample => sample.Expected.Payload.Length == 0 || HasCounts(sample.Kind)))
         {
             byte[] body = sample.ToFrame()[FrameFormat.BodyOffset..];
             int required = sample.Kind switch
@@ -106,7 +106,7 @@ public sealed class MalformedBodyTests
         ];
         foreach (Sample sample in GoldenFramesTests.Samples.Where(sample => !open.Contains(sample.Kind)))
         {
-            bool hasAfter = sample.Kind == MessageKind.ClientScan && !sample.Expected.Beside.EndsWith("none", StringComparison.Ordinal);
+            bool hasAfter = sample.Kind == MessageKind.ClientScan && !sample.Expected.Payload.EndsWith("none", StringComparison.Ordinal);
             byte[] body = [.. sample.ToFrame()[FrameFormat.BodyOffset..], 0];
             DecodeError rejection = sample.Kind == MessageKind.LoginNotice ? DecodeError.InvalidField : DecodeError.TrailingBytes;
             Assert.Equal(hasAfter ? DecodeError.None : rejection, Decode(RawFrame.Of((byte)sample.Kind, body)));

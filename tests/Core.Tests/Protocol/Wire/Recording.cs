@@ -7,7 +7,7 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Core.Tests.Wire;
 
 /// <summary>A decoded message and its attachment, as comparable values.</summary>
-internal sealed record Decoded(object Header, string Beside);
+internal sealed record Decoded(object Header, string Payload);
 
 /// <summary>Records every call from the decoder. Two calls for one frame would show as two records.</summary>
 internal readonly struct RecordingHandler() : IPeerMessageHandler, IClientRequestHandler, IClientResponseHandler, IStoreRequestHandler, IStoreResponseHandler
@@ -87,7 +87,7 @@ internal readonly struct RecordingHandler() : IPeerMessageHandler, IClientReques
         return true;
     }
 
-    private void Add(object header, string beside = "") => Calls.Add(new Decoded(header, beside));
+    private void Add(object header, string payload = "") => Calls.Add(new Decoded(header, payload));
 }
 
 /// <summary>Decodes with whichever method the kind belongs to.</summary>

@@ -22,7 +22,7 @@ internal sealed record Sample(MessageKind Kind, Decoded Expected, Action<FrameBu
         return buffer.WrittenSpan.ToArray();
     }
 
-    public override string ToString() => $"{Expected.Header} {Expected.Beside}";
+    public override string ToString() => $"{Expected.Header} {Expected.Payload}";
 
     public static Sample Of<TMessage>(TMessage m)
         where TMessage : struct, IMessage<TMessage> => new(TMessage.Kind, new Decoded(m, ""), b => MessageEncoder.Write(b, m));
@@ -301,11 +301,11 @@ internal static class SampleGenerators
         long term, LogPosition previous, (EntryKind Kind, byte[] Payload, int TermStep)[] bodies, long commit, long round, int firstPiece)
     {
         if (previous.Index > BodyReader.NumberMax - bodies.Length) previous = previous with { Index = BodyReader.NumberMax - bodies.Length };
-        Entry[] entries = EntriesBehind(previous, term, bodies);
+        Entry[] entries = EntriesAfter(previous, term, bodies);
         return Sample.Of(new AppendRequest(term, previous, commit, round, entries.Length), entries, firstPiece);
     }
 
-    private static Entry[] EntriesBehind(LogPosition previous, long term, (EntryKind Kind, byte[] Payload, int TermStep)[] bodies)
+    private static Entry[] EntriesAfter(LogPosition previous, long term, (EntryKind Kind, byte[] Payload, int TermStep)[] bodies)
     {
         var entries = new Entry[bodies.Length];
         LogPosition last = previous;
@@ -331,7 +331,7 @@ internal static class SampleGenerators
     {
         if (previous.Index > BodyReader.NumberMax - bodies.Length - 1) previous = previous with { Index = BodyReader.NumberMax - bodies.Length - 1 };
         if (!knows) previous = previous with { Term = 0 };
-        Entry[] entries = EntriesBehind(previous, term, bodies);
+        Entry[] entries = EntriesAfter(previous, term, bodies);
         return Sample.Of(new FillAnswer(new LogPosition(term, previous.Index + entries.Length + 1), previous, entries.Length), entries, entries.Length);
     }
 

@@ -5,7 +5,7 @@ using DEngine.Core.StateMachine.KeyValue;
 namespace DEngine.Core.Tests.StateMachine;
 
 /// <summary>Tests what a capture of the sessions costs the loop, and that later changes do not affect it.</summary>
-public sealed class SessionCaptureTests
+public sealed class SessionTableCaptureTests
 {
     private const int Sessions = 500;
     private const int Window = 1024;

@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Archive;
 /// <summary>An operator can check an archive before it is needed, and read from it who has changed what.</summary>
 public sealed class ArchiveInspectionTests : IDisposable
 {
-    private readonly ArchivePlace _place = new();
+    private readonly TestArchiveDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 

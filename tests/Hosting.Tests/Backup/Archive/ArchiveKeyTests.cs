@@ -8,7 +8,7 @@ public sealed class ArchiveKeyTests : IDisposable
 {
     private const string Setting = "backup.encryption_key_path";
 
-    private readonly ArchivePlace _place = new();
+    private readonly TestArchiveDirectory _place = new();
     private readonly string _firstKeyId;
 
     public ArchiveKeyTests()

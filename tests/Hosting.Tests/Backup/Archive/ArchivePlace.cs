@@ -4,11 +4,11 @@ using DEngine.Hosting.Tests.Engine;
 namespace DEngine.Hosting.Tests.Archive;
 
 /// <summary>A directory for an archive, with helpers for the clusters that write to it.</summary>
-internal sealed class ArchivePlace : IDisposable
+internal sealed class TestArchiveDirectory : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-archive-");
 
-    public ArchivePlace() => Path = _directory.CreateSubdirectory("archive").FullName;
+    public TestArchiveDirectory() => Path = _directory.CreateSubdirectory("archive").FullName;
 
     public string Path { get; }
 

@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Archive;
 /// <summary>An archive restores exactly the requested state, or reports why it cannot.</summary>
 public sealed class ArchiveRestoreTests : IDisposable
 {
-    private readonly ArchivePlace _place = new();
+    private readonly TestArchiveDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 
@@ -23,7 +23,7 @@ public sealed class ArchiveRestoreTests : IDisposable
                 EmbeddedEngine leader = await cluster.LeaderAsync();
                 await leader.Client.PutAsync("big", new string((char)('a' + round), 5000));
                 await leader.Client.DeleteAsync($"round/{round - 1}");
-                seen[await leader.Client.PutAsync($"round/{round}", "x")] = await ArchivePlace.DescribeAsync(leader);
+                seen[await leader.Client.PutAsync($"round/{round}", "x")] = await TestArchiveDirectory.DescribeAsync(leader);
                 await cluster.StopNodeAsync((int)leader.NodeId);
                 await cluster.StartNodeAsync((int)leader.NodeId);
             }

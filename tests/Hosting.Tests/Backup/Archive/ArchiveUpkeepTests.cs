@@ -7,11 +7,11 @@ using DEngine.Runtime.EventLoop;
 namespace DEngine.Hosting.Tests.Archive;
 
 /// <summary>The archive holds what a restore needs, at a cost proportional to the data, or the cluster reports what is missing.</summary>
-public sealed class ArchiveUpkeepTests : IDisposable
+public sealed class ArchiveMaintenanceTests : IDisposable
 {
     private const string Name = "counter";
 
-    private readonly ArchivePlace _place = new();
+    private readonly TestArchiveDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 
@@ -123,7 +123,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
             Assert.StartsWith($"k={engine.NodeId}", await _place.DescribeAsync(point), StringComparison.Ordinal);
         }
 
-        using IDisposable away = _place.Block();
+        using IDisposable outage = _place.Block();
         foreach (EmbeddedEngine engine in cluster.Running)
             Assert.Contains(_place.Path, (await Assert.ThrowsAsync<IOException>(() => engine.BackUpNowAsync())).Message, StringComparison.Ordinal);
     }

@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Archive;
 /// <summary>The archive keeps up with the cluster through failures, and never blocks it.</summary>
 public sealed class ArchiveWritingTests : IDisposable
 {
-    private readonly ArchivePlace _place = new();
+    private readonly TestArchiveDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 

@@ -4,7 +4,7 @@ namespace DEngine.Hosting.Tests.Archive;
 
 public sealed class CopiedDiskTests : IDisposable
 {
-    private readonly ArchivePlace _place = new();
+    private readonly TestArchiveDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 

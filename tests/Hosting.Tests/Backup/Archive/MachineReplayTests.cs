@@ -12,7 +12,7 @@ public sealed class MachineReplayTests : IDisposable
 {
     private const string Name = "machine";
 
-    private readonly ArchivePlace _place = new();
+    private readonly TestArchiveDirectory _place = new();
 
     private enum Change
     {

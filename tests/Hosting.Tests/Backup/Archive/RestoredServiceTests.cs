@@ -7,7 +7,7 @@ public sealed class RestoredServiceTests : IDisposable
 {
     private const string Name = "till";
 
-    private readonly ArchivePlace _place = new();
+    private readonly TestArchiveDirectory _place = new();
 
     public void Dispose() => _place.Dispose();
 

@@ -15,7 +15,7 @@ public sealed class BoxOfficeTests : IDisposable
     private readonly ConcurrentDictionary<string, int> _paidSeats = new();
     private readonly ConcurrentDictionary<int, bool> _unanswered = new();
     private readonly ConcurrentQueue<Exception> _fatal = NodeWatch.FatalErrors();
-    private volatile bool _isAway;
+    private volatile bool _isDown;
 
     public void Dispose() => _restored.Delete(recursive: true);
 
@@ -29,7 +29,7 @@ public sealed class BoxOfficeTests : IDisposable
             await UntilSoldAsync(cluster, 50);
 
             // The backup has sold seats, and payments that are pending.
-            _isAway = true;
+            _isDown = true;
             await BuyAsync(cluster, 51, 100);
             await Waiting.UntilAsync(() => _unanswered.Count == 50);
             await cluster.Running[0].WriteSnapshotAsync(backup);
@@ -40,7 +40,7 @@ public sealed class BoxOfficeTests : IDisposable
             await cluster.WaitForLeaderAsync();
             await BuyAsync(cluster, 101, 150);
             await Waiting.UntilAsync(() => _unanswered.Count == 100);
-            _isAway = false;
+            _isDown = false;
             await UntilSoldAsync(cluster, 150);
         }
 
@@ -83,9 +83,9 @@ public sealed class BoxOfficeTests : IDisposable
     /// <summary>During the bank's outage, the requests for even seats still reach it, and only their responses are lost.</summary>
     private Task<Receipt> ChargeAsync(Charge charge, CallAttempt attempt, CancellationToken cancellationToken)
     {
-        bool isAway = _isAway;
-        if (!isAway || charge.Seat % 2 == 0) _paidSeats[attempt.Key] = charge.Seat;
-        if (!isAway) return Task.FromResult(new Receipt(attempt.Key));
+        bool isDown = _isDown;
+        if (!isDown || charge.Seat % 2 == 0) _paidSeats[attempt.Key] = charge.Seat;
+        if (!isDown) return Task.FromResult(new Receipt(attempt.Key));
         _unanswered[charge.Seat] = true;
         throw new IOException("The bank does not answer.");
     }

@@ -22,7 +22,7 @@ public sealed class DurableRecoveryTests
     [InlineData(false)]
     public async Task The_archive_restores_a_point_in_time(bool withCode)
     {
-        using var place = new ArchivePlace();
+        using var place = new TestArchiveDirectory();
         await using EngineCluster cluster = await TallyCluster.StartAsync(1, place.Configure);
         await cluster.Any.BackUpNowAsync();
         await cluster.Any.CountAsync("c");

@@ -149,7 +149,7 @@ public sealed class BatchTests
 
         public int Version => version;
 
-        public int Count => _ledger.SoundCount;
+        public int Count => _ledger.IntactCount;
 
         public bool CanApply(ReadOnlySpan<byte> command) => !command.SequenceEqual("invalid"u8);
 

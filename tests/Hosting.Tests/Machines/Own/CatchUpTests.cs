@@ -22,21 +22,21 @@ public sealed class CatchUpTests
         };
         for (int node = 1; node <= 3; node++) await cluster.StartNodeAsync(node);
         EmbeddedEngine leader = await cluster.LeaderAsync();
-        int away = (int)cluster.Running.First(engine => engine != leader).NodeId;
+        int downNode = (int)cluster.Running.First(engine => engine != leader).NodeId;
         await leader.AddAsync(1);
         await leader.SaveAsync();
-        await cluster.Engines[away - 1]!.CountAsync();
+        await cluster.Engines[downNode - 1]!.CountAsync();
         int SnapshotsReceived() =>
             cluster.Loggers.LinesOf(EngineLog.EngineCategory).Count(line => line.Contains("Received a snapshot", StringComparison.Ordinal));
         int receivedBefore = SnapshotsReceived();
 
         // A leader keeps a larger backlog for a follower that has responded within an election timeout.
-        await cluster.StopNodeAsync(away);
+        await cluster.StopNodeAsync(downNode);
         await EngineCluster.UntilAsync(async () =>
             (await leader.GetStatusAsync()).Members.Any(member => member.LastHeard?.TotalMilliseconds > SteadyCluster.ElectionTimeoutMaxMs));
         for (int i = 0; i < SnapshotEntries; i++) await leader.StateMachine<Ledger>().ProposeBytesAsync(new byte[CommandBytes]);
         await leader.SaveAsync();
-        EmbeddedEngine returned = await cluster.StartNodeAsync(away);
+        EmbeddedEngine returned = await cluster.StartNodeAsync(downNode);
 
         Assert.Equal(10 + 1 + SnapshotEntries, await returned.CountAsync());
         Assert.Equal(receivedBefore, SnapshotsReceived());

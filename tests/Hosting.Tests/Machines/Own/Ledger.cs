@@ -25,7 +25,7 @@ internal sealed class Ledger : IVersionedStateMachine
     public Action<string> OnCall { get; set; } = _ => { };
 
     /// <summary>The number of intact records before the first corrupt one.</summary>
-    public int SoundCount => _published.TakeWhile((record, number) => !record.AsSpan().ContainsAnyExcept((byte)number)).Count();
+    public int IntactCount => _published.TakeWhile((record, number) => !record.AsSpan().ContainsAnyExcept((byte)number)).Count();
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {

@@ -22,7 +22,7 @@ internal static class LedgerCluster
         for (int i = 0; i < records; i++) await engine.StateMachine<Ledger>().ProposeBytesAsync(BitConverter.GetBytes(bytes));
     }
 
-    public static async Task<int> CountAsync(this EmbeddedEngine engine) => await engine.StateMachine<Ledger>().ReadAsync(Consistency.Linearizable, ledger => ledger.SoundCount);
+    public static async Task<int> CountAsync(this EmbeddedEngine engine) => await engine.StateMachine<Ledger>().ReadAsync(Consistency.Linearizable, ledger => ledger.IntactCount);
 
     /// <summary>Writes to the store until the node has a snapshot of everything that it has applied so far.</summary>
     public static async Task SaveAsync(this EmbeddedEngine engine)

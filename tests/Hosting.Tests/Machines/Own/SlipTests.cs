@@ -4,7 +4,7 @@ using DEngine.Hosting.Tests.Engine;
 namespace DEngine.Hosting.Tests.Machines.Own;
 
 /// <summary>A mistake in a custom state machine never loses data silently and never stops a node.</summary>
-public sealed class SlipTests
+public sealed class StateMachineMistakeTests
 {
     [Fact]
     public async Task A_last_piece_is_kept_when_WriteNext_writes_it_and_returns_false()

@@ -87,7 +87,7 @@ public sealed class EditAndRunTests
     [InlineData(3, false)]
     public async Task Any_other_cluster_rejects_a_new_command_without_a_new_version(int members, bool hasBackup)
     {
-        using var archive = new ArchivePlace();
+        using var archive = new TestArchiveDirectory();
         await using var cluster = new EngineCluster(members, hasBackup ? archive.Configure : null) { StateMachines = { ["bank"] = () => new Bank() } };
         for (int node = 1; node <= members; node++) await cluster.StartNodeAsync(node);
         await cluster.Any.Service("bank").SendAsync(new Deposit(100));

@@ -42,7 +42,7 @@ public sealed class ManyReaderTests
         for (int i = 0; i < Readers; i++) Assert.Equal(all[((i % Before) + 1)..], (await readers[i]).Select(read => read.Position));
         Assert.True(await slow.MoveNextAsync());
         Assert.Equal(all[1], slow.Current.Position);
-        Assert.InRange(counted.MostUnderWay, 1, 3);
+        Assert.InRange(counted.MaxInFlight, 1, 3);
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class ManyReaderTests
         private readonly Lock _gate = new();
         private int _underWay;
 
-        public int MostUnderWay { get; private set; }
+        public int MaxInFlight { get; private set; }
 
         public string Name => _inner.Name;
 
@@ -116,7 +116,7 @@ public sealed class ManyReaderTests
         public async Task<ServiceResponse> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
         {
             int count = read is ServiceRead.Events ? 1 : 0;
-            lock (_gate) MostUnderWay = Math.Max(MostUnderWay, _underWay += count);
+            lock (_gate) MaxInFlight = Math.Max(MaxInFlight, _underWay += count);
             ServiceResponse response = await _inner.ReadAsync(read, consistency, cancellationToken);
             lock (_gate) _underWay -= count;
             return response;

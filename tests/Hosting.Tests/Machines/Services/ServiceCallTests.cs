@@ -241,8 +241,8 @@ public sealed partial class ServiceCallTests
         Assert.Equal(new Receipt(1), await shop.SendAsync(new Buy("tea")));
 
         await using ServiceProvider lacking = new ServiceCollection().AddDEngineServiceClient("shop").BuildServiceProvider();
-        var mistake = Assert.Throws<InvalidOperationException>(() => lacking.GetRequiredKeyedService<IServiceClient>("shop"));
-        Assert.Contains("AddDEngineClient", mistake.Message, StringComparison.Ordinal);
+        var error = Assert.Throws<InvalidOperationException>(() => lacking.GetRequiredKeyedService<IServiceClient>("shop"));
+        Assert.Contains("AddDEngineClient", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

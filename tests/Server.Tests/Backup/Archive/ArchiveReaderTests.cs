@@ -22,7 +22,7 @@ public sealed class ArchiveReaderTests
         const int Quick = 8;
         ArchiveFile[] order =
             [.. Enumerable.Range(1, 100).Select(index => ArchiveFile.Full(default, new ArchivePoint(new LogPosition(1, index), default, 1, 0)) with { Bytes = bytes })];
-        using SlowPlace place = new([.. order.Select(static file => file.Name)], Quick);
+        using SlowArchive place = new([.. order.Select(static file => file.Name)], Quick);
         using ReadAheadArchive archive = new(place, order) { BytesMax = 10_000 };
         foreach (ArchiveFile file in order[..Quick]) Assert.Single(archive.Read(file.Name));
         await Waiting.UntilAsync(() => place.Opened.Count >= Quick + parallel);
@@ -83,7 +83,7 @@ public sealed class ArchiveReaderTests
     }
 
     /// <summary>Each file contains its number, and the last is missing. All but the first few wait for <see cref="MayRespond"/>.</summary>
-    private sealed class SlowPlace(List<string> files, int quick) : IArchive
+    private sealed class SlowArchive(List<string> files, int quick) : IArchive
     {
         public ConcurrentQueue<string> Opened { get; } = [];
 

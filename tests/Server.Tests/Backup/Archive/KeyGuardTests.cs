@@ -46,7 +46,7 @@ public sealed class KeyGuardTests : IDisposable
     {
         _ = WriteFull(keys: null, day: 1);
         var denied = new IOException("Access is denied.", new UnauthorizedAccessException());
-        using var archive = new EncryptedArchive(new UnreadablePlace(_work.FullName, denied), keys: null, "");
+        using var archive = new EncryptedArchive(new UnreadableArchive(_work.FullName, denied), keys: null, "");
         var guard = new KeyGuard(archive, node: 1, _log);
         guard.Admit(WriteIn(term: 2));
         guard.Admit(WriteIn(term: 3));
@@ -57,7 +57,7 @@ public sealed class KeyGuardTests : IDisposable
     public void A_leader_without_a_key_does_not_mistake_a_failed_read_for_an_unencrypted_archive()
     {
         _ = WriteFull(_otherKey, day: 1);
-        using var archive = new EncryptedArchive(new UnreadablePlace(_work.FullName, new IOException("Stale file handle")), keys: null, "");
+        using var archive = new EncryptedArchive(new UnreadableArchive(_work.FullName, new IOException("Stale file handle")), keys: null, "");
         var guard = new KeyGuard(archive, node: 1, _log);
         for (int attempt = 0; attempt < 2; attempt++) Assert.Throws<IOException>(() => guard.Admit(WriteIn(term: 2)));
     }
@@ -92,7 +92,7 @@ public sealed class KeyGuardTests : IDisposable
     }
 
     /// <summary>Lists, writes and deletes files, and fails to open any.</summary>
-    private sealed class UnreadablePlace(string path, IOException failure) : IArchive
+    private sealed class UnreadableArchive(string path, IOException failure) : IArchive
     {
         private readonly DirectoryArchive _directory = new(path);
 

@@ -44,7 +44,7 @@ public sealed partial class FlagTests : IDisposable
     [InlineData("--auto-compaction-retention=1d", "hours, or a duration")]
     [InlineData("--log-outputs=etcd.log", "redirect the output")]
     public void A_flag_that_cannot_be_honored_is_rejected_with_the_reason(string line, string text) =>
-        Assert.Contains(Read(line).Given.Errors, mistake => mistake.Contains(text, StringComparison.Ordinal));
+        Assert.Contains(Read(line).Given.Errors, error => error.Contains(text, StringComparison.Ordinal));
 
     [Theory]
     [InlineData("--enable-v2=false --auto-tls=0 --proxy off --wal-dir= --auth-token simple --tls-min-version=TLS1.2")]

@@ -113,7 +113,7 @@ internal sealed class Comparison : IDisposable
         Differences.Adjust(theirs);
         if (TestedCluster.IsEtcd) Differences.Adjust(ours);
         string expected = Normalize(theirs, "", revision => revision)!.ToJsonString(), actual = Normalize(ours, "", _revisions.ToTheirs)!.ToJsonString();
-        if (expected == actual || Differences.NamesOtherMistake(request, (string?)theirs["message"], (string?)ours["message"])) return;
+        if (expected == actual || Differences.NamesOtherError(request, (string?)theirs["message"], (string?)ours["message"])) return;
         _disagreements.Add($"""
             {request.Descriptor.Name} {Shorten(Connection.Formatter.Format(request))} at revision {_revisions.Current}, compacted to {_requests.Compacted}
               etcd:    {Shorten(expected)}

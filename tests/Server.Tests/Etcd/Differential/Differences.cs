@@ -44,7 +44,7 @@ internal static class Differences
     });
 
     /// <summary>Whether both stores reject a request that can have two mistakes, and DEngine names the other one.</summary>
-    public static bool NamesOtherMistake(IMessage request, string? theirs, string? ours)
+    public static bool NamesOtherError(IMessage request, string? theirs, string? ours)
     {
         const string NoLease = "etcdserver: requested lease not found", NoKey = "etcdserver: key not found";
         RequestOp[] operations = request is TxnRequest transaction ? [.. OperationsOf(transaction)] : [];

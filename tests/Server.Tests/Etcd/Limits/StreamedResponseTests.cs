@@ -81,8 +81,8 @@ public sealed class StreamedResponseTests : IAsyncLifetime
 
         RangeResponse response = await _node.Keys.RangeAsync(range, deadline: Deadline);
 
-        IEnumerable<KeyValueEntry> passing = all.Where(entry => entry.Revision >= range.MinModRevision);
-        IEnumerable<KeyValueEntry> sorted = descends ? passing.OrderByDescending(SortKey, StringComparer.Ordinal) : passing.OrderBy(SortKey, StringComparer.Ordinal);
+        IEnumerable<KeyValueEntry> matching = all.Where(entry => entry.Revision >= range.MinModRevision);
+        IEnumerable<KeyValueEntry> sorted = descends ? matching.OrderByDescending(SortKey, StringComparer.Ordinal) : matching.OrderBy(SortKey, StringComparer.Ordinal);
         Assert.Equal((limit > 0, 12_000), (response.More, response.Count));
         Assert.Equal(sorted.Take(limit > 0 ? limit : all.Count).Select(DEngine.Etcd.Services.Keys.ResponseBuilder.KeyValueOf), response.Kvs);
 

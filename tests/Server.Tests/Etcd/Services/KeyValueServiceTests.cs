@@ -64,23 +64,23 @@ public sealed class KeyValueServiceTests(GrpcNode node) : IClassFixture<GrpcNode
             await node.Engine.Client.CommitAsync(Txn.Do(some.Select(static number => Txn.Put($"sorted/{number * 7 % 10_300}", $"{number % 1000}"))));
         RangeResponse all = await node.Keys.RangeAsync(Prefix("sorted/"));
         long second = all.Kvs.Min(static entry => entry.ModRevision) + 1;
-        KeyValue[] passing = [.. all.Kvs.Where(entry => entry.ModRevision >= second)];
+        KeyValue[] matching = [.. all.Kvs.Where(entry => entry.ModRevision >= second)];
         await node.Engine.Client.CommitAsync(Txn.Do(Txn.Delete(KeyRange.Prefix("sorted/1"))));
 
-        await ExpectAsync(new() { SortOrder = SortOrder.Descend, Limit = 10_100 }, Enumerable.Reverse(passing));
-        await ExpectAsync(new() { SortTarget = SortTarget.Mod, SortOrder = SortOrder.Descend, Limit = 10_001 }, passing.OrderByDescending(static entry => entry.ModRevision));
-        await ExpectAsync(new() { SortTarget = SortTarget.Create, Limit = 10_200 }, passing.OrderBy(static entry => entry.CreateRevision));
-        await ExpectAsync(new() { SortTarget = SortTarget.Value, Limit = long.MaxValue }, passing.OrderBy(static entry => entry.Value.ToStringUtf8(), StringComparer.Ordinal));
+        await ExpectAsync(new() { SortOrder = SortOrder.Descend, Limit = 10_100 }, Enumerable.Reverse(matching));
+        await ExpectAsync(new() { SortTarget = SortTarget.Mod, SortOrder = SortOrder.Descend, Limit = 10_001 }, matching.OrderByDescending(static entry => entry.ModRevision));
+        await ExpectAsync(new() { SortTarget = SortTarget.Create, Limit = 10_200 }, matching.OrderBy(static entry => entry.CreateRevision));
+        await ExpectAsync(new() { SortTarget = SortTarget.Value, Limit = long.MaxValue }, matching.OrderBy(static entry => entry.Value.ToStringUtf8(), StringComparer.Ordinal));
         await ExpectAsync(
             new() { SortTarget = SortTarget.Value, KeysOnly = true, Limit = 10_050 },
-            passing.OrderBy(static entry => entry.Value.ToStringUtf8(), StringComparer.Ordinal).Select(static entry => new KeyValue(entry) { Value = Utf8("") }));
+            matching.OrderBy(static entry => entry.Value.ToStringUtf8(), StringComparer.Ordinal).Select(static entry => new KeyValue(entry) { Value = Utf8("") }));
 
         async Task ExpectAsync(RangeRequest range, IEnumerable<KeyValue> inOrder)
         {
             range.MergeFrom(Prefix("sorted/"));
             (range.Revision, range.MinModRevision) = (all.Header.Revision, second);
             RangeResponse response = await node.Keys.RangeAsync(range);
-            Assert.Equal(inOrder.Take((int)Math.Min(range.Limit, passing.Length)), response.Kvs);
+            Assert.Equal(inOrder.Take((int)Math.Min(range.Limit, matching.Length)), response.Kvs);
             Assert.Equal((range.Limit < 10_200, 10_300), (response.More, response.Count));
         }
     }

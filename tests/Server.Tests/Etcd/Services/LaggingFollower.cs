@@ -30,7 +30,7 @@ internal sealed class LaggingFollower : IAsyncDisposable
         EngineServices services = new()
         {
             RequestTimeout = requestTimeout,
-            LogStorage = node => new TroubledLog(() =>
+            LogStorage = node => new FaultInjectingLog(() =>
             {
                 if (node.NodeId == follower._followerId) follower._diskRuns.Wait();
             }),

@@ -89,9 +89,9 @@ internal sealed class Writer : IDisposable
                 {
                     body = await _http.GetStringAsync(new Uri(path, UriKind.Relative));
                 }
-                catch (HttpRequestException passing) when (passing.StatusCode != HttpStatusCode.NotFound)
+                catch (HttpRequestException transient) when (transient.StatusCode != HttpStatusCode.NotFound)
                 {
-                    failure = passing;
+                    failure = transient;
                 }
 
                 return body is not null;

@@ -55,7 +55,7 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
         await node.StopAsync();
         node.LoseData();
         cluster.Start(node);
-        await Patiently.UntilAsync($"node {node.Id} answers", async () => await node.AskAsync("/cluster?view=own") is not null, abort);
+        await TortureWait.UntilAsync($"node {node.Id} answers", async () => await node.AskAsync("/cluster?view=own") is not null, abort);
         node.ProcessTurn.Release();
         node.DiskTurn.Release();
     }
@@ -63,7 +63,7 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
     private async Task RunAdminCommandAsync(string[] arguments, string? rejectionIfDone = null)
     {
         Session? last = null;
-        await Patiently.UntilAsync(
+        await TortureWait.UntilAsync(
             $"dengine {string.Join(' ', arguments)} is done",
             async () => (last = await cluster.RunAdminCommandAsync(arguments)).ExitCode == 0 || (rejectionIfDone is not null && last.Error.Contains(rejectionIfDone, StringComparison.Ordinal)),
             abort,

@@ -48,7 +48,7 @@ internal sealed class TortureCluster : IDisposable
     {
         await Task.WhenAll(Nodes.Select(node => node.Volume.UntilMountedAsync()));
         foreach (TortureNode node in Voters) Start(node);
-        foreach (TortureNode node in Voters) await Patiently.UntilAsync($"node {node.Id} is ready", node.IsReadyAsync, abort);
+        foreach (TortureNode node in Voters) await TortureWait.UntilAsync($"node {node.Id} is ready", node.IsReadyAsync, abort);
         _isFormed = true;
     }
 

@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.Torture.Judging;
 /// <param name="Changes">Its events.</param>
 /// <param name="SeenAt">A time by which the revision was committed.</param>
 /// <param name="FollowsGap">Whether earlier revisions were compacted before any watch saw them. The changes then put each existing key.</param>
-internal sealed record Sighting(long Revision, IReadOnlyList<Change> Changes, TimeSpan SeenAt, bool FollowsGap)
+internal sealed record Observation(long Revision, IReadOnlyList<Change> Changes, TimeSpan SeenAt, bool FollowsGap)
 {
     public override string ToString() => $"revision {Revision}, seen at {SeenAt.TotalSeconds:0.000} s{(FollowsGap ? " after a gap" : "")}: {Texts.List(Changes)}";
 }
@@ -17,7 +17,7 @@ internal sealed class History(Func<TimeSpan> clock, TextWriter file)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<long, TimeSpan> _underWay = [];
-    private readonly Queue<Sighting> _sightings = [];
+    private readonly Queue<Observation> _sightings = [];
     private List<Call> _ended = [];
     private long _number, _floor, _seenThrough;
 
@@ -56,7 +56,7 @@ internal sealed class History(Func<TimeSpan> clock, TextWriter file)
         lock (_gate)
         {
             if (revision <= _seenThrough) return;
-            Sighting sighting = new(revision, [.. changes], Now, followsGap);
+            Observation sighting = new(revision, [.. changes], Now, followsGap);
             _sightings.Enqueue(sighting);
             Volatile.Write(ref _seenThrough, revision);
             file.WriteLine(sighting);
@@ -64,14 +64,14 @@ internal sealed class History(Func<TimeSpan> clock, TextWriter file)
     }
 
     /// <summary>Takes the calls that have ended since the last take, in order, and the revisions that no pending call can have created.</summary>
-    public (List<Call> Calls, List<Sighting> Sightings) Take()
+    public (List<Call> Calls, List<Observation> Sightings) Take()
     {
         lock (_gate)
         {
             TimeSpan horizon = _underWay.Values.DefaultIfEmpty(TimeSpan.MaxValue).Min();
             (List<Call> calls, _ended) = (_ended, []);
-            List<Sighting> sightings = [];
-            while (_sightings.TryPeek(out Sighting? next) && next.SeenAt < horizon) sightings.Add(_sightings.Dequeue());
+            List<Observation> sightings = [];
+            while (_sightings.TryPeek(out Observation? next) && next.SeenAt < horizon) sightings.Add(_sightings.Dequeue());
             return (calls, sightings);
         }
     }

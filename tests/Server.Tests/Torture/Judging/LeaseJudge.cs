@@ -37,7 +37,7 @@ internal sealed class LeaseHistoryChecker
         if (writer.Lease != 0 && _leases[writer.Lease].AreKeysDeleted) throw Returned(writer, _leases[writer.Lease]);
     }
 
-    public void OnKeysDeleted(long id, Sighting sighting)
+    public void OnKeysDeleted(long id, Observation sighting)
     {
         _leases[id].AreKeysDeleted = true;
         OnGone(_leases[id], sighting.SeenAt, sighting);

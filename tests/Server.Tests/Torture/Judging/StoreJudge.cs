@@ -27,9 +27,9 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
     /// <exception cref="WrongResponseException">Something that has been recorded is wrong.</exception>
     public void CatchUp()
     {
-        (List<Call> calls, List<Sighting> sightings) = history.Take();
+        (List<Call> calls, List<Observation> sightings) = history.Take();
         foreach (Call call in calls) Admit(call);
-        foreach (Sighting sighting in sightings)
+        foreach (Observation sighting in sightings)
         {
             if (sighting.FollowsGap) Skip(sighting);
             else if (TakeWriter(sighting) is { } writer) CheckWrite(writer, sighting);
@@ -63,7 +63,7 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
             throw new WrongResponseException("two writes have one revision", call, "a revision of its own", $"{_claims[call.Response.Revision]}");
     }
 
-    private void Skip(Sighting sighting)
+    private void Skip(Observation sighting)
     {
         Model listed = Model.Empty.With(sighting.Changes);
         foreach ((long revision, Call call) in _claims.Where(claim => claim.Key <= sighting.Revision).ToArray())
@@ -83,7 +83,7 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
     /// Finds the call that wrote a revision. Every write except a plain delete begins with a value that names it. Deletes of one key with an unknown
     /// outcome are interchangeable, so the oldest is taken.
     /// </summary>
-    private Call? TakeWriter(Sighting sighting)
+    private Call? TakeWriter(Observation sighting)
     {
         if (_claims.Remove(sighting.Revision, out Call? claimant)) return claimant;
         long? named = Values.WriterOf(sighting.Changes[0].Now?.Value);
@@ -96,7 +96,7 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
         return writer;
     }
 
-    private void CheckWrite(Call writer, Sighting sighting)
+    private void CheckWrite(Call writer, Observation sighting)
     {
         if (sighting.Revision <= writer.Floor) throw new WrongResponseException("a write is ordered too early", writer, $"a revision above {writer.Floor}", $"{sighting}");
         while (_waiting.TryPeek(out Call? earlier) && earlier.Ended < writer.Began) Check(_waiting.Dequeue(), sighting.Revision - 1);
@@ -108,7 +108,7 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
         if (writer.Response.HasChanged) tally.AddChecked(writer);
     }
 
-    private void CheckEndOfLeases(Sighting sighting)
+    private void CheckEndOfLeases(Observation sighting)
     {
         Change[] changes = [.. sighting.Changes.Select(change => change with { Previous = State.Find(change.Key) })];
         if (!changes.All(change => change is { Now: null, Previous.Lease: not 0 }))

@@ -1,7 +1,7 @@
 namespace DEngine.Server.Tests.Torture.Judging;
 
 /// <summary>Each test has a correct history, which must pass, and the same history with one thing falsified.</summary>
-public sealed class StoreMaintenanceCheckerTests
+public sealed class StoreHistoryCheckerTests
 {
     private const long Lease = 7;
 

@@ -5,7 +5,7 @@ using DEngine.Server.Tests.Torture.Judging;
 namespace DEngine.Server.Tests.Torture.Load;
 
 /// <summary>All clients of a run. Each front end of each node has its own caller, so a node that hangs blocks no other node's calls.</summary>
-internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew crew, History store, History service)
+internal sealed class Workload(TorturePlan plan, TortureCluster cluster, TaskGroup crew, History store, History service)
 {
     private const int WatchersPerFrontEnd = 2;
 
@@ -38,7 +38,7 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew cr
 
     public Task CallStoreAsync(CancellationToken stop) => Task.WhenAll(
     [
-        .. Ways(Link.FrontEnds).Select(way =>
+        .. Routes(Link.FrontEnds).Select(way =>
         {
             Link link = Connect(way.Node, way.Face);
             return RepeatAsync(link, way.Node, CallerOf(link).CallAsync, BusyCallers / (double)plan.Rate, stop);
@@ -50,7 +50,7 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew cr
     public Task CallServiceAsync(CancellationToken stop)
     {
         _ = With(Connect(), link => Reader.ReadAsync(link, crew.Abort));
-        return Task.WhenAll(Ways(FrontEnd.Native, FrontEnd.Http).Select(way =>
+        return Task.WhenAll(Routes(FrontEnd.Native, FrontEnd.Http).Select(way =>
         {
             Link link = Connect(way.Node, way.Face);
             return RepeatAsync(link, way.Node, LedgerCallerOf(link).CallAsync, 5.0 * BusyCallers / plan.Rate, stop);
@@ -62,7 +62,7 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, Crew cr
         lock (_seeds) return new Random(_seeds.Next());
     }
 
-    private IEnumerable<(TortureNode? Node, FrontEnd Face)> Ways(params FrontEnd[] frontEnds) =>
+    private IEnumerable<(TortureNode? Node, FrontEnd Face)> Routes(params FrontEnd[] frontEnds) =>
         [(null, FrontEnd.Native), (null, FrontEnd.Native), .. cluster.Nodes.SelectMany(node => frontEnds.Select(frontEnd => ((TortureNode?)node, frontEnd)))];
 
     private Task With(Link link, Func<Link, Task> work) => crew.Start(async () =>

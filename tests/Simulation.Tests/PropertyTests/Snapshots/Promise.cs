@@ -4,7 +4,7 @@ using Xunit.Sdk;
 namespace DEngine.Simulation.Tests.PropertyTests.Snapshots;
 
 /// <summary>Assertions and random generators for the property tests of snapshots.</summary>
-internal static class Promise
+internal static class SnapshotAssert
 {
     public static void Holds(bool isKept, string promise)
     {

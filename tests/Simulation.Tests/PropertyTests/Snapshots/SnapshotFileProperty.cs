@@ -164,14 +164,14 @@ internal sealed class SnapshotFileProperty
         {
             ScrubStep step = files.Scrub(int.MaxValue);
             bool isFlawed = flips > 0 || bytes.Length != _image.Id.Bytes || _flaw == Flaw.OtherPosition || _parts.Exists(part => part.IsMalformed);
-            Promise.Same(step.Damage.Length > 0, isFlawed, "whether the scrub finds a flaw");
+            SnapshotAssert.Same(step.Damage.Length > 0, isFlawed, "whether the scrub finds a flaw");
         }
 
         LoadOutcome result = Load(files, found);
-        Promise.Same(result, Due(bytes.Length), "what a start makes of a snapshot");
+        SnapshotAssert.Same(result, Due(bytes.Length), "what a start makes of a snapshot");
         int repairs = result == LoadOutcome.Loaded ? flips : 0;
-        Promise.Same((files.Repairs, syncs.Count), (repairs, Math.Min(repairs, 1)), "the number of repairs and of syncs");
-        Promise.Holds(disk.Peek(name).AsSpan().StartsWith(result == LoadOutcome.Loaded ? _image.ToArray() : bytes), "a file is repaired or left alone");
+        SnapshotAssert.Same((files.Repairs, syncs.Count), (repairs, Math.Min(repairs, 1)), "the number of repairs and of syncs");
+        SnapshotAssert.Holds(disk.Peek(name).AsSpan().StartsWith(result == LoadOutcome.Loaded ? _image.ToArray() : bytes), "a file is repaired or left alone");
     }
 
     private LoadOutcome Load(SnapshotFiles files, SnapshotId found)
@@ -179,7 +179,7 @@ internal sealed class SnapshotFileProperty
         using SnapshotRestore restore = _machine.BeginSnapshot();
         try
         {
-            Promise.Same((files.Load(found, restore).Checksum, restore.StateDigest), (_image.Id.Checksum, _machine.DigestOf([.. _pieces])), "what is loaded");
+            SnapshotAssert.Same((files.Load(found, restore).Checksum, restore.StateDigest), (_image.Id.Checksum, _machine.DigestOf([.. _pieces])), "what is loaded");
             return LoadOutcome.Loaded;
         }
         catch (StorageDamagedException)

@@ -27,16 +27,16 @@ internal static class VerifierModel
         }
         catch (InvalidDataException)
         {
-            Promise.Holds(flaws is [OtherVersion], "the verifier refuses only a snapshot of another version");
+            SnapshotAssert.Holds(flaws is [OtherVersion], "the verifier refuses only a snapshot of another version");
             return;
         }
 
         verifier.Complete();
-        Promise.Holds(reported.SequenceEqual(chunks), "the verifier tells each chunk");
+        SnapshotAssert.Holds(reported.SequenceEqual(chunks), "the verifier tells each chunk");
         bool isSame = verifier.Damage.Count == flaws.Count
             && flaws.Zip(verifier.Damage).All(pair => pair.Second.Contains(pair.First, StringComparison.Ordinal));
-        if (!isSame) Promise.Same(string.Join("; ", verifier.Damage), string.Join("; ", flaws), "what the verifier says");
-        Promise.Same(verifier.IsWhole, flaws.Count == 0, "whether a snapshot verifies");
+        if (!isSame) SnapshotAssert.Same(string.Join("; ", verifier.Damage), string.Join("; ", flaws), "what the verifier says");
+        SnapshotAssert.Same(verifier.IsWhole, flaws.Count == 0, "whether a snapshot verifies");
     }
 
     /// <returns>A fragment of the message for the flaw after which nothing can be read, or null if there is no such flaw.</returns>

@@ -109,7 +109,7 @@ public sealed class DropTests : IDisposable
         _bench.LeaveFree(free);
         if (left is null)
         {
-            AssertNothingIsGivenBack();
+            AssertNothingIsFreed();
             return;
         }
 
@@ -133,7 +133,7 @@ public sealed class DropTests : IDisposable
     {
         _bench.Begin(10);
         _bench.Log.DropBefore(11);
-        AssertNothingIsGivenBack();
+        AssertNothingIsFreed();
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class DropTests : IDisposable
     {
         _bench.BeginWithGap(150, lost: 2);
         _bench.Log.DropBefore(151);
-        AssertNothingIsGivenBack();
+        AssertNothingIsFreed();
     }
 
     [Fact]
@@ -149,7 +149,7 @@ public sealed class DropTests : IDisposable
     {
         _bench.BeginWithFill(150, lost: 2);
         _bench.Commit(new PersistBatch { TruncateFrom = 1 });
-        AssertNothingIsGivenBack();
+        AssertNothingIsFreed();
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class DropTests : IDisposable
         _bench.Log.DropBefore(151);
         DiskJournal.Failing(_bench.Disk, "write", DiskFaultKind.IoError);
         Assert.Throws<IOException>(() => _bench.Log.Write(LogBench.Entry(151)));
-        AssertNothingIsGivenBack();
+        AssertNothingIsFreed();
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class DropTests : IDisposable
         _bench.Log.GiveBack();
         _bench.Commit(LogBench.Entry(151, payloadBytes: 3000));
         Assert.Equal("6 7", _bench.Segments);
-        AssertNothingIsGivenBack();
+        AssertNothingIsFreed();
     }
 
     [Fact]
@@ -187,7 +187,7 @@ public sealed class DropTests : IDisposable
 
     public void Dispose() => _bench.Dispose();
 
-    private void AssertNothingIsGivenBack()
+    private void AssertNothingIsFreed()
     {
         var journal = new DiskJournal(_bench.Disk);
         _bench.Log.GiveBack();

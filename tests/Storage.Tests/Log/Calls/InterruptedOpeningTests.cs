@@ -27,8 +27,8 @@ public sealed class InterruptedOpeningTests
         ["end zeroed"] = bench => bench.Disk.Poke(First, LogCorruptor.Find(bench.Disk, 59).Offset, new byte[2 * 88]),
         ["end cut off"] = bench => bench.Disk.Truncate(First, LogCorruptor.Find(bench.Disk, 58).Offset),
         ["gap"] = bench => LogCorruptor.Garble(bench.Disk, 30),
-        ["first place of the copy"] = bench => LogCorruptor.LosePlaceOfCopy(bench.Disk, 0),
-        ["second place of the copy"] = bench => LogCorruptor.LosePlaceOfCopy(bench.Disk, 1),
+        ["first place of the copy"] = bench => LogCorruptor.LoseHardStateSlot(bench.Disk, 0),
+        ["second place of the copy"] = bench => LogCorruptor.LoseHardStateSlot(bench.Disk, 1),
         ["both places of the copy"] = bench => bench.Disk.Poke(HardStateFile.Name, 0, new byte[2 * HardStateFile.SlotBytes]),
         ["earlier life"] = bench => bench.Options = bench.Options with { Life = 6, LifeKnown = 5 },
     };

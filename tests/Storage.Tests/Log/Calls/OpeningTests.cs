@@ -137,10 +137,10 @@ public sealed class OpeningTests : IDisposable
     {
         _bench.Options = LogHarness.Tiny with { Owner = new NodeIdentity(writer) };
         _bench.Begin(1);
-        Disk.Rename(First, SegmentName.Again(1));
+        Disk.Rename(First, SegmentName.Temporary(1));
         _bench.Options = LogHarness.Tiny with { Owner = new NodeIdentity(reader) };
         Assert.Equal(isRejected ? typeof(ForeignStorageException) : null, Record.Exception(() => _bench.Open())?.GetType());
-        Assert.Equal(isRejected, Disk.Exists(SegmentName.Again(1)));
+        Assert.Equal(isRejected, Disk.Exists(SegmentName.Temporary(1)));
     }
 
     [Theory]

@@ -125,7 +125,7 @@ public sealed class WritingTests : IDisposable
     {
         for (int failing = 1; ; failing++)
         {
-            var note = new CountedNote();
+            var note = new CountingLossMarker();
             using var bench = new LogBench { Options = LogBench.MemoryFirst(boot: 1) with { MachineNote = note } };
             Action act = Prepare(bench, call);
             int count = 0;
@@ -149,7 +149,7 @@ public sealed class WritingTests : IDisposable
     [InlineData("sync .")]
     public void A_failure_while_deleting_a_spare_to_free_space_makes_the_log_unusable_and_writes_the_loss_marker(string failing)
     {
-        var note = new CountedNote();
+        var note = new CountingLossMarker();
         _bench.Options = LogBench.MemoryFirst(boot: 1) with { MachineNote = note };
         _bench.Begin(40);
         _bench.Log.DropBefore(33);

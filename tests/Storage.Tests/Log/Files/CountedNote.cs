@@ -3,7 +3,7 @@ using DEngine.Storage.Wal;
 namespace DEngine.Storage.Tests.Wal.Files;
 
 /// <summary>An in-memory loss marker that counts how often it is written.</summary>
-internal sealed class CountedNote : IMachineNote
+internal sealed class CountingLossMarker : IMachineNote
 {
     public bool IsThere { get; private set; }
 

@@ -10,7 +10,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal.Files;
 
 /// <summary>Tests the two slots of the hard-state file, and the two halves of each. After Open, the first slot is the newer one.</summary>
-public sealed class HardStatePlacesTests : IDisposable
+public sealed class HardStateSlotsTests : IDisposable
 {
     private const string Name = HardStateFile.Name;
 
@@ -21,7 +21,7 @@ public sealed class HardStatePlacesTests : IDisposable
     private readonly SimulatedDisk _disk = new();
     private readonly HardStateFile _copy;
 
-    public HardStatePlacesTests()
+    public HardStateSlotsTests()
     {
         _copy = new HardStateFile(_disk, new NodeIdentity(7), incarnationNumber: 5);
         _copy.Open(Vote, LogCompleteness.Whole, Reach, committed: 9);

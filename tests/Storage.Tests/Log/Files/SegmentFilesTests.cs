@@ -90,8 +90,8 @@ public sealed class SegmentFilesTests : IDisposable
     public void A_segment_between_two_renames_gets_its_name_back_unless_that_name_is_taken()
     {
         Create(1, 2);
-        _disk.Rename(SegmentName.Of(2), SegmentName.Again(2));
-        _disk.Create(SegmentName.Again(1)).Dispose();
+        _disk.Rename(SegmentName.Of(2), SegmentName.Temporary(2));
+        _disk.Create(SegmentName.Temporary(1)).Dispose();
         _files.FinishNaming();
         Assert.Equal("1.again 1.log 2.log", DiskJournal.FilesOf(_disk));
     }

@@ -6,7 +6,7 @@ namespace DEngine.Storage.Tests.Wal.Files;
 public sealed class UnsyncedLossMarkerTests : IDisposable
 {
     private readonly SimulatedDisk _disk = new();
-    private readonly CountedNote _machine = new();
+    private readonly CountingLossMarker _machine = new();
     private readonly UnsyncedLossMarker _note;
 
     public UnsyncedLossMarkerTests() => _note = new UnsyncedLossMarker(_disk, _machine);
@@ -33,7 +33,7 @@ public sealed class UnsyncedLossMarkerTests : IDisposable
         Assert.Equal([true, true, true], wasThere);
         Assert.Equal((false, 0), (_machine.IsThere, _disk.OpenFiles));
         LogHarness.LoseEverythingUnsynced(_disk);
-        Assert.True(_note.IsThere);
+        Assert.True(_note.Exists);
     }
 
     [Fact]
@@ -42,17 +42,17 @@ public sealed class UnsyncedLossMarkerTests : IDisposable
         _note.Write();
         _note.Remove();
         LogHarness.LoseEverythingUnsynced(_disk);
-        Assert.False(_note.IsThere);
+        Assert.False(_note.Exists);
     }
 
     [Fact]
     public void A_marker_that_exists_only_in_memory_counts_and_is_removed_without_changing_the_disk()
     {
         _machine.Write();
-        Assert.True(_note.IsThere);
+        Assert.True(_note.Exists);
         var journal = new DiskJournal(_disk);
         _note.Remove();
-        Assert.Equal((false, ""), (_note.IsThere, $"{journal}"));
+        Assert.Equal((false, ""), (_note.Exists, $"{journal}"));
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class UnsyncedLossMarkerTests : IDisposable
         _note.Write();
         DiskJournal.Failing(_disk, "delete", DiskFaultKind.Full);
         _note.Remove();
-        Assert.True(_note.IsThere);
+        Assert.True(_note.Exists);
     }
 
     public void Dispose() => _disk.Dispose();

@@ -30,7 +30,7 @@ public sealed class FormatPartsTests
     [InlineData("log-000000000000001a.new", false, false, false)]
     public void Only_file_names_that_the_log_generates_are_recognized_as_its_own(string name, bool isSegment, bool isAgain, bool isLeftover) =>
         Assert.Equal(
-            (isSegment, isAgain, isLeftover), (SegmentName.TryParse(name, out _), SegmentName.TryParseAgain(name, out _), SegmentName.IsLeftover(name)));
+            (isSegment, isAgain, isLeftover), (SegmentName.TryParse(name, out _), SegmentName.TryParseTemporary(name, out _), SegmentName.IsLeftover(name)));
 
     [Theory]
     [InlineData(RecoveryReason.None, 7, false, false, RecoveryReason.None)]

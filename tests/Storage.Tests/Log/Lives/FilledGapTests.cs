@@ -12,7 +12,7 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal.Lives;
 
 /// <summary>Tests a log after a gap has been repaired or abandoned, when the gap must no longer affect later records.</summary>
-public sealed class FilledGapTests
+public sealed class RepairedGapTests
 {
     private static readonly WriteAheadLogOptions Long = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
 

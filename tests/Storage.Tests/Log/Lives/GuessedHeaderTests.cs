@@ -47,7 +47,7 @@ public sealed class GuessedHeaderTests
         for (int start = 0; start < 2; start++)
         {
             bench.Log.Dispose();
-            LogCorruptor.LosePlaceOfCopy(bench.Disk, 0);
+            LogCorruptor.LoseHardStateSlot(bench.Disk, 0);
             Assert.Equal(vote, bench.Open().HardState);
         }
     }
@@ -84,7 +84,7 @@ public sealed class GuessedHeaderTests
         (string file, long offset, long length) = LogCorruptor.Find(bench.Disk, 40);
         bench.Log.Dispose();
         byte[] copy = bench.Disk.Peek(HardStateFile.Name);
-        LogCorruptor.LosePlaceOfCopy(bench.Disk, BitConverter.ToInt64(copy, 8) > BitConverter.ToInt64(copy, HardStateFile.SlotBytes + 8) ? 0 : 1);
+        LogCorruptor.LoseHardStateSlot(bench.Disk, BitConverter.ToInt64(copy, 8) > BitConverter.ToInt64(copy, HardStateFile.SlotBytes + 8) ? 0 : 1);
         return (file, offset + length);
     }
 

@@ -46,7 +46,7 @@ public sealed class AfterCorruptionTests
     {
         using SimulatedDisk disk = VotingAfterEntryTen(LogCorruptor.OneSegment, entries: 20);
         LogCorruptor.Garble(disk, 5);
-        LogCorruptor.LosePlaceOfCopy(disk, place);
+        LogCorruptor.LoseHardStateSlot(disk, place);
         LogRecovery found = LogCorruptor.Reopen(disk, out List<Entry> entries);
         Assert.Equal((Voted, RecoveryReason.Damaged, 4, false), (found.HardState, found.Recovery, entries.Count, found.MayBeFilled));
     }
@@ -58,7 +58,7 @@ public sealed class AfterCorruptionTests
     {
         using SimulatedDisk disk = VotingAfterEntryTen(LogHarness.Tiny, entries: 50);
         LogCorruptor.Garble(disk, 15);
-        LogCorruptor.LosePlaceOfCopy(disk, place);
+        LogCorruptor.LoseHardStateSlot(disk, place);
         LogRecovery found = LogCorruptor.Reopen(disk, out List<Entry> entries);
         Assert.Equal((Voted, RecoveryReason.Damaged, 14), (found.HardState, found.Recovery, entries.Count));
     }
@@ -70,7 +70,7 @@ public sealed class AfterCorruptionTests
     {
         using SimulatedDisk disk = VotingAfterEntryTen(LogCorruptor.OneSegment, entries: 20);
         LogCorruptor.Garble(disk, 15);
-        LogCorruptor.LosePlaceOfCopy(disk, place);
+        LogCorruptor.LoseHardStateSlot(disk, place);
         Assert.Throws<StorageDamagedException>(() => LogCorruptor.Reopen(disk, out _));
         LogRecovery found = LogCorruptor.Reopen(disk, out List<Entry> entries, isForReading: true);
         Assert.Equal((RecoveryReason.Damaged, 14), (found.Recovery, entries.Count));

@@ -29,7 +29,7 @@ internal static class LogCorruptor
     }
 
     /// <summary>Makes one of the two slots of the hard-state file unreadable.</summary>
-    public static void LosePlaceOfCopy(SimulatedDisk disk, int place)
+    public static void LoseHardStateSlot(SimulatedDisk disk, int place)
     {
         var random = new DeterministicRandom(1);
         disk.PowerLoss(ref random, PowerLossPolicy.KeepEverything);

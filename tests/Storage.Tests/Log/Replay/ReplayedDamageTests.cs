@@ -95,7 +95,7 @@ public sealed class ReplayedCorruptionTests
     public void A_segment_without_a_header_is_rejected_if_it_does_not_continue_the_previous_one()
     {
         using var log = new ScriptedSegments("1:1 1:2 |? 1:3");
-        log.CutFile(log.Places[1].Address);
+        log.CutFile(log.Regions[1].Address);
         Assert.Contains("or rebuilt from the previous segment", Assert.Throws<StorageDamagedException>(() => log.Replay()).Message, StringComparison.Ordinal);
     }
 
@@ -144,7 +144,7 @@ public sealed class ReplayedCorruptionTests
     {
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay(reach: log.End);
-        LostRegion[] expected = record < 0 ? [] : [log.Places[record]];
+        LostRegion[] expected = record < 0 ? [] : [log.Regions[record]];
         Assert.Equal(expected, replay.Lost);
         Assert.Equal((log.End, log.Chain, false), (replay.End, replay.Chain, replay.IsTailLost));
     }
@@ -155,9 +155,9 @@ public sealed class ReplayedCorruptionTests
     public void A_log_that_ends_before_its_durable_end_has_lost_its_tail_and_has_no_region_to_mark(bool isCut)
     {
         using var log = new ScriptedSegments("1:1 1:2?");
-        if (isCut) log.CutFile(log.Places[1].Address);
+        if (isCut) log.CutFile(log.Regions[1].Address);
         LogReplay replay = log.Replay(reach: log.End);
-        Assert.Equal((true, false, log.Places[1].Address, 0L, 0), (replay.IsTailLost, replay.IsComplete, replay.End, replay.TornBytes, replay.Lost.Count));
+        Assert.Equal((true, false, log.Regions[1].Address, 0L, 0), (replay.IsTailLost, replay.IsComplete, replay.End, replay.TornBytes, replay.Lost.Count));
         Assert.Contains("durable up to offset 608", Assert.Single(replay.Corruptions), StringComparison.Ordinal);
     }
 
@@ -190,9 +190,9 @@ public sealed class ReplayedCorruptionTests
     {
         using var log = new ScriptedSegments($"{UpToBorder} {last}");
         log.Write(log.Headers[0] with { IsRecycled = true });
-        log.Write(LogAddress.At(1, log.Places[10].Address.Offset + 40), [1]);
+        log.Write(LogAddress.At(1, log.Regions[10].Address.Offset + 40), [1]);
         LogReplay replay = log.Replay();
-        Assert.Equal(log.Places[10], Assert.Single(replay.Lost));
+        Assert.Equal(log.Regions[10], Assert.Single(replay.Lost));
         Assert.Equal((UpToBorder, log.End, log.Chain, 0), (EntryText.Of(replay.Entries), replay.End, replay.Chain, replay.Repairs.Count));
         Assert.EndsWith($"{range} cannot be read (the record is intact except for one bit)", Assert.Single(replay.Corruptions), StringComparison.Ordinal);
     }

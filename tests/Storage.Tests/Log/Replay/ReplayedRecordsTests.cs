@@ -62,7 +62,7 @@ public sealed class ReplayedRecordsTests
         using var log = new ScriptedSegments(script);
         LogReplay replay = log.Replay();
         Assert.Equal((LogAddress.At(sequence, offset), log.End, log.Chain), (replay.SyncedThrough, replay.End, replay.Chain));
-        Assert.Equal(log.Places.Count, replay.RecordCount);
+        Assert.Equal(log.Regions.Count, replay.RecordCount);
     }
 
     [Theory]

@@ -44,7 +44,7 @@ internal sealed class ScriptedSegments : IDisposable
     public uint Chain { get; private set; }
 
     /// <summary>The region that each record would become if it were lost.</summary>
-    public IReadOnlyList<LostRegion> Places => _places;
+    public IReadOnlyList<LostRegion> Regions => _places;
 
     public IReadOnlyList<SegmentHeader> Headers => _headers;
 

@@ -153,7 +153,7 @@ public sealed class SparseLogTests
                 ["seen"] => () => log.IsSeen = true,
                 ["end"] => log.EndFill,
                 ["life"] => () => log.BeginIncarnation(1),
-                ["forget"] => () => log.ForgetBehindGap(1),
+                ["forget"] => () => log.SetAsideAfterGap(1),
                 ["keep"] => log.KeepEmptied,
                 ["well"] => log.ForgetPieces,
                 ["clear"] => log.Clear,

@@ -84,7 +84,7 @@ public sealed class TornOrCorruptedTests
     {
         using SimulatedDisk disk = OneRecordInLastSegment(isRecycled, out long last);
         LogCorruptor.Garble(disk, last);
-        LogCorruptor.LosePlaceOfCopy(disk, place);
+        LogCorruptor.LoseHardStateSlot(disk, place);
         Assert.Throws<StorageDamagedException>(() => LogCorruptor.Reopen(disk, out _));
         Assert.Equal(RecoveryReason.Damaged, LogCorruptor.Reopen(disk, out _, isForReading: true).Recovery);
     }
@@ -95,7 +95,7 @@ public sealed class TornOrCorruptedTests
     public void Old_content_of_a_recycled_file_is_not_counted_as_torn_even_if_a_hard_state_slot_is_lost(int place)
     {
         using SimulatedDisk disk = OneRecordInLastSegment(isRecycled: true, out long last);
-        LogCorruptor.LosePlaceOfCopy(disk, place);
+        LogCorruptor.LoseHardStateSlot(disk, place);
         LogRecovery found = LogCorruptor.Reopen(disk, out _);
         Assert.Equal((last, 0L, RecoveryReason.Damaged), (found.LastPosition.Index, found.TornBytes, found.Recovery));
     }

@@ -8,7 +8,7 @@ namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 /// Checks the log's bookkeeping in sequences that would otherwise need many corruptions in a row: which segments are dropped together, and which
 /// indexes the log holds.
 /// </summary>
-internal static class LogBooksProperty
+internal static class LogBookkeepingProperty
 {
     public static void Run(DeterministicRandom random)
     {

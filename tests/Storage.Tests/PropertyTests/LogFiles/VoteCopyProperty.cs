@@ -109,7 +109,7 @@ internal sealed class VoteCopyProperty : IDisposable
 
         foreach (string name in _disk.Shown()) _disk.Lose(name);
         if (length < 0) return halves;
-        using IDiskFile file = _disk.Create(_random.Chance(0.8) ? VoteCopy.File : HardStateFile.AgainName);
+        using IDiskFile file = _disk.Create(_random.Chance(0.8) ? VoteCopy.File : HardStateFile.TemporaryName);
         file.Write(0, bytes.AsSpan(0, length * HalfBytes));
         file.Sync();
         return halves;

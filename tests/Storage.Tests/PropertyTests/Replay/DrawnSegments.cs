@@ -47,7 +47,7 @@ internal sealed class GeneratedSegments
                     _term++;
                     break;
                 case 8:
-                    BeginAnew();
+                    StartOver();
                     break;
                 case 9 or 10 or 11 when !Parts[^1].IsHeader:
                     Rotate();
@@ -146,7 +146,7 @@ internal sealed class GeneratedSegments
     }
 
     /// <summary>Restarts the log after a newer snapshot, or from the first entry, as after the loss of the only snapshot.</summary>
-    private void BeginAnew()
+    private void StartOver()
     {
         long snapshot = _dice.Chance(0.2) ? 0 : _dice.Between(_state.RestsBefore, _nextEntry + 3);
         WriterState after = _state with { Entries = [], Next = 1, RestsBefore = snapshot > 0 ? snapshot + 1 : _state.RestsBefore };
@@ -200,6 +200,6 @@ internal sealed class GeneratedSegments
         _synced = OpenedAt = End;
         Live(RecoveryReason.Damaged);
         Vote(_state.Vote);
-        BeginAnew();
+        StartOver();
     }
 }

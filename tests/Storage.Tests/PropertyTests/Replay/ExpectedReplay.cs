@@ -51,7 +51,7 @@ internal sealed class ExpectedReplay
     public bool IsCutShort { get; }
 
     /// <summary>The accepted records, in order.</summary>
-    public List<LogPart> Believed { get; } = [];
+    public List<LogPart> Accepted { get; } = [];
 
     public List<ByteRepair> Repairs { get; } = [];
 
@@ -164,7 +164,7 @@ internal sealed class ExpectedReplay
         {
             if (record.WrongBits == 0)
             {
-                Believe(record);
+                Accept(record);
                 continue;
             }
 
@@ -205,7 +205,7 @@ internal sealed class ExpectedReplay
 
         if (mayBeTorn && HasEmptySector(record)) return false;
         Repair(record);
-        Believe(record);
+        Accept(record);
         return true;
     }
 
@@ -250,9 +250,9 @@ internal sealed class ExpectedReplay
         if (_openGap == 0) _openGap = address >> 32;
     }
 
-    private void Believe(LogPart record)
+    private void Accept(LogPart record)
     {
-        Believed.Add(record);
+        Accepted.Add(record);
         (End, Chain, State) = (End + record.Length, record.Chain, record.After);
         if (record.Kind is RecordKind.Entry or RecordKind.Restart) IsAfterCorruption = false;
         if (record.Kind == RecordKind.HardState) (Vote, IsVoteCertain) = (new HardState(record.Term, new NodeId((uint)record.Index)), true);

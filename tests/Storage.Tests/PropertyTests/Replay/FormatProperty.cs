@@ -100,7 +100,7 @@ internal static class FormatProperty
         (long sequence, string suffix) = (dice.Between(1, int.MaxValue), dice.OneOf("log", "new", "old", "again", "bak"));
         string name = $"wal-{sequence:x16}.{suffix}";
         Holds(SegmentName.TryParse(name, out long parsed) ? suffix == "log" && parsed == sequence : suffix != "log");
-        Holds(SegmentName.TryParseAgain(name, out parsed) ? suffix == "again" && parsed == sequence : suffix != "again");
+        Holds(SegmentName.TryParseTemporary(name, out parsed) ? suffix == "again" && parsed == sequence : suffix != "again");
         Holds(SegmentName.IsLeftover(name) == (suffix is "new" or "old" or "again"));
     }
 

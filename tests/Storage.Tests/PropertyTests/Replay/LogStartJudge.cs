@@ -37,7 +37,7 @@ internal sealed class LogStartupChecker(LoggingNode node, List<DiskRegion> place
             throw Wrong($"takes {last.Position} for its end, which was {end}");
 
         HashSet<LogPosition> given = [.. pieces.SelectMany(piece => piece).Select(entry => entry.Position)];
-        foreach (LogPosition entry in node.Log.Concat(node.Behind ?? []).Concat(lost.Count == 0 ? node.ForPeers : []))
+        foreach (LogPosition entry in node.Log.Concat(node.AfterGap ?? []).Concat(lost.Count == 0 ? node.ForPeers : []))
         {
             if (entry.Index <= node.Snapshot.Index || given.Contains(entry)) continue;
             if (!lost.Exists(place => place.HoldsEntry && place.Position == entry)) throw Wrong($"does not give back {entry}, which can be read");
@@ -55,11 +55,11 @@ internal sealed class LogStartupChecker(LoggingNode node, List<DiskRegion> place
         if (lost.Count == 0)
         {
             // A gap may have been closed by some of the fill records, or dropped.
-            bool mayGoOn = node.IsHalfFilled || (node.IsRecovering && node.Log.Count == 0 && node.RestsBefore > node.Snapshot.Index && node.Behind is not null);
+            bool mayGoOn = node.IsHalfFilled || (node.IsRecovering && node.Log.Count == 0 && node.RestsBefore > node.Snapshot.Index && node.AfterGap is not null);
             if (mayGoOn ? !log.Take(node.Log.Count).SequenceEqual(node.Log) : !log.SequenceEqual(node.Log))
                 throw Wrong($"has lost nothing, and gives back {Text(log)} for {Text(node.Log)}");
             if (isWhole == node.IsRecovering) throw Wrong($"has lost nothing, and its recovery is {found.Recovery}");
-            if (node.Behind is not null && !mayGoOn && !found.MayBeFilled) throw Wrong("has lost nothing, and its gap may not be filled any more");
+            if (node.AfterGap is not null && !mayGoOn && !found.MayBeFilled) throw Wrong("has lost nothing, and its gap may not be filled any more");
             return;
         }
 

@@ -41,7 +41,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
     public bool HasGap { get; set; }
 
     /// <summary>The entries after a gap that peers may repair, or null if there is no such gap.</summary>
-    public LogPosition[]? Behind { get; set; }
+    public LogPosition[]? AfterGap { get; set; }
 
     /// <summary>The entries that the last startup kept for peers, as long as nothing has been written since.</summary>
     public List<LogPosition> ForPeers { get; set; } = [];
@@ -67,7 +67,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
     /// <returns>The next batch to write, or null if there is none.</returns>
     public PersistBatch? Step()
     {
-        if (Behind is not null && dice.Chance(0.5)) return Fill(Behind);
+        if (AfterGap is not null && dice.Chance(0.5)) return Fill(AfterGap);
         if (IsRecovering && !HasGap && dice.Chance(0.3)) return EndRecovery(new PersistBatch());
         return dice.Below(12) switch
         {
@@ -115,7 +115,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
         }
 
         Story.Add($"entries {Log[matched]} to {Last}");
-        (LostEnd, Behind, HasGap) = (null, null, false);
+        (LostEnd, AfterGap, HasGap) = (null, null, false);
         return batch;
     }
 
@@ -139,7 +139,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
     private PersistBatch? Install()
     {
         TakeSnapshot(OfLeader(Snapshot.Index + Matched() + dice.Between(1, 3)));
-        (Log, LostEnd, Behind, HasGap, RestsBefore) = ([], null, null, false, Snapshot.Index);
+        (Log, LostEnd, AfterGap, HasGap, RestsBefore) = ([], null, null, false, Snapshot.Index);
         Story.Add("restart");
         return new PersistBatch { TruncateFrom = 1, RestartsBehind = Snapshot.Index };
     }
@@ -168,7 +168,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
 
     private PersistBatch EndRecovery(PersistBatch batch)
     {
-        (IsRecovering, LostEnd, Behind, HasGap, batch.Recovery) = (false, null, null, false, RecoveryReason.None);
+        (IsRecovering, LostEnd, AfterGap, HasGap, batch.Recovery) = (false, null, null, false, RecoveryReason.None);
         Story.Add("recovered");
         return batch;
     }

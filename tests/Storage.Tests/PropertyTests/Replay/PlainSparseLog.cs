@@ -65,13 +65,13 @@ internal sealed class PlainSparseLog
         _isFillOpen = false;
     }
 
-    public void BeginIncarnation(long first) => _current = IsSeen ? (first, first + Sound(first).Length - 1) : (long.MaxValue, 0);
+    public void BeginIncarnation(long first) => _current = IsSeen ? (first, first + Intact(first).Length - 1) : (long.MaxValue, 0);
 
     public void Drop(long before) => Remove(index => index < before);
 
-    public void ForgetBehindGap(long first)
+    public void ForgetAfterGap(long first)
     {
-        long gap = FirstBehindSound(first);
+        long gap = FirstAfterIntact(first);
         _aside.AddRange(Pieces(gap));
         Remove(index => index >= gap);
     }
@@ -90,24 +90,24 @@ internal sealed class PlainSparseLog
         _current = (1, 0);
     }
 
-    public LogPosition[] Sound(long first) => Pieces(0) is [var piece, ..] && piece[0].Index == first ? piece : [];
+    public LogPosition[] Intact(long first) => Pieces(0) is [var piece, ..] && piece[0].Index == first ? piece : [];
 
-    public List<LogPosition[]> BehindSound(long first) => Pieces(FirstBehindSound(first));
+    public List<LogPosition[]> AfterIntact(long first) => Pieces(FirstAfterIntact(first));
 
-    public List<LogPosition[]> PiecesBehind(long first) => [.. _aside, .. BehindSound(first)];
+    public List<LogPosition[]> PiecesAfter(long first) => [.. _aside, .. AfterIntact(first)];
 
     /// <summary>
     /// Returns whether the log does not reach the snapshot's end by itself, has entries from there onward,
     /// and none of those may be from another history.
     /// </summary>
-    public bool GoesOnFrom(LogPosition snapshot, long first)
+    public bool ContinuesFrom(LogPosition snapshot, long first)
     {
-        if (snapshot.Index == 0 || LastIndex < snapshot.Index || Sound(first).Any(entry => entry.Index >= snapshot.Index)) return false;
+        if (snapshot.Index == 0 || LastIndex < snapshot.Index || Intact(first).Any(entry => entry.Index >= snapshot.Index)) return false;
         if (At(snapshot.Index) is { } last) return last == snapshot;
         return At(snapshot.Index + 1) is not { } next || next.Term == snapshot.Term || _table[next.Index].TermBefore == snapshot.Term;
     }
 
-    private long FirstBehindSound(long first) => Sound(first) is [.., var last] ? last.Index + 1 : 0;
+    private long FirstAfterIntact(long first) => Intact(first) is [.., var last] ? last.Index + 1 : 0;
 
     private void CutAt(long from)
     {

@@ -43,7 +43,7 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
         if (!replay.IsCorrupted && !isNoteMissing && !expected.IsAfterCorruption && !isReadAgain) CheckEntries(replay);
 
         // Only a control record shows that a corrupted log depends on a snapshot. The index of its first entry does not.
-        long noted = expected.Believed.Select(part => part.After.RestsBefore).DefaultIfEmpty(1).Max();
+        long noted = expected.Accepted.Select(part => part.After.RestsBefore).DefaultIfEmpty(1).Max();
         if (replay.IsCorrupted && replay.DroppedBefore > noted) Same(replay.DroppedBefore, noted);
     }
 
@@ -59,7 +59,7 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
 
     private void CheckEnd()
     {
-        Same(replay.RecordCount, expected.Believed.Count);
+        Same(replay.RecordCount, expected.Accepted.Count);
         Same(replay.End, LogAddress.Unpack(expected.End));
         Same(replay.Chain, expected.Chain);
         Same(replay.IsTailLost, expected.IsTailLost);
@@ -68,7 +68,7 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
         Same(replay.Incarnation, expected.Incarnation);
         Same(replay.FirstNeeded, expected.FirstNeeded);
         if (replay.End.Offset == LogBytes.SectorBytes) Same(replay.SyncedThrough, replay.End);
-        else Same(replay.SyncedThrough.Packed, expected.Believed.LastOrDefault()?.SyncedThrough ?? 0);
+        else Same(replay.SyncedThrough.Packed, expected.Accepted.LastOrDefault()?.SyncedThrough ?? 0);
         if (!expected.IsTailLost || replay.TornBytes > 0) Same(replay.TornBytes, Math.Clamp(replay.TornBytes, expected.Torn.Min, expected.Torn.Max));
     }
 
@@ -84,7 +84,7 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
         }
 
         // A mark that records an end beyond the current one is written again, because later records would otherwise count as older than the mark.
-        IEnumerable<LostRegion> stale = expected.Believed
+        IEnumerable<LostRegion> stale = expected.Accepted
             .Where(part => part.Kind == RecordKind.Lost && part.Index > expected.End && part.Sequence >= expected.FirstNeeded)
             .Select(part => new LostRegion(LogAddress.Unpack(part.Address), part.Length, part.Previous, part.Chain));
         All(replay.Lost, expected.Lost.Concat(stale));
@@ -111,7 +111,7 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
         foreach (SegmentSummary segment in replay.Segments)
         {
             long highest = 0;
-            foreach (LogPart part in expected.Believed)
+            foreach (LogPart part in expected.Accepted)
             {
                 if (part.Sequence == segment.Sequence && part.HoldsEntry) highest = Math.Max(highest, part.Index);
                 if (part.Sequence > segment.Sequence && part.Kind is RecordKind.Entry or RecordKind.Restart or RecordKind.Truncate)
@@ -144,8 +144,8 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
         Same(found.Extent, new LogExtent(state.Next - state.Entries.Length, state.Next - 1));
 
         // A log that restarts without a snapshot depends on none, and need not report that before its first entry.
-        bool beginsAnew = expected.Believed is [.., { Kind: RecordKind.Truncate, Index: 1, Term: 0 }];
-        if (!beginsAnew) Same(Math.Max(1, found.DroppedBefore), state.RestsBefore);
+        bool startsOver = expected.Accepted is [.., { Kind: RecordKind.Truncate, Index: 1, Term: 0 }];
+        if (!startsOver) Same(Math.Max(1, found.DroppedBefore), state.RestsBefore);
         if (found.Incarnation.Recovery == RecoveryReason.None) Same(found.Pieces.Count, 0);
     }
 }

@@ -46,7 +46,7 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
                 Add(dice.OneOf(next, next, next, next + 1, any));
                 break;
             case < 11:
-                Entry fill = Make("fill", dice.OneOf(any, Math.Max(_first, _lastFill + 1), _first + _plain.Sound(_first).Length));
+                Entry fill = Make("fill", dice.OneOf(any, Math.Max(_first, _lastFill + 1), _first + _plain.Intact(_first).Length));
                 log.Fill(fill);
                 _plain.Fill(fill.Position);
                 _lastFill = fill.Index;
@@ -73,7 +73,7 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
                 Do("drop", _first = any, () => log.Drop(any), () => _plain.Drop(any));
                 break;
             case 21:
-                Do("gap given up", _first, () => log.ForgetBehindGap(_first), () => _plain.ForgetBehindGap(_first));
+                Do("gap given up", _first, () => log.SetAsideAfterGap(_first), () => _plain.ForgetAfterGap(_first));
                 break;
             case 22:
                 Do("keep emptied", 0, log.KeepEmptied, _plain.KeepEmptied);
@@ -117,15 +117,15 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
     private void Ask(int question)
     {
         _story.Add(("question", 0, question));
-        List<LogPosition[]> behind = _plain.BehindSound(_first);
+        List<LogPosition[]> behind = _plain.AfterIntact(_first);
         var snapshot = new LogPosition(dice.Between(1, 4), dice.Between(0, _plain.LastIndex + 1));
         bool isRight = question switch
         {
-            0 => Positions(log.BeforeFirstGap(_first).ToArray()).SequenceEqual(_plain.Sound(_first)),
+            0 => Positions(log.BeforeFirstGap(_first).ToArray()).SequenceEqual(_plain.Intact(_first)),
             1 => log.IsComplete(_first) == (_plain.IsEndKnown && behind.Count == 0),
             2 => Positions(log.AfterLastGap(_first).ToArray()).SequenceEqual(_plain.IsEndKnown && behind.Count > 0 ? behind[^1] : []),
-            3 => AreSame(log.PiecesAfterGap(_first), _plain.PiecesBehind(_first)),
-            _ => log.ContinuesFrom(snapshot, _first) == _plain.GoesOnFrom(snapshot, _first),
+            3 => AreSame(log.PiecesAfterGap(_first), _plain.PiecesAfter(_first)),
+            _ => log.ContinuesFrom(snapshot, _first) == _plain.ContinuesFrom(snapshot, _first),
         };
         if (isRight) return;
         string story = string.Join(", ", _story.Select(step => $"{step.What} {step.Term}:{step.Index}"));

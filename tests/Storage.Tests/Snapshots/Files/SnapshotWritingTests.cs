@@ -89,7 +89,7 @@ public sealed class SnapshotWritingTests : SnapshotDirectory
     public void Startup_removes_an_unfinished_snapshot_and_restores_the_name_of_one_between_two_renames()
     {
         SnapshotId saved = Save(10);
-        Disk.Rename(Name(10), SnapshotName.Again(At(10)));
+        Disk.Rename(Name(10), SnapshotName.Temporary(At(10)));
         Put(SnapshotName.New, [1]);
         Assert.Equal(saved, Files.Open());
         AssertNoneIsBeingWritten(Name(10));

@@ -107,7 +107,7 @@ internal static class Callers
     /// <summary>
     /// Adds the caller's identity to a request to another node, so that it runs as the caller although it is sent with this node's certificate.
     /// </summary>
-    public static void PassOn(HttpContext context, HttpRequestMessage request)
+    public static void ForwardIdentity(HttpContext context, HttpRequestMessage request)
     {
         // A token that is not ASCII cannot be sent, and was not issued by this cluster. It is replaced instead of omitted, so that the request does not fall
         // back to the certificate.

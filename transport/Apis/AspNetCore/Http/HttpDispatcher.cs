@@ -16,7 +16,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
     private readonly string _paths = string.Join(
         ' ', routes.Keys.Where(path => routes[path].Method is not null && !path.StartsWith("/ui/", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
 
-    public ConnectionDrain Farewell { get; } = new();
+    public ConnectionDrain ConnectionDrain { get; } = new();
 
     public HttpCounting Counting { get; } = new(node, routes.Keys);
 
@@ -48,7 +48,7 @@ internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionar
         notes.Begin(context);
         using Activity? span = EngineActivities.HasListeners ? StartSpan(context) : null;
         unread.OnRequest(context);
-        Farewell.OnRequest(context);
+        ConnectionDrain.OnRequest(context);
         try
         {
             await HandleAsync(context).ConfigureAwait(false);

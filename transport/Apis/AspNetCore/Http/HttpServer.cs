@@ -21,24 +21,24 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>The minimum data rate. Kestrel's default lets a client take an hour for a megabyte, and hold memory that others need all that time.</summary>
     private static readonly MinDataRate SlowestClient = new(bytesPerSecond: 32 << 10, gracePeriod: TimeSpan.FromSeconds(10));
 
-    private static readonly TimeSpan FarewellTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ConnectionDrainTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LastResponsesTimeout = TimeSpan.FromSeconds(1);
 
     private readonly KestrelServer _kestrel;
-    private readonly ConnectionDrain _farewell;
-    private readonly CancellationTokenSource _cut = new();
+    private readonly ConnectionDrain _connectionDrain;
+    private readonly CancellationTokenSource _abort = new();
     private Task? _stopping;
 
-    private HttpServer(KestrelServer kestrel, ConnectionDrain farewell) => (_kestrel, _farewell) = (kestrel, farewell);
+    private HttpServer(KestrelServer kestrel, ConnectionDrain connectionDrain) => (_kestrel, _connectionDrain) = (kestrel, connectionDrain);
 
-    private Task Stopping => _stopping ??= _kestrel.StopAsync(_cut.Token);
+    private Task Stopping => _stopping ??= _kestrel.StopAsync(_abort.Token);
 
     /// <inheritdoc cref="ConnectionDrain"/>
     public async Task DrainConnectionsAsync()
     {
-        using CancellationTokenSource enough = new(FarewellTime);
-        await _farewell.DrainAsync(enough.Token).ConfigureAwait(false);
+        using CancellationTokenSource enough = new(ConnectionDrainTimeout);
+        await _connectionDrain.DrainAsync(enough.Token).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -49,10 +49,10 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>Stops the server, and aborts the connections that remain after a short wait.</summary>
     public async ValueTask DisposeAsync()
     {
-        _cut.CancelAfter(LastResponsesTimeout);
+        _abort.CancelAfter(LastResponsesTimeout);
         await Stopping.ConfigureAwait(false);
         _kestrel.Dispose();
-        _cut.Dispose();
+        _abort.Dispose();
     }
 
     /// <summary>Starts a server for the connections that a port has already accepted and counts against its limit.</summary>
@@ -82,7 +82,7 @@ internal sealed class HttpServer : IAsyncDisposable
         try
         {
             await kestrel.StartAsync(dispatcher, CancellationToken.None).ConfigureAwait(false);
-            return new HttpServer(kestrel, dispatcher.Farewell);
+            return new HttpServer(kestrel, dispatcher.ConnectionDrain);
         }
         catch
         {

@@ -28,7 +28,7 @@ internal static class LeaderRelay
         {
             using StringContent body = new(json, Encoding.UTF8, ApiResponse.Json);
             using HttpRequestMessage request = new(HttpMethod.Post, TcpDialer.UrlOf(address, context.Request.Path)) { Content = body };
-            Callers.PassOn(context, request);
+            Callers.ForwardIdentity(context, request);
             using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, context.RequestAborted).ConfigureAwait(false);
             context.Response.StatusCode = (int)response.StatusCode;
             context.Response.ContentType = ApiResponse.Json;

@@ -24,7 +24,7 @@ internal static class LeaderView
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, path));
-            Callers.PassOn(context, request);
+            Callers.ForwardIdentity(context, request);
             using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, timeoutSource.Token).ConfigureAwait(false);
             byte[] body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(timeoutSource.Token).ConfigureAwait(false);
             JsonElement root = JsonElement.Parse(body);

@@ -54,7 +54,7 @@ internal sealed class MachineReport(StateMachineDetails details, ClusterView vie
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, path));
-            Callers.PassOn(context, request);
+            Callers.ForwardIdentity(context, request);
             using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, timeoutSource.Token).ConfigureAwait(false);
             if (response.StatusCode != HttpStatusCode.OK) return null;
             byte[] body = await response.Content.ReadAsByteArrayAsync(timeoutSource.Token).ConfigureAwait(false);

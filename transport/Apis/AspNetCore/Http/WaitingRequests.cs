@@ -11,14 +11,14 @@ namespace DEngine.Server.Http;
 internal sealed class WaitingRequests
 {
     private readonly Lock _gate = new();
-    private readonly Shares<Owner, Place> _shares = new();
+    private readonly Shares<Owner, Slot> _shares = new();
 
     /// <returns>
     /// The slot, which must be disposed before the request ends, or null if <paramref name="countMax"/> requests are open and none can be evicted.
     /// </returns>
     public IDisposable? TryAdd(HttpContext context, Caller caller, AccessGate access, int countMax)
     {
-        (Place place, Owner owner) = (new(this, context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>()), access.OwnerOf(caller));
+        (Slot place, Owner owner) = (new(this, context.Features.GetRequiredFeature<IHttpRequestLifetimeFeature>()), access.OwnerOf(caller));
         lock (_gate)
         {
             if (_shares.Count >= countMax && !TryEvictFor(caller, access)) return null;
@@ -43,7 +43,7 @@ internal sealed class WaitingRequests
         }
     }
 
-    private sealed class Place(WaitingRequests requests, IHttpRequestLifetimeFeature request) : IDisposable
+    private sealed class Slot(WaitingRequests requests, IHttpRequestLifetimeFeature request) : IDisposable
     {
         public void Abort() => request.Abort();
 

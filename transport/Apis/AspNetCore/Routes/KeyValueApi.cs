@@ -117,7 +117,7 @@ internal sealed class KeyValueApi(NodeHandle node, HttpRequestLimits limits, Rea
     }
 
     /// <summary>Returns the part of a range that follows <paramref name="after"/>, the last key of the previous page.</summary>
-    private static KeyRange Behind(KeyRange keys, byte[] after, RangeOptions options)
+    private static KeyRange RangeAfter(KeyRange keys, byte[] after, RangeOptions options)
     {
         if (options.OrderBy != RangeOrder.Key)
             throw Invalid("after can be used only when the scan is ordered by key; for any other order, increase limit or filter by revision");
@@ -136,7 +136,7 @@ internal sealed class KeyValueApi(NodeHandle node, HttpRequestLimits limits, Rea
     {
         byte[] after = query.Find("after") ?? [];
         KeyRange keys = query.FindKeys() ?? KeyRange.All;
-        KeyRange rest = after.Length == 0 ? keys : Behind(keys, after, options);
+        KeyRange rest = after.Length == 0 ? keys : RangeAfter(keys, after, options);
 
         // A range read counts the bytes of a page differently, so a plain scan uses ScanAsync to keep the page boundaries that it has always had.
         bool isScan = query.Names.All(static name => name is "prefix" or "limit" or "after" or "consistency" or "encoding");

@@ -22,7 +22,7 @@ internal sealed class LoginApi(NodeHandle node, HttpRequestLimits limits)
     /// <summary>Parses the credentials. The error message quotes nothing from the body, because it is logged.</summary>
     private static (string User, string Password) Parse(ReadOnlySequence<byte> json)
     {
-        ApiError mistake = ApiError.InvalidRequest("""expected {"user":"NAME","password":"PASSWORD"}""");
+        ApiError error = ApiError.InvalidRequest("""expected {"user":"NAME","password":"PASSWORD"}""");
         try
         {
             using JsonDocument body = JsonDocument.Parse(json);
@@ -30,9 +30,9 @@ internal sealed class LoginApi(NodeHandle node, HttpRequestLimits limits)
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
         {
-            throw new ApiException(mistake);
+            throw new ApiException(error);
         }
 
-        string TextOf(JsonElement body, string name) => body.GetProperty(name).GetString() ?? throw new ApiException(mistake);
+        string TextOf(JsonElement body, string name) => body.GetProperty(name).GetString() ?? throw new ApiException(error);
     }
 }

@@ -73,7 +73,7 @@ internal static class Routes
         routes.ForRoot("/machines/adopt", AdminRoute(machines.AdoptAsync));
         routes.ForUsers(ServiceApi.MessageRoute, Post(services.CallAsync));
         routes.ForUsers(ServiceApi.EventsRoute, Get(services.ReadEventsAsync));
-        routes.ForAnyone("/lock", Later("the HTTP API does not support locks; use 'dengine lock', or a /txn that puts a key with a lease if it is absent"));
+        routes.ForAnyone("/lock", NotImplemented("the HTTP API does not support locks; use 'dengine lock', or a /txn that puts a key with a lease if it is absent"));
         AddPage(routes, node, limits);
         return new(routes.Routes);
     }
@@ -131,7 +131,7 @@ internal static class Routes
     private static HttpRoute Post(Func<HttpContext, Task> handler) => new(HttpMethods.Post, handler);
 
     /// <summary>Creates a route for a feature that is not implemented yet. It responds to every HTTP method with the reason.</summary>
-    private static HttpRoute Later(string reason) => new(null, _ => throw new ApiException(ApiError.NotImplemented(reason)));
+    private static HttpRoute NotImplemented(string reason) => new(null, _ => throw new ApiException(ApiError.NotImplemented(reason)));
 
     /// <summary>
     /// Creates the route of an admin request. A request that the engine rejects is well-formed but conflicts with the cluster's state, so it is reported as a

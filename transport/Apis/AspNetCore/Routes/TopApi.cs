@@ -63,7 +63,7 @@ internal sealed class TopApi(NodeHandle node)
         try
         {
             using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, $"{Path}?own=true&data={withData}"));
-            Callers.PassOn(context, request);
+            Callers.ForwardIdentity(context, request);
             using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, timeoutSource.Token).ConfigureAwait(false);
             if (!response.IsSuccessStatusCode) return (member, null, ProblemOf(response.StatusCode));
             byte[] body = await response.Content.ReadAsByteArrayAsync(timeoutSource.Token).ConfigureAwait(false);

@@ -100,7 +100,7 @@ internal sealed class JsonGateway
             Add(method, async context =>
             {
                 TRequest request = await ReadAsync<TRequest>(context, method).ConfigureAwait(false);
-                using IDisposable? place = TakePlace(context, method);
+                using IDisposable? place = TakeSlot(context, method);
                 TResponse response = await handler!(request, new GatewayCallContext(context, method, context.RequestAborted)).ConfigureAwait(false);
                 await GatewayResponses.WriteAsync(context, (IMessage)response).ConfigureAwait(false);
             });
@@ -139,7 +139,7 @@ internal sealed class JsonGateway
             using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
             try
             {
-                using IDisposable? place = TakePlace(context, method);
+                using IDisposable? place = TakeSlot(context, method);
                 await run(new GatewayCallContext(context, method, ending.Token)).ConfigureAwait(false);
             }
             catch (Exception error) when (!context.RequestAborted.IsCancellationRequested)
@@ -154,7 +154,7 @@ internal sealed class JsonGateway
         /// Reserves a slot for a call that waits. An unauthenticated connection takes none of the users' slots, because it is closed as soon as another
         /// connection needs its connection slot.
         /// </summary>
-        private IDisposable? TakePlace(HttpContext context, IMethod method)
+        private IDisposable? TakeSlot(HttpContext context, IMethod method)
         {
             if (!GatewayPaths.Waits(method) || node.Handle.Parts is not { } parts) return null;
 

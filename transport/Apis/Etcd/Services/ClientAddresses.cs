@@ -20,7 +20,7 @@ internal sealed class ClientAddresses
     private readonly Lock _gate = new();
 
     /// <summary>The latest query to each member. Callers share it, so a flood of member list requests does not cause a flood of queries.</summary>
-    private Dictionary<(uint Id, string Address), Question> _questions = [];
+    private Dictionary<(uint Id, string Address), MemberQuery> _queries = [];
 
     /// <summary>
     /// Returns HOST:PORT for each member that serves clients, by member ID. For a member that does not respond, it returns the address that the member last
@@ -32,7 +32,7 @@ internal sealed class ClientAddresses
         Dictionary<uint, string> found = serving.ToDictionary(
             member => member.Id, member => (member.Id == view.NodeId ? view.Options.Cluster.AdvertiseAddress : null) ?? member.Address);
         if (context.Request.Headers.ContainsKey(AskedByNodeHeader)) return found;
-        foreach (((uint id, _), Question question) in Ask(view, serving.Where(member => member.Id != view.NodeId)))
+        foreach (((uint id, _), MemberQuery question) in Ask(view, serving.Where(member => member.Id != view.NodeId)))
             found[id] = question.WasSilent ? question.Known : await question.Response.ConfigureAwait(false) ?? question.Known;
         return found;
     }
@@ -68,15 +68,15 @@ internal sealed class ClientAddresses
         static bool Is(JsonElement text, ulong number) => text.ValueEquals(number.ToString(CultureInfo.InvariantCulture));
     }
 
-    private Dictionary<(uint Id, string Address), Question> Ask(ClusterView view, IEnumerable<EngineMember> others)
+    private Dictionary<(uint Id, string Address), MemberQuery> Ask(ClusterView view, IEnumerable<EngineMember> others)
     {
         lock (_gate)
         {
-            return _questions = others.ToDictionary(member => (member.Id, member.Address), member => _questions.GetValueOrDefault((member.Id, member.Address)) switch
+            return _queries = others.ToDictionary(member => (member.Id, member.Address), member => _queries.GetValueOrDefault((member.Id, member.Address)) switch
             {
                 { Response.IsCompleted: false } underWay => underWay,
-                { Response.IsCompletedSuccessfully: true } last => new Question(AskAsync(view, member), last.Response.Result ?? last.Known, WasSilent: last.Response.Result is null),
-                _ => new Question(AskAsync(view, member), member.Address, WasSilent: false),
+                { Response.IsCompletedSuccessfully: true } last => new MemberQuery(AskAsync(view, member), last.Response.Result ?? last.Known, WasSilent: last.Response.Result is null),
+                _ => new MemberQuery(AskAsync(view, member), member.Address, WasSilent: false),
             });
         }
     }
@@ -84,5 +84,5 @@ internal sealed class ClientAddresses
     /// <param name="Response">The member's response.</param>
     /// <param name="Known">The address to use if there is no response.</param>
     /// <param name="WasSilent">Whether the member did not respond to the previous query, in which case no caller waits for this one.</param>
-    private sealed record Question(Task<string?> Response, string Known, bool WasSilent);
+    private sealed record MemberQuery(Task<string?> Response, string Known, bool WasSilent);
 }

@@ -9,7 +9,7 @@ namespace DEngine.Etcd.Services;
 /// </summary>
 internal sealed class HealthService(EtcdNode node) : Health.HealthBase
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
     private ServingStatus Current =>
         node.Handle.Parts is { View.HasStopped: false } && !node.Stopping.IsCancellationRequested ? ServingStatus.Serving : ServingStatus.NotServing;
@@ -20,7 +20,7 @@ internal sealed class HealthService(EtcdNode node) : Health.HealthBase
 
     public override async Task Watch(HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context)
     {
-        for (ServingStatus reported = ServingStatus.Unknown; ; await Task.Delay(LookInterval, context.CancellationToken).ConfigureAwait(false))
+        for (ServingStatus reported = ServingStatus.Unknown; ; await Task.Delay(CheckInterval, context.CancellationToken).ConfigureAwait(false))
         {
             bool isLast = node.Stopping.IsCancellationRequested;
             ServingStatus status = request.Service.Length == 0 ? Current : ServingStatus.ServiceUnknown;

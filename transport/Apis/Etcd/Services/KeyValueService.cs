@@ -148,9 +148,9 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         {
             result = await call.Store.CommitAsync(transaction, consistency, scope, context.CancellationToken).ConfigureAwait(false);
         }
-        catch (InvalidRequestException) when (call.Store.Rules.Validate(transaction) is { } mistake)
+        catch (InvalidRequestException) when (call.Store.Rules.Validate(transaction) is { } requestError)
         {
-            throw EtcdErrors.Of(mistake);
+            throw EtcdErrors.Of(requestError);
         }
         catch (InvalidRequestException rejection) when (rejection.Code == ErrorCodes.TooLarge && request.CalculateSize() <= call.Store.Rules.TransactionBytesMax)
         {

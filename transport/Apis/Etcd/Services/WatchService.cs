@@ -11,7 +11,7 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
     public override async Task Watch(IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
         if (node.Handle.Parts is { View.Leader: null } parts && EtcdNode.RequiresLeader(context.GetHttpContext()))
-            await OutlastElectionAsync(parts.Readiness, parts.View.LeaderlessWatchTimeout, context.CancellationToken).ConfigureAwait(false);
+            await WaitForElectionAsync(parts.Readiness, parts.View.LeaderlessWatchTimeout, context.CancellationToken).ConfigureAwait(false);
         EtcdCall call = node.Enter(context, mayWatch: true);
         try
         {
@@ -32,7 +32,7 @@ internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
     /// Waits for an election to finish, which gives a new stream the same time as an open one. When a leader stops, its streams reach the other nodes during
     /// the election, and "no leader" would make their clients abandon the watches. Kubernetes would then list all objects of a kind again.
     /// </summary>
-    private async Task OutlastElectionAsync(NodeReadiness readiness, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task WaitForElectionAsync(NodeReadiness readiness, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, node.Stopping);
         waiting.CancelAfter(timeout);

@@ -77,7 +77,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.IsFirstKeepAlive = http.Request.Path.Value == KeepAlivePath && context.Connection.TryBeginFirstKeepAlive();
         excess = Math.Max(excess, ChargeHeap(context));
         if (context.IsUnauthenticatedCall && !context.Connection.TryBeginUnauthenticated(context.Weight, CallsMax)) return Task.CompletedTask;
-        if (method is not null && context.Connection.IsOnTrial && Callers.IsOverConnectionLimit(http, node.Handle.Parts?.Authentication)) return RejectAsync(context, TooManyRequests);
+        if (method is not null && context.Connection.IsProvisional && Callers.IsOverConnectionLimit(http, node.Handle.Parts?.Authentication)) return RejectAsync(context, TooManyRequests);
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
             return IsGrpc(http) ? RejectAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoCapacity);
         if (method is null) return ServeOtherAsync(context);

@@ -76,7 +76,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
 
         public ConnectionUse? Use => _authentication?.Use;
 
-        public bool IsOnTrial => _authentication?.IsProvisional == true;
+        public bool IsProvisional => _authentication?.IsProvisional == true;
 
         /// <summary>
         /// Counts an unauthenticated call, whatever the result. Returns false if the limit is exceeded, in which case the connection is closed.

@@ -29,7 +29,7 @@ internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpCo
             bool isHeld = budget.TryHold(ref _held, bytes);
             if (_held > 0)
             {
-                if (_timer is null) (_rejectionsSeen, _timer) = (budget.Rejections, new Timer(_ => ResetIfOthersLack(), null, HoldCheckInterval, HoldCheckInterval));
+                if (_timer is null) (_rejectionsSeen, _timer) = (budget.Rejections, new Timer(_ => ResetIfBudgetExhausted(), null, HoldCheckInterval, HoldCheckInterval));
                 return isHeld;
             }
 
@@ -53,7 +53,7 @@ internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpCo
     /// Resets the call if the budget has rejected a reservation since the call began to hold memory. It holds the lock, because the context serves another call
     /// as soon as this one has released its memory.
     /// </summary>
-    private void ResetIfOthersLack()
+    private void ResetIfBudgetExhausted()
     {
         lock (_gate)
         {

@@ -14,7 +14,7 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
     private const int BatchKeysMax = StoreLimits.OperationsMax - 1;
 
     /// <summary>The maximum size of a batch, which is half of what every node accepts. A larger change is sent by itself.</summary>
-    private const int BatchBytesMax = StoreLimits.TransactionBytesLeast / 2;
+    private const int BatchBytesMax = StoreLimits.TransactionBytesFloor / 2;
 
     private const int AttemptsMax = 4;
 

@@ -63,8 +63,8 @@ internal sealed partial class ClientSettingsReader(IConfiguration configuration)
 
         // Replacing the endpoints keeps the credentials, so it must also keep the encryption that protects them.
         if (_settings.Exists(setting => IsReplaced(setting) && StillAsksForTls(setting))) read.Set(nameof(DEngineClientOptions.UseTls), "true", place);
-        if (!read.TryFinish(place, out DEngineClientOptions? options, out IReadOnlyList<string> mistakes))
-            throw new OptionsValidationException(Options.DefaultName, typeof(DEngineClientOptions), mistakes);
+        if (!read.TryFinish(place, out DEngineClientOptions? options, out IReadOnlyList<string> errors))
+            throw new OptionsValidationException(Options.DefaultName, typeof(DEngineClientOptions), errors);
         LogSources(log, string.Join(", ", options.Endpoints));
         if (options is { UseTls: false, CertificateAuthorityPath: null, CertificatePath: null } && _overridden.Find(StillAsksForTls) is { } secure)
             LogLostTls(log, secure.Path, _layers.NameOf(secure.Layer));

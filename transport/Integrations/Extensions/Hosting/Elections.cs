@@ -45,11 +45,11 @@ internal sealed partial class Elections(IServiceProvider root)
             catch (Exception error) when (error is DEngineException || stoppingToken.IsCancellationRequested)
             {
                 if (stoppingToken.IsCancellationRequested) return;
-                bool mayPass = TransientErrors.IsTransientForIdempotentWrite(error) || error is KeyLockLostException;
+                bool isTransient = TransientErrors.IsTransientForIdempotentWrite(error) || error is KeyLockLostException;
                 string reason = error is KeyLockLostException ? "its candidacy in the election expired" : error.Message;
-                if (error.GetType() != last?.GetType()) LogNotCampaigning(service.Log, mayPass ? LogLevel.Warning : LogLevel.Error, service.Type.Name, election, reason);
+                if (error.GetType() != last?.GetType()) LogNotCampaigning(service.Log, isTransient ? LogLevel.Warning : LogLevel.Error, service.Type.Name, election, reason);
                 last = error;
-                await Task.Delay(mayPass ? LeaderRuns.PauseAfterFailure : PauseAfterRejection, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(isTransient ? LeaderRuns.PauseAfterFailure : PauseAfterRejection, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

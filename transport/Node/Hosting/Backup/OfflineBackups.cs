@@ -37,11 +37,11 @@ internal static partial class OfflineBackups
 
     /// <summary>Writes everything in a stopped node's directory as a backup. For the parameters, see <see cref="StoppedDirectory.Read"/>.</summary>
     /// <returns>The reason why acknowledged entries may be missing, or an empty string if none are.</returns>
-    public static string Save(string directory, Action<ReadOnlyMemory<byte>> receive, string? beside = null, EngineServices? services = null, Salvage? salvage = null)
+    public static string Save(string directory, Action<ReadOnlyMemory<byte>> receive, string? siblingPath = null, EngineServices? services = null, Salvage? salvage = null)
     {
         return salvage is null ? Read() : salvage.Run(Read);
 
-        string Read() => StoppedDirectory.Read(directory, beside ?? OfflineDirectory.PlaceForCopyOf(directory), receive, services, salvage: salvage);
+        string Read() => StoppedDirectory.Read(directory, siblingPath ?? OfflineDirectory.PlaceForCopyOf(directory), receive, services, salvage: salvage);
     }
 
     /// <inheritdoc cref="SnapshotContent.Read"/>

@@ -10,19 +10,19 @@ internal sealed class ScratchFolder : IDisposable
 {
     private const string Suffix = ".dengine-scratch";
 
-    /// <param name="beside">The path to which a suffix is appended to form the folder's path.</param>
-    public ScratchFolder(string beside)
+    /// <param name="siblingPath">The path to which a suffix is appended to form the folder's path.</param>
+    public ScratchFolder(string siblingPath)
     {
-        Delete(beside);
-        Path = beside + Suffix;
+        Delete(siblingPath);
+        Path = siblingPath + Suffix;
         RealDisk.MakeDirectory(Path);
     }
 
     public string Path { get; }
 
-    public static void Delete(string beside)
+    public static void Delete(string siblingPath)
     {
-        if (Directory.Exists(beside + Suffix)) Directory.Delete(beside + Suffix, recursive: true);
+        if (Directory.Exists(siblingPath + Suffix)) Directory.Delete(siblingPath + Suffix, recursive: true);
     }
 
     public void Dispose() => Cleanup.Try(() => Directory.Delete(Path, recursive: true));

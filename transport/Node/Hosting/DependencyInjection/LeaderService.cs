@@ -17,7 +17,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
     /// The maximum pause between leadership transfers. If the service hangs on every node, each node eventually transfers leadership at most once per this
     /// interval.
     /// </summary>
-    private static readonly TimeSpan GiveAwayPauseMax = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan TransferPauseMax = TimeSpan.FromMinutes(1);
 
     private readonly MonotonicClock _clock = new();
 
@@ -42,7 +42,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
         while (tenures.View.IsLeader && !IsOver(stoppingToken))
         {
             if (tenures.Services.IsClosed) await tenures.StepDownAsync(stoppingToken).ConfigureAwait(false);
-            else if (await LeadAsync(stoppingToken).ConfigureAwait(false) is { } hung) await OutlastAsync(hung, stoppingToken).ConfigureAwait(false);
+            else if (await LeadAsync(stoppingToken).ConfigureAwait(false) is { } hung) await WaitForHungRunAsync(hung, stoppingToken).ConfigureAwait(false);
             await Task.Delay(Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -105,7 +105,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
     /// Waits for a hung run of the service to end. A second instance must not start while it is still running, so until then this node transfers leadership,
     /// with backoff, whenever the service should be running here.
     /// </summary>
-    private async Task OutlastAsync(Task hung, CancellationToken stoppingToken)
+    private async Task WaitForHungRunAsync(Task hung, CancellationToken stoppingToken)
     {
         TimeSpan pause = LeaderRuns.PauseAfterFailure;
         TimeSpan nextAt = TimeSpan.Zero;
@@ -116,7 +116,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
                 LeaderServiceLog.GivesAway(tenures.Context.Log, tenures.Context.NodeId, name);
                 await tenures.StepDownAsync(stoppingToken).ConfigureAwait(false);
                 nextAt = _clock.Now + pause;
-                pause = pause * 2 < GiveAwayPauseMax ? pause * 2 : GiveAwayPauseMax;
+                pause = pause * 2 < TransferPauseMax ? pause * 2 : TransferPauseMax;
             }
 
             await Task.Delay(Pause, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

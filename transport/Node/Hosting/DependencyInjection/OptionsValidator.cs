@@ -10,6 +10,6 @@ internal sealed class OptionsValidator : IValidateOptions<DEngineOptions>
     public ValidateOptionsResult Validate(string? name, DEngineOptions options)
     {
         ConfigurationResult result = ConfigurationLoader.Check(options);
-        return result.Mistakes.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(result.Mistakes.Select(mistake => mistake.ToString()));
+        return result.Mistakes.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(result.Mistakes.Select(error => error.ToString()));
     }
 }

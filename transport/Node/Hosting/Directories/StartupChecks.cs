@@ -16,7 +16,7 @@ internal static class StartupChecks
 {
     /// <summary>Checks the parent and sibling directories. Call it before the data directory is created.</summary>
     /// <exception cref="UnusableDirectoryException">The data is next to the data directory instead of in it.</exception>
-    public static void CheckSurroundings(string directory)
+    public static void CheckNearbyDirectories(string directory)
     {
         if (ForeignData.FindInterruptedRecovery(directory) is { } half) throw new UnusableDirectoryException(half);
         if (Path.Exists(directory)) return;

@@ -27,7 +27,7 @@ internal static class StoppedDirectory
     /// Reads the newest snapshot and the whole log after it. The last entries may not have been committed, because no other node is left to confirm that.
     /// </summary>
     /// <param name="directory">The node's data directory: db_root_dir followed by the node ID.</param>
-    /// <param name="beside">
+    /// <param name="siblingPath">
     /// A path next to which the copy is made, in a <see cref="ScratchFolder"/>. The copy needs up to three times the size of the directory, or four times if it
     /// has to be migrated.
     /// </param>
@@ -45,14 +45,14 @@ internal static class StoppedDirectory
     /// The directory has no data, a node is running on it, it cannot be read, or there is not enough space for the copy.
     /// </exception>
     public static string Read(
-        string directory, string beside, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null, string? rootPassword = null, bool isLocked = false,
+        string directory, string siblingPath, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null, string? rootPassword = null, bool isLocked = false,
         Salvage? salvage = null)
     {
         using IDisposable? locked = isLocked || !Directory.Exists(directory) ? null : DirectoryLock.TakeToRead(directory);
         PasswordHash? password = rootPassword is null ? null : StoreAuth.Hash(rootPassword, PasswordHash.DefaultIterations);
         try
         {
-            return OnCopy(directory, beside, salvage, copy =>
+            return OnCopy(directory, siblingPath, salvage, copy =>
             {
                 using var pages = new DirectoryPages(copy);
                 return Write(copy, pages.Store, pages, earlierFailure: null);
@@ -68,7 +68,7 @@ internal static class StoppedDirectory
         {
             try
             {
-                return OnCopy(directory, beside, salvage, copy =>
+                return OnCopy(directory, siblingPath, salvage, copy =>
                 {
                     using var values = new ScratchValues(copy);
                     return Write(copy, new KeyValueStore(KeyValueStore.PieceBytes, NodeFill.Default, values), pages: null, lost);
@@ -145,10 +145,10 @@ internal static class StoppedDirectory
             ?? $"{directory} is not a node's data directory. A data directory's path is db_root_dir followed by the node ID, such as db/1");
     }
 
-    private static string OnCopy(string directory, string beside, Salvage? salvage, Func<RealDisk, string> read)
+    private static string OnCopy(string directory, string siblingPath, Salvage? salvage, Func<RealDisk, string> read)
     {
         string[] names = FilesIn(directory);
-        using var scratch = new ScratchFolder(beside);
+        using var scratch = new ScratchFolder(siblingPath);
         using RealDisk copy = new(scratch.Path);
         if (salvage is null)
         {

@@ -38,9 +38,9 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         {
             return service.ExecuteAsync(_context, Requests.Put(key.Span, value.Span), Revision, cancellationToken);
         }
-        catch (DEngineException mistake)
+        catch (DEngineException error)
         {
-            return Reject<long>(StoreMethods.Embedded.Put, key, mistake);
+            return Reject<long>(StoreMethods.Embedded.Put, key, error);
         }
     }
 
@@ -50,9 +50,9 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         {
             return service.ExecuteAsync(_context, Requests.Delete(key.Span), Conditional, cancellationToken);
         }
-        catch (DEngineException mistake)
+        catch (DEngineException error)
         {
-            return Reject<ConditionalResult>(StoreMethods.Embedded.Delete, key, mistake);
+            return Reject<ConditionalResult>(StoreMethods.Embedded.Delete, key, error);
         }
     }
 
@@ -63,9 +63,9 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
         {
             return service.ExecuteAsync(_context, Requests.CompareAndSwap(key.Span, expected, value.Span), Conditional, cancellationToken);
         }
-        catch (DEngineException mistake)
+        catch (DEngineException error)
         {
-            return Reject<ConditionalResult>(StoreMethods.Embedded.Swap, key, mistake);
+            return Reject<ConditionalResult>(StoreMethods.Embedded.Swap, key, error);
         }
     }
 
@@ -109,9 +109,9 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
             var scan = new StoreQuery.Scan(prefix, after.GetValueOrDefault(), limit, KeyValueRequests.ScanBytesMax);
             return service.QueryAsync(_context, StoreRequest.Of(scan), consistency, static read => PageOf(read.Response!.Pages[0]), cancellationToken);
         }
-        catch (DEngineException mistake)
+        catch (DEngineException error)
         {
-            return Reject<ScanPage>(StoreMethods.Embedded.Scan, prefix, mistake);
+            return Reject<ScanPage>(StoreMethods.Embedded.Scan, prefix, error);
         }
     }
 
@@ -132,10 +132,10 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
 
     private static ScanPage PageOf(RangeResult page) => new(page.Entries, page.Revision, page.More);
 
-    private ValueTask<T> Reject<T>(RequestMethod method, ReadOnlyMemory<byte> key, DEngineException mistake)
+    private ValueTask<T> Reject<T>(RequestMethod method, ReadOnlyMemory<byte> key, DEngineException error)
     {
-        service.Count(_context, method, mistake, service.Now, key);
-        return ValueTask.FromException<T>(mistake);
+        service.Count(_context, method, error, service.Now, key);
+        return ValueTask.FromException<T>(error);
     }
 
     private ValueTask<KeyValueEntry?> QueryKeyAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency, CancellationToken cancellationToken)
@@ -145,9 +145,9 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
             Requests.CheckKey(key.Span);
             return service.QueryAsync(_context, StoreRequest.Get(key), consistency, static read => read.Entry, cancellationToken);
         }
-        catch (DEngineException mistake)
+        catch (DEngineException error)
         {
-            return Reject<KeyValueEntry?>(StoreMethods.Embedded.Get, key, mistake);
+            return Reject<KeyValueEntry?>(StoreMethods.Embedded.Get, key, error);
         }
     }
 }

@@ -36,10 +36,10 @@ internal static class EnginePorts
                 _ when TcpSockets.IsUnresolved(error) => "a name that cannot be resolved (if the DNS server was not up yet, restart the node)",
                 _ => error.Message,
             };
-            ConfigurationMistake mistake = monitoringPort is { } port && !IsMissing(error)
+            ConfigurationMistake configurationError = monitoringPort is { } port && !IsMissing(error)
                 ? new("start", null, "monitoring.prometheus_port", $"{port}, {found}", "a port that this process can listen on")
                 : new("start", null, "cluster.listen_address", $"\"{text}\", {found}", "an address and port that this process can listen on");
-            throw new ConfigurationException([mistake], error);
+            throw new ConfigurationException([configurationError], error);
         }
     }
 

@@ -120,7 +120,7 @@ internal static class EngineSettings
             {
                 LogBytesMax = logBytes,
                 LogBytesInTransferMax = budget.LogBytesInTransfer,
-                LogBytesLeast = budget.HasPages ? Math.Min((logBytes + 1) / 2, CheckpointLogBytes) : null,
+                LogBytesFloor = budget.HasPages ? Math.Min((logBytes + 1) / 2, CheckpointLogBytes) : null,
             },
             Store = node.Store with { YieldsToBudget = !options.Store.HasKeepBytes },
         };

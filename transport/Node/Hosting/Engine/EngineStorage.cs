@@ -134,7 +134,7 @@ internal sealed class EngineStorage : IDisposable
             NodeRecovery found = NodeRecovery.Read(reader, storage.Log, storage.Snapshots, IsOnlyVoter(options.Cluster));
             services.Progress?.Report(StartStage.InstallsState, 0, 0);
             storage.Recovery = storage.Incarnation.IsRepaired ? found with { Storage = found.Storage with { Repairs = found.Storage.Repairs + 1 } } : found;
-            if (services.OwnsProcess && storage._pages is not null) ReturnGarbage();
+            if (services.OwnsProcess && storage._pages is not null) CollectGarbage();
             return storage;
         }
         catch (Exception error)
@@ -195,7 +195,7 @@ internal sealed class EngineStorage : IDisposable
     /// Runs a full garbage collection, because building a large index leaves more garbage than the size of the index. This is the only time when a pause
     /// affects no one, since the node has no peers or callers yet.
     /// </summary>
-    private static void ReturnGarbage()
+    private static void CollectGarbage()
     {
         const long HeapBytesMin = 32 << 20;
         if (GC.GetTotalMemory(forceFullCollection: false) > HeapBytesMin) GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
@@ -282,7 +282,7 @@ internal sealed class EngineStorage : IDisposable
 
     private static EngineStorage OnDisk(DEngineOptions options, string directory, EngineServices services, HostedMachines machines)
     {
-        StartupChecks.CheckSurroundings(directory);
+        StartupChecks.CheckNearbyDirectories(directory);
         var disk = new RealDisk(directory);
         try
         {
@@ -345,18 +345,18 @@ internal sealed class EngineStorage : IDisposable
     private static void ThrowUnlessFitForOwnLog(DEngineOptions options)
     {
         const string reason = "with EngineServices.LogStorage";
-        List<ConfigurationMistake> mistakes = [];
+        List<ConfigurationMistake> errors = [];
         if (options.Storage.Log != LogStorageKind.Wal)
-            mistakes.Add(new("start", null, FieldPaths.StorageLog, $"\"{options.Storage.Log}\"", $"the default {reason}"));
+            errors.Add(new("start", null, FieldPaths.StorageLog, $"\"{options.Storage.Log}\"", $"the default {reason}"));
         if (options.Persistence.Strategy != PersistenceStrategy.DiskFirst)
-            mistakes.Add(new("start", null, FieldPaths.Strategy, $"\"{options.Persistence.Strategy}\"", $"\"DiskFirst\" {reason}"));
-        if (mistakes.Count > 0) throw new ConfigurationException(mistakes);
+            errors.Add(new("start", null, FieldPaths.Strategy, $"\"{options.Persistence.Strategy}\"", $"\"DiskFirst\" {reason}"));
+        if (errors.Count > 0) throw new ConfigurationException(errors);
     }
 
     private static void ThrowUnlessFitForDurable(DEngineOptions options, EngineServices services, NamedStateMachine durable)
     {
         const string checkpoints = "only the checkpoints of a paged store can reference its files";
-        List<ConfigurationMistake> mistakes = [];
+        List<ConfigurationMistake> errors = [];
         if (options.Persistence.Strategy != PersistenceStrategy.DiskFirst)
             Add(FieldPaths.Strategy, $"\"{options.Persistence.Strategy}\"", "\"DiskFirst\"", "a power loss could leave commands in its files but in no log");
         if (options.Storage.StateMachine != StateMachineKind.Paged)
@@ -370,10 +370,10 @@ internal sealed class EngineStorage : IDisposable
                 "checkpoints would otherwise always copy its state");
         }
 
-        if (mistakes.Count > 0) throw new ConfigurationException(mistakes);
+        if (errors.Count > 0) throw new ConfigurationException(errors);
 
         void Add(string field, string found, string allowed, string reason) =>
-            mistakes.Add(new("start", null, field, found, $"{allowed} with the durable state machine \"{durable.Name}\", because {reason}"));
+            errors.Add(new("start", null, field, found, $"{allowed} with the durable state machine \"{durable.Name}\", because {reason}"));
     }
 
     private static IStateMachine? MakeStore(DEngineOptions options, MemoryPlan memory, PageFiles pages)

@@ -38,7 +38,7 @@ internal sealed class NodeCondition(
     /// <summary>This node's <c>replace_empty_after_secs</c>. The leader's value is the one that applies, but it is usually the same.</summary>
     public int ReplaceEmptyAfterSeconds { get; init; }
 
-    private string ToReplace =>
+    private string ReplacementAdvice =>
         $"stop the node, run `dengine reset` with its configuration, start it, and run `dengine replace {node}`. If no leader can be elected, do not reset "
         + "anything, and see docs/operating/recovery.md";
 
@@ -46,7 +46,7 @@ internal sealed class NodeCondition(
     /// The reason why all requests except eventual reads are rejected immediately, or null if requests are accepted. Waiting on this node would not help, and
     /// another node may be able to serve them.
     /// </summary>
-    public string? WhyRejected => Advised(WhatIsWrong(Health) ?? OfWitness);
+    public string? WhyRejected => Advised(DescribeProblem(Health) ?? WitnessProblem);
 
     /// <summary>
     /// The reason why requests would be rejected or kept waiting, as far as this node can tell by itself. If it is null, the leader has to be asked.
@@ -55,14 +55,14 @@ internal sealed class NodeCondition(
     {
         { Advice: Advice.AwaitLeader } => Recovering,
         { Advice: Advice.FreeDiskSpace } when Pressure == DiskPressure.Full => DiskFull,
-        var health => WhatIsWrong(health) ?? (leader() is { } known ? OfWayTo(known) ?? WhyStalled() ?? OfRepair : NoLeader),
+        var health => DescribeProblem(health) ?? (leader() is { } known ? DescribeLeaderConnection(known) ?? WhyStalled() ?? RepairProblem : NoLeader),
     });
 
     /// <summary>
     /// The reason why a request has timed out while waiting. A node that is catching up may still respond in time, so its catch-up stage explains a failure,
     /// but never causes one.
     /// </summary>
-    public string? WhyWaiting => WhyNotReady ?? Advised(OfLag is { } lag && counters.Members.Replacing.Value == node ? $"{Replacing} {lag}" : OfLag);
+    public string? WhyWaiting => WhyNotReady ?? Advised(LagProblem is { } lag && counters.Members.Replacing.Value == node ? $"{Replacing} {lag}" : LagProblem);
 
     /// <summary>Whether this node has connections to a majority of the voters. They stay open while a peer's event loop is blocked.</summary>
     public bool ReachesMajority => counters.Members.IsQuorum(Reaches);
@@ -80,7 +80,7 @@ internal sealed class NodeCondition(
     public string? WhyBehind => Pressure != DiskPressure.NoSpaceForState && !metrics.IsStorageFull ? null
         : "This node's disk has no space for the data that the leader sends. Free up space on the volume of its data directory; no restart is needed. "
             + "If the leader's log says that it lacks disk space to prepare a snapshot, free up space there first, because a reset does not help until then. "
-            + $"Otherwise, if this node's volume can hold one copy of the data, you can also {ToReplace}.";
+            + $"Otherwise, if this node's volume can hold one copy of the data, you can also {ReplacementAdvice}.";
 
     /// <summary>The message that explains why there is no data loss to accept on this node.</summary>
     public string WhyNoLossToAccept => Advise(DescribeDirectoryStatus(counters.Standing) is { } standing
@@ -127,34 +127,34 @@ internal sealed class NodeCondition(
     };
 
     /// <summary>Describes the problem that keeps the node from serving until an operator acts, or returns null if there is none.</summary>
-    private string? WhatIsWrong(NodeHealth health) => health.Advice switch
+    private string? DescribeProblem(NodeHealth health) => health.Advice switch
     {
         Advice.StartAllNodes => DescribeDigestMismatch(counters[NodeNumber.DoubtIndex]),
         Advice.FreeDiskSpace when health.Standing != DirectoryStanding.Member => health.LacksSpaceForState ? NoSpaceForState : DescribeDirectoryStatus(health.Standing),
         Advice.Replace or Advice.ResetAndReplace or Advice.Join => DescribeDirectoryStatus(health.Standing),
         Advice.RestoreMajority => MajorityLost,
-        Advice.None or Advice.AwaitLeader or Advice.FreeDiskSpace => OfLostValue,
+        Advice.None or Advice.AwaitLeader or Advice.FreeDiskSpace => LostValueProblem,
         _ => throw new InvariantViolationException($"unknown advice {health.Advice}"),
     };
 
     /// <summary>Describes how far this node has caught up with its leader, and whether an operator has to act. Null if no catch-up is in progress.</summary>
-    private string? OfLag => counters.Lag.Stage switch
+    private string? LagProblem => counters.Lag.Stage switch
     {
         LagStage.None or LagStage.FillsGap => null,
-        LagStage.RejectsState => StageText.OfLag(LagStage.RejectsState, counters),
+        LagStage.RejectsState => StageText.DescribeLag(LagStage.RejectsState, counters),
         LagStage.AwaitsLeader when WhyBehind is null =>
-            $"{StageText.OfLag(LagStage.AwaitsLeader, counters)} If this persists, see the leader's log. {NeedsNoOperator}",
-        var stage => $"{StageText.OfLag(stage, counters)} {(counters.Leader.Value == node ? null : WhyBehind) ?? NeedsNoOperator}",
+            $"{StageText.DescribeLag(LagStage.AwaitsLeader, counters)} If this persists, see the leader's log. {NeedsNoOperator}",
+        var stage => $"{StageText.DescribeLag(stage, counters)} {(counters.Leader.Value == node ? null : WhyBehind) ?? NeedsNoOperator}",
     };
 
-    private string? OfRepair => ValueWaitNow() != ValueWait.ForRepair ? null
-        : counters.Lag.Stage != LagStage.AppliesEntries && OfLag is { } transfer ? $"{LacksValue} {transfer}"
+    private string? RepairProblem => ValueWaitNow() != ValueWait.ForRepair ? null
+        : counters.Lag.Stage != LagStage.AppliesEntries && LagProblem is { } transfer ? $"{LacksValue} {transfer}"
         : $"{LacksValue} The node keeps retrying, and requests the value from the other members. If the problem persists, check the disk, and see "
             + "docs/operating/recovery.md.";
 
-    private string? OfLostValue => ValueWaitNow() != ValueWait.ForOperator ? null : $"{LacksValue} {PageAdvice.ForWaitingLoneNode}";
+    private string? LostValueProblem => ValueWaitNow() != ValueWait.ForOperator ? null : $"{LacksValue} {PageAdvice.ForWaitingLoneNode}";
 
-    private string? OfWitness => counters[NodeNumber.Witness] == 0 ? null : "This node is a witness: it votes, and has no data. Ask another node.";
+    private string? WitnessProblem => counters[NodeNumber.Witness] == 0 ? null : "This node is a witness: it votes, and has no data. Ask another node.";
 
     private string Recovering =>
         "This node has lost entries that it acknowledged ("
@@ -162,10 +162,10 @@ internal sealed class NodeCondition(
             ? "its log or a snapshot was corrupted or lost"
             : "they had not been flushed to disk when the power or the disk failed")
         + "), "
-        + (leader() is null ? $"and is waiting for a leader to bring it up to date.{Filling}{Missing}"
-            : $"and the leader is bringing it up to date. {OfLag ?? WhyBehind}".TrimEnd());
+        + (leader() is null ? $"and is waiting for a leader to bring it up to date.{GapRepairNote}{Missing}"
+            : $"and the leader is bringing it up to date. {LagProblem ?? WhyBehind}".TrimEnd());
 
-    private string Filling => counters.Lag.Stage == LagStage.FillsGap ? $" {StageText.OfLag(LagStage.FillsGap, counters)}" : "";
+    private string GapRepairNote => counters.Lag.Stage == LagStage.FillsGap ? $" {StageText.DescribeLag(LagStage.FillsGap, counters)}" : "";
 
     private string Missing => leader() is null && missing() is { } silent
         ? $" No leader can be elected without node {silent}, which has not responded for a long time. Start it or, if it is permanently lost, see "
@@ -173,7 +173,7 @@ internal sealed class NodeCondition(
         : "";
 
     private string NoLeader => rejection() is { } rejected ? $"No leader is known. {rejected}"
-        : (OfForming ?? OfMajority) is { } few ? $"No leader is known. {few}"
+        : (BootstrapProblem ?? MajorityProblem) is { } few ? $"No leader is known. {few}"
         : "No leader is known: an election is in progress, fewer than a majority of the voters are up, or too many voters report that they have lost data.";
 
     private string MajorityLost =>
@@ -192,32 +192,32 @@ internal sealed class NodeCondition(
         "This node's disk is full, and the space reserved for deletions is used up. Free up space on the volume of its data directory; no restart is needed. "
         + "If the volume shows free space, check its inodes (df -i) and quotas. A node that starts from a full copy of a backup needs twice the backup's size.";
 
-    private string? OfMajority
+    private string? MajorityProblem
     {
         get
         {
             Membership members = counters.Members;
             if (members.IsQuorum(Reaches)) return null;
-            return $"This node has no connection to {Nodes(Away(members))}: fewer than a majority of the voters are reachable. Writes need {members.Majority} of "
+            return $"This node has no connection to {Nodes(UnreachableVoters(members))}: fewer than a majority of the voters are reachable. Writes need {members.Majority} of "
                 + $"{members.Voters.Length} voters.";
         }
     }
 
-    private string? OfForming => counters.Members is { History.IsNone: true } members && members.IsVoter(new NodeId(node)) && Away(members) is [_, ..] away
-        ? $"The first startup of a cluster requires every voter, but this node has no connection to {Nodes(away)}. "
-            + $"Start {(away.Length == 1 ? "that node" : "those nodes")}, or correct initial_cluster."
+    private string? BootstrapProblem => counters.Members is { History.IsNone: true } members && members.IsVoter(new NodeId(node)) && UnreachableVoters(members) is [_, ..] unreachable
+        ? $"The first startup of a cluster requires every voter, but this node has no connection to {Nodes(unreachable)}. "
+            + $"Start {(unreachable.Length == 1 ? "that node" : "those nodes")}, or correct initial_cluster."
         : null;
 
     private static string Nodes(uint[] ids) => ids.Length > 1 ? $"nodes {string.Join(", ", ids[..^1])} and {ids[^1]}" : $"node {string.Join(", ", ids)}";
 
-    private uint[] Away(Membership members) => [.. members.Voters.ToArray().Where(voter => !Reaches(voter)).Select(voter => voter.Value)];
+    private uint[] UnreachableVoters(Membership members) => [.. members.Voters.ToArray().Where(voter => !Reaches(voter)).Select(voter => voter.Value)];
 
     private string? Advised(string? text) => text is null ? null : Advise(text);
 
     private bool Reaches(NodeId other) => other.Value == node || isConnected(other);
 
-    private string? OfWayTo(LeaderInfo known) =>
-        known.NodeId == node ? OfMajority : Reaches(new NodeId(known.NodeId)) ? null : OfMajority ?? $"This node has no connection to its leader, node {known.NodeId}.";
+    private string? DescribeLeaderConnection(LeaderInfo known) =>
+        known.NodeId == node ? MajorityProblem : Reaches(new NodeId(known.NodeId)) ? null : MajorityProblem ?? $"This node has no connection to its leader, node {known.NodeId}.";
 
     private static string DescribeDigestMismatch(long index) =>
         $"This node's state at entry {index} differs from another node's, and no majority has decided yet which is correct. The node serves no requests until "
@@ -228,7 +228,7 @@ internal sealed class NodeCondition(
         DirectoryStanding.Member => null,
 
         // The node learns that it is a member only from the snapshot or the entry that it is about to receive.
-        DirectoryStanding.Replaced or DirectoryStanding.Removed when OfLag is { } lag =>
+        DirectoryStanding.Replaced or DirectoryStanding.Removed when LagProblem is { } lag =>
             $"The leader is adding node {node} as a member with its current data directory. Use another node in the meantime. {lag}",
         DirectoryStanding.Replaced when ReplaceEmptyAfterSeconds > 0 && counters.Members.History.IsNone =>
             $"The data directory of node {node} is empty, and is not the one that the cluster knows. The leader replaces the member automatically after "
@@ -242,15 +242,15 @@ internal sealed class NodeCondition(
             + "and start them with empty data directories",
         DirectoryStanding.OlderImage =>
             $"Node {node} is running on an older image of its data directory, or another process is running on a copy of it: the cluster has seen a later "
-            + $"startup of this directory. Stop the copy, and put the newest directory back. If that is lost, {ToReplace}",
+            + $"startup of this directory. Stop the copy, and put the newest directory back. If that is lost, {ReplacementAdvice}",
         DirectoryStanding.Abandoned =>
-            $"Node {node} has entries that the cluster discarded when a data loss was accepted. Keep a copy of its data directory, then {ToReplace}",
+            $"Node {node} has entries that the cluster discarded when a data loss was accepted. Keep a copy of its data directory, then {ReplacementAdvice}",
         DirectoryStanding.Removed =>
             $"Node {node} is not a member: it was removed, or it never joined. Use another node, or add this one with "
             + $"`dengine join {node} --address HOST:PORT`.",
         DirectoryStanding.OtherCluster =>
             $"Node {node} has formed a cluster of its own, but nodes that list it as a peer belong to a different cluster. If this node has the correct data, "
-            + $"reset those nodes. Otherwise, keep a copy of its data directory, list those nodes in its initial_cluster, {ToReplace}",
+            + $"reset those nodes. Otherwise, keep a copy of its data directory, list those nodes in its initial_cluster, {ReplacementAdvice}",
         _ => throw new InvariantViolationException($"unknown standing {standing}"),
     };
 }

@@ -16,7 +16,7 @@ namespace DEngine.Engine;
 /// </summary>
 internal sealed partial class NodeTls
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromDays(1);
     private static readonly TimeSpan WarningLeadMax = TimeSpan.FromDays(30);
     private static readonly TimeSpan CriticalLeadMax = TimeSpan.FromDays(3);
@@ -59,16 +59,16 @@ internal sealed partial class NodeTls
     /// <summary>Describes a certificate with less than three days and less than a tenth of its lifetime left. Null if there is none.</summary>
     public string? ImminentExpiry => (
         from watched in Watched()
-        let left = LeftOf(watched.Certificate)
+        let left = RemainingLifetimeOf(watched.Certificate)
         where left < CriticalLeadMax && left <= LifetimeOf(watched.Certificate) / 10
         let verb = left > TimeSpan.Zero ? "expires" : "expired"
         select $"The {OwnerOf(watched.Whose)}'s TLS certificate {verb} on {CertificateChecks.Show(watched.Certificate.NotAfter)}.").FirstOrDefault();
 
     public void Start(Meter meter, Task stopped, Action<Exception> onFatal)
     {
-        _certificates.AddObjection(ObjectTo);
+        _certificates.AddReloadValidator(ValidateReload);
         Report();
-        _ = meter.CreateObservableGauge("dengine_tls_expiry_seconds", () => Observe(LeftOf), "s",
+        _ = meter.CreateObservableGauge("dengine_tls_expiry_seconds", () => Observe(RemainingLifetimeOf), "s",
             "Time until the certificate of the node, or of its certificate authority (CA), expires");
         _ = meter.CreateObservableGauge("dengine_tls_lifetime_seconds", () => Observe(LifetimeOf), "s",
             "Total validity period of the certificate of the node, or of its certificate authority (CA)");
@@ -77,7 +77,7 @@ internal sealed partial class NodeTls
 
     private async Task WatchAsync(Task stopped)
     {
-        while (await Task.WhenAny(stopped, Task.Delay(LookInterval)).ConfigureAwait(false) != stopped)
+        while (await Task.WhenAny(stopped, Task.Delay(CheckInterval)).ConfigureAwait(false) != stopped)
         {
             // Report a problem only after seeing it twice, because a certificate and its key are not replaced at the same instant.
             string? trouble = _certificates.Refresh();
@@ -91,14 +91,14 @@ internal sealed partial class NodeTls
             Report();
         }
 
-        _certificates.RemoveObjection(ObjectTo);
+        _certificates.RemoveReloadValidator(ValidateReload);
     }
 
     /// <summary>
     /// Returns why a new certificate must not replace the current one, or null if it may. Nodes often share their files, so a renewal that other nodes reject
     /// would disconnect all of them at the same time.
     /// </summary>
-    private string? ObjectTo(CertificateSet present, CertificateSet next) => FaultsOf(next).FindAddedTo(FaultsOf(present)) is { } fault
+    private string? ValidateReload(CertificateSet present, CertificateSet next) => FaultsOf(next).FindAddedTo(FaultsOf(present)) is { } fault
         ? $"the certificate {(next.CertificateFile is { } file ? $"in {file}" : "given in code")} {fault}"
         : null;
 
@@ -118,7 +118,7 @@ internal sealed partial class NodeTls
         }
 
         if (DateTime.UtcNow < _warnsAt) return;
-        foreach ((string whose, X509Certificate2 certificate) in Watched().Where(watched => EndsSoon(watched.Certificate)))
+        foreach ((string whose, X509Certificate2 certificate) in Watched().Where(watched => ExpiresSoon(watched.Certificate)))
         {
             _warnsAt = DateTime.UtcNow + WarningInterval;
             LogExpires(_log, _node, OwnerOf(whose), CertificateChecks.Show(certificate.NotAfter));
@@ -129,15 +129,15 @@ internal sealed partial class NodeTls
     /// Returns whether a certificate is close enough to expiry for a warning. The threshold depends on its lifetime, because a one-day certificate is renewed
     /// when a third of its lifetime is left, and must not cause a warning before that.
     /// </summary>
-    private static bool EndsSoon(X509Certificate2 certificate) =>
-        LeftOf(certificate) is var left && left < WarningLeadMax && left < LifetimeOf(certificate) / 5;
+    private static bool ExpiresSoon(X509Certificate2 certificate) =>
+        RemainingLifetimeOf(certificate) is var left && left < WarningLeadMax && left < LifetimeOf(certificate) / 5;
 
     /// <summary>Turns the value of the metrics' label into the term that messages use.</summary>
     private static string OwnerOf(string label) => label == "authority" ? "CA" : label;
 
     private static TimeSpan LifetimeOf(X509Certificate2 certificate) => certificate.NotAfter.ToUniversalTime() - certificate.NotBefore.ToUniversalTime();
 
-    private static TimeSpan LeftOf(X509Certificate2 certificate) => certificate.NotAfter.ToUniversalTime() - DateTime.UtcNow;
+    private static TimeSpan RemainingLifetimeOf(X509Certificate2 certificate) => certificate.NotAfter.ToUniversalTime() - DateTime.UtcNow;
 
     private IEnumerable<(string Whose, X509Certificate2 Certificate)> Watched()
     {

@@ -23,11 +23,11 @@ internal sealed class DataSurvey(IStore store)
     private const int KeysWalkedMax = 250_000, PrefixesMax = 10, OwnersMax = 50, KeysBetweenPrunings = 4096;
 
     /// <summary>A survey's result is cached for this many times the duration of the survey, within the limits below.</summary>
-    private const int RestPerWork = 50;
+    private const int CacheTimeFactor = 50;
 
     private const double ShareKept = 0.002;
 
-    private static readonly TimeSpan RestMin = TimeSpan.FromSeconds(1), RestMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CacheTimeMin = TimeSpan.FromSeconds(1), CacheTimeMax = TimeSpan.FromSeconds(30);
 
     private readonly Lock _gate = new();
     private Task<DataSizes>? _last;
@@ -80,7 +80,7 @@ internal sealed class DataSurvey(IStore store)
         }
         finally
         {
-            double restMs = Math.Clamp(RestPerWork * Stopwatch.GetElapsedTime(start).TotalMilliseconds, RestMin.TotalMilliseconds, RestMax.TotalMilliseconds);
+            double restMs = Math.Clamp(CacheTimeFactor * Stopwatch.GetElapsedTime(start).TotalMilliseconds, CacheTimeMin.TotalMilliseconds, CacheTimeMax.TotalMilliseconds);
             lock (_gate) _validUntilMs = Environment.TickCount64 + (long)restMs;
         }
     }

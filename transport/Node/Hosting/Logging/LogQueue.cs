@@ -82,7 +82,7 @@ internal sealed partial class LogQueue
         {
             // A process that has run out of file descriptors cannot start a thread, and the message may be about exactly that. Write it on the caller's thread.
             _writer = null;
-            for (; _lines.TryDequeue(out Action? write); _written++) Forgive(write);
+            for (; _lines.TryDequeue(out Action? write); _written++) RunIgnoringErrors(write);
         }
     }
 
@@ -90,8 +90,8 @@ internal sealed partial class LogQueue
     {
         while (Take(out int dropped) is { } write)
         {
-            if (dropped > 0) Forgive(() => Dropped(_log, dropped));
-            Forgive(write);
+            if (dropped > 0) RunIgnoringErrors(() => Dropped(_log, dropped));
+            RunIgnoringErrors(write);
             lock (_gate)
             {
                 _written++;
@@ -111,7 +111,7 @@ internal sealed partial class LogQueue
         }
     }
 
-    private static void Forgive(Action write)
+    private static void RunIgnoringErrors(Action write)
     {
         try
         {

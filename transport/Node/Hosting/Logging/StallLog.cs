@@ -14,7 +14,7 @@ namespace DEngine.Engine;
 /// <param name="machines">The names of the application's state machines.</param>
 internal sealed partial class StallLog(ILogger log, uint node, ICollection<string> machines)
 {
-    private const string KeepItShort = "Keep that call shorter than the heartbeat interval, and move slow work out of the state machine";
+    private const string SlowCallAdvice = "Keep that call shorter than the heartbeat interval, and move slow work out of the state machine";
 
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<(StallCause, string?, string?)> _lines = new(TimeSpan.FromSeconds(10));
@@ -37,7 +37,7 @@ internal sealed partial class StallLog(ILogger log, uint node, ICollection<strin
 
     private string CauseOf(in LoopStall stall) => stall.Cause switch
     {
-        StallCause.StateMachine or StallCause.StateMachineHangs => $"{CallOf(stall)}. {KeepItShort}",
+        StallCause.StateMachine or StallCause.StateMachineHangs => $"{CallOf(stall)}. {SlowCallAdvice}",
         StallCause.GarbageCollection => "a garbage collection pause. Give the process more memory, or increase the election timeout",
         StallCause.NotScheduled =>
             "the operating system, which did not schedule its thread. Check for a CPU limit, swapping, or a suspended process or machine",

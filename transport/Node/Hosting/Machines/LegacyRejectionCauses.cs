@@ -37,7 +37,7 @@ internal sealed class LegacyRejectionCauses(StoreService service, LoopCalls loop
             (OperationOutcome.NoLeader, { Cause: RejectionCause.Halted })
                 or (OperationOutcome.StorageFull, { Status: CommandStatus.StorageFull })
                 or (OperationOutcome.Overloaded, { Status: CommandStatus.Overloaded }) => obstacle.ToException(),
-            (OperationOutcome.StorageFull, _) => OfPassedBound(machine),
+            (OperationOutcome.StorageFull, _) => ErrorForEventLimit(machine),
             _ => null,
         };
     }
@@ -46,7 +46,7 @@ internal sealed class LegacyRejectionCauses(StoreService service, LoopCalls loop
     /// Returns an error that names the limit on stored events as a possible cause, or null if that is not plausible. A handler may free space at any moment, so
     /// the limit may no longer be reached when this node checks. The message says that the cause is not certain.
     /// </summary>
-    private StorageFullException? OfPassedBound(HostedMachine machine) =>
+    private StorageFullException? ErrorForEventLimit(HostedMachine machine) =>
         service.Loop.Counters[NodeNumber.DiskPressure] == (long)DiskPressure.None
         && machine.Service?.Published.Events is { Handlers.IsEmpty: false, Dropped.Number: > 0 } events
             ? new($"Nothing was written: \"{machine.Name}\" ran out of space, and DEngine 0.4 does not report which limit was reached. "

@@ -12,14 +12,14 @@ namespace DEngine.StateMachines;
 /// </summary>
 internal sealed partial class RunningCalls(ILogger log, uint node)
 {
-    private static readonly TimeSpan LongCall = TimeSpan.FromSeconds(5), LookInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongCall = TimeSpan.FromSeconds(5), CheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>How long cancelled work may take to end, and to release its files.</summary>
     private static readonly TimeSpan CancellationTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock _gate = new();
     private readonly List<Running> _running = [];
-    private bool _isLookDue;
+    private bool _isCheckDue;
 
     /// <summary>
     /// Describes the call that the event loop is running. The function returns null if there is no such call, and is itself null until the event loop exists.
@@ -31,7 +31,7 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
     {
         get
         {
-            lock (_gate) return OnLoop?.Invoke() ?? _running.Find(static running => running.Time >= LookInterval)?.Name;
+            lock (_gate) return OnLoop?.Invoke() ?? _running.Find(static running => running.Time >= CheckInterval)?.Name;
         }
     }
 
@@ -46,7 +46,7 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
         lock (_gate)
         {
             _running.Add(running);
-            LookLater();
+            ScheduleCheck();
         }
 
         return running;
@@ -68,22 +68,22 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
         throw new OperationCanceledException(text, cancellationToken);
     }
 
-    private void LookLater()
+    private void ScheduleCheck()
     {
-        if (_isLookDue) return;
-        _isLookDue = true;
-        TimerThread.Shared.Once(LookInterval, static calls => ((RunningCalls)calls!).Look(), this);
+        if (_isCheckDue) return;
+        _isCheckDue = true;
+        TimerThread.Shared.Once(CheckInterval, static calls => ((RunningCalls)calls!).Check(), this);
     }
 
-    private void Look()
+    private void Check()
     {
         Running[] late;
         lock (_gate)
         {
             late = [.. _running.Where(static running => !running.IsLogged && running.Time >= LongCall)];
             foreach (Running running in late) running.IsLogged = true;
-            _isLookDue = false;
-            if (_running.Exists(static running => !running.IsLogged)) LookLater();
+            _isCheckDue = false;
+            if (_running.Exists(static running => !running.IsLogged)) ScheduleCheck();
         }
 
         foreach (Running running in late) Hangs(log, node, running.Name, (long)running.Time.TotalMilliseconds);

@@ -270,7 +270,7 @@ internal sealed class ServiceGateway(
         if (rejected.Outcome == OperationOutcome.Malformed)
         {
             ServiceErrors.CheckLength(call.Message, call.Json.Length, node.Options.Limits.MaxValueBytes);
-            if ((machine.Service!.RejectionOfName(call) ?? machine.Service.RejectionOfJson(call)) is { } mistake) throw mistake.ToException();
+            if ((machine.Service!.RejectionOfName(call) ?? machine.Service.RejectionOfJson(call)) is { } error) throw error.ToException();
         }
 
         DEngineException? cause = await released

@@ -40,17 +40,17 @@ public sealed record LossAcceptance
 
     internal static string WhyNotEmptied(uint node) =>
         $"Accepting the loss would delete every key, so nothing was changed: corruption has left node {node} with no data, and it knows of no node that has "
-        + $"more. {BetterWays} To continue with an empty store anyway, add `--empty-store` to the command "
+        + $"more. {AlternativesAdvice} To continue with an empty store anyway, add `--empty-store` to the command "
         + "(over HTTP, \"empty_store\": true; in an application, AcceptEmptyStoreAsync).";
 
-    private static string BetterWays =>
+    private static string AlternativesAdvice =>
         "The node's log output lists the corrupted or missing files: put intact copies back, and restart the node. "
         + $"Or stop the node, {Core.Recovery.NodeRecovery.RestoreAdvice} A salvage saves the keys in intact pages, but no entries after a gap in the log.";
 
     private string Preview => $"Nothing was changed. If you accept the loss, the cluster would continue with the log of node {LongestNodeId}, "
         + $"which ends at entry {LongestIndex}. {Cost}"
         + (ReadableIndex > LongestIndex ? $" The disk of node {NodeId} has entries up to {ReadableIndex} that would be discarded." : "")
-        + (EmptiesStore || ReadableIndex > LongestIndex ? $" {BetterWays}" : "");
+        + (EmptiesStore || ReadableIndex > LongestIndex ? $" {AlternativesAdvice}" : "");
 
     private string Cost => EmptiesStore ? "Data loss: every key is lost." : $"Data loss: any write after revision {LongestIndex} is lost.";
 

@@ -26,7 +26,7 @@ internal static class OwnedLeases
     /// <returns>The number of revoked leases, and the ID at which the next request should begin, or null if none is needed.</returns>
     public static async Task<(int Revoked, long? NextId)> RevokePieceAsync(NodeStore store, Caller caller, string? owner, long fromId, CancellationToken cancellationToken)
     {
-        if (owner is not null && AccessFields.ValidateName("user", owner) is { } mistake) throw new InvalidRequestException(mistake);
+        if (owner is not null && AccessFields.ValidateName("user", owner) is { } error) throw new InvalidRequestException(error);
         _ = await store.Service.ConfirmAsync(ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
 
         // Switch threads, because the scan may cover a million leases, and the current thread delivers the responses of other callers.

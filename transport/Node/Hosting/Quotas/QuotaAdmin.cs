@@ -39,7 +39,7 @@ internal static class QuotaAdmin
     /// </summary>
     private static async Task CheckAsync(NodeStore store, Quota change, CancellationToken cancellationToken)
     {
-        if (change.ValidationError is { } mistake) throw new InvalidRequestException(mistake);
+        if (change.ValidationError is { } error) throw new InvalidRequestException(error);
         _ = await store.Service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         if (store.Service.Loop.Counters.Members.Level < FeatureLevel.Fifth) throw Rejection.QuotasNeedUpgrade.ToException();
     }

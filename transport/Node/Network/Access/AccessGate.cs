@@ -109,7 +109,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     public async Task<Administrator> DemandRootAsync(Caller caller, string operation, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken)
     {
         var by = new Administrator(caller, operation, isAuthorizedAgainByLeader, await CatchUpAsync(cancellationToken).ConfigureAwait(false));
-        AccessState? accessState = await DecidingAsync(by.HasCaughtUp, isAuthorizedAgainByLeader, cancellationToken).ConfigureAwait(false);
+        AccessState? accessState = await GetAuthoritativeStateAsync(by.HasCaughtUp, isAuthorizedAgainByLeader, cancellationToken).ConfigureAwait(false);
         if (RejectionOf(by, accessState) is { } rejection) throw rejection;
         if (accessState!.IsEnabled) audit.OnAdministration(caller.Origin, caller.UserIn(accessState)?.Name, operation);
         return by;
@@ -187,7 +187,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     private static UnauthenticatedException WrongPassword(string password) => new("Authentication failed: the user name or password is incorrect."
         + (PasswordText.IsMisread(password) ? $" The password {PasswordText.Misread}: save the file or variable that it comes from as UTF-8." : ""));
 
-    private static NotReadyException Lags() => new(
+    private static NotReadyException NotCaughtUpError() => new(
         "This node has not caught up with the leader, so it cannot authenticate requests. Nothing was done. Use another node. "
         + "To save this node's data, stop it and run `dengine snapshot save FILE --data-dir DIR`.");
 
@@ -196,7 +196,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
 
     private DEngineException? RejectionOf(Administrator by, AccessState? accessState)
     {
-        if (accessState is null) return Lags();
+        if (accessState is null) return NotCaughtUpError();
         StoreRequest request = StoreRequest.OfRoot(by.Operation);
         bool isPresumed = RootAccount.IsPresumed(accessState);
 
@@ -233,7 +233,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         }
     }
 
-    private async Task<AccessState?> DecidingAsync(bool hasCaughtUp, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken)
+    private async Task<AccessState?> GetAuthoritativeStateAsync(bool hasCaughtUp, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken)
     {
         if (hasCaughtUp && State is { IsEnabled: true } current) return current;
         try
@@ -249,7 +249,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     private async Task<(Account User, AccessState State)> VerifyAsync(string name, string password, string origin, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken)
     {
         bool hasCaughtUp = await ConfirmAsync(cancellationToken).ConfigureAwait(false);
-        AccessState state = await DecidingAsync(hasCaughtUp, isAuthorizedAgainByLeader, cancellationToken).ConfigureAwait(false) ?? throw Lags();
+        AccessState state = await GetAuthoritativeStateAsync(hasCaughtUp, isAuthorizedAgainByLeader, cancellationToken).ConfigureAwait(false) ?? throw NotCaughtUpError();
 
         // This needs no confirmation, because it rejects nobody: clients continue without credentials, and log in when a node asks for them.
         if (!state.IsEnabled) throw NotEnabled();

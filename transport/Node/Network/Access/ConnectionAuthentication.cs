@@ -9,13 +9,13 @@ namespace DEngine.Network.Access;
 /// Tracks which credentials a client's connection has presented, and therefore who owns it. That decides only how much of the node's capacity the connection
 /// may use. Each request is still authorized for its own caller. Thread-safe.
 /// </summary>
-internal sealed class ConnectionAuthentication(Socket socket, string origin, AccessGate access, PortConnectionSlots places, DeletedUsers deletedUsers)
+internal sealed class ConnectionAuthentication(Socket socket, string origin, AccessGate access, PortConnectionSlots slots, DeletedUsers deletedUsers)
 {
     /// <summary>Maps each socket to its state, because the HTTP server is given nothing but the socket.</summary>
-    private static readonly ConditionalWeakTable<Socket, ConnectionAuthentication> OfSocket = [];
+    private static readonly ConditionalWeakTable<Socket, ConnectionAuthentication> BySocket = [];
 
-    private volatile bool _isProven;
-    private volatile bool _isOnTrial;
+    private volatile bool _isAuthenticated;
+    private volatile bool _isProvisional;
     private volatile bool _isRejected;
     private volatile string? _user;
     private int _pendingLogins;
@@ -30,10 +30,10 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
     public Owner Owner => !_isShared && _user is { } user && access.IsEnabled ? new(user, null) : new(null, origin);
 
     /// <summary>Whether authentication is enabled, and the connection has presented no valid credentials.</summary>
-    public bool IsUnauthenticated => !_isProven && access.IsEnabled;
+    public bool IsUnauthenticated => !_isAuthenticated && access.IsEnabled;
 
     /// <summary>Whether the connection is served provisionally in a spare slot until it identifies its user, because all client slots were in use.</summary>
-    public bool IsProvisional => _isOnTrial;
+    public bool IsProvisional => _isProvisional;
 
     /// <summary>
     /// Whether the connection has identified its user, but no other connection could be evicted for it. The front end then reports that, and closes it.
@@ -44,22 +44,22 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
     public bool IsLoggingIn => Volatile.Read(ref _pendingLogins) > 0;
 
     /// <summary>Returns the state of a socket, or null if the connection came in on another port.</summary>
-    public static ConnectionAuthentication? Of(Socket socket) => OfSocket.TryGetValue(socket, out ConnectionAuthentication? authentication) ? authentication : null;
+    public static ConnectionAuthentication? Of(Socket socket) => BySocket.TryGetValue(socket, out ConnectionAuthentication? authentication) ? authentication : null;
 
     /// <summary>Registers this state for a connection that the node's port has accepted.</summary>
-    public void Begin() => OfSocket.AddOrUpdate(socket, this);
+    public void Begin() => BySocket.AddOrUpdate(socket, this);
 
     /// <summary>Marks the connection as authenticated, for example because it has presented a verified certificate, or belongs to a node.</summary>
-    public void MarkAuthenticated() => _isProven = true;
+    public void MarkAuthenticated() => _isAuthenticated = true;
 
     /// <summary>
     /// Tries to keep a connection in a spare slot that has turned out to be a client's. If authentication is off, its owner is already known, so it needs a
     /// client slot immediately. Returns false if the connection is rejected.
     /// </summary>
-    public bool TryStay() => (_isOnTrial = access.IsEnabled) || places.TryAdmit(socket);
+    public bool TryKeepConnection() => (_isProvisional = access.IsEnabled) || slots.TryAdmit(socket);
 
-    /// <summary>Whether <see cref="TryStay"/> is likely to succeed.</summary>
-    public bool MayStay() => access.IsEnabled || places.HasLargerOwner(socket);
+    /// <summary>Whether <see cref="TryKeepConnection"/> is likely to succeed.</summary>
+    public bool MayKeepConnection() => access.IsEnabled || slots.HasLargerOwner(socket);
 
     /// <summary>
     /// Returns whether authentication is enabled, and this caller is not authenticated. A proxy's connection carries such callers in addition to users.
@@ -83,22 +83,22 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
     /// <param name="mayLogIn">Whether a password may follow. If so, the connection stays provisional even if this caller gets no slot.</param>
     public void OnRequest(Caller caller, bool mayLogIn = false)
     {
-        if (!_isOnTrial && (_isShared || caller.ClaimedName == _user)) return;
+        if (!_isProvisional && (_isShared || caller.ClaimedName == _user)) return;
         AccessState accessState = access.State;
         if (Owner.Of(caller, accessState).User is not { } user) return;
         if (Interlocked.Exchange(ref _user, user) is { } before && before != user) _isShared = true;
         MarkAuthenticated();
         deletedUsers.Start();
-        if (!_isOnTrial) return;
-        bool hasPlace = TryFindPlace(caller, accessState);
-        (_isRejected, _isOnTrial) = (!hasPlace && !mayLogIn, !hasPlace);
+        if (!_isProvisional) return;
+        bool hasPlace = TryFindSlot(caller, accessState);
+        (_isRejected, _isProvisional) = (!hasPlace && !mayLogIn, !hasPlace);
     }
 
-    private bool TryFindPlace(Caller caller, AccessState accessState)
+    private bool TryFindSlot(Caller caller, AccessState accessState)
     {
-        if (places.TryAdmit(socket)) return true;
+        if (slots.TryAdmit(socket)) return true;
         if (!caller.IsAdministratorIn(accessState)) return false;
-        places.OnAdministrator(socket);
+        slots.OnAdministrator(socket);
         return true;
     }
 }

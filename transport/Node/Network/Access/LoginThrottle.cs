@@ -10,7 +10,7 @@ internal sealed class LoginThrottle
 
     private const int CountsMax = 10_000;
 
-    private static readonly TimeSpan Forgiveness = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FailureDecayInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The time at which all failures of each key will have expired.</summary>
     private readonly Dictionary<(string Origin, string? User), TimeSpan> _clearAt = [];
@@ -21,8 +21,8 @@ internal sealed class LoginThrottle
     /// times.
     /// </remarks>
     public TimeSpan WaitOf(string origin, string user, TimeSpan now, int moreOfUser = 0, int moreOfAddress = 0) => TimeSpan.FromTicks(Math.Max(
-        (ClearAt((origin, user), now) - now - ((FailuresOfUserMax - 1 - moreOfUser) * Forgiveness)).Ticks,
-        (ClearAt((origin, null), now) - now - ((FailuresOfAddressMax - 1 - moreOfAddress) * Forgiveness)).Ticks));
+        (ClearAt((origin, user), now) - now - ((FailuresOfUserMax - 1 - moreOfUser) * FailureDecayInterval)).Ticks,
+        (ClearAt((origin, null), now) - now - ((FailuresOfAddressMax - 1 - moreOfAddress) * FailureDecayInterval)).Ticks));
 
     public void OnFailure(string origin, string user, TimeSpan now)
     {
@@ -34,7 +34,7 @@ internal sealed class LoginThrottle
         Count((origin, user));
         Count((origin, null));
 
-        void Count((string, string?) key) => _clearAt[key] = ClearAt(key, now) + Forgiveness;
+        void Count((string, string?) key) => _clearAt[key] = ClearAt(key, now) + FailureDecayInterval;
     }
 
     private TimeSpan ClearAt((string, string?) key, TimeSpan now) => TimeSpan.FromTicks(Math.Max(now.Ticks, _clearAt.GetValueOrDefault(key).Ticks));

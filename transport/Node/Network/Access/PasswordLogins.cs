@@ -17,7 +17,7 @@ internal sealed class PasswordAuthenticator(NodeLoop loop)
     private const int WaitingMax = 1024, RejectedMax = 4096;
 
     /// <summary>The hash that is checked for an unknown user, so that this takes as long as a wrong password.</summary>
-    private static readonly PasswordHash OfNoUser = new(PasswordHash.DefaultIterations, new byte[PasswordHash.SaltBytes], new byte[PasswordHash.HashBytes]);
+    private static readonly PasswordHash UnknownUserHash = new(PasswordHash.DefaultIterations, new byte[PasswordHash.SaltBytes], new byte[PasswordHash.HashBytes]);
 
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly Lock _gate = new();
@@ -45,12 +45,12 @@ internal sealed class PasswordAuthenticator(NodeLoop loop)
     /// <exception cref="OverloadedException">Too many logins are waiting, or too many from this address have failed.</exception>
     public async Task<bool> VerifyAsync(Account? user, string name, string password, string origin, CancellationToken cancellationToken)
     {
-        (PasswordHash hash, byte[] bytes) = (user?.Password ?? OfNoUser, Encoding.UTF8.GetBytes(password));
+        (PasswordHash hash, byte[] bytes) = (user?.Password ?? UnknownUserHash, Encoding.UTF8.GetBytes(password));
         var proof = new CredentialProof(user?.LoginId ?? 0, hash.QuickHashOf(bytes), CredentialProof.NoEnd);
         var attempt = new Attempt(origin, name[..Math.Min(name.Length, AccessFields.NameBytesMax)], proof);
         Outcome outcome = await Begin(attempt, hash, bytes.Length > PasswordHash.PasswordBytesMax ? null : bytes).WaitAsync(cancellationToken).ConfigureAwait(false);
         return outcome.Wait <= TimeSpan.Zero
-            ? outcome.IsRight
+            ? outcome.IsValid
             : throw new OverloadedException($"Too many failed login attempts from this address. Retry in {Math.Ceiling(outcome.Wait.TotalSeconds)} s.");
     }
 
@@ -58,10 +58,10 @@ internal sealed class PasswordAuthenticator(NodeLoop loop)
     {
         lock (_gate)
         {
-            if (WaitOf(attempt) is { Ticks: > 0 } wait) return Task.FromResult(new Outcome(IsRight: false, wait));
-            if (_rejected.Contains(attempt)) return Task.FromResult(new Outcome(IsRight: false));
+            if (WaitOf(attempt) is { Ticks: > 0 } wait) return Task.FromResult(new Outcome(IsValid: false, wait));
+            if (_rejected.Contains(attempt)) return Task.FromResult(new Outcome(IsValid: false));
             if (_waiting.TryGetValue(attempt, out Task<Outcome>? same)) return same;
-            if (MayOvertake(attempt) && loop.CredentialCache.Knows(attempt.Proof)) return Task.FromResult(new Outcome(IsRight: true));
+            if (MaySkipQueue(attempt) && loop.CredentialCache.Knows(attempt.Proof)) return Task.FromResult(new Outcome(IsValid: true));
             if (_waiting.Count >= WaitingMax) throw new OverloadedException("Too many login attempts are pending on this node. Retry later.");
             return _waiting[attempt] = InTurnAsync(attempt, hash, password);
         }
@@ -73,7 +73,7 @@ internal sealed class PasswordAuthenticator(NodeLoop loop)
     /// Returns whether an attempt may skip the queue. A fast response tells an attacker as much as a slow one, so it is given only if the limits would still
     /// allow the attempt after all pending attempts from its address had failed.
     /// </summary>
-    private bool MayOvertake(Attempt attempt)
+    private bool MaySkipQueue(Attempt attempt)
     {
         Attempt[] before = [.. _waiting.Keys.Where(other => other.Origin == attempt.Origin)];
         return _throttle.WaitOf(attempt.Origin, attempt.Name, _clock.Now, before.Count(other => other.Name == attempt.Name), before.Length) <= TimeSpan.Zero;
@@ -86,10 +86,10 @@ internal sealed class PasswordAuthenticator(NodeLoop loop)
         {
             lock (_gate)
             {
-                if (WaitOf(attempt) is { Ticks: > 0 } wait) return new Outcome(IsRight: false, wait);
+                if (WaitOf(attempt) is { Ticks: > 0 } wait) return new Outcome(IsValid: false, wait);
             }
 
-            if (loop.CredentialCache.Knows(attempt.Proof)) return new Outcome(IsRight: true);
+            if (loop.CredentialCache.Knows(attempt.Proof)) return new Outcome(IsValid: true);
             Interlocked.Increment(ref _slowHashes);
             bool isRight = password is not null && hash.Verifies(password);
             if (isRight) await ShareAsync(attempt.Proof).ConfigureAwait(false);
@@ -130,7 +130,7 @@ internal sealed class PasswordAuthenticator(NodeLoop loop)
 
     private sealed record Attempt(string Origin, string Name, CredentialProof Proof);
 
-    /// <param name="IsRight">Whether the user has this password.</param>
+    /// <param name="IsValid">Whether the user has this password.</param>
     /// <param name="Wait">If greater than zero, the attempt was not checked, and the next one may be made after this time.</param>
-    private readonly record struct Outcome(bool IsRight, TimeSpan Wait = default);
+    private readonly record struct Outcome(bool IsValid, TimeSpan Wait = default);
 }

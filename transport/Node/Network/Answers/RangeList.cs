@@ -22,9 +22,9 @@ internal class RangeList(ResponseScope scope, RangeQuery query) : StoredList(sco
 
     protected override IEnumerable<Item> Items(PublishedRoot root) => PassedKey is not null && query.Keys.IsSingleKey
         ? []
-        : Passing(root, PassedKey is null ? query.Keys : query.Keys.After(PassedKey, query.Options.Descending), query.Options.Descending)
+        : FilteredRecords(root, PassedKey is null ? query.Keys : query.Keys.After(PassedKey, query.Options.Descending), query.Options.Descending)
             .Select(static record => new Item(record));
 
     /// <summary>The versions that pass the query's filters.</summary>
-    protected IEnumerable<Row> Passing(PublishedRoot root, KeyRange keys, bool descending) => Records(root, keys, descending).Where(record => RangeReader.Passes(record, query.Options));
+    protected IEnumerable<Row> FilteredRecords(PublishedRoot root, KeyRange keys, bool descending) => Records(root, keys, descending).Where(record => RangeReader.Matches(record, query.Options));
 }

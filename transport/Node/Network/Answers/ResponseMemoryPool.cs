@@ -38,10 +38,10 @@ internal sealed class ResponseMemoryPool(long bytesMax)
     private static readonly TimeSpan CapacityPollInterval = TimeSpan.FromMilliseconds(2);
 
     private readonly Lock _gate = new();
-    private readonly SemaphoreSlim _line = new(1);
+    private readonly SemaphoreSlim _queue = new(1);
 
     /// <summary>Lets responses whose share was reclaimed into the queue one at a time, so that slow clients do not hold up the others.</summary>
-    private readonly SemaphoreSlim _lineOfSlow = new(1);
+    private readonly SemaphoreSlim _slowQueue = new(1);
     private readonly LinkedList<Share> _oldestFirst = [];
 
     /// <summary>
@@ -101,7 +101,7 @@ internal sealed class ResponseMemoryPool(long bytesMax)
     public async ValueTask<Share> TakeAsync(long bytes, CancellationToken cancellationToken)
     {
         if (bytes <= ShortBytesMax) return Take(bytes);
-        await _line.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _queue.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             while (true)
@@ -112,7 +112,7 @@ internal sealed class ResponseMemoryPool(long bytesMax)
         }
         finally
         {
-            _line.Release();
+            _queue.Release();
         }
     }
 
@@ -120,14 +120,14 @@ internal sealed class ResponseMemoryPool(long bytesMax)
     public async ValueTask<Share> TakeAgainAsync(long bytes, CancellationToken cancellationToken)
     {
         if (bytes <= ShortBytesMax) return Take(bytes);
-        await _lineOfSlow.WaitAsync(cancellationToken).ConfigureAwait(false);
+        await _slowQueue.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             return await TakeAsync(bytes, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            _lineOfSlow.Release();
+            _slowQueue.Release();
         }
     }
 

@@ -28,12 +28,12 @@ internal sealed class SortedRangeList(ResponseScope scope, RangeQuery query, Can
     private readonly WeakReference<PublishedRoot?> _windowRoot = new(null);
 
     protected override IEnumerable<Item>? UnorderedItems(PublishedRoot root) =>
-        PassedKey is null ? Passing(root, Query.Keys, descending: false).Select(static record => new Item(record)) : null;
+        PassedKey is null ? FilteredRecords(root, Query.Keys, descending: false).Select(static record => new Item(record)) : null;
 
     protected override IEnumerable<Item> Items(PublishedRoot root)
     {
         int position = PassedPosition;
-        Row? last = PassedKey is null ? null : Passing(root, KeyRange.Key(PassedKey), descending: false).First();
+        Row? last = PassedKey is null ? null : FilteredRecords(root, KeyRange.Key(PassedKey), descending: false).First();
         ReadOnlyMemory<byte> window = position >= _windowPosition && _windowRoot.TryGetTarget(out PublishedRoot? known) && known == root ? _window?.Bytes ?? default : default;
         window = window[(int)Math.Clamp((long)(position - _windowPosition) * sizeof(long), 0, window.Length)..];
         for (; !window.IsEmpty || !(window = NextWindow(root, last, position)).IsEmpty; window = window[sizeof(long)..])
@@ -48,7 +48,7 @@ internal sealed class SortedRangeList(ResponseScope scope, RangeQuery query, Can
         // One item more than the limit shows that there are more, without a second scan.
         int countMax = position == 0 ? Query.Options.Limit + 1 : (int)Math.Max(WindowItemsMin, root.Count / WindowShare);
         PriorityQueue<long, Rank> lastOnTop = new(Comparer<Rank>.Create((left, right) => Order(root, right, left) is not 0 and var order ? order : right.Place.CompareTo(left.Place)));
-        foreach ((int place, Row row) in Passing(root, Query.Keys, descending: false).Index())
+        foreach ((int place, Row row) in FilteredRecords(root, Query.Keys, descending: false).Index())
         {
             Rank rank = RankOf(row, place);
             if (last is { } passed && (Order(root, rank, RankOf(passed, 0)) is not 0 and var order ? order : row.KeyBytes.SequenceCompareTo(passed.KeyBytes)) <= 0) continue;

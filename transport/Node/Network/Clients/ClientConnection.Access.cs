@@ -40,7 +40,7 @@ internal sealed partial class ClientConnection
     /// The delay before a rejected connection is closed. Closing a socket with unread requests resets the connection, and the reset could overtake the last
     /// response.
     /// </summary>
-    private static readonly TimeSpan TurnAwayLinger = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RejectionLinger = TimeSpan.FromMilliseconds(250);
 
     private readonly SentSequences _sequences = new();
 
@@ -108,7 +108,7 @@ internal sealed partial class ClientConnection
             Authentication?.EndLogin();
         }
 
-        if (Authentication is { IsRejected: true }) await TurnAwayAsync(login).ConfigureAwait(false);
+        if (Authentication is { IsRejected: true }) await RejectConnectionAsync(login).ConfigureAwait(false);
         else RespondLocally(login, status, Encoding.UTF8.GetBytes(failure), outcome);
     }
 
@@ -116,13 +116,13 @@ internal sealed partial class ClientConnection
     /// Checks a provisional client that sends a request without logging in, using its certificate. Returns true if it gets no slot, in which case it has been
     /// notified.
     /// </summary>
-    private async Call<bool> IsTurnedAwayAsync(MessageKind next)
+    private async Call<bool> RejectIfNoSlotAsync(MessageKind next)
     {
         if (next is MessageKind.ClientLogin or MessageKind.ClientWatchMembers) return false;
         Authentication!.OnRequest(Caller);
         if (!Authentication.IsRejected) return false;
         _responses.OnRequest();
-        await TurnAwayAsync(BeginCommand(LoginId, StoreMethods.Native.Login)).ConfigureAwait(false);
+        await RejectConnectionAsync(BeginCommand(LoginId, StoreMethods.Native.Login)).ConfigureAwait(false);
         return true;
     }
 
@@ -130,12 +130,12 @@ internal sealed partial class ClientConnection
     /// Tells a client that there is no slot for it, in the last response on its connection. <see cref="CommandStatus.NoLeader"/> tells the client that none of
     /// its later requests was read. A client before 0.5 learns only that the node is overloaded.
     /// </summary>
-    private async Task TurnAwayAsync(PendingCommand login)
+    private async Task RejectConnectionAsync(PendingCommand login)
     {
         while (_responses.InFlight > 1 && !_responses.IsClosed) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
-        RespondLocally(login, KnowsCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(PortConnectionSlots.RejectionMessage), RequestOutcome.Overloaded);
+        RespondLocally(login, SupportsRejectionCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(PortConnectionSlots.RejectionMessage), RequestOutcome.Overloaded);
         while (_responses.InFlight > 0 && !_responses.IsClosed) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
-        await Task.Delay(TurnAwayLinger).ConfigureAwait(false);
+        await Task.Delay(RejectionLinger).ConfigureAwait(false);
         _responses.Close();
     }
 

@@ -55,7 +55,7 @@ internal sealed partial class ClientConnection
         _responses.OnRequest();
         if (!_services.HasStore || Math.Max(key.Length, after.Length) > _services.KeyBytesMax)
         {
-            DecideHere(RentRead(id, limit, default, default), _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
+            DecideLocally(RentRead(id, limit, default, default), _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
             return;
         }
 
@@ -67,10 +67,10 @@ internal sealed partial class ClientConnection
         read.Consistency = _service.Counted(_services.ConsistencyOf(asked));
         read.Span?.SetTag(EngineActivities.ConsistencyTag, read.Consistency.ToString());
         if (isExempt || (read.Rejection = _service.Rates.Count(Caller)) is null) PauseFor(_service.BeginRead(read));
-        else DecideHere(read, ReadStatus.Overloaded);
+        else DecideLocally(read, ReadStatus.Overloaded);
     }
 
-    private void DecideHere(ClientRead read, ReadStatus status)
+    private void DecideLocally(ClientRead read, ReadStatus status)
     {
         Decide(read, status);
         _responses.Wake();
@@ -201,7 +201,7 @@ internal sealed partial class ClientConnection
     private void WriteFailure(FrameBuffer frames, ReadForm read, ReadStatus status)
     {
         if (!SupportsStore && status is ReadStatus.Unauthenticated or ReadStatus.PermissionDenied) status = ReadStatus.NoStore;
-        if (KnowsCauses && read.Rejection?.Encode() is { } cause && cause.Length <= _frameBytesMax - ResultOverheadBytes)
+        if (SupportsRejectionCauses && read.Rejection?.Encode() is { } cause && cause.Length <= _frameBytesMax - ResultOverheadBytes)
             MessageEncoder.Write(frames, new ClientAnswer(read.Id, status), new(cause));
         else if (read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
         else if (read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);
@@ -339,7 +339,7 @@ internal sealed partial class ClientConnection
 
         void IReadReceiver.OnReadResult(ReadStatus status) => connection.OnDecided(this, status);
 
-        void IPendingRead.OnDecided(ReadStatus status) => connection.DecideHere(this, status);
+        void IPendingRead.OnDecided(ReadStatus status) => connection.DecideLocally(this, status);
 
         public void Set(int limit, ReadOnlySpan<byte> first, ReadOnlySpan<byte> second)
         {

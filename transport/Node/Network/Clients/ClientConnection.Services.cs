@@ -64,7 +64,7 @@ internal sealed partial class ClientConnection
         {
             ReadStatus status = await RespondToServiceReadAsync(read, asked, closing).ConfigureAwait(false);
             Interlocked.Decrement(ref _serviceReadsInProgress);
-            DecideHere(read, status);
+            DecideLocally(read, status);
         }, CancellationToken.None);
         return null;
     }

@@ -52,7 +52,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     public bool SupportsStore { get; init; }
 
     /// <summary>Whether the client reads the cause of a rejection, which it does from wire version 5 on.</summary>
-    public bool KnowsCauses { get; init; }
+    public bool SupportsRejectionCauses { get; init; }
 
     /// <inheritdoc cref="RequestContext.KeepsWatches"/>
     public bool KeepsWatches { get; init; }
@@ -71,12 +71,12 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     {
         if (ServiceRead.IsIn(query)) return OnServiceRead(message, query);
         if (StoreCodec.TryReadQuery(query.ToArray()) is not { } asked) return false;
-        RequestError? mistake = _service.Encoded.ErrorOf(asked);
-        if (mistake is { Kind: not (RequestErrorKind.TooLarge or RequestErrorKind.TooManyOperations) }) return false;
+        RequestError? error = _service.Encoded.ErrorOf(asked);
+        if (error is { Kind: not (RequestErrorKind.TooLarge or RequestErrorKind.TooManyOperations) }) return false;
         _responses.OnRequest();
-        ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, mistake is null ? query : default, default);
+        ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, error is null ? query : default, default);
         read.Method = StoreMethods.Native.Of(StoreRequest.Of(asked));
-        if (!_services.HasStore || mistake is not null) DecideHere(read, _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
+        if (!_services.HasStore || error is not null) DecideLocally(read, _services.HasStore ? ReadStatus.TooLarge : ReadStatus.NoStore);
         else Begin(read, message.Consistency, isExempt: _service.Rates.MayReject && RequestRates.IsExempt(asked));
         return true;
     }
@@ -84,13 +84,13 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     bool IStoreRequestHandler.OnWatch(in ClientWatch message, ReadOnlySpan<byte> request)
     {
         if (StoreCodec.TryReadWatch(request.ToArray()) is not { } asked) return false;
-        RequestError? mistake = _service.Limits.Rules.Validate(asked.Keys);
+        RequestError? error = _service.Limits.Rules.Validate(asked.Keys);
         _responses.OnRequest();
         var context = new RequestContext(Caller) { IsRemote = true, Connection = this, KeepsWatches = KeepsWatches, CountedAs = RequestFrontEnd.Native };
-        if (mistake is not null) CountRejection(StoreMethods.Native.Watch, RequestOutcomes.Of(mistake.ToException()));
+        if (error is not null) CountRejection(StoreMethods.Native.Watch, RequestOutcomes.Of(error.ToException()));
         var handle = new WatchHandle();
         asked = asked with { Options = asked.Options with { LeavesLongUnread = true, Handle = handle } };
-        return Watches.TryBegin(message.Id, handle, stopping => mistake is null ? _service.WatchAsync(context, asked, stopping) : throw mistake.ToException());
+        return Watches.TryBegin(message.Id, handle, stopping => error is null ? _service.WatchAsync(context, asked, stopping) : throw error.ToException());
     }
 
     void IStoreRequestHandler.OnWatchCredit(in ClientWatchCredit message) => _watches?.Credit(message.Id, message.Weight);
@@ -134,7 +134,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         if (!_longQueries.TryPeek(out ClientRead? read)) return;
         ResponseScope? scope = _longScope = NewScope();
         _longResponse = Task.Run(() => _service.Read(Caller, read.Request, scope));
-        _ = _longResponse.ContinueWith(_ => DecideHere(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _ = _longResponse.ContinueWith(_ => DecideLocally(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
     private ReadStatus WriteResponse(FrameBuffer frames, ulong id, StoreResponse response, bool hasCapacity)

@@ -144,7 +144,7 @@ internal sealed partial class ClientConnection : IFlushable
             {
                 while (MustWait) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
                 if (_responses.IsClosed) return null;
-                if (Authentication is { IsProvisional: true } && await IsTurnedAwayAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
+                if (Authentication is { IsProvisional: true } && await RejectIfNoSlotAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
                 int whole = FrameWalk.LengthAt(reader.Buffer, at);
                 DecodeError rejected = Handle(reader.Buffer.AsSpan(at, whole));
                 if (rejected != DecodeError.None) return CountUnreadable($"a request could not be read ({rejected})");
@@ -191,7 +191,7 @@ internal sealed partial class ClientConnection : IFlushable
         };
         int limit = kind == MessageKind.ClientQuery ? ClientRead.QueryLimit : kind == MessageKind.ClientScan ? 1 : 0;
         if (kind == MessageKind.ClientWatch) RejectWatch(id, end, outcome);
-        else if (kind != MessageKind.ClientCommand) DecideHere(RentRead(id, limit, default, default), status);
+        else if (kind != MessageKind.ClientCommand) DecideLocally(RentRead(id, limit, default, default), status);
         else if (!admission.IsAllowed) RejectCommand(BeginCommand(id, StoreMethods.Native.Other), admission, LongRequest);
         else Reject(BeginCommand(id, StoreMethods.Native.Other), Rejection.TooManyWrites);
         _spans?.Next = default;
@@ -320,7 +320,7 @@ internal sealed partial class ClientConnection : IFlushable
     /// is omitted too.
     /// </summary>
     private ReadOnlySpan<byte> ForClient(CommandStatus status, ReadOnlySpan<byte> reply) =>
-        KnowsCauses && reply.Length <= _frameBytesMax - ResultOverheadBytes ? reply : RejectionCodec.ForLegacyRelease(status, reply);
+        SupportsRejectionCauses && reply.Length <= _frameBytesMax - ResultOverheadBytes ? reply : RejectionCodec.ForLegacyRelease(status, reply);
 
     private readonly struct RequestHandler(ClientConnection connection) : IClientRequestHandler
     {

@@ -17,7 +17,7 @@ internal sealed class ConnectionSlots(int max, Func<Socket, Owner>? ownerOf = nu
     private const int PausesMax = 100;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan Impatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan NoWaitPeriod = TimeSpan.FromSeconds(2);
 
     private readonly MonotonicClock _clock = new();
     private readonly Lock _gate = new();
@@ -166,7 +166,7 @@ internal sealed class ConnectionSlots(int max, Func<Socket, Owner>? ownerOf = nu
             long arrived = Volatile.Read(ref _arrived);
             await Task.Delay(Pause).ConfigureAwait(false);
             if (arrived != Volatile.Read(ref _arrived)) pauses = 0;
-            if (pauses == PausesMax) _waitsFrom = _clock.Now + Impatience;
+            if (pauses == PausesMax) _waitsFrom = _clock.Now + NoWaitPeriod;
         }
     }
 

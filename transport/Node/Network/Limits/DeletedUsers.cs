@@ -12,13 +12,13 @@ internal sealed class DeletedUsers : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly AccessGate _access;
-    private readonly PortConnectionSlots _places;
+    private readonly PortConnectionSlots _slots;
     private readonly Timer _timer;
     private AccessState? _seen;
     private AccessState? _swept;
     private bool _isStarted;
 
-    public DeletedUsers(AccessGate access, PortConnectionSlots places) => (_access, _places, _timer) = (access, places, new Timer(_ => Look()));
+    public DeletedUsers(AccessGate access, PortConnectionSlots slots) => (_access, _slots, _timer) = (access, slots, new Timer(_ => Check()));
 
     /// <summary>Starts the timer when a connection has first identified a user. A node without authentication never runs the timer.</summary>
     public void Start()
@@ -28,10 +28,10 @@ internal sealed class DeletedUsers : IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private void Look()
+    private void Check()
     {
         (AccessState? before, AccessState now) = (_seen, _access.State);
-        if (before is not null && before != _swept) _places.Close(owner => owner.User is { } name && before.FindUser(name) is null && now.FindUser(name) is null);
+        if (before is not null && before != _swept) _slots.Close(owner => owner.User is { } name && before.FindUser(name) is null && now.FindUser(name) is null);
         (_swept, _seen) = (before, now);
         _timer.Change(Interval, Timeout.InfiniteTimeSpan);
     }

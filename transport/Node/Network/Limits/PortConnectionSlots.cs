@@ -27,7 +27,7 @@ internal sealed class PortConnectionSlots(
         + "and no other client has significantly more connections than this one. Close unused connections, or use another node.";
 
     /// <summary>The number of slots for each member: two each for the member, its previous incarnation, and a copy of it.</summary>
-    private const int OfMember = 6;
+    private const int SlotsPerMember = 6;
 
     private readonly ConnectionSlots _clients = new(clientsMax, ownerOf, socket => useOf?.Invoke(socket)?.Rank ?? default) { HasMemoryFor = hasMemoryFor };
     private readonly ConnectionSlots _undecided = new(
@@ -103,6 +103,6 @@ internal sealed class PortConnectionSlots(
 
     public void OnMember(Socket socket, NodeId member)
     {
-        if (_clients.Release(socket) || _undecided.Release(socket)) _members.GetOrAdd(member, static _ => new ConnectionSlots(OfMember)).Take(socket);
+        if (_clients.Release(socket) || _undecided.Release(socket)) _members.GetOrAdd(member, static _ => new ConnectionSlots(SlotsPerMember)).Take(socket);
     }
 }

@@ -60,13 +60,13 @@ internal sealed class FrameExchange<TThreads>(int bytesMax, int framesMax)
     }
 
     /// <summary>Opens the exchange after a handshake. Returns false if another handshake has been required since. Only the sending task calls it.</summary>
-    public bool TryOpen(int greeting)
+    public bool TryOpen(int handshakeNumber)
     {
         _sending.Clear();
         using (_gate.Hold())
         {
             _pending.Clear();
-            return _isOpen = greeting == _handshake;
+            return _isOpen = handshakeNumber == _handshake;
         }
     }
 

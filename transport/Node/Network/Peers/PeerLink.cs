@@ -37,20 +37,20 @@ internal sealed class PeerLink
     private volatile IReadOnlyList<string> _addresses = [];
     private volatile string _address = "";
     private volatile string? _connectedAddress;
-    private volatile bool _isAsked;
+    private volatile bool _hasDialed;
     private volatile CancellationTokenSource? _sending;
     private volatile string? _silence;
     private bool _wasReported;
     private bool _wasLookupReported;
     private TimeSpan _backoff;
 
-    public PeerLink(ClientHello hello, TransportOptions options, ITransportObserver? observer, Action<NodeId, DirectoryStamp>? onGreeting)
+    public PeerLink(ClientHello hello, TransportOptions options, ITransportObserver? observer, Action<NodeId, DirectoryStamp>? onHandshake)
     {
         Peer = hello.Target;
         _hello = hello;
         _options = options;
         _observer = observer;
-        _onHandshake = onGreeting;
+        _onHandshake = onHandshake;
         _frames = new FrameExchange<RealThreads>(options.PeerPendingBytesMax, options.PeerPendingFramesMax);
         _watch = new SilenceDetector(hello.Role == ConnectionRole.Heartbeats);
     }
@@ -124,7 +124,7 @@ internal sealed class PeerLink
     /// The incarnation of the peer that responded when its address was last dialed (Z4). It is <see cref="Incarnation.None"/> if none did, and
     /// <see cref="Incarnation.NotAsked"/> before the first attempt. Thread-safe.
     /// </summary>
-    public Incarnation RespondingIncarnation => _serverHello?.Directory.Incarnation ?? (_isAsked ? Incarnation.None : Incarnation.NotAsked);
+    public Incarnation RespondingIncarnation => _serverHello?.Directory.Incarnation ?? (_hasDialed ? Incarnation.None : Incarnation.NotAsked);
 
     /// <summary>
     /// Called when a process has connected to this node as the peer. Ends any backoff delay. If a different incarnation of the directory responded at the
@@ -208,13 +208,13 @@ internal sealed class PeerLink
     private async Task<bool> TryRunConnectionAsync(NodeAddress address, CancellationToken cancellationToken)
     {
         bool accepted = false;
-        int greeting = _frames.HandshakeNumber;
+        int handshakeNumber = _frames.HandshakeNumber;
         _silence = null;
         try
         {
-            EstablishedConnection greeted = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken).ConfigureAwait(false);
-            ServerHello serverHello = greeted.ServerHello;
-            using (greeted.Stream)
+            EstablishedConnection established = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken).ConfigureAwait(false);
+            ServerHello serverHello = established.ServerHello;
+            using (established.Stream)
             {
                 if (serverHello.Node == Peer && serverHello.ClusterId == _hello.ClusterId) _onHandshake?.Invoke(Peer, serverHello.Directory);
                 accepted = serverHello.Status == HandshakeStatus.Ok;
@@ -226,8 +226,8 @@ internal sealed class PeerLink
 
                 _serverHello = serverHello;
                 _connectedAddress = _address;
-                using Stream stream = Adopt(greeted.Stream);
-                await SendUntilLostAsync(stream, greeting, serverHello.Version >= Receipt.WireVersion, cancellationToken).ConfigureAwait(false);
+                using Stream stream = Adopt(established.Stream);
+                await SendUntilLostAsync(stream, handshakeNumber, serverHello.Version >= Receipt.WireVersion, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (TlsException error)
@@ -236,25 +236,25 @@ internal sealed class PeerLink
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))
         {
-            if (!cancellationToken.IsCancellationRequested && _frames.HandshakeNumber == greeting)
+            if (!cancellationToken.IsCancellationRequested && _frames.HandshakeNumber == handshakeNumber)
                 ReportLost(accepted, _silence ?? TcpSockets.ReasonOf(error), isSlowLookup: error is SlowLookupException);
         }
         finally
         {
             // The last accepted handshake stays valid until the address has been dialed again, because only the connection may have failed, and not the peer.
             if (!accepted) _serverHello = null;
-            _isAsked = true;
+            _hasDialed = true;
         }
 
         return accepted;
     }
 
-    private async Task SendUntilLostAsync(Stream stream, int greeting, bool hasReceipts, CancellationToken cancellationToken)
+    private async Task SendUntilLostAsync(Stream stream, int handshakeNumber, bool hasReceipts, CancellationToken cancellationToken)
     {
         using var sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _sending = sending;
         _watch.Begin(hasReceipts);
-        if (!_frames.TryOpen(greeting)) return;
+        if (!_frames.TryOpen(handshakeNumber)) return;
         _observer?.OnPeerConnected(Peer, _address);
         _wasReported = _wasLookupReported = false;
         _rejections.Clear();
@@ -286,7 +286,7 @@ internal sealed class PeerLink
             if (Poller.IsOnLoop) await Task.Yield();
         }
 
-        if (!cancellationToken.IsCancellationRequested && _frames.HandshakeNumber == greeting) ReportLost(wasConnected: true, _silence ?? "closed by the other side");
+        if (!cancellationToken.IsCancellationRequested && _frames.HandshakeNumber == handshakeNumber) ReportLost(wasConnected: true, _silence ?? "closed by the other side");
     }
 
     private async Task CloseIfSilentAsync(Stream stream, PeriodicTimer ticks)

@@ -141,14 +141,14 @@ public sealed class PeerNetwork(
         return link;
     }
 
-    private PeerLink OpenAhead(PeerLink beside)
+    private PeerLink OpenAhead(PeerLink mainLink)
     {
-        var link = new PeerLink(HelloTo(beside.Peer) with { Role = ConnectionRole.Heartbeats }, options, observer: null, onGreeting: null)
+        var link = new PeerLink(HelloTo(mainLink.Peer) with { Role = ConnectionRole.Heartbeats }, options, observer: null, onHandshake: null)
         {
             Adopt = Adopt,
-            OnSilent = (address, reason) => observer.OnPeerLost(beside.Peer, address, $"for heartbeats, {reason}"),
+            OnSilent = (address, reason) => observer.OnPeerLost(mainLink.Peer, address, $"for heartbeats, {reason}"),
         };
-        link.SetAddresses(beside.Addresses);
+        link.SetAddresses(mainLink.Addresses);
         _ahead = [.. _ahead, link];
         _running.Add(RunAsync(link));
         return link;

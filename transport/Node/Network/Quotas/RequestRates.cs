@@ -27,7 +27,7 @@ internal sealed class RequestRates(StoreService service)
     private readonly DelayedRejections _paused = new();
 
     /// <summary>The quotas for which unused buckets were last removed.</summary>
-    private volatile QuotaTable _tidied = QuotaTable.Empty;
+    private volatile QuotaTable _prunedFor = QuotaTable.Empty;
 
     /// <summary>Whether any rate quota may apply. If false, no request is counted.</summary>
     public bool MayReject => service.Access.IsEnabled && !Quotas.Users.IsEmpty;
@@ -50,7 +50,7 @@ internal sealed class RequestRates(StoreService service)
     {
         if (!MayReject || caller.ClaimedName is not { } user) return null;
         QuotaTable quotas = Quotas;
-        if (!ReferenceEquals(quotas, _tidied)) DropBucketsBeside(quotas);
+        if (!ReferenceEquals(quotas, _prunedFor)) RemoveUnusedBuckets(quotas);
 
         // A caller that only claims a name must not use up that user's rate limit.
         if (quotas.Users.GetValueOrDefault(user)?.RequestsPerSecond is not { } limit || caller.UserIn(service.Access.State) is null) return null;
@@ -127,9 +127,9 @@ internal sealed class RequestRates(StoreService service)
     private static bool ReadsRange(TxnOperation operation) => operation is GetOperation { Keys.IsSingleKey: false } || (operation is Txn transaction
         && (Array.Exists(transaction.Conditions, static condition => !condition.Keys.IsSingleKey) || transaction.Success.Concat(transaction.Failure).Any(ReadsRange)));
 
-    private void DropBucketsBeside(QuotaTable quotas)
+    private void RemoveUnusedBuckets(QuotaTable quotas)
     {
-        _tidied = quotas;
+        _prunedFor = quotas;
         foreach (string user in _buckets.Keys.Where(user => !quotas.Users.ContainsKey(user))) _buckets.TryRemove(user, out _);
     }
 }

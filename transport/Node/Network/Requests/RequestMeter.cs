@@ -28,7 +28,7 @@ internal sealed class RequestMeter : IDisposable
     private readonly ConcurrentDictionary<RequestMethod, long> _openedStreams = [];
 
     /// <summary>The series for embedded gets that complete synchronously, indexed by consistency level.</summary>
-    private readonly RequestSeries[] _getsAtOnce = [.. Enum.GetValues<ReadConsistency>().Select(static _ => new RequestSeries(StoreMethods.Embedded.Get, RequestOutcome.Ok, 0))];
+    private readonly RequestSeries[] _synchronousGets = [.. Enum.GetValues<ReadConsistency>().Select(static _ => new RequestSeries(StoreMethods.Embedded.Get, RequestOutcome.Ok, 0))];
 
     private readonly Throttle<(RequestMethod, bool IsSlow)> _notable = new(NotableInterval, keysMax: 2 * RequestMethod.CountMax);
     private readonly Lock _gate = new();
@@ -46,7 +46,7 @@ internal sealed class RequestMeter : IDisposable
     public LoadSampler? Sampler => _sampler;
 
     /// <summary>All series. Several of them may have the same method and outcome.</summary>
-    public IEnumerable<RequestSeries> Series => _series.SelectMany(static known => known ?? []).Concat(_getsAtOnce.Where(static gets => gets.Count > 0));
+    public IEnumerable<RequestSeries> Series => _series.SelectMany(static known => known ?? []).Concat(_synchronousGets.Where(static gets => gets.Count > 0));
 
     /// <summary>The number of streams that each gRPC method has opened.</summary>
     public IReadOnlyDictionary<RequestMethod, long> OpenedStreams => _openedStreams;
@@ -87,12 +87,12 @@ internal sealed class RequestMeter : IDisposable
     /// </summary>
     public void RecordSynchronousGet(ReadConsistency consistency, ReadOnlyMemory<byte> key, int valueBytes)
     {
-        RequestSeries series = _getsAtOnce[(int)consistency];
+        RequestSeries series = _synchronousGets[(int)consistency];
         long number = series.Add(ticks: 0);
         _sampler?.OnRequest(number, series.Method, RequestOutcome.Ok, ticks: 0, key.Length + valueBytes, new KnownSubject(Caller.Trusted, key));
     }
 
-    public long SynchronousGets(ReadConsistency consistency) => _getsAtOnce[(int)consistency].Count;
+    public long SynchronousGets(ReadConsistency consistency) => _synchronousGets[(int)consistency].Count;
 
     /// <summary>Records that a gRPC stream has been opened. The request itself is recorded when the stream ends.</summary>
     public void OnStreamOpened(RequestMethod method) => _openedStreams.AddOrUpdate(method, 1, static (_, count) => count + 1);

@@ -115,7 +115,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         bool isDone = form.IsRaw ? _outcome == OperationOutcome.Applied || _rejection is { Status: CommandStatus.Malformed, IsStated: false }
             : _outcome == OperationOutcome.Applied && (form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
         if (_isUnapplied) Finish(CancellationToken.IsCancellationRequested ? ErrorOf(rejection: null) : service.Errors.NotApplied());
-        else if (_outcome != OperationOutcome.Unknown && AccessRejection.In(_simple) is not AccessCheckResult.Allowed and var accessResult) _ = RepeatAsync(accessResult);
+        else if (_outcome != OperationOutcome.Unknown && AccessRejection.In(_simple) is not AccessCheckResult.Allowed and var accessResult) _ = RetryAsync(accessResult);
         else if (isDone) Finish(error: null);
         else Finish(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome == OperationOutcome.Applied ? Rejection.Unreadable.At(new(service.Node)) : _rejection));
     }
@@ -206,7 +206,7 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         return error;
     }
 
-    private async Call<bool> RepeatAsync(AccessCheckResult accessResult)
+    private async Call<bool> RetryAsync(AccessCheckResult accessResult)
     {
         try
         {

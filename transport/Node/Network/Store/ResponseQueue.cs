@@ -13,17 +13,17 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
     /// <summary>After this many responses, the thread returns to the thread pool, which has other work too.</summary>
     private const int ResponsesPerTurnMax = 256;
 
-    private const int StandInsMax = 16;
+    private const int FallbackThreadsMax = 16;
 
     private static readonly TimeSpan PoolStallThreshold = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan StandInIdleTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FallbackIdleTime = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentQueue<IDecidedResponse> _responses = new();
-    private readonly object _standInGate = new();
+    private readonly object _fallbackGate = new();
     private bool _isDirty;
     private int _isThreadRequested;
     private int _isWatched;
-    private int _standIns;
+    private int _fallbackThreads;
 
     /// <summary>The response that was first in the queue at the last check.</summary>
     private IDecidedResponse? _oldest;
@@ -54,9 +54,9 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
     public void RequestThread()
     {
         if (Interlocked.Exchange(ref _isThreadRequested, 1) == 0) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-        if (Volatile.Read(ref _isWatched) == 0 && Interlocked.Exchange(ref _isWatched, 1) == 0) LookLater();
-        if (Volatile.Read(ref _standIns) == 0) return;
-        lock (_standInGate) Monitor.Pulse(_standInGate);
+        if (Volatile.Read(ref _isWatched) == 0 && Interlocked.Exchange(ref _isWatched, 1) == 0) ScheduleCheck();
+        if (Volatile.Read(ref _fallbackThreads) == 0) return;
+        lock (_fallbackGate) Monitor.Pulse(_fallbackGate);
     }
 
     void IThreadPoolWorkItem.Execute()
@@ -76,38 +76,38 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
         }
     }
 
-    private void LookLater() => TimerThread.Shared.Once(PoolStallThreshold, static queue => ((ResponseQueue)queue!).Look(), this);
+    private void ScheduleCheck() => TimerThread.Shared.Once(PoolStallThreshold, static queue => ((ResponseQueue)queue!).Check(), this);
 
-    private void Look()
+    private void Check()
     {
         _responses.TryPeek(out IDecidedResponse? first);
-        if (first is not null && first == _oldest && Volatile.Read(ref _standIns) < StandInsMax)
+        if (first is not null && first == _oldest && Volatile.Read(ref _fallbackThreads) < FallbackThreadsMax)
         {
-            Interlocked.Increment(ref _standIns);
-            new Thread(StandIn) { IsBackground = true, Name = "dengine-answers" }.UnsafeStart();
+            Interlocked.Increment(ref _fallbackThreads);
+            new Thread(RunFallbackThread) { IsBackground = true, Name = "dengine-answers" }.UnsafeStart();
         }
 
         _oldest = first;
 
         // This is a full fence, so a response that is added from here on is either found below, or sets the timer itself.
         Interlocked.Exchange(ref _isWatched, 0);
-        if (!_responses.IsEmpty && Interlocked.Exchange(ref _isWatched, 1) == 0) LookLater();
+        if (!_responses.IsEmpty && Interlocked.Exchange(ref _isWatched, 1) == 0) ScheduleCheck();
     }
 
     /// <summary>
     /// Delivers responses on a fallback thread until the thread pool runs again, or no more arrive. The next check finds any response that it misses while
     /// exiting.
     /// </summary>
-    private void StandIn()
+    private void RunFallbackThread()
     {
         bool hasWork = true;
         while (hasWork)
         {
             DeliverResponses();
-            lock (_standInGate) hasWork = Volatile.Read(ref _isThreadRequested) == 1 && (!_responses.IsEmpty || Monitor.Wait(_standInGate, StandInIdleTime));
+            lock (_fallbackGate) hasWork = Volatile.Read(ref _isThreadRequested) == 1 && (!_responses.IsEmpty || Monitor.Wait(_fallbackGate, FallbackIdleTime));
         }
 
-        Interlocked.Decrement(ref _standIns);
+        Interlocked.Decrement(ref _fallbackThreads);
     }
 }
 

@@ -48,7 +48,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
         TlsStream stream = new(wire);
         try
         {
-            TlsConnection connection = await ShakeHandsAsync(socket, stream, prefersHttp2, deadline).ConfigureAwait(false);
+            TlsConnection connection = await HandshakeAsync(socket, stream, prefersHttp2, deadline).ConfigureAwait(false);
             int count = await stream.ReadAsync(first, deadline).ConfigureAwait(false);
             if (count == 0) throw new EndOfStreamException();
             wire.BytesLeft = long.MaxValue;
@@ -75,7 +75,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
             ? $"the certificate of node {peer.Value} {problem}"
             : null;
 
-    private async Task<TlsConnection> ShakeHandsAsync(Socket socket, SslStream stream, bool prefersHttp2, CancellationToken deadline)
+    private async Task<TlsConnection> HandshakeAsync(Socket socket, SslStream stream, bool prefersHttp2, CancellationToken deadline)
     {
         CertificateSet set = certificates.Current;
         bool isVerified = false;

@@ -31,7 +31,7 @@ internal sealed class HeapMonitor(MachineManager machines)
     /// <summary>While the heap is full, collections take at most 1/N of the time.</summary>
     private const int TimeShare = 10;
 
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10), PauseMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(10), PauseMin = TimeSpan.FromSeconds(1);
 
     private readonly long _heapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
     private int _collections;
@@ -40,7 +40,7 @@ internal sealed class HeapMonitor(MachineManager machines)
     private long _usedBytes;
     private long _usedBytesAtMeasure;
     private long _lastFull;
-    private TimeSpan _lookAt;
+    private TimeSpan _checkAt;
     private TimeSpan _collectAgainAt;
 
     /// <summary>When the pending collection was requested, or null if none is pending.</summary>
@@ -51,8 +51,8 @@ internal sealed class HeapMonitor(MachineManager machines)
     public void OnPass(TimeSpan now)
     {
         if (_collections != (_collections = GC.CollectionCount(0))) OnCollection();
-        else if (now < _lookAt) return;
-        _lookAt = now + LookInterval;
+        else if (now < _checkAt) return;
+        _checkAt = now + CheckInterval;
         if (!machines.MayHaveLargeState(_heapBytes))
         {
             machines.FullHeapBytes = 0;

@@ -30,7 +30,7 @@ namespace DEngine.Runtime.EventLoop;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// How long the thread pool may be blocked before that is reported. The loop keeps running without the pool, so nothing else would identify a blocked pool
@@ -240,7 +240,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
         Poller.IsOnLoop = true;
         try
         {
-            using ITimer lookingAtCalls = TimerThread.Shared.CreateTimer(_ => _stalls.CheckForHang(_clock.Now), null, LookInterval, LookInterval);
+            using ITimer lookingAtCalls = TimerThread.Shared.CreateTimer(_ => _stalls.CheckForHang(_clock.Now), null, CheckInterval, CheckInterval);
             using PoolProbe pool = PoolProbe.ForStalls(PoolStallThreshold, waited => OnStall?.Invoke(new LoopStall(StallCause.BlockedPool, waited)));
             using SharedHeap? heap = _options.SharesHeap && _node.Memory.Configured is { } budget ? new SharedHeap(_node.Memory, budget) : null;
             HeapMonitor? watch = _node.Machines is { Set.LocalMachines.Count: > 0 } machines ? new HeapMonitor(machines) : null;

@@ -8,7 +8,7 @@ namespace DEngine.Runtime.EventLoop;
 /// <param name="report">Reports a stall. It is called on the event loop, and by <see cref="CheckForHang"/>.</param>
 internal sealed class StallWatcher(TimeSpan threshold, Func<TimeSpan> gcPauses, Action<LoopStall> report) : IMachineCallWatcher
 {
-    private readonly Lock _looking = new();
+    private readonly Lock _checkLock = new();
     private MachineCall _call;
 
     /// <summary>The number of calls plus the number of returns so far. It is odd during a call.</summary>
@@ -23,7 +23,7 @@ internal sealed class StallWatcher(TimeSpan threshold, Func<TimeSpan> gcPauses, 
     {
         get
         {
-            lock (_looking) return _seen.IsReported && _seen.Steps == Volatile.Read(ref _steps) ? _reported : null;
+            lock (_checkLock) return _seen.IsReported && _seen.Steps == Volatile.Read(ref _steps) ? _reported : null;
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed class StallWatcher(TimeSpan threshold, Func<TimeSpan> gcPauses, 
     /// <summary>Reports a call as hanging, once, if it is still the same call as in an earlier check. A timer calls this method.</summary>
     public void CheckForHang(TimeSpan now)
     {
-        lock (_looking)
+        lock (_checkLock)
         {
             long steps = Volatile.Read(ref _steps);
             MachineCall call = _call;

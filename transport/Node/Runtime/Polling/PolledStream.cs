@@ -12,7 +12,7 @@ namespace DEngine.Runtime.Polling;
 /// </summary>
 internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stream
 {
-    private static readonly ConditionalWeakTable<Socket, PolledStream> OfSocket = [];
+    private static readonly ConditionalWeakTable<Socket, PolledStream> BySocket = [];
 
     private readonly Lock _gate = new();
     private readonly Operation _read = new();
@@ -62,13 +62,13 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
     public static void Close(Socket socket)
     {
         socket.Dispose();
-        if (OfSocket.TryGetValue(socket, out PolledStream? stream)) stream.Dispose();
+        if (BySocket.TryGetValue(socket, out PolledStream? stream)) stream.Dispose();
     }
 
     /// <summary>Registers the socket with epoll. Returns false if that fails, in which case the socket is unchanged.</summary>
     public bool TryBegin(Epoll epoll)
     {
-        OfSocket.AddOrUpdate(socket, this);
+        BySocket.AddOrUpdate(socket, this);
         try
         {
             socket.Blocking = false;
@@ -80,7 +80,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
             // The socket's owner finds out on its first read that the socket is closed.
         }
 
-        OfSocket.Remove(socket);
+        BySocket.Remove(socket);
         return false;
     }
 

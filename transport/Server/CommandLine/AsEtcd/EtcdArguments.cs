@@ -49,7 +49,7 @@ internal sealed class EtcdArguments
 
     public void Report(string name, string allowed) => _errors.Add($"{SourceOf(name)}: found {ScreenText.Quote(this[name] ?? "")}, allowed: {allowed}");
 
-    public void Report(string mistake) => _errors.Add(mistake);
+    public void Report(string error) => _errors.Add(error);
 
     private static string Known(string name) => EtcdFlags.Find(name)?.Name ?? throw new ArgumentOutOfRangeException(nameof(name), name, "The table has no such flag.");
 

@@ -66,8 +66,8 @@ internal sealed class EtcdCommand(Terminal terminal)
             return terminal.Fail(unusable.ExitCode, unusable.Message);
         }
 
-        string Describe(ConfigurationMistake mistake) =>
-            EtcdSettings.FlagOf(mistake.Field) is { } flag ? $"{given.SourceOf(flag)}: found {mistake.Found}, allowed: {mistake.Allowed}" : mistake.ToString();
+        string Describe(ConfigurationMistake error) =>
+            EtcdSettings.FlagOf(error.Field) is { } flag ? $"{given.SourceOf(flag)}: found {error.Found}, allowed: {error.Allowed}" : error.ToString();
     }
 
     /// <summary>
@@ -103,9 +103,9 @@ internal sealed class EtcdCommand(Terminal terminal)
             """;
     }
 
-    private int Reject(IEnumerable<string> mistakes)
+    private int Reject(IEnumerable<string> errors)
     {
-        foreach (string mistake in mistakes) terminal.Warn(mistake);
+        foreach (string error in errors) terminal.Warn(error);
         return ExitCode.UsageError;
     }
 }

@@ -91,7 +91,7 @@ internal sealed class EtcdSockets : IDisposable
     private static Socket ListenAt(string path)
     {
         UnixDomainSocketEndPoint endPoint = new(path);
-        if (IsLeftBehind(path, endPoint)) File.Delete(path);
+        if (IsStaleSocketFile(path, endPoint)) File.Delete(path);
         Socket listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
@@ -110,7 +110,7 @@ internal sealed class EtcdSockets : IDisposable
     /// Returns whether the path is a stale socket file, which a killed process leaves behind. A file with content, or a socket that is still listening, does
     /// not count.
     /// </summary>
-    private static bool IsLeftBehind(string path, UnixDomainSocketEndPoint endPoint)
+    private static bool IsStaleSocketFile(string path, UnixDomainSocketEndPoint endPoint)
     {
         if (new FileInfo(path) is not { Exists: true, Length: 0 }) return false;
         using Socket probe = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified) { Blocking = false };

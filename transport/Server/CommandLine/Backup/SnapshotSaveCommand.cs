@@ -73,7 +73,7 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
 
             Salvage? salvage = parsed.GetValue(_salvage) ? new Salvage() : null;
             (RestorePoint Point, DateTimeOffset Time)? archived = task is null ? null : ReadArchive(parsed, file.FullPath, Receive, task);
-            string? missing = parsed.GetValue(_directory) is { } directory ? OfflineBackups.Save(directory, Receive, beside: file.FullPath, salvage: salvage) : null;
+            string? missing = parsed.GetValue(_directory) is { } directory ? OfflineBackups.Save(directory, Receive, siblingPath: file.FullPath, salvage: salvage) : null;
             ClusterReply reply = archived is not null || missing is not null ? new ClusterReply(HttpStatusCode.OK, [])
                 : await cluster.DownloadAsync($"/snapshot?{ConsistencyOption.Query(parsed.GetValue(_consistency)).TrimStart('&')}", Receive, cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK)

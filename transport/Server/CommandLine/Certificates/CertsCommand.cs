@@ -39,8 +39,8 @@ internal sealed class CertsCommand(Terminal terminal)
     {
         (string directory, int days, string client) = (parsed.GetValue(_directory)!, parsed.GetValue(_days), parsed.GetValue(_client)!);
         if ((CertificateTerms.ReadHosts("HOST", parsed.GetValue(_hosts), out string[] given)
-            ?? CertificateTerms.ValidateDays(days) ?? CertificateTerms.ValidateName("--client-name", client)) is { } mistake)
-            return terminal.Fail(ExitCode.UsageError, mistake);
+            ?? CertificateTerms.ValidateDays(days) ?? CertificateTerms.ValidateName("--client-name", client)) is { } error)
+            return terminal.Fail(ExitCode.UsageError, error);
         if (OpenSsl.IsMissing)
             return terminal.Fail(ExitCode.UsageError, OpenSsl.Needed("creating certificates"));
 

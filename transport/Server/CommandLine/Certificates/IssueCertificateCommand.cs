@@ -42,8 +42,8 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
     {
         (string directory, string name, int days) = (parsed.GetValue(_directory)!, parsed.GetValue(_name)!, parsed.GetValue(_days));
         if ((CertificateTerms.ReadHosts(_hosts.Name, parsed.GetValue(_hosts), out string[] hosts)
-            ?? CertificateTerms.ValidateDays(days) ?? CertificateTerms.ValidateName("NAME", name)) is { } mistake)
-            return terminal.Fail(ExitCode.UsageError, mistake);
+            ?? CertificateTerms.ValidateDays(days) ?? CertificateTerms.ValidateName("NAME", name)) is { } error)
+            return terminal.Fail(ExitCode.UsageError, error);
         if (name.IndexOfAny(Path.GetInvalidFileNameChars()) >= 0)
             return terminal.Fail(ExitCode.UsageError, $"NAME: found {ScreenText.Quote(name)}, allowed: a valid file name; use --out to specify the directory");
         if (OpenSsl.IsMissing)

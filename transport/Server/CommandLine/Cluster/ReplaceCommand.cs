@@ -18,7 +18,7 @@ internal sealed class ReplaceCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
-        cluster.ProgressWords = IsTimeoutGiven(parsed) ? null : ReplacementText.MakesProgress;
+        cluster.ProgressText = IsTimeoutGiven(parsed) ? null : ReplacementText.MakesProgress;
         return cluster.PostUntilDoneAsync("/replace",
             JsonSerializer.SerializeToUtf8Bytes(new TransferRequest(parsed.GetValue(_node)), ApiJson.Default.TransferRequest), cancellationToken);
     }

@@ -20,10 +20,10 @@ internal static class DataDirectory
     /// <inheritdoc cref="Of(string, Terminal)"/>
     public static ClusterOptions ClusterOf(string config, Terminal terminal)
     {
-        (ConfigurationResult? result, IReadOnlyList<string> mistakes) = StartSettings.Load(config, [], ReadingPurpose.Offline);
-        foreach (string mistake in mistakes)
-            terminal.Error.WriteLine(mistake);
-        if (mistakes.Count > 0 || result?.Options is not { } options)
+        (ConfigurationResult? result, IReadOnlyList<string> errors) = StartSettings.Load(config, [], ReadingPurpose.Offline);
+        foreach (string error in errors)
+            terminal.Error.WriteLine(error);
+        if (errors.Count > 0 || result?.Options is not { } options)
             throw new CommandFailedException(ExitCode.UsageError, $"the configuration {config} cannot be used, so nothing was done");
         if (options.Storage.Log == LogStorageKind.Memory)
             throw new CommandFailedException(ExitCode.UsageError, $"{config} sets storage.log = \"memory\", so the node stores nothing on disk");

@@ -76,8 +76,8 @@ internal sealed class AuthImport(EtcdSource source, UserCredentials? credentials
 
     private bool IsUsable(string what, string name)
     {
-        if (ImportedAccess.ValidateName(what, name) is not { } mistake) return true;
-        Warnings.Add($"the {what} {ScreenText.Quote(name)} was not imported. {mistake}");
+        if (ImportedAccess.ValidateName(what, name) is not { } error) return true;
+        Warnings.Add($"the {what} {ScreenText.Quote(name)} was not imported. {error}");
         return false;
     }
 

@@ -24,7 +24,7 @@ internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Termi
     private const int KeyBytesMax = 65_536, ValueBytesMax = 16 << 20;
 
     private const long LeaseSecondsMax = 9_000_000_000;
-    private const int LeasesAtOnce = 64;
+    private const int ConcurrentLeases = 64;
 
     /// <summary>Runs the import. The file gets its final name only after it has been read back and verified.</summary>
     /// <exception cref="InvalidDataException">
@@ -108,7 +108,7 @@ internal sealed class EtcdImport(EtcdSource source, ImportedAccess access, Termi
         if (ids.Length == 0) return 0;
         (long done, long added) = (0, 0);
         using ProgressBar bar = new(terminal.Error, $"reading {ids.Length} leases", ids.Length);
-        foreach (long[] some in ids.Chunk(LeasesAtOnce))
+        foreach (long[] some in ids.Chunk(ConcurrentLeases))
         {
             LeaseTimeToLiveResponse[] leases = await Task.WhenAll(some.Select(id => source.ReadLeaseAsync(id, cancellationToken))).ConfigureAwait(false);
 

@@ -29,8 +29,8 @@ internal sealed class ProvisionCertsCommand(Terminal terminal)
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        if (CertificateTerms.ReadHosts("tls.hosts", parsed.GetValue(_hosts), out string[] hosts) is { } mistake)
-            return terminal.Fail(ExitCode.UsageError, mistake);
+        if (CertificateTerms.ReadHosts("tls.hosts", parsed.GetValue(_hosts), out string[] hosts) is { } error)
+            return terminal.Fail(ExitCode.UsageError, error);
         using KubernetesApi? api = KubernetesApi.CreateInCluster(terminal.Variable);
         if (api is null)
             return terminal.Fail(ExitCode.UsageError, "`dengine provision-certs` must run in a pod that has a service account token; see `dengine certs`");

@@ -66,9 +66,9 @@ internal sealed class RolloutCommand(Terminal terminal)
             {
                 return terminal.Fail(ExitCode.UsageError, rejected.Message);
             }
-            catch (Exception passing) when (passing is HttpRequestException or OperationCanceledException)
+            catch (Exception transient) when (transient is HttpRequestException or OperationCanceledException)
             {
-                step = new(RolloutAction.Wait, $"waiting for Kubernetes: {passing.Message}");
+                step = new(RolloutAction.Wait, $"waiting for Kubernetes: {transient.Message}");
             }
 
             if (step.Text != lastPrinted) terminal.Out.WriteLine(lastPrinted = step.Text);

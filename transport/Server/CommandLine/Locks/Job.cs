@@ -16,7 +16,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
     /// <summary>How long a program gets to restore the terminal before it is suspended.</summary>
     private static readonly TimeSpan SuspensionTime = TimeSpan.FromMilliseconds(200);
 
-    private readonly GroupSignalDetector _witness = new();
+    private readonly GroupSignalDetector _signalDetector = new();
     private readonly HashSet<int> _passed = [];
 
     /// <summary>The command's process id, while it runs.</summary>
@@ -39,17 +39,17 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         if (_command < 0) throw new Win32Exception(-_command.Value);
 
         // A signal to the group before this moment may have missed the command.
-        _witness.Collect().Clear();
+        _signalDetector.Collect().Clear();
         Task<int?> exitCode = supervisor.ReadAsync();
         if (await ServeUntilAsync(exitCode).ConfigureAwait(false) && await exitCode.ConfigureAwait(false) is { } code)
         {
             // A signal to the group may end the command before this process has handled it.
-            _passed.UnionWith(_witness.Collect());
+            _passed.UnionWith(_signalDetector.Collect());
             _command = null;
 
             // A command that exits by itself may intend to leave processes running. If a signal ended it, the remaining processes are unfinished work, and are
             // asked to exit.
-            if (Signals.IsSignalExitCode(code) || _passed.Any(Signals.IsTerminationRequest)) await AskRestToEndAsync().ConfigureAwait(false);
+            if (Signals.IsSignalExitCode(code) || _passed.Any(Signals.IsTerminationRequest)) await TerminateRemainingAsync().ConfigureAwait(false);
             else supervisor.Leave();
         }
 
@@ -58,16 +58,16 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         await supervisor.Exited.ConfigureAwait(false);
         if (supervisor.HasDied)
         {
-            _witness.Dispose();
+            _signalDetector.Dispose();
             ProcessTree.KillDescendants(_command, otherChildren);
         }
 
         return isLost || supervisor.ExitCode != 0 ? null : await exitCode.ConfigureAwait(false);
     }
 
-    public void Dispose() => _witness.Dispose();
+    public void Dispose() => _signalDetector.Dispose();
 
-    private async Task AskRestToEndAsync()
+    private async Task TerminateRemainingAsync()
     {
         if (!_passed.Contains(Signals.Terminate) && await ServeUntilAsync(Task.Delay(CleanupTime)).ConfigureAwait(false)) SendToAll(Signals.Terminate);
         _ = await ServeUntilAsync(Task.Delay(GraceTime)).ConfigureAwait(false);
@@ -97,7 +97,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         _ = _passed.Add(signal);
 
         // A signal to the whole process group has reached the job already, unless the command has made a group of its own, as timeout does.
-        if (_witness.Take(signal) && (_command is not { } command || ProcessTree.GroupOf(command) == ProcessTree.GroupOf(0))) return;
+        if (_signalDetector.Take(signal) && (_command is not { } command || ProcessTree.GroupOf(command) == ProcessTree.GroupOf(0))) return;
 
         // A signal to terminate goes to all of the job's processes, because a shell runs its trap only after its current command has exited.
         if (Signals.IsTerminationRequest(signal)) SendToAll(signal);
@@ -113,7 +113,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         Array.ForEach(Roots(), ProcessTree.Freeze);
 
         // This suspension also satisfies further queued requests to suspend. Any other signal may have resumed the job, or may ask it to exit.
-        while (signals.Arrived.TryPeek(out int next) && Signals.Suspending.Contains(next) && signals.Arrived.TryRead(out _)) _ = _witness.Take(next);
+        while (signals.Arrived.TryPeek(out int next) && Signals.Suspending.Contains(next) && signals.Arrived.TryRead(out _)) _ = _signalDetector.Take(next);
         if (signals.Arrived.Count == 0) Signals.SuspendSelf(signal);
         SendToAll(Signals.Continue);
     }

@@ -39,7 +39,7 @@ internal sealed class QuotaSubject
         userOption.CustomParser = given => Users(given).Logins.FirstOrDefault() ?? CredentialArguments.NoCredentials;
         command.Validators.Add(given =>
         {
-            if (ErrorOf(given) is { } mistake) given.AddError(mistake);
+            if (ErrorOf(given) is { } error) given.AddError(error);
         });
         return command;
     }

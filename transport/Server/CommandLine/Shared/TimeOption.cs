@@ -31,16 +31,16 @@ internal static class TimeOption
     /// <summary>Formats a time so that the option can parse it: in UTC, with milliseconds only if they are not zero.</summary>
     public static string Text(DateTimeOffset time) => TimeText.Of(time);
 
-    /// <returns>The time, or null if the text is not a valid time. In that case, <paramref name="mistake"/> contains the reason.</returns>
-    public static DateTimeOffset? Read(string text, DateTimeOffset now, out string mistake)
+    /// <returns>The time, or null if the text is not a valid time. In that case, <paramref name="error"/> contains the reason.</returns>
+    public static DateTimeOffset? Read(string text, DateTimeOffset now, out string error)
     {
-        mistake = "";
+        error = "";
         if (TimeText.Read(text) is { } time)
             return time;
         if (SecondsAgo(text) is >= 0 and var seconds && seconds <= now.ToUnixTimeSeconds())
             return DateTimeOffset.FromUnixTimeSeconds(now.AddSeconds(-seconds).ToUnixTimeSeconds());
 
-        mistake = TimeText.ReadWithoutZone(text) is { } zoneless && Text(zoneless) is var utc
+        error = TimeText.ReadWithoutZone(text) is { } zoneless && Text(zoneless) is var utc
             ? $"found {ScreenText.Quote(text)}, which has no time zone; use {utc} for UTC, or an offset such as {utc[..^1]}+02:00"
             : $"found {ScreenText.Quote(text)}, allowed: a time with a time zone, such as {TimeText.Example}, "
                 + "or a duration before now, such as 30s, 10m, 2h or 1d";
@@ -57,8 +57,8 @@ internal static class TimeOption
 
     private static DateTimeOffset? Parse(ArgumentResult given)
     {
-        DateTimeOffset? time = Read(given.Tokens[0].Value, DateTimeOffset.UtcNow, out string mistake);
-        if (time is null) given.AddError($"{((OptionResult)given.Parent!).Option.Name}: {mistake}");
+        DateTimeOffset? time = Read(given.Tokens[0].Value, DateTimeOffset.UtcNow, out string error);
+        if (time is null) given.AddError($"{((OptionResult)given.Parent!).Option.Name}: {error}");
         return time;
     }
 }

@@ -52,7 +52,7 @@ public sealed class LeaderChangeTests
     public void A_learner_has_not_caught_up_before_the_log_names_its_directory()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l?").Elect();
-        n1.Beat();
+        n1.RunHeartbeat();
         n1.Acknowledge(4);
         Assert.False(n1.Raft.HasCaughtUp(N4));
         n1.Acknowledge(2);
@@ -78,14 +78,14 @@ public sealed class LeaderChangeTests
     public void A_change_of_the_voters_ends_the_lease_until_a_later_round_is_confirmed_and_a_new_learner_does_not()
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l").Lead();
-        n1.Beat(2);
+        n1.RunHeartbeat(2);
         n1.Change(AddLearner);
         Assert.True(n1.Raft.HoldsLeaseAt(n1.Now));
         n1.Acknowledge(2);
         Assert.Equal(MembershipStatus.Proposed, n1.Change(Promote));
         n1.ReceiveFrom(3);
         Assert.False(n1.Raft.HoldsLeaseAt(n1.Now));
-        n1.Beat(2, 3);
+        n1.RunHeartbeat(2, 3);
         Assert.True(n1.Raft.HoldsLeaseAt(n1.Now));
     }
 
@@ -153,7 +153,7 @@ public sealed class LeaderChangeTests
     public void A_leader_without_a_directory_logs_no_directories()
     {
         ScriptedRaft n1 = new ScriptedRaft("1? 2?", directory: default(DirectoryStamp)).Elect();
-        n1.Beat();
+        n1.RunHeartbeat();
         n1.Acknowledge(2);
         Assert.Equal((1, 1), (n1.Raft.CommitIndex, n1.Raft.Log.LastIndex));
     }
@@ -165,7 +165,7 @@ public sealed class LeaderChangeTests
     [InlineData("1 2 3l", true)]
     [InlineData("1 2", true)]
     public void A_voter_has_taken_a_place_if_it_had_no_vote_or_another_directory_before(string before, bool hasTakenPlace) =>
-        Assert.Equal(hasTakenPlace, new ScriptedRaft(before, log: [Naming(1, 1, "1 2 3")]).Raft.HasTakenPlace(N3));
+        Assert.Equal(hasTakenPlace, new ScriptedRaft(before, log: [Naming(1, 1, "1 2 3")]).Raft.IsRecentReplacement(N3));
 
     [Theory]
     [InlineData("1 2 9", "1 2 3", false, true)]

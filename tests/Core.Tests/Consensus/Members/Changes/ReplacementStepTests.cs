@@ -34,7 +34,7 @@ public sealed class ReplacementStepTests
         Assert.Equal(Made(MembershipTarget.Learner), Advance(n1, replacement));
         n1.Acknowledge(2);
         Assert.Equal(Waits(ReplacementReason.NotHeard), Advance(n1, replacement));
-        n1.Beat(3);
+        n1.RunHeartbeat(3);
         n1.Acknowledge(2);
         Assert.Equal(Waits(ReplacementReason.NotCaughtUp), Advance(n1, replacement));
         n1.Acknowledge(3);
@@ -84,10 +84,10 @@ public sealed class ReplacementStepTests
     public void Replacing_a_voter_that_responds_from_its_own_directory_is_done_if_it_was_promoted_recently_and_otherwise_rejected(string before, bool isDone)
     {
         ScriptedRaft n1 = new ScriptedRaft(before, log: [Naming(1, 1, "1 2 3")]).Lead();
-        n1.Beat(3);
+        n1.RunHeartbeat(3);
         var replacement = new Replacement(N3, isListed: false);
         Assert.Equal(Waits(ReplacementReason.NotHeard), Advance(n1, replacement));
-        n1.Beat(3);
+        n1.RunHeartbeat(3);
         Assert.Equal(isDone ? Done : Rejected(ReplacementReason.NotReplaced), Advance(n1, replacement));
     }
 
@@ -107,7 +107,7 @@ public sealed class ReplacementStepTests
 
         var repeated = new Replacement(N3, isListed: false);
         Advance(n1, repeated);
-        n1.Beat(2, 3);
+        n1.RunHeartbeat(2, 3);
         Assert.Equal(isDone ? Done : Rejected(ReplacementReason.NotReplaced), Advance(n1, repeated));
     }
 
@@ -126,14 +126,14 @@ public sealed class ReplacementStepTests
         Advance(n1, replacement);
         n1.Propose(3);
         n1.Pass(ScriptedRaft.Options.ElectionTimeoutMin);
-        n1.Beat(3);
+        n1.RunHeartbeat(3);
         Assert.Equal(Waits(ReplacementReason.NotCaughtUp), Advance(n1, replacement));
         n1.Acknowledge(3);
         n1.Raft.TransferLeadership(N2, n1.Now);
         Assert.Equal(Waits(ReplacementReason.IsBusy), Advance(n1, replacement));
         n1.Pass(ScriptedRaft.Options.ElectionTimeoutMax);
         n1.ReceiveFrom(2);
-        n1.Beat();
+        n1.RunHeartbeat();
         Assert.Equal(Made(MembershipTarget.Voter), Advance(n1, replacement));
     }
 

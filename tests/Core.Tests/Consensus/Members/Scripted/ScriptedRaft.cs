@@ -93,7 +93,7 @@ internal sealed class ScriptedRaft : INetwork
     }
 
     /// <summary>Makes the leader start a round, to which these peers respond.</summary>
-    public void Beat(params ReadOnlySpan<uint> responding)
+    public void RunHeartbeat(params ReadOnlySpan<uint> responding)
     {
         Tick(Options.HeartbeatInterval);
         foreach (uint id in responding) ReceiveFrom(id);

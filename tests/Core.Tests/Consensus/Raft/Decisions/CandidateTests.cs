@@ -126,7 +126,7 @@ public sealed class CandidateTests
     [Fact]
     public void A_peer_is_silent_when_it_has_owed_a_pre_candidate_a_response_for_half_a_timeout()
     {
-        ScriptedRaft node = Start(new() { AreNamed = true }).TimeOut().Greeted(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed)).Wait(500);
+        ScriptedRaft node = Start(new() { AreNamed = true }).TimeOut().ReceiveHandshake(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed)).Wait(500);
         Assert.False(node.Raft.IsSilent(N2, node.Now));
         Assert.True(node.Raft.IsSilent(N2, node.Now + OneTick));
         Assert.False(node.Raft.IsSilent(N3, node.Now + OneTick));
@@ -149,7 +149,7 @@ public sealed class CandidateTests
         bool isKnown, ulong directory, bool hasHistory, bool isWiped)
     {
         ScriptedRaft node = Start(new() { AreNamed = isKnown, Directory = 1000 });
-        node.Greeted(2, new DirectoryStamp(new NodeIdentity(directory), FirstIncarnation, hasHistory ? Formed : default));
+        node.ReceiveHandshake(2, new DirectoryStamp(new NodeIdentity(directory), FirstIncarnation, hasHistory ? Formed : default));
         Assert.False(node.Raft.IsWiped(N2));
         Assert.Equal(isWiped, node.TimeOut().Raft.IsWiped(N2));
     }

@@ -74,22 +74,22 @@ public sealed class EndorsementTests
     public void A_follower_endorses_its_leader_only_while_the_leaders_release_supports_endorsements()
     {
         ScriptedRaft follower = Following(Named);
-        Assert.Equal(new Endorsement(2, DirectoryOf(1)), WordOf(follower));
-        follower.Greeted(2, new DirectoryStamp(DirectoryOf(2), FirstIncarnation with { Starts = 2 }, Formed));
-        Assert.Null(WordOf(follower));
+        Assert.Equal(new Endorsement(2, DirectoryOf(1)), EndorsementOf(follower));
+        follower.ReceiveHandshake(2, new DirectoryStamp(DirectoryOf(2), FirstIncarnation with { Starts = 2 }, Formed));
+        Assert.Null(EndorsementOf(follower));
     }
 
     [Fact]
     public void A_follower_that_may_have_forgotten_a_vote_endorses_nobody()
     {
-        Assert.Null(WordOf(Following(Named with { Recovery = RecoveryReason.Damaged })));
-        Assert.Null(WordOf(Following(Named with { Directory = 1001 })));
+        Assert.Null(EndorsementOf(Following(Named with { Recovery = RecoveryReason.Damaged })));
+        Assert.Null(EndorsementOf(Following(Named with { Directory = 1001 })));
     }
 
     private static ScriptedRaft Following(RaftSetup setup) =>
-        Start(setup).Greeted(2, new DirectoryStamp(DirectoryOf(2), FirstIncarnation, Formed) { TakesEndorsements = true }).ReceiveFromLeader();
+        Start(setup).ReceiveHandshake(2, new DirectoryStamp(DirectoryOf(2), FirstIncarnation, Formed) { TakesEndorsements = true }).ReceiveFromLeader();
 
-    private static Endorsement? WordOf(ScriptedRaft follower) => follower.Raft.NewReadRequest(9, ReadConsistency.Linearizable).Endorsement;
+    private static Endorsement? EndorsementOf(ScriptedRaft follower) => follower.Raft.NewReadRequest(9, ReadConsistency.Linearizable).Endorsement;
 
     private static ReadIndexRequest Request(Endorsement word) => new(9, ReadConsistency.Linearizable) { Endorsement = word };
 

@@ -6,7 +6,7 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 namespace DEngine.Core.Tests.Raft.Decisions;
 
 /// <summary>Covers when a node restores log entries that were lost to corruption (Y5).</summary>
-public sealed class FillDecisionTests
+public sealed class GapRepairDecisionTests
 {
     private static readonly RaftSetup Corrupted = new() { Recovery = RecoveryReason.Damaged, Term = 3 };
 

@@ -95,7 +95,7 @@ public sealed class LeaderTests
     {
         ScriptedRaft node = Leading(new() { Members = "1 2 w3" }).Propose().Propose().Sync();
         Assert.Equal(5, node.Peer(3).Next);
-        Letter letter = Assert.Single(node.From(2, new AppendAccepted(3, At(3, 5), 0)).Sent, letter => letter.To == 3);
+        SentMessage letter = Assert.Single(node.From(2, new AppendAccepted(3, At(3, 5), 0)).Sent, letter => letter.To == 3);
         Entry entry = Assert.Single(letter.Entries);
         Assert.Equal((At(3, 5), EntryKind.Omitted, 0), (entry.Position, entry.Kind, entry.Payload.Length));
     }

@@ -99,7 +99,7 @@ public sealed class RoundTests
     [InlineData(4000, 500, 750)]
     public void Lease_and_tenure_are_based_on_the_shortest_protection_among_the_members(uint protectsMs, int leaseMs, int tenureMs)
     {
-        ScriptedRaft node = Leading(new() { AreNamed = true }).Greeted(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed, ProtectsMs: protectsMs));
+        ScriptedRaft node = Leading(new() { AreNamed = true }).ReceiveHandshake(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed, ProtectsMs: protectsMs));
         node.Wait(1000).Tick().Confirmed(2);
         Assert.Equal(node.Now + Ms(leaseMs), node.Raft.LeaseUntil);
         Assert.Equal(node.Now + Ms(tenureMs), node.Raft.TenureUntil(node.Now));
@@ -112,7 +112,7 @@ public sealed class RoundTests
     [InlineData(5000, 1000)]
     public void A_tenure_has_no_gap_with_a_member_that_has_a_shorter_timeout_and_other_members_cost_no_extra_heartbeats(uint protectsMs, int intervalMs)
     {
-        ScriptedRaft node = TunedBeside(protectsMs);
+        ScriptedRaft node = TunedWithPeer(protectsMs);
         for (int beat = 0; beat < 10; beat++)
         {
             Assert.Equal(node.Now + Ms(intervalMs), node.Raft.NextDeadline);
@@ -126,7 +126,7 @@ public sealed class RoundTests
     [InlineData(1, 1)]
     public void No_timeout_that_a_peer_reports_makes_the_leader_send_heartbeats_without_a_pause(uint protectsMs, int intervalMs)
     {
-        ScriptedRaft node = TunedBeside(protectsMs);
+        ScriptedRaft node = TunedWithPeer(protectsMs);
         Assert.Equal(node.Now + Ms(intervalMs), node.Raft.NextDeadline);
     }
 
@@ -134,11 +134,11 @@ public sealed class RoundTests
     public void A_round_that_was_never_started_has_no_start() => Assert.False(new ConfirmationRounds(4).TryGetStart(0, out _));
 
     /// <summary>A leader with a heartbeat of 1 s and a timeout of 5 s, just after a heartbeat in its tenure.</summary>
-    private static ScriptedRaft TunedBeside(uint protectsMs)
+    private static ScriptedRaft TunedWithPeer(uint protectsMs)
     {
         var tuned = new RaftOptions { HeartbeatInterval = Ms(1000), ElectionTimeoutMin = Ms(5000), ElectionTimeoutMax = Ms(10_000) };
         return Leading(new() { AreNamed = true, Options = tuned })
-            .Greeted(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed, ProtectsMs: protectsMs)).Wait(5000).Tick().Confirmed(2);
+            .ReceiveHandshake(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed, ProtectsMs: protectsMs)).Wait(5000).Tick().Confirmed(2);
     }
 
     private static ScriptedRaft Read(ScriptedRaft node)

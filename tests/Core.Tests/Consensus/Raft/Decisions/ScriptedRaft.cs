@@ -31,7 +31,7 @@ internal sealed class ScriptedRaft : INetwork
     public static readonly Incarnation FirstIncarnation = new(1, 1, FeatureLevel.First);
 
     private readonly MessageDecoder _decoder = new();
-    private List<Letter> _letters = [];
+    private List<SentMessage> _letters = [];
 
     private ScriptedRaft(RaftSetup setup)
     {
@@ -54,10 +54,10 @@ internal sealed class ScriptedRaft : INetwork
     public TimeSpan Now { get; set; } = TimeSpan.FromSeconds(100);
 
     /// <summary>Messages that may overtake the disk.</summary>
-    public List<Letter> Sent { get; private set; } = [];
+    public List<SentMessage> Sent { get; private set; } = [];
 
     /// <summary>Messages that wait for the disk.</summary>
-    public List<Letter> Promised { get; private set; } = [];
+    public List<SentMessage> Promised { get; private set; } = [];
 
     public NodeEvent[] Events { get; private set; } = [];
 
@@ -125,7 +125,7 @@ internal sealed class ScriptedRaft : INetwork
     }
 
     /// <summary>Advances the clock and ticks a leader that is in contact with all its peers.</summary>
-    public ScriptedRaft TickInTouch(double milliseconds)
+    public ScriptedRaft TickWithContact(double milliseconds)
     {
         Wait(milliseconds);
         foreach (PeerProgress peer in Raft.Peers) peer.LastContact = Now;
@@ -190,7 +190,7 @@ internal sealed class ScriptedRaft : INetwork
     public ScriptedRaft ReceiveFromLeader(long term = 2) => Append(term, At(term, 99), 0);
 
     /// <summary>Delivers a peer's directory stamp.</summary>
-    public ScriptedRaft Greeted(uint peer, in DirectoryStamp stamp)
+    public ScriptedRaft ReceiveHandshake(uint peer, in DirectoryStamp stamp)
     {
         Assert.True(Raft.Admits(new NodeId(peer), stamp, stamp.Incarnation, MessageKind.PreVoteRequest, Now));
         return Pass();
@@ -223,7 +223,7 @@ internal sealed class ScriptedRaft : INetwork
 
     private NodeIdentity KnownAs(uint peer) => Raft.Membership.IdentityOf(new NodeId(peer));
 
-    private List<Letter> Empty(Outbox outbox)
+    private List<SentMessage> Empty(Outbox outbox)
     {
         _letters = [];
         if (!outbox.IsEmpty) new MessageSender(Raft, this).Send(outbox);
@@ -231,10 +231,10 @@ internal sealed class ScriptedRaft : INetwork
         return _letters;
     }
 
-    private readonly struct Reader(List<Letter> letters, NodeId target) : IPeerMessageHandler
+    private readonly struct Reader(List<SentMessage> letters, NodeId target) : IPeerMessageHandler
     {
         public void OnMessage<TMessage>(in TMessage message, in Attachment attachment)
             where TMessage : struct, IPeerMessage<TMessage> =>
-            letters.Add(new Letter(1, target.Value, message, attachment.Entries.ToArray(), default));
+            letters.Add(new SentMessage(1, target.Value, message, attachment.Entries.ToArray(), default));
     }
 }

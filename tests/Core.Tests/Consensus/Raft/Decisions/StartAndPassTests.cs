@@ -167,7 +167,7 @@ public sealed class StartAndPassTests
             () => raft.OnSnapshotStored(snapshot, 0, now),
             () => raft.OnSnapshotReceived(snapshot, null, now),
             () => raft.OnSnapshotNotAgreed(snapshot, now),
-            () => raft.OnSnapshotReadGoesOn(now),
+            () => raft.OnSnapshotReadProgress(now),
             () => raft.MaySendSnapshot(new SnapshotRequest.Read(N2, 2, snapshot, 0, 0), 0, now),
             () => raft.Propose(EntryKind.Noop, default, now, out _),
             () => raft.RequestRead(default, now, now),

@@ -85,9 +85,9 @@ public sealed class TimerTests
         ScriptedRaft node = Leading();
         Assert.True(node.Raft.TransferLeadership(N2, node.Now));
         Assert.Equal(node.Now + Ms(100), node.Pass().Raft.NextDeadline);
-        Assert.Equal(N2, node.TickInTouch(1999).Raft.TransferTarget);
+        Assert.Equal(N2, node.TickWithContact(1999).Raft.TransferTarget);
         Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
-        Assert.Equal(NodeId.None, node.TickInTouch(1).Raft.TransferTarget);
+        Assert.Equal(NodeId.None, node.TickWithContact(1).Raft.TransferTarget);
         Assert.Empty(node.Sent);
     }
 
@@ -96,19 +96,19 @@ public sealed class TimerTests
     {
         ScriptedRaft node = Leading().Propose();
         Assert.Equal(node.Now + Ms(100), node.Raft.NextDeadline);
-        Assert.False(HandsOver(node.TickInTouch(1999)));
+        Assert.False(HandsOver(node.TickWithContact(1999)));
         Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
-        Assert.True(HandsOver(node.TickInTouch(1)));
+        Assert.True(HandsOver(node.TickWithContact(1)));
         Assert.Equal(node.Now + Ms(99), node.Raft.NextDeadline);
     }
 
     [Fact]
     public void A_leader_whose_disk_hangs_steps_down_after_two_timeouts()
     {
-        ScriptedRaft node = Leading().Propose().TickInTouch(3999);
+        ScriptedRaft node = Leading().Propose().TickWithContact(3999);
         Assert.Single(node.SentTo<Heartbeat>(2));
         Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
-        Assert.Equal(SteppingDown("this node's disk is not responding"), node.TickInTouch(1).Events.Where(reported => reported is not LeaderGivesWay));
+        Assert.Equal(SteppingDown("this node's disk is not responding"), node.TickWithContact(1).Events.Where(reported => reported is not LeaderGivesWay));
     }
 
     [Fact]
@@ -128,17 +128,17 @@ public sealed class TimerTests
         var lacksAll = new AppendRejected(3, 3, LogPosition.Origin, 0);
         if (isReadFirst) node.From(3, lacksAll).Wait(500).Propose();
         else node.Propose().Wait(500).From(3, lacksAll);
-        Assert.False(HandsOver(node.TickInTouch(1499)));
-        Assert.True(HandsOver(node.TickInTouch(1)));
+        Assert.False(HandsOver(node.TickWithContact(1499)));
+        Assert.True(HandsOver(node.TickWithContact(1)));
     }
 
     [Fact]
     public void A_long_read_that_makes_progress_does_not_count_as_hanging()
     {
         ScriptedRaft node = Start(new() { Compacted = 3 }).Win().Sync().Accepted(2).From(3, new AppendRejected(3, 3, LogPosition.Origin, 0)).Wait(500);
-        node.Raft.OnSnapshotReadGoesOn(node.Now);
-        Assert.False(HandsOver(node.TickInTouch(1999)));
-        Assert.True(HandsOver(node.TickInTouch(1)));
+        node.Raft.OnSnapshotReadProgress(node.Now);
+        Assert.False(HandsOver(node.TickWithContact(1999)));
+        Assert.True(HandsOver(node.TickWithContact(1)));
     }
 
     [Theory]
@@ -148,9 +148,9 @@ public sealed class TimerTests
     {
         ScriptedRaft node = Leading().Propose();
         node.Raft.IsStorageFull = wasFull;
-        node.TickInTouch(1500).Raft.IsStorageFull = false;
-        Assert.False(HandsOver(node.TickInTouch(leftMs - 1)));
-        Assert.True(HandsOver(node.TickInTouch(1)));
+        node.TickWithContact(1500).Raft.IsStorageFull = false;
+        Assert.False(HandsOver(node.TickWithContact(leftMs - 1)));
+        Assert.True(HandsOver(node.TickWithContact(1)));
     }
 
     [Theory]
@@ -162,9 +162,9 @@ public sealed class TimerTests
         ScriptedRaft node = Leading().Propose();
         node.Raft.IsStorageFull = true;
         if (haveSpace) node.Accepted(2).Accepted(3);
-        Assert.False(HandsOver(node.TickInTouch(1900)));
+        Assert.False(HandsOver(node.TickWithContact(1900)));
         node.Raft.IsStorageFull = staysFull;
-        Assert.Equal(handsOver, HandsOver(node.TickInTouch(100)));
+        Assert.Equal(handsOver, HandsOver(node.TickWithContact(100)));
     }
 
     [Fact]
@@ -172,9 +172,9 @@ public sealed class TimerTests
     {
         ScriptedRaft node = Leading().Propose().Accepted(2).Accepted(3);
         node.Raft.IsStorageFull = true;
-        Assert.True(HandsOver(node.TickInTouch(2000)));
-        Assert.False(HandsOver(node.TickInTouch(19_900)));
-        Assert.True(HandsOver(node.TickInTouch(100)));
+        Assert.True(HandsOver(node.TickWithContact(2000)));
+        Assert.False(HandsOver(node.TickWithContact(19_900)));
+        Assert.True(HandsOver(node.TickWithContact(100)));
     }
 
     [Theory]

@@ -35,7 +35,7 @@ public sealed class TransferEndTests
         // The leader's transfer timeout is 40 s.
         for (int second = 0; second < 50; second++)
         {
-            _leader.Wait(1000).Raft.OnSnapshotReadGoesOn(_leader.Now);
+            _leader.Wait(1000).Raft.OnSnapshotReadProgress(_leader.Now);
             _leader.Confirmed(3).Confirmed(2);
         }
 

@@ -16,7 +16,7 @@ public sealed class AbandonedTests
     {
         Cluster cluster = WithLoss(out Member leader, hasSnapshot: true);
         Assert.Equal(8, leader.Raft.Log.LastIndex);
-        Beat(cluster, 3);
+        RunHeartbeat(cluster, 3);
         ExpectAbandoned(cluster, leader);
     }
 
@@ -24,7 +24,7 @@ public sealed class AbandonedTests
     public void A_node_with_a_log_of_discarded_entries_is_abandoned_and_no_node_crashes()
     {
         Cluster cluster = WithLoss(out Member leader, hasSnapshot: false);
-        Beat(cluster, 3);
+        RunHeartbeat(cluster, 3);
         ExpectAbandoned(cluster, leader);
     }
 
@@ -35,7 +35,7 @@ public sealed class AbandonedTests
         cluster.Cut(3);
         long before = leader.Raft.CommitIndex;
         for (byte i = 0; i < 4; i++) leader.Propose(i);
-        Beat(cluster, 10);
+        RunHeartbeat(cluster, 10);
         Assert.Equal(before, leader.Raft.CommitIndex);
         Assert.Equal(0, leader.Raft.Peers[0].Match);
         ExpectAbandoned(cluster, leader);
@@ -45,10 +45,10 @@ public sealed class AbandonedTests
     public void An_abandoned_node_grants_no_vote_does_not_campaign_and_keeps_no_leader_in_office()
     {
         Cluster cluster = WithLoss(out Member leader, hasSnapshot: true);
-        Beat(cluster, 3);
+        RunHeartbeat(cluster, 3);
         cluster.Cut(3);
         TimeSpan end = cluster.Now + (cluster.Options.ElectionTimeoutMax * 2);
-        while (cluster.Now < end && leader.Raft.IsLeader) Beat(cluster, 1);
+        while (cluster.Now < end && leader.Raft.IsLeader) RunHeartbeat(cluster, 1);
         Assert.False(leader.Raft.IsLeader);
         cluster.Campaign(1);
         Assert.Equal(Role.Follower, cluster[1].Raft.Role);
@@ -62,13 +62,13 @@ public sealed class AbandonedTests
     public void The_next_leader_does_not_count_an_abandoned_node_either()
     {
         Cluster cluster = WithLoss(out Member leader, hasSnapshot: true);
-        Beat(cluster, 3);
+        RunHeartbeat(cluster, 3);
         Assert.True(leader.Raft.TransferLeadership(new NodeId(3), cluster.Now));
         leader.Pump();
         cluster.Run();
         Member next = cluster[3];
         Assert.True(next.Raft.IsLeader);
-        Beat(cluster, 2, leader: 3);
+        RunHeartbeat(cluster, 2, leader: 3);
         Assert.True(next.Raft.Peers[0].IsAbandoned);
         Assert.False(leader.Raft.IsAbandoned);
         Assert.Equal([RecoveryStage.Abandoned], cluster[1].Recovery);
@@ -82,7 +82,7 @@ public sealed class AbandonedTests
         Member leader = cluster.Elect(1);
         for (byte i = 0; i < 3; i++) leader.Propose(i);
         cluster.Run();
-        Beat(cluster, 1, leader: 1);
+        RunHeartbeat(cluster, 1, leader: 1);
         Assert.Equal(4, cluster[2].Raft.CommitIndex);
         cluster.Deliver(1, 2, Contradiction(leader, new LogPosition(1, 1)));
         cluster.Deliver(1, 2, Contradiction(leader, new LogPosition(1, 4)));
@@ -97,7 +97,7 @@ public sealed class AbandonedTests
         Member leader = cluster.Elect(1);
         for (byte i = 0; i < 5; i++) leader.Propose(i);
         cluster.Run();
-        Beat(cluster, 1, leader: 1);
+        RunHeartbeat(cluster, 1, leader: 1);
         cluster.Cut(3);
         for (byte i = 0; i < 5; i++) leader.Propose(i);
         cluster.Run();
@@ -110,7 +110,7 @@ public sealed class AbandonedTests
         Assert.Equal(0, peer.Match);
         Assert.Equal(ReplicationState.Snapshot, peer.State);
         cluster.Heal();
-        Beat(cluster, 6, leader: 1);
+        RunHeartbeat(cluster, 6, leader: 1);
         Assert.Equal(leader.Raft.Log.LastIndex, peer.Match);
     }
 
@@ -162,7 +162,7 @@ public sealed class AbandonedTests
         Member first = cluster.Elect(1);
         for (byte i = 0; i < 9; i++) first.Propose(i);
         cluster.Run();
-        Beat(cluster, 1, leader: 1);
+        RunHeartbeat(cluster, 1, leader: 1);
         Assert.Equal(Committed.Index, first.Raft.CommitIndex);
         if (hasSnapshot) first.SaveSnapshot();
         cluster.Cut(1);
@@ -173,7 +173,7 @@ public sealed class AbandonedTests
         cluster[3].AcceptLoss();
         cluster.Pass(cluster.Options.ElectionTimeoutMax * 2);
         leader = cluster.Elect(2);
-        Beat(cluster, 3);
+        RunHeartbeat(cluster, 3);
         Assert.False(leader.Raft.IsRecovering);
         cluster.Heal();
         if (hasSnapshot)
@@ -185,11 +185,11 @@ public sealed class AbandonedTests
         return cluster;
     }
 
-    private static void Beat(Cluster cluster, int times, uint leader = 2)
+    private static void RunHeartbeat(Cluster cluster, int times, uint leader = 2)
     {
         for (int i = 0; i < times; i++)
         {
-            cluster.Beat(leader);
+            cluster.RunHeartbeat(leader);
             cluster.Run();
         }
     }

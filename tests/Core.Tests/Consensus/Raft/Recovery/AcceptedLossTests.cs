@@ -149,7 +149,7 @@ public sealed class AcceptedLossTests
     {
         for (byte i = 0; i < 3; i++) leader.Propose(i);
         cluster.Run();
-        cluster.Beat(leader.Id.Value);
+        cluster.RunHeartbeat(leader.Id.Value);
         cluster.Run();
     }
 
@@ -160,7 +160,7 @@ public sealed class AcceptedLossTests
         {
             foreach (NodeId voter in cluster.Membership.Voters)
             {
-                if (cluster[voter.Value].Raft.IsLeader) cluster.Beat(voter.Value);
+                if (cluster[voter.Value].Raft.IsLeader) cluster.RunHeartbeat(voter.Value);
                 else cluster.Campaign(voter.Value);
                 cluster.Run();
             }

@@ -9,7 +9,7 @@ namespace DEngine.Core.Tests.Raft.Recovery;
 /// A node that was unreachable while a loss was accepted keeps what may be the only copy of committed entries, although it does not know
 /// that they were committed (invariant Y7; docs/operating/recovery.md).
 /// </summary>
-public sealed class GivenUpTests
+public sealed class DiscardedEntriesTests
 {
     [Fact]
     public void A_node_that_was_unreachable_keeps_the_entries_that_the_others_have_given_up()
@@ -29,7 +29,7 @@ public sealed class GivenUpTests
         Cluster cluster = WithLoss(out Member leader);
         LogPosition last = cluster[3].Raft.Log.Last;
         for (byte i = 0; i < 9; i++) leader.Propose(i);
-        Beat(cluster, leader, 2);
+        RunHeartbeat(cluster, leader, 2);
         leader.SaveSnapshot();
         Return(cluster, leader);
         Assert.True(cluster[3].Raft.IsAbandoned);
@@ -52,9 +52,9 @@ public sealed class GivenUpTests
     public void A_second_loss_changes_nothing()
     {
         Cluster cluster = WithLoss(out Member leader);
-        Beat(cluster, leader, 2);
+        RunHeartbeat(cluster, leader, 2);
         for (uint id = 1; id <= 2; id++) cluster[id].RestartWithout(1);
-        Member next = GoOn(cluster, leader: 1, accepting: [1, 2]);
+        Member next = Continue(cluster, leader: 1, accepting: [1, 2]);
         Return(cluster, next);
         Assert.True(cluster[3].Raft.IsAbandoned);
     }
@@ -65,18 +65,18 @@ public sealed class GivenUpTests
     {
         var cluster = new Cluster(3, isForming: true);
         Member first = cluster.Elect(3);
-        Beat(cluster, first, 1);
+        RunHeartbeat(cluster, first, 1);
         cluster.Cut(3);
         for (byte i = 0; i < 5; i++) first.Propose(i);
         cluster.Run();
         cluster.Pass(cluster.Options.ElectionTimeoutMax * 2);
         Member second = cluster.Elect(1);
-        Beat(cluster, second, 1);
+        RunHeartbeat(cluster, second, 1);
         second.Propose(9);
         cluster.Run();
         cluster[1].RestartWithout(1);
         cluster[2].RestartWithout(1);
-        Member leader = GoOn(cluster, leader: 2, accepting: [1, 2]);
+        Member leader = Continue(cluster, leader: 2, accepting: [1, 2]);
         Return(cluster, leader);
         Assert.False(cluster[3].Raft.IsAbandoned);
         Assert.Equal(leader.Raft.Log.Last, cluster[3].Raft.Log.Last);
@@ -91,7 +91,7 @@ public sealed class GivenUpTests
         var cluster = new Cluster(5, isForming: true);
         Member first = cluster.Elect(3);
         first.Propose(0);
-        Beat(cluster, first, 1);
+        RunHeartbeat(cluster, first, 1);
         cluster.Cut(3);
         for (byte i = 0; i < 3; i++) first.Propose(i);
         cluster.Run();
@@ -104,7 +104,7 @@ public sealed class GivenUpTests
         cluster.Heal();
         cluster.Cut(3);
         cluster.Cut(2);
-        Member leader = GoOn(cluster, leader: 5, accepting: [1]);
+        Member leader = Continue(cluster, leader: 5, accepting: [1]);
         Assert.NotEqual(second.Raft.Membership.History, leader.Raft.Membership.History);
         Return(cluster, leader);
         Assert.False(cluster[3].Raft.IsAbandoned);
@@ -116,13 +116,13 @@ public sealed class GivenUpTests
     public void The_entries_of_a_leaders_own_term_are_not_given_up_by_its_voters()
     {
         var cluster = new Cluster(3, isForming: true);
-        Beat(cluster, cluster.Elect(1), 1);
+        RunHeartbeat(cluster, cluster.Elect(1), 1);
         cluster.Pass(cluster.Options.ElectionTimeoutMax * 2);
         cluster.Campaign(2);
-        List<Letter> votes = [];
+        List<SentMessage> votes = [];
         while (votes.Count == 0)
         {
-            Letter letter = cluster.Mail[0];
+            SentMessage letter = cluster.Mail[0];
             cluster.Mail.RemoveAt(0);
             cluster.Deliver(letter);
             votes = cluster.Take<VoteResponse>(to: 2);
@@ -144,7 +144,7 @@ public sealed class GivenUpTests
         var random = DeterministicRandom.For((ulong)seed, 1);
         int nodes = random.Next(2) == 0 ? 3 : 5;
         var cluster = new Cluster(nodes, isForming: true);
-        Beat(cluster, cluster.Elect(1), 1);
+        RunHeartbeat(cluster, cluster.Elect(1), 1);
         var held = new HashSet<(uint Node, LogPosition Entry)>();
         var abandoned = new HashSet<uint>();
         for (int step = 0; step < 60; step++)
@@ -181,7 +181,7 @@ public sealed class GivenUpTests
 
             for (uint other = 1; other <= nodes; other++)
             {
-                if (cluster[other].Raft.IsLeader) cluster.Beat(other);
+                if (cluster[other].Raft.IsLeader) cluster.RunHeartbeat(other);
             }
 
             cluster.Run();
@@ -221,7 +221,7 @@ public sealed class GivenUpTests
     {
         var cluster = new Cluster(3, isForming: true);
         Member first = cluster.Elect(1);
-        Beat(cluster, first, 1);
+        RunHeartbeat(cluster, first, 1);
         cluster.Cut(2);
         for (byte i = 0; i < 3; i++) first.Propose(i);
         cluster.Run();
@@ -229,13 +229,13 @@ public sealed class GivenUpTests
         cluster.Heal();
         cluster.Cut(3);
         first.RestartWithout(3);
-        leader = GoOn(cluster, leader: 2, accepting: [1]);
-        Beat(cluster, leader, 1);
+        leader = Continue(cluster, leader: 2, accepting: [1]);
+        RunHeartbeat(cluster, leader, 1);
         return cluster;
     }
 
     /// <summary>Makes nodes accept their loss, as an operator would, and then elects a leader.</summary>
-    private static Member GoOn(Cluster cluster, uint leader, uint[] accepting)
+    private static Member Continue(Cluster cluster, uint leader, uint[] accepting)
     {
         foreach (uint node in accepting) cluster[node].AcceptLoss();
         cluster.Mail.Clear();
@@ -248,14 +248,14 @@ public sealed class GivenUpTests
         cluster[3].Restart();
         cluster[3].Pump();
         cluster.Heal();
-        Beat(cluster, leader, 8);
+        RunHeartbeat(cluster, leader, 8);
     }
 
-    private static void Beat(Cluster cluster, Member leader, int times)
+    private static void RunHeartbeat(Cluster cluster, Member leader, int times)
     {
         for (int i = 0; i < times; i++)
         {
-            cluster.Beat(leader.Id.Value);
+            cluster.RunHeartbeat(leader.Id.Value);
             cluster.Run();
         }
     }

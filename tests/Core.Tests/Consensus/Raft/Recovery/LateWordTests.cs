@@ -4,7 +4,7 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Core.Tests.Raft.Recovery;
 
 /// <summary>Covers repairs and recovery targets that arrive after the recovery has continued without them (Y1, Y5).</summary>
-public sealed class LateWordTests
+public sealed class LateRecoveryMessageTests
 {
     [Theory]
     [InlineData(false, "1 1 1")]
@@ -42,11 +42,11 @@ public sealed class LateWordTests
     [InlineData(1ul)]
     public void A_late_request_of_the_last_recovery_or_of_another_does_not_keep_the_leader_from_counting_the_node(ulong idOffset)
     {
-        Cluster cluster = Asking(out Letter letter);
+        Cluster cluster = Asking(out SentMessage letter);
         var request = (RecoveryNotice)letter.Message;
         for (int i = 0; i < 3; i++)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 
@@ -61,7 +61,7 @@ public sealed class LateWordTests
     [Fact]
     public void The_target_of_another_recovery_ends_nothing_and_causes_a_new_request_for_the_current_one()
     {
-        Cluster cluster = Asking(out Letter letter);
+        Cluster cluster = Asking(out SentMessage letter);
         var request = (RecoveryNotice)letter.Message;
         cluster.Deliver(1, 2, request with { Step = RecoveryStep.Target, Id = request.Id + 1 });
         Assert.Equal(request, cluster.TakeOne<RecoveryNotice>(2, 1));
@@ -76,12 +76,12 @@ public sealed class LateWordTests
     }
 
     /// <summary>n2 is recovering and has received a heartbeat from n1, the leader. Its recovery request is held back.</summary>
-    private static Cluster Asking(out Letter request)
+    private static Cluster Asking(out SentMessage request)
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);
         cluster[2].RestartWithout(0);
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Deliver(Assert.Single(cluster.Take<Heartbeat>(1, 2)));
         request = Assert.Single(cluster.Take<RecoveryNotice>(2, 1));
         cluster.Mail.Clear();

@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Tests.Raft.Recovery;
 
 /// <summary>A gap in a log is filled from the peers' entries, working backward from the entries after the gap (Y5).</summary>
-public sealed class LogFillTests
+public sealed class LogRepairTests
 {
     [Fact]
     public void A_complete_log_fills_the_gap_in_one_response()

@@ -51,7 +51,7 @@ public sealed class RecoveryTests
         cluster.Cut(3);
         long committed = leader.Raft.CommitIndex;
         leader.Propose(9);
-        Beat(cluster, 3);
+        RunHeartbeat(cluster, 3);
         Assert.Equal(leader.Raft.Log.LastIndex, leader.Raft.Peers[0].Match);
         Assert.Equal(0, leader.Raft.Peers[0].CountedMatch);
         Assert.Equal(committed, leader.Raft.CommitIndex);
@@ -67,7 +67,7 @@ public sealed class RecoveryTests
         leader.Propose(9);
         cluster.Pass(cluster.Options.LeaseDuration);
         leader.Read(1);
-        Beat(cluster, 2);
+        RunHeartbeat(cluster, 2);
         Assert.False(leader.HoldsLease());
         Assert.DoesNotContain(1ul, leader.Reads);
     }
@@ -77,7 +77,7 @@ public sealed class RecoveryTests
     {
         Cluster cluster = WithEntries(3, out Member leader);
         cluster[2].RestartWithout(3);
-        Beat(cluster, 4);
+        RunHeartbeat(cluster, 4);
         Assert.False(cluster[2].Raft.IsRecovering);
         Assert.Equal([RecoveryStage.Began, RecoveryStage.Ended], cluster[2].Recovery);
         Assert.Equal(Cluster.Terms(leader.Raft), Cluster.Terms(cluster[2].Raft));
@@ -97,18 +97,18 @@ public sealed class RecoveryTests
     {
         Cluster cluster = WithEntries(3, out Member leader);
         leader.Propose(1);
-        Letter withA = Assert.Single(cluster.Take<AppendRequest>(1, 3));
+        SentMessage withA = Assert.Single(cluster.Take<AppendRequest>(1, 3));
         cluster.Mail.Clear();
         cluster.Cut(3);
         cluster[2].RestartWithout(3);
-        Beat(cluster, 2);
+        RunHeartbeat(cluster, 2);
         LogPosition last = leader.Propose(2);
-        Beat(cluster, 4);
+        RunHeartbeat(cluster, 4);
         Assert.True(cluster[2].Raft.IsRecovering);
 
         cluster.Deliver(withA);
         cluster.Deliver(Assert.Single(cluster.Take<AppendAccepted>(3, 1)));
-        Beat(cluster, 3);
+        RunHeartbeat(cluster, 3);
         Assert.False(cluster[2].Raft.IsRecovering);
         Assert.Equal(last.Index, leader.Raft.CommitIndex);
     }
@@ -130,7 +130,7 @@ public sealed class RecoveryTests
         // Nothing but heartbeats gets from n2 to the others.
         for (int beats = 0; beats < 4; beats++)
         {
-            cluster.Beat(2);
+            cluster.RunHeartbeat(2);
             cluster.Take<AppendRequest>();
             cluster.Run();
         }
@@ -166,14 +166,14 @@ public sealed class RecoveryTests
         Cluster cluster = WithEntries(3, out Member leader);
         long last = leader.Raft.Log.LastIndex;
         cluster[2].RestartWithout(3);
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Deliver(1, 2, cluster.TakeOne<Heartbeat>(1, 2));
         cluster.Deliver(2, 1, cluster.TakeOne<RecoveryNotice>(2, 1));
         cluster.Mail.Clear();
         Assert.NotNull(leader.Raft.Peers[0].Recovery);
         cluster.Deliver(2, 1, new AppendAccepted(leader.Raft.Term, leader.Raft.Log[last - 1].Position, Round: 0));
         Assert.Equal(0, leader.Raft.Peers[0].Match);
-        Beat(cluster, 4);
+        RunHeartbeat(cluster, 4);
         Assert.Equal(last, cluster[2].Raft.Log.LastIndex);
         Assert.False(cluster[2].Raft.IsRecovering);
     }
@@ -185,7 +185,7 @@ public sealed class RecoveryTests
         Cluster cluster = WithEntries(3, out Member leader);
         cluster.Deliver(2, 1, new RecoveryNotice(leader.Raft.Term, RecoveryStep.Request, 77, default, RecoveryReason.UnsyncedLost, true, true));
         Assert.NotNull(leader.Raft.Peers[0].Recovery);
-        Beat(cluster, 2);
+        RunHeartbeat(cluster, 2);
         Assert.Null(leader.Raft.Peers[0].Recovery);
         cluster.Cut(3);
         leader.Propose(9);
@@ -336,9 +336,9 @@ public sealed class RecoveryTests
         cluster[2].RestartWithout(1);
         cluster[3].RestartWithout(1);
         leader.Propose(9);
-        Beat(cluster, 3);
+        RunHeartbeat(cluster, 3);
         TimeSpan end = cluster.Now + (cluster.Options.ElectionTimeoutMax * 2);
-        while (cluster.Now < end && leader.Raft.IsLeader) Beat(cluster, 1);
+        while (cluster.Now < end && leader.Raft.IsLeader) RunHeartbeat(cluster, 1);
         Assert.False(leader.Raft.IsLeader);
         Rounds(cluster, 8);
         Assert.False(cluster[2].Raft.IsRecovering || cluster[3].Raft.IsRecovering);
@@ -364,7 +364,7 @@ public sealed class RecoveryTests
         cluster.Campaign(2);
         Assert.Equal([RecoveryStage.Began, RecoveryStage.MembersMissing, RecoveryStage.MembersMissing], cluster[2].Recovery);
         cluster.Elect(1);
-        Beat(cluster, 4);
+        RunHeartbeat(cluster, 4);
         Assert.Empty(cluster[2].Raft.MissingMembers);
         Assert.False(cluster[2].Raft.IsRecovering);
     }
@@ -386,16 +386,16 @@ public sealed class RecoveryTests
         leader = cluster.Elect(1);
         for (byte i = 0; i < 3; i++) leader.Propose(i);
         cluster.Run();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         return cluster;
     }
 
-    private static void Beat(Cluster cluster, int times)
+    private static void RunHeartbeat(Cluster cluster, int times)
     {
         for (int i = 0; i < times; i++)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
     }
@@ -407,7 +407,7 @@ public sealed class RecoveryTests
         {
             for (uint id = 1; id <= cluster.Membership.Voters.Length; id++)
             {
-                if (cluster[id].Raft.IsLeader) cluster.Beat(id);
+                if (cluster[id].Raft.IsLeader) cluster.RunHeartbeat(id);
                 else cluster.Campaign(id);
                 cluster.Run();
             }

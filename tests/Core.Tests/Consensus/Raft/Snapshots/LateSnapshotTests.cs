@@ -63,12 +63,12 @@ public sealed class LateSnapshotTests
         Member leader = cluster.Elect(1);
         leader.Propose(1);
         cluster.Run();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         cluster.Cut(2);
         for (byte i = 2; i < 6; i++) leader.Propose(i);
         cluster.Run();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         late = leader.SaveSnapshot();
         cluster.Heal();

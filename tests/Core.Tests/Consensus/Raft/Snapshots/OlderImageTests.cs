@@ -10,7 +10,7 @@ namespace DEngine.Core.Tests.Raft.Snapshots;
 /// A directory that was rolled back to a stale copy has forgotten votes and entries. A node that has seen a later incarnation of that
 /// directory notifies it and ignores its messages (Z4).
 /// </summary>
-public sealed class OlderImageTests
+public sealed class StaleCopyTests
 {
     [Theory]
     [InlineData(1)]
@@ -81,9 +81,9 @@ public sealed class OlderImageTests
         Cluster cluster = Formed();
         cluster[3].Restart();
         cluster[3].Pump();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         Assert.Equal(DirectoryStanding.Member, cluster[3].Raft.Standing);
         Assert.Equal(cluster[3].Raft.Incarnation, cluster[2].Raft.Membership.Find(new NodeId(3))!.Value.Incarnation);
@@ -97,9 +97,9 @@ public sealed class OlderImageTests
         cluster.Cut(3);
         cluster[1].Propose(7);
         cluster.Deliver(Assert.Single(cluster.Take<AppendRequest>(1, 2)));
-        Letter late = Assert.Single(cluster.Take<AppendAccepted>(2, 1));
+        SentMessage late = Assert.Single(cluster.Take<AppendAccepted>(2, 1));
         cluster[2].RestartWithout(1);
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         long committed = cluster[1].Raft.CommitIndex;
         cluster.Deliver(late);
@@ -133,9 +133,9 @@ public sealed class OlderImageTests
         cluster[3].TakeImage();
         cluster[3].Restart();
         cluster[3].Pump();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         cluster.Cut(2);
         LogPosition last = cluster[1].Propose(2);

@@ -84,7 +84,7 @@ public sealed class SnapshotTests
     {
         Cluster cluster = Behind(out Member leader, out _);
         cluster.Heal();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         Deliver(cluster, letters: 14);
         int sent = leader.SnapshotBytesSent;
         Assert.InRange(sent, 200, 900);
@@ -100,12 +100,12 @@ public sealed class SnapshotTests
     {
         Cluster cluster = Behind(out Member leader, out _);
         cluster.Heal();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         Deliver(cluster, letters: 6);
         cluster.Cut(3);
         for (int i = 0; i < 20; i++)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 
@@ -120,7 +120,7 @@ public sealed class SnapshotTests
     {
         Cluster cluster = Behind(out Member leader, out SnapshotId first);
         cluster.Heal();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         Deliver(cluster, letters: 10);
         Assert.Equal(first, Progress(leader, 3).Transfer!.Snapshot);
         cluster.Cut(3);
@@ -130,7 +130,7 @@ public sealed class SnapshotTests
         Assert.Equal(first.Last, leader.Raft.Log.Base);
         leader.SnapshotsAreGone = true;
         cluster.Heal();
-        for (int i = 0; i < 8; i++) cluster.Beat(1);
+        for (int i = 0; i < 8; i++) cluster.RunHeartbeat(1);
         cluster.Run();
         leader.SnapshotsAreGone = false;
         Settle(cluster);
@@ -142,7 +142,7 @@ public sealed class SnapshotTests
     {
         Cluster cluster = Behind(out Member leader, out SnapshotId first);
         cluster.Heal();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         Deliver(cluster, letters: 8);
         leader.Propose(7);
         Deliver(cluster, letters: 8);
@@ -186,7 +186,7 @@ public sealed class SnapshotTests
         var policy = new SnapshotPolicy { RetainedEntries = 0, ChunkBytes = 100, WindowBytes = 1000, BytesPerSecondMax = 1000 };
         Cluster cluster = Behind(out Member leader, out _, policy);
         cluster.Heal();
-        cluster.Beat(1);
+        cluster.RunHeartbeat(1);
         cluster.Run();
         Assert.Equal(100, leader.SnapshotBytesSent);
         TimeSpan next = leader.Raft.NextDeadline;
@@ -247,7 +247,7 @@ public sealed class SnapshotTests
         cluster.Run();
         for (TimeSpan passed = default; passed < cluster.Options.ElectionTimeoutMax * 2; passed += cluster.Options.HeartbeatInterval)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 
@@ -264,7 +264,7 @@ public sealed class SnapshotTests
         cluster.Heal();
         for (TimeSpan passed = default; passed < cluster.Options.ElectionTimeoutMax * 3 && leader.Raft.IsLeader; passed += cluster.Options.HeartbeatInterval)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 
@@ -281,7 +281,7 @@ public sealed class SnapshotTests
         leader.Propose(1);
         for (TimeSpan passed = default; passed <= cluster.Options.ElectionTimeoutMax * 2; passed += cluster.Options.HeartbeatInterval)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Take<TimeoutNow>();
             cluster.Run();
         }
@@ -304,7 +304,7 @@ public sealed class SnapshotTests
         leader.Propose(1);
         for (int i = 0; i < 50 && leader.Raft.IsLeader; i++)
         {
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
             cluster.Run();
         }
 
@@ -340,7 +340,7 @@ public sealed class SnapshotTests
         for (TimeSpan passed = default; passed < SilenceTimeout * 3; passed += cluster.Options.HeartbeatInterval)
         {
             cluster.Run();
-            cluster.Beat(1);
+            cluster.RunHeartbeat(1);
         }
 
         cluster.Run();
@@ -350,7 +350,7 @@ public sealed class SnapshotTests
     {
         for (; letters > 0 && cluster.Mail.Count > 0; letters--)
         {
-            Letter letter = cluster.Mail[0];
+            SentMessage letter = cluster.Mail[0];
             cluster.Mail.RemoveAt(0);
             cluster.Deliver(letter);
         }

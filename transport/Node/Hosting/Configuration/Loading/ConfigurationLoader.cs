@@ -36,8 +36,8 @@ public static class ConfigurationLoader
         ConfigurationFile file = ConfigurationFile.Read(isLiteral ? path : paths.Expand(path) ?? path);
         TomlDocument document = file.Document;
         ConfigurationDiagnostics ledger = new(new ConfigurationOrigin(file.Name, file.Error is null ? 1 : null)) { IsIncomplete = document.IsIncomplete };
-        if (file.Error is { } mistake)
-            ledger.Report(new ConfigurationOrigin(mistake.Source, mistake.Line), mistake.Field, mistake.Found, mistake.Allowed);
+        if (file.Error is { } configurationError)
+            ledger.Report(new ConfigurationOrigin(configurationError.Source, configurationError.Line), configurationError.Field, configurationError.Found, configurationError.Allowed);
         foreach (TomlError error in document.Errors)
         {
             string found = error.Position is { } at ? $"{error.Found} (column {at.Column})" : error.Found;
@@ -82,8 +82,8 @@ public static class ConfigurationLoader
         DEngineOptions expanded = directory == options.Cluster.DbRootDir ? options : options.WithDbRootDir(directory);
         new ConfigurationChecks(expanded, ledger, ReadingPurpose.Embedded).Run();
 
-        IReadOnlyList<ConfigurationMistake> mistakes = options.Section?.Merge(ledger.Errors, options) ?? [.. ledger.Errors.Select(OptionNames.Translate)];
-        return new ConfigurationResult(mistakes.Count > 0 ? null : expanded, mistakes, ledger.Notices);
+        IReadOnlyList<ConfigurationMistake> errors = options.Section?.Merge(ledger.Errors, options) ?? [.. ledger.Errors.Select(OptionNames.Translate)];
+        return new ConfigurationResult(errors.Count > 0 ? null : expanded, errors, ledger.Notices);
     }
 
     /// <summary>Reports each missing required field, at the header of its table if the file has one.</summary>

@@ -12,7 +12,7 @@ internal static class ConfigurationSchema
     private const string NoQueue = "watches read directly from the history, without a queue";
 
     public static IReadOnlyList<ConfigurationField<DEngineOptions>> Fields { get; } =
-        [.. Cluster(), .. Raft(), .. RaftPersistence(), .. RaftSnapshot(), .. RaftServing(), .. Store(), .. Surroundings()];
+        [.. Cluster(), .. Raft(), .. RaftPersistence(), .. RaftSnapshot(), .. RaftServing(), .. Store(), .. OtherSections()];
 
     /// <summary>The fields of each member's table in <c>cluster.initial_cluster</c>.</summary>
     public static IReadOnlyList<ConfigurationField<ClusterMember>> MemberFields { get; } =
@@ -220,7 +220,7 @@ internal static class ConfigurationSchema
             "The node's [memory budget](limits.md#memory-budget), which must be at least 16 MiB. 0 derives the budget from the heap limit."),
     ];
 
-    private static IEnumerable<ConfigurationField<DEngineOptions>> Surroundings() =>
+    private static IEnumerable<ConfigurationField<DEngineOptions>> OtherSections() =>
     [
         new ConfigurationField<DEngineOptions, LogStorageKind>(FieldPaths.StorageLog,
             new NameType<LogStorageKind>(("wal", null, LogStorageKind.Wal), ("memory", null, LogStorageKind.Memory), ("faster", null, LogStorageKind.Faster)),

@@ -16,8 +16,8 @@ internal static class OptionNames
     ];
 
     /// <summary>Returns the error with its field paths replaced by property names.</summary>
-    public static ConfigurationMistake Translate(ConfigurationMistake mistake) =>
-        mistake with { Field = Translate(mistake.Field), Allowed = Translate(mistake.Allowed) };
+    public static ConfigurationMistake Translate(ConfigurationMistake error) =>
+        error with { Field = Translate(error.Field), Allowed = Translate(error.Allowed) };
 
     /// <summary>
     /// Normalizes a name or path so that its different spellings compare equal: ignores case, removes '_' and '-', and replaces ':' with '.'.

@@ -23,7 +23,7 @@ internal sealed partial class SectionReport(string? sectionPath)
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
 
     /// <summary>The fields whose values could not be read.</summary>
-    public IEnumerable<string> Unreadable => _unreadable.Errors.Select(mistake => mistake.Field);
+    public IEnumerable<string> Unreadable => _unreadable.Errors.Select(error => error.Field);
 
     /// <summary>Where the members come from. Null unless the section lists them one by one.</summary>
     public MemberSources? Members { get; set; }
@@ -51,8 +51,8 @@ internal sealed partial class SectionReport(string? sectionPath)
     [
         .. _misnamed,
         .. _unreadable.Errors.Select(Translate),
-        .. checks.Where(mistake => !Unreadable.Contains(mistake.Field))
-            .Select(mistake => IsSetByCode(mistake.Field, options) ? OptionNames.Translate(mistake) : Translate(mistake)),
+        .. checks.Where(error => !Unreadable.Contains(error.Field))
+            .Select(error => IsSetByCode(error.Field, options) ? OptionNames.Translate(error) : Translate(error)),
     ];
 
     private static ConfigurationMistake Error(string name, string found, string allowed) => new(TomlText.Bare(name, NameCharactersMax), null, "", found, allowed);
@@ -60,13 +60,13 @@ internal sealed partial class SectionReport(string? sectionPath)
     private bool IsSetByCode(string path, DEngineOptions options) =>
         ConfigurationSchema.Fields.Any(field => IsAtOrIn(path, field.Path) && _values[field.Path] != field.Show(options));
 
-    private ConfigurationMistake Translate(ConfigurationMistake mistake)
+    private ConfigurationMistake Translate(ConfigurationMistake error)
     {
-        bool isMissing = !_names.ContainsKey(mistake.Field) && mistake.Found is "0" or "\"\"" or "0 members" && TextAround(mistake.Field) is null;
-        string allowed = FieldPath().Replace(mistake.Allowed, path => NameOf(path.Value));
+        bool isMissing = !_names.ContainsKey(error.Field) && error.Found is "0" or "\"\"" or "0 members" && TextAround(error.Field) is null;
+        string allowed = FieldPath().Replace(error.Allowed, path => NameOf(path.Value));
         if (!_names.ContainsKey(FieldPaths.InitialCluster)) allowed = allowed.Replace(MembersType.Example, MemberAsJson, StringComparison.Ordinal);
-        if (NameOf(mistake.Field).Contains(':', StringComparison.Ordinal)) allowed = allowed.Replace(FlushPolicyType.Example, BatchAsJson, StringComparison.Ordinal);
-        return Error(NameOf(mistake.Field), isMissing ? "nothing" : mistake.Found, allowed);
+        if (NameOf(error.Field).Contains(':', StringComparison.Ordinal)) allowed = allowed.Replace(FlushPolicyType.Example, BatchAsJson, StringComparison.Ordinal);
+        return Error(NameOf(error.Field), isMissing ? "nothing" : error.Found, allowed);
     }
 
     private string NameOf(string path)

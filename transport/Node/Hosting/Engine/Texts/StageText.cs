@@ -11,7 +11,7 @@ internal static class StageText
     private const double MiB = 1 << 20;
 
     /// <returns>A clause about the node, in ASCII that needs no escaping in JSON.</returns>
-    public static string OfStart(StartStage stage, long done, long total) => stage switch
+    public static string DescribeStartup(StartStage stage, long done, long total) => stage switch
     {
         StartStage.Opens => "it is opening its data directory",
         StartStage.ReadsSnapshot => $"it has read {Share(done, total)} of its snapshot",
@@ -23,7 +23,7 @@ internal static class StageText
     };
 
     /// <returns>A sentence, or null if the stage is <see cref="LagStage.None"/>.</returns>
-    public static string? OfLag(LagStage stage, LoopCounters counters) => stage switch
+    public static string? DescribeLag(LagStage stage, LoopCounters counters) => stage switch
     {
         LagStage.None => null,
         LagStage.FillsGap => $"In the meantime, it is requesting the entries after {counters[NodeNumber.LastIndex]} from the other nodes.",

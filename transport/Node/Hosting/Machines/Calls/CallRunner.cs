@@ -17,7 +17,7 @@ internal sealed class CallRunner : IHandlerRunner
     private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.SuppressThrowing;
 
     /// <summary>The interval at which an attempt checks whether its call has been given up, and the runner checks whether a halt has ended.</summary>
-    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
     private readonly MonotonicClock _clock = new();
@@ -55,7 +55,7 @@ internal sealed class CallRunner : IHandlerRunner
             {
                 if (_type.Queue is not { } queue) return null;
                 if (queue.FindRejected() is { } rejected) return Monitor.ProblemOfRejected(rejected, rejected.Error!, queue.IsFull);
-                if (AttemptTimeout is { } timeout && queue.FindHung(_clock.Now - (2 * timeout) - LookPause) is { } hung)
+                if (AttemptTimeout is { } timeout && queue.FindHung(_clock.Now - (2 * timeout) - PollInterval) is { } hung)
                     return Monitor.ProblemOfHung(hung.Call, _handler.Options.Concurrency);
                 return queue.FindFailing() is { } failing ? Monitor.ProblemOfFailing(failing.Call, failing.Error!.Split(':')[0]) : null;
             }
@@ -80,7 +80,7 @@ internal sealed class CallRunner : IHandlerRunner
         {
             for (; !run.Tenure.IsCancellationRequested; await _changed.WaitAsync().ConfigureAwait(false))
             {
-                TimeSpan? pause = _machine.CurrentAvailability.Outage is null ? BeginWork(queue, run, giveUp.Token) : LookPause;
+                TimeSpan? pause = _machine.CurrentAvailability.Outage is null ? BeginWork(queue, run, giveUp.Token) : PollInterval;
                 alarm.Change(pause is { } time ? HandlerRun.WholeMilliseconds(time) : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             }
         }
@@ -161,7 +161,7 @@ internal sealed class CallRunner : IHandlerRunner
         {
             TimeSpan? left = deadline - _clock.Now;
             if (left <= TimeSpan.Zero || !queue.IsPending(tried)) await cancel.CancelAsync().ConfigureAwait(Quietly);
-            else await ((Task)asking.WaitAsync(left < LookPause ? HandlerRun.WholeMilliseconds(left.Value) : LookPause, CancellationToken.None)).ConfigureAwait(Quietly);
+            else await ((Task)asking.WaitAsync(left < PollInterval ? HandlerRun.WholeMilliseconds(left.Value) : PollInterval, CancellationToken.None)).ConfigureAwait(Quietly);
         }
 
         return await asking.ConfigureAwait(false) switch

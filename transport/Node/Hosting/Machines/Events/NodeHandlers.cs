@@ -107,8 +107,8 @@ internal sealed partial class NodeHandlers
             {
                 foreach (HandlerPosition handler in machine.Recorded.Where(handler => machine.MonitorOf(handler.Id) is null))
                     Missing(_context.Log, _context.NodeId, machine.ProblemOf(handler));
-                foreach (string lacking in machine.Calls.Messages.Where(message => machine.Calls.RunnerOf(message) is null).Select(machine.Calls.Lacks))
-                    Missing(_context.Log, _context.NodeId, lacking);
+                foreach (string missing in machine.Calls.Messages.Where(message => machine.Calls.RunnerOf(message) is null).Select(machine.Calls.DescribeMissingHandler))
+                    Missing(_context.Log, _context.NodeId, missing);
             }
         }
     }

@@ -14,8 +14,8 @@ namespace DEngine.Store;
 internal sealed class LagProbe(TimeSpan interval, TimeSpan lagThreshold, Func<IReadReceiver, PostResult> ask) : IReadReceiver
 {
     private volatile ProbeState _state = ProbeState.Confirmed;
-    private TimeSpan _lookedAt;
-    private TimeSpan _nextQuestionAt;
+    private TimeSpan _checkedAt;
+    private TimeSpan _nextProbeAt;
     private TimeSpan _unconfirmed;
     private long _behindSinceTicks = long.MinValue;
 
@@ -41,12 +41,12 @@ internal sealed class LagProbe(TimeSpan interval, TimeSpan lagThreshold, Func<IR
     /// <returns>The result of submitting the probe, or null if none was sent.</returns>
     public PostResult? Check(TimeSpan now)
     {
-        (ProbeState state, TimeSpan passed) = (_state, now - _lookedAt);
-        _lookedAt = now;
+        (ProbeState state, TimeSpan passed) = (_state, now - _checkedAt);
+        _checkedAt = now;
         _unconfirmed = state == ProbeState.Confirmed || passed > lagThreshold ? TimeSpan.Zero : _unconfirmed + (passed < interval ? passed : interval);
         Volatile.Write(ref _behindSinceTicks, _unconfirmed > lagThreshold ? (now - lagThreshold).Ticks : long.MinValue);
-        if (state == ProbeState.Awaited || (state == ProbeState.Confirmed && now < _nextQuestionAt)) return null;
-        (_state, _nextQuestionAt) = (ProbeState.Awaited, now + interval);
+        if (state == ProbeState.Awaited || (state == ProbeState.Confirmed && now < _nextProbeAt)) return null;
+        (_state, _nextProbeAt) = (ProbeState.Awaited, now + interval);
         PostResult posted = ask(this);
         if (posted != PostResult.Accepted) _state = ProbeState.Rejected;
         return posted;

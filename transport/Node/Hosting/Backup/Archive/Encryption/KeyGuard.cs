@@ -15,13 +15,13 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     private volatile string? _rejection;
 
     /// <summary>The last term in which this node, as the leader, checked the keys of its lineage.</summary>
-    private long _lookedTerm;
+    private long _checkedTerm;
 
     /// <summary>
     /// Whether the keys have been checked for the runs that a non-leader writes. Such a node writes runs only while it stops, and has no time to list the
     /// archive before each run.
     /// </summary>
-    private volatile bool _hasLookedForLastRuns;
+    private volatile bool _hasCheckedForLastRuns;
     private int _hasWarned;
 
     /// <summary>
@@ -36,8 +36,8 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     {
         // Merges and deletions need no key check, because they follow a listing of the same term, which has been reviewed.
         ArchiveHistory? history = (job as ArchiveJob.Advance)?.History ?? (job as ArchiveJob.Full)?.History;
-        bool hasLooked = job.IsByLeader ? job.Begun.Term == Volatile.Read(ref _lookedTerm) : job is ArchiveJob.Advance && _hasLookedForLastRuns;
-        if (_rejection is null && history is { } target && !hasLooked) Look(job, target);
+        bool hasLooked = job.IsByLeader ? job.Begun.Term == Volatile.Read(ref _checkedTerm) : job is ArchiveJob.Advance && _hasCheckedForLastRuns;
+        if (_rejection is null && history is { } target && !hasLooked) CheckKeys(job, target);
         if (_rejection is { } rejection) throw new IOException(rejection);
     }
 
@@ -74,7 +74,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         return filled.Length == 0 ? null : filled.MaxBy(listed => (listed.Tip.History == own, listed.Tip.Point.Position.Term, listed.Tip.Point.DateMs));
     }
 
-    private void Look(ArchiveJob job, ArchiveHistory history)
+    private void CheckKeys(ArchiveJob job, ArchiveHistory history)
     {
         var survey = new ArchiveJob.Survey(history.Root, tip: null, now: default, period: default);
         ArchiveSurvey.Do(archive, survey);
@@ -93,8 +93,8 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
             }
         }
 
-        if (job.IsByLeader) Volatile.Write(ref _lookedTerm, job.Begun.Term);
-        else if (job is ArchiveJob.Advance) _hasLookedForLastRuns = true;
+        if (job.IsByLeader) Volatile.Write(ref _checkedTerm, job.Begun.Term);
+        else if (job is ArchiveJob.Advance) _hasCheckedForLastRuns = true;
     }
 
     /// <returns>The IDs of the missing keys, formatted for a message, or null if no key is known to be missing.</returns>

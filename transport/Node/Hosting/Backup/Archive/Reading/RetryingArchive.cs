@@ -33,9 +33,9 @@ internal sealed class RetryingArchive(IArchive archive, Action<string>? warn, Ca
     /// <summary>How long one call is retried before it fails.</summary>
     public TimeSpan RetryTimeout { get; init; } = TimeSpan.FromMinutes(10);
 
-    public IEnumerable<ArchiveItem> List(string prefix) => Outlast(() => archive.List(prefix).ToList());
+    public IEnumerable<ArchiveItem> List(string prefix) => Retry(() => archive.List(prefix).ToList());
 
-    public Stream Open(string name) => new Download(this, Outlast(() => archive.Open(name)));
+    public Stream Open(string name) => new Download(this, Retry(() => archive.Open(name)));
 
     public IArchiveUpload Create(string name) => throw new NotSupportedException();
 
@@ -45,7 +45,7 @@ internal sealed class RetryingArchive(IArchive archive, Action<string>? warn, Ca
     {
     }
 
-    private T Outlast<T>(Func<T> call)
+    private T Retry<T>(Func<T> call)
     {
         for (long began = Stopwatch.GetTimestamp(); ;)
         {

@@ -29,7 +29,7 @@ internal sealed class ArchivedSteps
     {
         (_scratch, _end, _name) = (scratch, end, name);
         scratch.Replay.Load(full);
-        scratch.Replay.RecallMachines();
+        scratch.Replay.ReloadMachines();
         Saved = !Record.IsUsed ? MachineImage.Initial(full.Last.Index)
             : scratch.Machines.Find(name)?.LastGoodState ?? throw new IOException($"The state of \"{name}\" cannot be read back from the temporary folder.");
     }
