@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Disks;
 using DEngine.Simulation.World.Nodes;

@@ -3,7 +3,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Excuses;
+using DEngine.Simulation.Exemptions;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 

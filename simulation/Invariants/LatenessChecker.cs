@@ -6,7 +6,7 @@ using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Services;
-using DEngine.Simulation.Invariants.Conduct;
+using DEngine.Simulation.Invariants.Behavior;
 using DEngine.Simulation.Machines.Services;
 
 namespace DEngine.Simulation.Invariants;

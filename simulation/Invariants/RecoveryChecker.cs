@@ -5,7 +5,7 @@ using DEngine.Core.Recovery;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Excuses;
+using DEngine.Simulation.Exemptions;
 using DEngine.Simulation.Oracle;
 
 namespace DEngine.Simulation.Invariants;

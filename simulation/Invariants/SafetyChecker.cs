@@ -8,8 +8,8 @@ using DEngine.Core.Recovery;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Excuses;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Exemptions;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Model;
 
 namespace DEngine.Simulation.Invariants;

@@ -4,7 +4,7 @@ using DEngine.Core.StateMachine.Services;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Regimes;
+using DEngine.Simulation.Plans.FaultProfiles;
 using DEngine.Simulation.Reporting;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;

@@ -1,7 +1,7 @@
 using System.Text;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 
 namespace DEngine.Simulation.Machines;
 

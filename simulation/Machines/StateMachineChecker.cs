@@ -9,7 +9,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Model;

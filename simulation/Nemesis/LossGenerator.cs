@@ -1,6 +1,6 @@
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;

@@ -1,7 +1,7 @@
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World;
 

@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 
 namespace DEngine.Simulation.Plans;
 

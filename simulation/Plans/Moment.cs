@@ -1,6 +1,6 @@
 using System.ComponentModel;
-using DEngine.Simulation.Plans.Drawing;
-using DEngine.Simulation.Plans.Regimes;
+using DEngine.Simulation.Plans.FaultProfiles;
+using DEngine.Simulation.Plans.Generators;
 
 namespace DEngine.Simulation.Plans;
 

@@ -2,7 +2,7 @@ using System.ComponentModel;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 
 namespace DEngine.Simulation.Plans;
 

@@ -2,7 +2,7 @@ using DEngine.Core.Archive;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.Sessions;
-using DEngine.Simulation.Plans.Regimes;
+using DEngine.Simulation.Plans.FaultProfiles;
 
 namespace DEngine.Simulation.Plans;
 

@@ -1,5 +1,5 @@
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 
 namespace DEngine.Simulation.Plans;
 

@@ -5,8 +5,8 @@ using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Identity;
 using DEngine.Simulation.Machines;
-using DEngine.Simulation.Plans.Drawing;
-using DEngine.Simulation.Plans.Regimes;
+using DEngine.Simulation.Plans.FaultProfiles;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Plans;

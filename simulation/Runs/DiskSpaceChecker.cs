@@ -1,6 +1,6 @@
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Invariants.Saves;
 using DEngine.Simulation.Model;
 using DEngine.Simulation.Oracle;

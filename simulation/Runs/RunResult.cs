@@ -1,7 +1,7 @@
 using System.Globalization;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Excuses;
+using DEngine.Simulation.Exemptions;
 
 namespace DEngine.Simulation.Runs;
 

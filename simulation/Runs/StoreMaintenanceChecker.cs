@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using DEngine.Core.Nodes;
-using DEngine.Simulation.Excuses;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Exemptions;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Model;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;

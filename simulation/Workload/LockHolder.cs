@@ -6,7 +6,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Network;
 using DEngine.Simulation.World.Nodes;

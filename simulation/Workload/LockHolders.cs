@@ -1,8 +1,8 @@
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 

@@ -2,7 +2,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Workload;

@@ -5,9 +5,9 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Workload;

@@ -3,7 +3,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Model;
 using DEngine.Simulation.World.Nodes;
 

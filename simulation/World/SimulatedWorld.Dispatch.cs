@@ -1,10 +1,10 @@
-using DEngine.Core.Persistence;
 using DEngine.Core.Nodes;
+using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Nemesis;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;

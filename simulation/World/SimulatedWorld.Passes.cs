@@ -4,7 +4,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Reporting;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Nodes;

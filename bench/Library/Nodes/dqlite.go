@@ -1,4 +1,4 @@
-// A dqlite node for the SQLite cases of the library benchmark. Like NodeHost.cs, it responds to each NodeOrder on its standard input with a NodeReply.
+// A dqlite node for the SQLite cases of the library benchmark. Like NodeHost.cs, it responds to each NodeRequest on its standard input with a NodeReply.
 // Its only argument is the schema.
 package main
 

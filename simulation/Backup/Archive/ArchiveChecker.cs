@@ -5,7 +5,7 @@ using DEngine.Protocol.Archive;
 using DEngine.Protocol.Log;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;

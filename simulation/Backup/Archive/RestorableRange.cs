@@ -1,5 +1,5 @@
 using DEngine.Protocol.Archive;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Storage.Archive;
 
 namespace DEngine.Simulation.Archives;

@@ -5,7 +5,7 @@ using DEngine.Core.Raft;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Invariants.Conduct;
+using DEngine.Simulation.Invariants.Behavior;
 
 namespace DEngine.Simulation.Invariants.Administration;
 

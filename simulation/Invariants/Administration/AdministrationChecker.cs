@@ -8,7 +8,7 @@ using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
-using DEngine.Simulation.Invariants.Conduct;
+using DEngine.Simulation.Invariants.Behavior;
 
 namespace DEngine.Simulation.Invariants.Administration;
 

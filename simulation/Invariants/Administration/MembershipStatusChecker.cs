@@ -7,7 +7,7 @@ using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
-using DEngine.Simulation.Invariants.Conduct;
+using DEngine.Simulation.Invariants.Behavior;
 
 namespace DEngine.Simulation.Invariants.Administration;
 

@@ -4,7 +4,7 @@ using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Invariants.Conduct;
+using DEngine.Simulation.Invariants.Behavior;
 
 namespace DEngine.Simulation.Invariants.Administration;
 

@@ -1,6 +1,6 @@
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 
 namespace DEngine.Simulation.Invariants.Saves;
 

@@ -1,7 +1,7 @@
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Access;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 
 namespace DEngine.Simulation.Machines.Services;
 

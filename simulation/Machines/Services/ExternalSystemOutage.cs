@@ -1,6 +1,6 @@
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Machines.Services;

@@ -3,7 +3,7 @@ using DEngine.Core.Orders;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 

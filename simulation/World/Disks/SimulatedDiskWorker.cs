@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Nodes;
 using DEngine.Testing.Disk;

@@ -1,6 +1,6 @@
 using DEngine.Protocol.Identity;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World.Network;

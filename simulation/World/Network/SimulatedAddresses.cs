@@ -1,7 +1,7 @@
 using DEngine.Core.Members;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 
 namespace DEngine.Simulation.World.Network;
 

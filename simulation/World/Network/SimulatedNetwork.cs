@@ -4,7 +4,7 @@ using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Simulation.Nemesis;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.Scenarios.Steps;
 

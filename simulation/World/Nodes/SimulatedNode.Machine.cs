@@ -11,7 +11,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Machines.Durable;
 using DEngine.Simulation.Machines.Outages;

@@ -1,6 +1,6 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.StateMachine;
-using DEngine.Core.Tests.Orders;
+using DEngine.Core.Tests.AdminRequests;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;

@@ -2,7 +2,7 @@ using DEngine.Configuration;
 using DEngine.Core.Service;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Network.Access;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using DEngine.Server.Tests.Access;
-using DEngine.Server.Tests.Faces;
-using static DEngine.Server.Tests.Faces.Cases;
+using DEngine.Server.Tests.FrontEnds;
+using static DEngine.Server.Tests.FrontEnds.Cases;
 
 namespace DEngine.Server.Tests.CommandLine;
 

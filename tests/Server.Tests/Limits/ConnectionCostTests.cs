@@ -4,7 +4,7 @@ using System.Text;
 using DEngine.Etcd.Rpc;
 using DEngine.Server.Tests.Access;
 using DEngine.Server.Tests.Etcd.Services;
-using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.FrontEnds;
 using DEngine.Server.Tests.Processes;
 using Grpc.Core;
 using Grpc.Net.Client;

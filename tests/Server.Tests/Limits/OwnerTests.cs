@@ -6,7 +6,7 @@ using DEngine.Server.Http;
 using DEngine.Server.Tests.Access;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Etcd.Services;
-using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.FrontEnds;
 using DEngine.Server.Tests.Processes;
 using DEngine.Server.Tests.Tls;
 using Etcdserverpb;

@@ -12,7 +12,7 @@ using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Etcd.Admin;
 using DEngine.Server.Tests.Page;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Processes.DamagedValues;
+using DEngine.Server.Tests.Processes.CorruptedValues;
 using DEngine.Server.Tests.Tls;
 using DEngine.Simulation.Tests.Reporting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -2,10 +2,10 @@ using System.Diagnostics.Metrics;
 using System.Net.Sockets;
 using DEngine.Protocol.Messages;
 using DEngine.Server.Tests.Access;
-using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.FrontEnds;
 using Grpc.Core;
 using Grpc.Net.Client;
-using static DEngine.Server.Tests.Faces.Cases;
+using static DEngine.Server.Tests.FrontEnds.Cases;
 
 namespace DEngine.Server.Tests.Metrics;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using DEngine.Server.Tests.Access;
-using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.FrontEnds;
 using Microsoft.Extensions.Logging;
 
 namespace DEngine.Server.Tests.Metrics;

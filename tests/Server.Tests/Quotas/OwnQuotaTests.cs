@@ -4,7 +4,7 @@ using DEngine.Network.Requests;
 using DEngine.Protocol.Quotas;
 using DEngine.Quotas;
 using DEngine.Server.Tests.Access;
-using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.FrontEnds;
 
 namespace DEngine.Server.Tests.Quotas;
 

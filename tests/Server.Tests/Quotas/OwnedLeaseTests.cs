@@ -1,7 +1,7 @@
 using DEngine.Network.Access;
 using DEngine.Quotas;
 using DEngine.Server.Tests.Access;
-using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.FrontEnds;
 
 namespace DEngine.Server.Tests.Quotas;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using DEngine.Server.Tests.Faces;
-using DEngine.Server.Tests.Torture.Judging;
+using DEngine.Server.Tests.FrontEnds;
+using DEngine.Server.Tests.Torture.Checking;
 
 namespace DEngine.Server.Tests.Torture;
 

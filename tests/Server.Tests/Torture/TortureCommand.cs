@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Torture.Judging;
+using DEngine.Server.Tests.Torture.Checking;
 
 namespace DEngine.Server.Tests.Torture;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics;
-using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.FrontEnds;
 using DEngine.Server.Tests.Processes;
+using DEngine.Server.Tests.Torture.Checking;
 using DEngine.Server.Tests.Torture.Faults;
-using DEngine.Server.Tests.Torture.Judging;
 using DEngine.Server.Tests.Torture.Load;
 
 namespace DEngine.Server.Tests.Torture;

@@ -1,5 +1,5 @@
+using DEngine.Server.Tests.Torture.Checking;
 using DEngine.Server.Tests.Torture.Faults;
-using DEngine.Server.Tests.Torture.Judging;
 using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Torture;

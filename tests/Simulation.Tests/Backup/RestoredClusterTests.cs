@@ -1,7 +1,7 @@
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Backups;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Tests.Invariants;
 using DEngine.Storage.Disk;
 using DEngine.Testing.Disk;

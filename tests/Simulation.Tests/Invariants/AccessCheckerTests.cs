@@ -3,7 +3,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Log;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Model;
 using static DEngine.Simulation.Tests.Invariants.Stage;

@@ -4,7 +4,7 @@ using DEngine.Simulation.Checking;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 

@@ -1,7 +1,7 @@
 using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Excuses;
+using DEngine.Simulation.Exemptions;
 using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Scenarios.Language;
 

@@ -4,7 +4,7 @@ using DEngine.Core.Raft;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Wire;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;

@@ -4,7 +4,7 @@ using DEngine.Core.Output;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Invariants.Conduct;
+using DEngine.Simulation.Invariants.Behavior;
 using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;

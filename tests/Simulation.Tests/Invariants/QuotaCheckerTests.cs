@@ -3,7 +3,7 @@ using DEngine.Core.StateMachine.Quotas;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Quotas;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Model;
 using static DEngine.Simulation.Tests.Invariants.Stage;
 

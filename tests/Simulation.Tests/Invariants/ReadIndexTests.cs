@@ -1,6 +1,6 @@
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
-using DEngine.Simulation.Invariants.Conduct;
+using DEngine.Simulation.Invariants.Behavior;
 using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;

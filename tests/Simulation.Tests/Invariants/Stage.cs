@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Conduct;
+using DEngine.Simulation.Invariants.Behavior;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.Scenarios.Language;

@@ -1,7 +1,7 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.KeyValue;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Model;
 using DEngine.Simulation.Runs;
 using static DEngine.Simulation.Tests.Invariants.Stage;

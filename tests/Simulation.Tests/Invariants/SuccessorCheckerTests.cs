@@ -1,7 +1,7 @@
 using DEngine.Core.Raft;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
-using DEngine.Simulation.Invariants.Conduct;
+using DEngine.Simulation.Invariants.Behavior;
 using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;

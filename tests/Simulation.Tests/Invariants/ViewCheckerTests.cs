@@ -1,6 +1,6 @@
 using DEngine.Protocol.KeyValue;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Model;
 using static DEngine.Simulation.Tests.Invariants.Stage;
 

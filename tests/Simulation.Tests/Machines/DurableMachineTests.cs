@@ -6,7 +6,7 @@ using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Excuses;
+using DEngine.Simulation.Exemptions;
 using DEngine.Simulation.Machines.Durable;
 using DEngine.Simulation.Tests.Invariants;
 

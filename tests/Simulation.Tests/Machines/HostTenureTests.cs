@@ -1,6 +1,6 @@
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
-using DEngine.Simulation.Plans.Drawing;
+using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.World;
 

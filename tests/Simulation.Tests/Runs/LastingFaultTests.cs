@@ -1,4 +1,4 @@
-using DEngine.Simulation.Hardships;
+using DEngine.Simulation.LastingFaults;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;

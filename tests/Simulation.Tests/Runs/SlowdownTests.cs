@@ -1,5 +1,5 @@
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Hardships;
+using DEngine.Simulation.LastingFaults;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;

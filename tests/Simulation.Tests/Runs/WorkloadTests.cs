@@ -1,6 +1,6 @@
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Invariants;
-using DEngine.Simulation.Invariants.Answers;
+using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Tests.Shared;

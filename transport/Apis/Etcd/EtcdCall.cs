@@ -1,6 +1,6 @@
 using DEngine.Engine;
 using DEngine.Etcd.Rpc;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
 using Grpc.Core;

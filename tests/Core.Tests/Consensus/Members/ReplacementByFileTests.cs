@@ -1,5 +1,5 @@
 using DEngine.Core.Members;
-using DEngine.Core.Tests.Orders;
+using DEngine.Core.Tests.AdminRequests;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 

@@ -15,7 +15,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 
-namespace DEngine.Core.Tests.Orders;
+namespace DEngine.Core.Tests.AdminRequests;
 
 /// <summary>Complete nodes with directories, addresses and files. Frames arrive immediately if a route leads to the target. n1 leads first.</summary>
 internal sealed class AddressedCluster

@@ -5,7 +5,7 @@ using DEngine.Core.Tests.Nodes;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Core.Tests.Orders;
+namespace DEngine.Core.Tests.AdminRequests;
 
 /// <summary>An admin request is forwarded from any node to the leader, and then to the next leader (Z12).</summary>
 public sealed class AdminRequestClientTests

@@ -8,7 +8,7 @@ using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Core.Tests.Orders;
+namespace DEngine.Core.Tests.AdminRequests;
 
 /// <summary>A leader decides an admin request from the responses received since it arrived, and acts once on each token (Z12).</summary>
 public sealed class AdminRequestServerTests

@@ -9,7 +9,7 @@ using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Core.Tests.Orders;
+namespace DEngine.Core.Tests.AdminRequests;
 
 /// <summary>The leader authorizes what a follower forwards, regardless of what that follower concluded about the caller (A1).</summary>
 public sealed class CallerTests

@@ -6,7 +6,7 @@ using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Core.Tests.Orders;
+namespace DEngine.Core.Tests.AdminRequests;
 
 /// <summary>A member that responds from an empty directory is replaced without an operator, if the leader's setting allows it (Z15).</summary>
 public sealed class EmptyMemberTests

@@ -1,7 +1,7 @@
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Core.Tests.Orders;
+namespace DEngine.Core.Tests.AdminRequests;
 
 public sealed class FormerMemberTests
 {

@@ -4,7 +4,7 @@ using DEngine.Core.Orders;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Core.Tests.Orders;
+namespace DEngine.Core.Tests.AdminRequests;
 
 /// <summary>Nodes join, move, and are promoted or given up (Z11, Z13).</summary>
 public sealed class JoinTests

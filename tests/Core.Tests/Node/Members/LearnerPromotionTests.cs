@@ -6,7 +6,7 @@ using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using static DEngine.Core.Tests.Members.Scripted.Roster;
 
-namespace DEngine.Core.Tests.Orders;
+namespace DEngine.Core.Tests.AdminRequests;
 
 /// <summary>Covers how a leader handles promotable learners by itself (Z13). They may lack two entries, and are stale after ten seconds.</summary>
 public sealed class LearnerPromotionTests

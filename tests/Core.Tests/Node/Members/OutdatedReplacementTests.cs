@@ -2,7 +2,7 @@ using DEngine.Core.Members;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Core.Tests.Orders;
+namespace DEngine.Core.Tests.AdminRequests;
 
 /// <summary>A member comes back on an empty directory, and with a release that is too old for the cluster.</summary>
 public sealed class OutdatedReplacementTests

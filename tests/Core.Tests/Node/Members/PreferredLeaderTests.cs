@@ -5,7 +5,7 @@ using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
-namespace DEngine.Core.Tests.Orders;
+namespace DEngine.Core.Tests.AdminRequests;
 
 /// <summary>Leadership moves to a healthy preferred voter, and only rarely if that does not last (E7). n1 leads at first.</summary>
 public sealed class PreferredLeaderTests

@@ -1,5 +1,5 @@
 using DEngine.Core.Stopping;
-using DEngine.Core.Tests.Orders;
+using DEngine.Core.Tests.AdminRequests;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;

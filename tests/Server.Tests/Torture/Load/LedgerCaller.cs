@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using DEngine.Server.Tests.Faces.Adapters;
-using DEngine.Server.Tests.Torture.Judging;
+using DEngine.Server.Tests.FrontEnds.Adapters;
+using DEngine.Server.Tests.Torture.Checking;
 
 namespace DEngine.Server.Tests.Torture.Load;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using DEngine.Server.Tests.Torture.Judging;
+using DEngine.Server.Tests.Torture.Checking;
 
 namespace DEngine.Server.Tests.Torture.Load;
 

@@ -1,6 +1,6 @@
-using DEngine.Server.Tests.Faces;
-using DEngine.Server.Tests.Faces.Adapters;
-using DEngine.Server.Tests.Torture.Judging;
+using DEngine.Server.Tests.FrontEnds;
+using DEngine.Server.Tests.FrontEnds.Adapters;
+using DEngine.Server.Tests.Torture.Checking;
 
 namespace DEngine.Server.Tests.Torture.Load;
 

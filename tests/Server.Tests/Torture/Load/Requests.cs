@@ -1,4 +1,4 @@
-using DEngine.Server.Tests.Torture.Judging;
+using DEngine.Server.Tests.Torture.Checking;
 
 namespace DEngine.Server.Tests.Torture.Load;
 

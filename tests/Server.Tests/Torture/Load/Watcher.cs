@@ -1,5 +1,5 @@
-using DEngine.Server.Tests.Faces;
-using DEngine.Server.Tests.Torture.Judging;
+using DEngine.Server.Tests.FrontEnds;
+using DEngine.Server.Tests.Torture.Checking;
 using Grpc.Core;
 
 namespace DEngine.Server.Tests.Torture.Load;

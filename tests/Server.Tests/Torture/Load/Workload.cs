@@ -1,6 +1,6 @@
-using DEngine.Server.Tests.Faces;
+using DEngine.Server.Tests.FrontEnds;
+using DEngine.Server.Tests.Torture.Checking;
 using DEngine.Server.Tests.Torture.Faults;
-using DEngine.Server.Tests.Torture.Judging;
 
 namespace DEngine.Server.Tests.Torture.Load;
 

@@ -1,5 +1,5 @@
-using DEngine.Network.Answers;
 using DEngine.Network.Limits;
+using DEngine.Network.Responses;
 
 namespace DEngine.Server.Http;
 

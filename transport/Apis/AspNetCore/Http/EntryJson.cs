@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 
 namespace DEngine.Server.Http;
 

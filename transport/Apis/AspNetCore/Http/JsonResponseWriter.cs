@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using System.Text.Json;
-using DEngine.Network.Answers;
 using DEngine.Network.Limits;
+using DEngine.Network.Responses;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;

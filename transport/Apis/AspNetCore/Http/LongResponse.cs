@@ -1,4 +1,4 @@
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Network.Service;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;

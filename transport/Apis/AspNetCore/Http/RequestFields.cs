@@ -1,7 +1,7 @@
 using DEngine.Configuration;
 using DEngine.Engine;
-using DEngine.Network.Answers;
 using DEngine.Network.Limits;
+using DEngine.Network.Responses;
 using DEngine.Protocol.KeyValue;
 using DEngine.Runtime.EventLoop;
 using DEngine.Store;

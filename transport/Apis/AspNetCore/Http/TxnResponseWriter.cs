@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Network.Service;
 
 namespace DEngine.Server.Http;

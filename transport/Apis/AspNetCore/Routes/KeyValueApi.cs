@@ -1,7 +1,7 @@
 using DEngine.Configuration;
 using DEngine.Engine;
-using DEngine.Network.Answers;
 using DEngine.Network.Requests;
+using DEngine.Network.Responses;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;

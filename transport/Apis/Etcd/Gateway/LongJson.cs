@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Text.Json;
 using DEngine.Etcd.Serving;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Server.Http;
 using Google.Protobuf;
 

@@ -1,7 +1,7 @@
 using DEngine.Engine;
 using DEngine.Etcd.Rpc.Rust;
 using DEngine.Etcd.Serving;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using Google.Protobuf;

@@ -2,7 +2,7 @@ using System.Collections.Frozen;
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Services.Keys;
 using DEngine.Etcd.Serving;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using Grpc.Core;

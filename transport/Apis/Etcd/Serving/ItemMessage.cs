@@ -1,6 +1,6 @@
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Services.Keys;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using Google.Protobuf;
 using RustEvent = DEngine.Etcd.Rpc.Rust.WatchResponse;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections;
 using System.Globalization;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Server.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;

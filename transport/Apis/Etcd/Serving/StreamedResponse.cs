@@ -1,5 +1,5 @@
 using DEngine.Etcd.Gateway;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Grpc.Core;

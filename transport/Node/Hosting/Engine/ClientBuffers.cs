@@ -1,4 +1,4 @@
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 
 namespace DEngine.Engine;
 

@@ -1,7 +1,7 @@
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Network.Answers;
 using DEngine.Network.Requests;
+using DEngine.Network.Responses;
 using DEngine.Network.Service;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;

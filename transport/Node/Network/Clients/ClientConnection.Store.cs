@@ -1,9 +1,9 @@
 using System.Buffers;
 using DEngine.Core.Service;
-using DEngine.Network.Answers;
 using DEngine.Network.Limits;
 using DEngine.Network.Quotas;
 using DEngine.Network.Requests;
+using DEngine.Network.Responses;
 using DEngine.Network.Service;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;

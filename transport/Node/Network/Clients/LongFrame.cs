@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Network.Clients;

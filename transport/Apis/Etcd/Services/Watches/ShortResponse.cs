@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using System.Diagnostics;
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Serving;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using Google.Protobuf;
 
 namespace DEngine.Etcd.Services.Watches;

@@ -1,6 +1,6 @@
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Serving;
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Protocol.KeyValue;
 using FilterType = DEngine.Etcd.Rpc.WatchCreateRequest.Types.FilterType;
 using WatchRequest = DEngine.Protocol.KeyValue.WatchRequest;

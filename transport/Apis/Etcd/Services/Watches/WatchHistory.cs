@@ -1,4 +1,4 @@
-using DEngine.Network.Answers;
+using DEngine.Network.Responses;
 using DEngine.Protocol.Wire;
 
 namespace DEngine.Etcd.Services.Watches;

@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Network.Answers;
 using DEngine.Network.Limits;
 using DEngine.Network.Requests;
+using DEngine.Network.Responses;
 using DEngine.Network.Service;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;

@@ -1,0 +1,101 @@
+using DEngine.Core.Log;
+using DEngine.Core.Members;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants.Responses;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Exemptions;
+
+/// <summary>
+/// Defines the bounds of <see cref="Exemption.CommittedEntriesLost"/>. A leader may lack committed entries from the time that a data loss is accepted until a
+/// leader elected since then has committed an entry. It may lack only the entries after the last one that a member's disk still holds. Logs that an operator's
+/// admin request discards do not count as holding anything.
+/// </summary>
+internal sealed class AcceptedLossExemption(SimulatedWorld world)
+{
+    private readonly HashSet<long> _termsSince = [];
+
+    /// <summary>The terms of the leaders that were elected after one node accepted the loss, and before another node did.</summary>
+    private readonly HashSet<long> _termsBefore = [];
+    private bool _isOpen;
+    private bool _isRequestedByAdmin;
+    private long _highestTerm;
+
+    /// <summary>The last term that began before the recovery from a loss was complete.</summary>
+    private long _lastTermOfLoss;
+
+    /// <summary>
+    /// The lowest last surviving position at any time that a node accepted the loss, or null if every committed entry survived each time. Entries that a disk
+    /// receives later do not help the other nodes.
+    /// </summary>
+    private LogPosition? _kept;
+
+    /// <summary>Records that the node with this log has accepted a data loss, either automatically or on an admin request.</summary>
+    public void OnAccepted(RaftLog log, bool isRequestedByAdmin)
+    {
+        (_isOpen, _isRequestedByAdmin) = (true, _isRequestedByAdmin || isRequestedByAdmin);
+        _lastTermOfLoss = _highestTerm;
+        _termsBefore.UnionWith(_termsSince);
+        _termsSince.Clear();
+        LogPosition kept = Kept(log);
+        if (kept < world.States.Last && !(_kept < kept)) _kept = kept;
+    }
+
+    public void OnElected(long term)
+    {
+        _highestTerm = Math.Max(_highestTerm, term);
+        if (!_isOpen) return;
+        _termsSince.Add(term);
+        _lastTermOfLoss = _highestTerm;
+    }
+
+    public void OnCommitted(LogPosition position)
+    {
+        if (!_termsSince.Contains(position.Term)) return;
+        (_isOpen, _isRequestedByAdmin, _kept) = (false, false, null);
+        _termsBefore.Clear();
+        _termsSince.Clear();
+    }
+
+    /// <summary>Returns true if a node that lacks committed entries may be the leader.</summary>
+    /// <param name="log">The node's log.</param>
+    /// <param name="last">The last position of that log when the node was elected.</param>
+    public bool ExemptsLeader(RaftLog log, LogPosition last) =>
+        world.Exemptions.Take(Exemption.CommittedEntriesLost, _isOpen && (last >= _kept || last >= Kept(log)));
+
+    /// <summary>
+    /// Returns true if the leader of <paramref name="term"/> may commit entries in place of previously committed ones. Its election was already checked, but a
+    /// node whose log was discarded may have committed more entries since then.
+    /// </summary>
+    public bool ExemptsFork(long term) => world.Exemptions.Take(
+        Exemption.CommittedEntriesLost,
+        (_termsSince.Contains(term) || _termsBefore.Contains(term))
+        && (world.Exemptions.Taken.Contains(Exemption.CommittedEntriesLost) || world.Nodes.ToArray().Any(node => node.IsGivenUp)));
+
+    /// <summary>
+    /// Returns true if a leader may commit entries that diverge from the cluster's log, because its log was discarded and it is counting acknowledgments from
+    /// before the loss.
+    /// </summary>
+    public bool ExemptsCommit(NodeId leader, long term) =>
+        world.Exemptions.Take(Exemption.CommittedEntriesLost, term <= _lastTermOfLoss && world.Nodes[(int)leader.Value - 1].IsGivenUp);
+
+    /// <summary>
+    /// Returns the last committed entry that the disk of a current member holds. After an admin request, the node must also be a member according to
+    /// <paramref name="log"/>.
+    /// </summary>
+    private LogPosition Kept(RaftLog log)
+    {
+        Membership?[] memberships = [world.Checker.CommittedMembership, _isRequestedByAdmin ? world.Checker.MembershipIn(log)?.Membership : null];
+        SimulatedNode[] holders = [.. world.Nodes.ToArray().Where(node => memberships.All(members => members is null || Keeps(node, members)))];
+        CommittedStates states = world.States;
+        return states.Positions.FindLast(entry => holders.Any(node => node.Durable.Holds(entry) && !node.Durable.HasRegained(entry)));
+    }
+
+    /// <summary>
+    /// Returns true if the node's disk counts as holding entries. The disk of a node that is down may have lost more than is known before the node starts.
+    /// </summary>
+    private bool Keeps(SimulatedNode node, Membership members) =>
+        members.IsMember(node.Id) && world.IsIntact(node.Id, members) && (node.Node is null ? !node.IsMissingAcknowledgedData : !node.Node.Raft.IsAbandoned)
+        && !(_isRequestedByAdmin && (node.IsGivenUp || !members.IsVoter(node.Id) || members.IsWitness(node.Id)));
+}

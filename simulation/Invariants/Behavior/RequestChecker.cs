@@ -1,0 +1,67 @@
+using DEngine.Core.Nodes;
+using DEngine.Core.Raft;
+using DEngine.Protocol.Messages;
+using DEngine.Protocol.Services;
+
+namespace DEngine.Simulation.Invariants.Behavior;
+
+/// <summary>Checks that a client's request fails only for a reason: it timed out, the leader changed or rejected it, or the node cannot serve it.</summary>
+internal sealed class RequestChecker(Node node, NodeOptions options, INetwork network, ReadIndexChecker reads)
+{
+    private readonly RaftNode _raft = node.Raft;
+    private readonly Dictionary<ulong, (bool IsRead, TimeSpan Since, int Upsets, long Term, byte[]? Prefix)> _open = [];
+
+    /// <summary>Counts the events that may fail pending requests: changes of role, term or leader, and rejections by the leader.</summary>
+    private int _disruptions;
+
+    public bool IsStopping { get; set; }
+
+    public void OnDisruption() => _disruptions++;
+
+    /// <summary>
+    /// Records a write, or a linearizable or lease read, that is about to be submitted. <paramref name="prefix"/> identifies the state machine that a write is
+    /// for.
+    /// </summary>
+    public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false, byte[]? prefix = null)
+    {
+        _open[token] = (isRead, now, _disruptions, _raft.Term, prefix);
+        if (isRead) reads.OnRead(token, mayUseLease);
+    }
+
+    /// <summary>Checks the response to a request. Requests that were not recorded by <see cref="OnAsked"/> are ignored.</summary>
+    /// <param name="token">The request's token.</param>
+    /// <param name="isFailed">Whether the response says that there is no leader, or that the outcome is unknown.</param>
+    /// <param name="now">The current time, by the node's clock.</param>
+    public void OnResponded(ulong token, bool isFailed, TimeSpan now)
+    {
+        if (!_open.Remove(token, out (bool IsRead, TimeSpan Since, int Upsets, long Term, byte[]? Prefix) request)) return;
+
+        // A new term is reported only at the end of its pass, and a queued write may be rejected before that.
+        bool isUpset = request.Upsets != _disruptions || request.Term != _raft.Term;
+        if (!isFailed || isUpset || now - request.Since >= options.ForwardTimeout || !CanServe(request.IsRead)) return;
+
+        // The write may compare a value that is lost.
+        if (!request.IsRead && _raft.Resources.IsStateCorrupted) return;
+
+        // The free space in a memory budget, and the user that credentials belong to, cannot be determined until the entries of earlier terms are applied.
+        bool needsState = options.Memory is not null || _raft.AuthRequirement.IsRequired;
+        if (!request.IsRead && needsState && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;
+
+        // A state machine may be waiting for an announcement, or for the end of a halt. That concerns only its own commands.
+        if (request.Prefix is { } prefix && node.Machines?.RejectionOf(ClassifiedCommand.Of(prefix), now) is { Status: CommandStatus.NoLeader }) return;
+        throw new ViolationException($"WAIT {node.Id} fails a {(request.IsRead ? "read" : "write")}, although it is serving and {_raft.Leader} leads");
+    }
+
+    public void OnPass()
+    {
+        if (node.PendingWrites == 0 && node.PendingWriteBytes != 0)
+            throw new ViolationException($"TOLD {node.Id} counts {node.PendingWriteBytes} bytes of pending writes, but no write is pending");
+    }
+
+    private bool CanServe(bool isRead)
+    {
+        if (IsStopping || node.DoubtIndex > 0 || !_raft.IsMember || _raft.IsWitness || _raft.Leader.IsNone) return false;
+        if (isRead) return true;
+        return _raft.IsLeader ? _raft.TransferTarget.IsNone && node.IsConnectedToQuorum : network.IsConnected(_raft.Leader);
+    }
+}

@@ -1,0 +1,47 @@
+using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
+
+namespace DEngine.Simulation.Plans.Generators;
+
+/// <summary>
+/// Selects the feature level. Most runs form a new cluster, which has the newest level. The others either mix old and new releases, or start from a cluster
+/// that the first release formed, which stays at its level or is upgraded under faults.
+/// </summary>
+internal static class FeatureLevelGenerator
+{
+    /// <summary>
+    /// The fraction of the seeds without a profile or a lasting fault that start at an older level or release. That amounts to about a tenth of all seeds.
+    /// </summary>
+    private const double OlderShare = 0.25;
+
+    /// <summary>The fraction of the seeds that form a new cluster in which some nodes also run release 0.5.0.</summary>
+    private const double Release5Share = 0.2;
+
+    public static RunPlan Generate(RunPlan plan)
+    {
+        DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Programs);
+        if (!random.Chance(OlderShare) || !plan.Profile.IsNone)
+        {
+            int release5Nodes = random.Chance(Release5Share) ? (int)random.Between(1, plan.NodeCount) : 0;
+            return plan with { IsForming = true, Release5Nodes = release5Nodes, Faults = plan.Faults with { SparesForming = !plan.IsForming } };
+        }
+
+        if (random.Chance(0.75) && !plan.Faults.SparesProcesses)
+        {
+            int oldNodes = (int)random.Between(1, plan.NodeCount);
+            FeatureLevel older = random.Chance(0.4) ? FeatureLevel.Third : random.Chance(0.5) ? FeatureLevel.Second : FeatureLevel.First;
+            bool isRecent = random.Chance(0.55);
+            return plan with
+            {
+                OldNodes = oldNodes,
+                OldLevel = isRecent ? FeatureLevel.Fourth : older,
+                IsForming = plan.IsForming || isRecent,
+                Faults = plan.Faults with { Updates = Updates.Rolling },
+            };
+        }
+
+        // Witnesses and custom state machines behave differently at each level.
+        bool isRaised = (plan.Witnesses > 0 || plan.Machine is not null) && random.Chance(0.7);
+        return plan with { IsForming = false, Faults = isRaised ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults };
+    }
+}
