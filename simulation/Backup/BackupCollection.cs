@@ -84,7 +84,7 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
         string warning;
         try
         {
-            warning = new DirectoryBackup(copy, node.BootId) { Sessions = plan.Node.Sessions, Log = new() { MendBytesMax = plan.Disk.MendBytesMax } }
+            warning = new DirectoryBackup(copy, node.BootId) { Sessions = plan.Node.Sessions, Log = new() { MaxRepairBytes = plan.Disk.MendBytesMax } }
                 .Write(WatchedMachine.Unwatched(new OnceOnlyStore(node.Id, plan.TreeFill), world.Machine), bytes => file.Write(bytes.Span));
         }
         catch (IOException rejection)

@@ -121,7 +121,7 @@ internal sealed class LogScrub(IDisk disk, WriteAheadLogOptions options)
             bool isSound = reader.TryReadRecord(_at, segment.End, out RecordHeader record, out _) && record.PreviousChecksum == _chain;
             if (!isSound)
             {
-                var place = new RecordLocation(_at, segment.End, _chain, MayBeTorn: false, segment.Header.IsRecycled, options.MendBytesMax);
+                var place = new RecordLocation(_at, segment.End, _chain, MayBeTorn: false, segment.Header.IsRecycled, options.MaxRepairBytes);
                 RecordCorruption corruption = RecordRepair.Examine(reader, place, out _, out ByteRepair repair);
                 wrong = repair;
                 return corruption == RecordCorruption.Bit;

@@ -40,7 +40,7 @@ public sealed class MemoryLog : ILogStorage
         if (batch.TruncateFrom is { } from)
         {
             _extent.Truncate(from);
-            _dropped.Cut(batch.RestartsBehind);
+            _dropped.Cut(batch.RestartsAfter);
             int kept = _entries.Count == 0 ? 0 : (int)Math.Clamp(from - _entries[0].Index, 0, _entries.Count);
             _entries.RemoveRange(kept, _entries.Count - kept);
         }

@@ -89,7 +89,7 @@ public sealed partial class WriteAheadLog
     /// <param name="isCopyOutdated">Whether the copy has kept an old reach or incarnation only until the log recorded its consequences.</param>
     private void SyncOpening(bool isCopyOutdated)
     {
-        (_isReachWithheld, _hardStates.IncarnationToWrite) = (false, _options.Life);
+        (_isReachWithheld, _hardStates.IncarnationToWrite) = (false, _options.Incarnation);
         Sync();
 
         // Without this incarnation's record, nothing would show that entries may be acknowledged before they are synced.

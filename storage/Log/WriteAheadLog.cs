@@ -59,7 +59,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         _buffer = new RecordBuffer(_options.KeptBytesMax);
         _disk = disk;
         _files = new SegmentFiles(disk, _options);
-        _hardStates = new HardStateFile(disk, _options.Owner, _options.Life);
+        _hardStates = new HardStateFile(disk, _options.Owner, _options.Incarnation);
         _lossMarker = new UnsyncedLossMarker(disk, _options.MachineNote);
         _scrub = new LogScrub(disk, _options);
     }
@@ -143,7 +143,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             Append(segment, isNote);
             _extent = extent;
             if (batch.TruncateFrom is { } from) ForgetFrom(segment, from);
-            if (batch.RestartsBehind > 0 || !extent.IsEmpty) _restartsAt = extent.IsEmpty ? batch.RestartsBehind + 1 : 0;
+            if (batch.RestartsAfter > 0 || !extent.IsEmpty) _restartsAt = extent.IsEmpty ? batch.RestartsAfter + 1 : 0;
             if (batch.HardState is { } hardState) _hardState = hardState;
             if (batch.Fills.Count > 0) _gaps.Fill(segment.Sequence);
             else if (batch.EntryCount > 0) _gaps.GiveUp(segment.Sequence);
@@ -498,7 +498,7 @@ public sealed partial class WriteAheadLog : ILogStorage
         {
             extent.Truncate(from);
             // If an entry replaces the suffix, that entry's own record implies the truncation, so a crash cannot leave a state in between.
-            if (entries.IsEmpty) _buffer.Append(RecordKind.Truncate, from, batch.RestartsBehind);
+            if (entries.IsEmpty) _buffer.Append(RecordKind.Truncate, from, batch.RestartsAfter);
         }
         foreach (ref readonly Entry entry in entries)
         {

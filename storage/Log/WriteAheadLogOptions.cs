@@ -121,8 +121,8 @@ public sealed record WriteAheadLogOptions
         ArgumentOutOfRangeException.ThrowIfGreaterThan(SegmentBytes, SegmentBytesMax);
         ArgumentOutOfRangeException.ThrowIfLessThan(ZeroAheadBytes, SegmentBytesMin);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(ZeroAheadBytes, SegmentBytesMax);
-        ArgumentOutOfRangeException.ThrowIfNegative(MendBytesMax);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(MendBytesMax, MendBytesMaxDefault);
+        ArgumentOutOfRangeException.ThrowIfNegative(MaxRepairBytes);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(MaxRepairBytes, MendBytesMaxDefault);
         ArgumentOutOfRangeException.ThrowIfNegative(RecycledSegmentsMax);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(RecycledSegmentsMax, 64);
     }

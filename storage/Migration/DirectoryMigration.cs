@@ -112,7 +112,7 @@ internal static class DirectoryMigration
     private static void WriteLog(SurvivingEntries entries, LogPosition snapshot, OldContent content, ILogStorage log)
     {
         log.Open(_ => { });
-        var batch = new PersistBatch { HardState = entries.End.HardState, TruncateFrom = snapshot.Index > 0 ? 1 : null, RestartsBehind = snapshot.Index };
+        var batch = new PersistBatch { HardState = entries.End.HardState, TruncateFrom = snapshot.Index > 0 ? 1 : null, RestartsAfter = snapshot.Index };
         long bytes = 0;
         Flush();
         entries.ReadAfter(snapshot, entry =>

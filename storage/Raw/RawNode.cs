@@ -103,7 +103,7 @@ public sealed class RawNode : IDisposable
         _snapshots = new SnapshotFiles(disk);
         _log = options.LogStorage is { } makeLog
             ? new CustomLogGuard(makeLog(incarnation), disk)
-            : new WriteAheadLog(disk, new WriteAheadLogOptions { Owner = incarnation.Directory, Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
+            : new WriteAheadLog(disk, new WriteAheadLogOptions { Owner = incarnation.Directory, Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
         try
         {
             NodeRecovery found = NodeRecovery.Read(_log, _snapshots, stateMachine, settings.Sessions, isOnlyVoter);

@@ -44,7 +44,7 @@ public static partial class LogStorageConformance
         log.Append(term: 1, count: 10);
         log.Sync();
         log.Batch.Truncate(1);
-        log.Batch.RestartsBehind = 100;
+        log.Batch.RestartsAfter = 100;
         log.Write();
         log.Sync();
         log.Reopen();

@@ -238,7 +238,7 @@ public sealed partial class RaftNode
         Log.Restart(last);
         Effects.Persist.Truncate(1);
         _compaction.OnTruncated();
-        Effects.Persist.RestartsBehind = last.Index;
+        Effects.Persist.RestartsAfter = last.Index;
         Tickets.Restart(last.Index);
         _state.Commitment.Restart(last.Index);
         _state.Memberships.Restart(last.Index, membership);

@@ -58,7 +58,7 @@ internal static class ReturnedSnapshot
             }
 
             // In an empty log, only the truncation record says which snapshot the log depends on.
-            if (isComplete && entries.Count == 0) log.Write(new PersistBatch { TruncateFrom = 1, RestartsBehind = snapshot.Index });
+            if (isComplete && entries.Count == 0) log.Write(new PersistBatch { TruncateFrom = 1, RestartsAfter = snapshot.Index });
             if (isComplete) log.Write(new PersistBatch { Recovery = RecoveryReason.None });
         }
         catch (DiskFullException)

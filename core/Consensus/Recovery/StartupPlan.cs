@@ -58,7 +58,7 @@ internal sealed record StartupPlan
 
                 // Discarded entries stay readable, because other nodes may have lost them.
                 Pieces = discardsEntries ? [facts.Entries, .. found.Pieces ?? []] : found.Pieces,
-                MayBeFilled = !isLost && !discardsEntries && found.Behind is { } behind && behind[0].Index > log.FirstIndex,
+                MayBeFilled = !isLost && !discardsEntries && found.EntriesAfterGap is { } after && after[0].Index > log.FirstIndex,
                 Committed = isLost ? 0 : Math.Min(found.Committed, log.LastIndex),
             },
         };

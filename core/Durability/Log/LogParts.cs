@@ -118,5 +118,5 @@ internal sealed class LogParts
         if (batch.Fills.Count == 0) _part.Recovery = batch.Recovery;
     }
 
-    private void CutAsIn(PersistBatch batch) => (_part.TruncateFrom, _part.RestartsBehind) = (batch.TruncateFrom, batch.RestartsBehind);
+    private void CutAsIn(PersistBatch batch) => (_part.TruncateFrom, _part.RestartsAfter) = (batch.TruncateFrom, batch.RestartsAfter);
 }

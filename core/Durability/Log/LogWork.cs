@@ -320,7 +320,7 @@ public sealed class LogWork
             if (from <= lowest && from != long.MaxValue)
             {
                 until = batch.Ticket;
-                (_part.TruncateFrom, _part.RestartsBehind) = (from, batch.RestartsBehind);
+                (_part.TruncateFrom, _part.RestartsAfter) = (from, batch.RestartsAfter);
                 _part.HardState = hardState;
 
                 // Include only the drops of earlier batches, because a batch's own drop is written with that batch. A drop beyond the truncation belongs to a

@@ -23,7 +23,7 @@ internal static class StartWriter
         if (recovery is not null) Commit(log, new PersistBatch { Recovery = recovery });
 
         // The truncation repeats the reason, which keeps the discarded entries readable for peers.
-        if (plan.RestartsAfter is { } index) Commit(log, new PersistBatch { Recovery = recovery, TruncateFrom = 1, RestartsBehind = index });
+        if (plan.RestartsAfter is { } index) Commit(log, new PersistBatch { Recovery = recovery, TruncateFrom = 1, RestartsAfter = index });
         if (facts.IsSnapshotSetAside) ((ISetAsideSnapshots)snapshots).Reinstate(facts.Snapshot);
         foreach (SnapshotId corrupted in facts.CorruptedSnapshots) snapshots.SetAside(corrupted);
     }

@@ -74,6 +74,6 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
     {
         public Sum With(PersistBatch batch) => new(
             batch.HardState ?? Vote, batch.Recovery ?? Recovery, Math.Max(Committed, batch.Committed), Math.Max(Drop, batch.DropBefore ?? 0),
-            Cuts + (batch.TruncateFrom ?? 0), RestartsAfter + batch.RestartsBehind, Entries + batch.EntryCount + batch.Fills.Count);
+            Cuts + (batch.TruncateFrom ?? 0), RestartsAfter + batch.RestartsAfter, Entries + batch.EntryCount + batch.Fills.Count);
     }
 }

@@ -31,8 +31,8 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
     public void OnWrite(PersistBatch write)
     {
         if (write.Recovery == RecoveryReason.None) CheckEndOfRecovery(write, Waiting.Peek());
-        if (write.TruncateFrom is { } from && !Waiting.Any(batch => batch.TruncateFrom == from && batch.RestartsBehind == write.RestartsBehind))
-            throw new ViolationException($"DUR {node} truncates its log at {from} for a snapshot up to {write.RestartsBehind}, but no batch asks for that");
+        if (write.TruncateFrom is { } from && !Waiting.Any(batch => batch.TruncateFrom == from && batch.RestartsAfter == write.RestartsAfter))
+            throw new ViolationException($"DUR {node} truncates its log at {from} for a snapshot up to {write.RestartsAfter}, but no batch asks for that");
         if (write.DropBefore is not { } drop) return;
         _triedDrop = Math.Max(_triedDrop, drop);
         if (write.TruncateFrom is not null) return;

@@ -351,7 +351,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         RaftLog log = Running.Raft.Log;
         if (disk.FindDropped(batch, log) is { } dropped)
             throw new ViolationException($"PRM {Id} restarts its log after {log.Base}, which it has, and drops the following entries up to {dropped}");
-        if (batch.TruncateFrom <= log.Base.Index && batch.RestartsBehind == 0)
+        if (batch.TruncateFrom <= log.Base.Index && batch.RestartsAfter == 0)
             throw new ViolationException($"DUR {Id} empties its log for the snapshot up to {log.Base}, but does not record that the log depends on a snapshot");
         disk.OnSubmitted(batch, log);
         _retainedLog?.OnSubmitted(batch, () => Branch);

@@ -226,7 +226,7 @@ internal sealed partial class SimulatedNode
         StartupChecker? startupChecker = IsCorrupted || _mayLackUnsynced || _mayBeTorn || Durable.IsMarkedRecovering ? CreateStartupChecker() : null;
         _truth = _truth with { Corruption = startupChecker?.Corruption ?? default };
         _truth = _truth with { Identity = incarnation.Directory };
-        var log = new WriteAheadLog(Disk, LogOptions() with { Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
+        var log = new WriteAheadLog(Disk, LogOptions() with { Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
         var snapshots = new SnapshotFiles(Disk) { ReserveBytes = _plan.Disk.ReserveBytes, PortionBytes = _plan.Disk.PortionBytes };
         var files = new PagedSnapshots(snapshots, Pages?.Files ?? new PageFiles(Disk, new DiskPageReads(Disk), PageOptions), Pages?.Store)
         {
@@ -446,7 +446,7 @@ internal sealed partial class SimulatedNode
         RecycledSegmentsMax = _plan.Disk.RecycledSegmentsMax,
         ReadAheadBytes = _plan.Disk.ReadAheadBytes,
         KeptBytesMax = _plan.Disk.KeptBytesMax,
-        MendBytesMax = _plan.Disk.MendBytesMax,
+        MaxRepairBytes = _plan.Disk.MendBytesMax,
         AcknowledgesUnsynced = _plan.Disk.Flush is not null,
         BootId = _machineRuns,
         Owner = _truth.Identity,

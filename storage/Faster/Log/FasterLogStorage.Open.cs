@@ -59,7 +59,7 @@ public sealed partial class FasterLogStorage
     private FasterCommit FirstCommit() => new()
     {
         Sequence = 1,
-        IncarnationNumber = _options.Life,
+        IncarnationNumber = _options.Incarnation,
         Owner = _options.Owner,
         HardState = default,
         Extent = LogExtent.New,
@@ -123,7 +123,7 @@ public sealed partial class FasterLogStorage
         _firstLocationIndex = replay.Entries.Count > 0 ? replay.Entries[0].Index : 1;
         _commits!.Renew(_disk, commit with
         {
-            IncarnationNumber = _options.Life,
+            IncarnationNumber = _options.Incarnation,
             Owner = _options.Owner.IsNone ? commit.Owner : _options.Owner,
             DroppedBefore = _dropped.Before,
         });

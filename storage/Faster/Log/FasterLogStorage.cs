@@ -180,7 +180,7 @@ public sealed partial class FasterLogStorage : ILogStorage
         {
             bool isNews = from <= _extent.Last;
             _extent.Truncate(from);
-            _dropped.Cut(batch.RestartsBehind);
+            _dropped.Cut(batch.RestartsAfter);
             TruncateLocations(from);
             // If an entry replaces the suffix, that entry's own record implies the truncation.
             if (isNews && batch.EntryCount == 0) Enqueue(log, new FasterRecord(FasterRecordKind.Truncate, default, 0, from, 0), default);

@@ -178,7 +178,7 @@ internal sealed partial class LogReplay
 
         // A segment that has a successor was synced, even if corruption in the successor hides where it ends (D8).
         wasDurable |= !end.IsLast && _tailScan.HasRecords;
-        var place = new RecordLocation(address, end.Limit, Chain, !wasDurable && end.IsLast, isRecycled, options.MendBytesMax);
+        var place = new RecordLocation(address, end.Limit, Chain, !wasDurable && end.IsLast, isRecycled, options.MaxRepairBytes);
         switch (RecordRepair.Examine(reader, place, out _repaired, out ByteRepair repair))
         {
             case RecordCorruption.Bit:

@@ -55,7 +55,7 @@ internal sealed class NeededSegments(IDisk disk, LogAddress reach, WriteAheadLog
             {
                 TailScan behind = TailScan.Run(reader, address, isRecycled);
                 bool wasDurable = !isLast || behind.IsCorruption || address.Packed < reach.Packed;
-                var place = new RecordLocation(address, reader.Length, chain, !wasDurable, isRecycled, options.MendBytesMax);
+                var place = new RecordLocation(address, reader.Length, chain, !wasDurable, isRecycled, options.MaxRepairBytes);
                 RecordCorruption corruption = RecordRepair.Examine(reader, place, out byte[] repaired, out _);
                 if (corruption == RecordCorruption.Unknown)
                 {

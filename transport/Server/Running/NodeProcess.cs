@@ -53,7 +53,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         }
         catch (ConfigurationException e)
         {
-            foreach (ConfigurationMistake error in e.Mistakes)
+            foreach (ConfigurationMistake error in e.Errors)
                 terminal.Error.WriteLine(Describe(error));
 
             // A service manager does not restart a node that exits with a usage error.

@@ -132,7 +132,7 @@ internal sealed partial class NodeHttp : IHttpApi
             }
             catch (ConfigurationException second)
             {
-                throw new ConfigurationException([.. second.Mistakes, .. first.Mistakes], second);
+                throw new ConfigurationException([.. second.Errors, .. first.Errors], second);
             }
             throw;
         }

@@ -302,12 +302,12 @@ internal sealed class EngineStorage : IDisposable
             if (!isFaster && FasterLogStorage.IsIn(disk)) throw OtherKind(disk, "a log on FASTER", "faster", "wal");
             DirectoryLife incarnation = BeginIncarnation(disk, options, directory, services);
             ILogStorage log = isFaster
-                ? new FasterLogStorage(disk, new FasterLogOptions { Owner = incarnation.Directory, Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog })
+                ? new FasterLogStorage(disk, new FasterLogOptions { Owner = incarnation.Directory, Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog })
                 : new WriteAheadLog(disk, EngineSettings.ToLog(options, services.MachineRun) with
                 {
                     SegmentBytesOnLowDisk = machines.All.Any(static hosted => hosted.Machine is IDeferredWrites) ? 1 << 20 : 0,
                     Owner = incarnation.Directory,
-                    Life = incarnation.Incarnation.Starts,
+                    Incarnation = incarnation.Incarnation.Starts,
                     LifeKnown = incarnation.InLog,
                     MachineNote = new SharedMemoryMarker(SharedMemoryMarker.Memory, incarnation.Directory),
                 });
