@@ -1,4 +1,5 @@
-// Exercises the features that an application with PublishTrimmed or PublishAot may use: a configuration section, a JSON state machine, a service, a leader service and a client.
+// Exercises the features that an application with PublishTrimmed or PublishAot may use: a configuration section, a JSON state machine, a service, a
+// leader service and a client.
 // See test-packages.sh.
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
@@ -36,7 +37,8 @@ record Stored(string Name) : IEvent;
 [JsonSerializable(typeof(int))]
 partial class AppJson : JsonSerializerContext;
 
-class Tally() : JsonStateMachine<Counts, Add, int>(new Counts(ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal)), version: 1, AppJson.Default.Options)
+class Tally()
+    : JsonStateMachine<Counts, Add, int>(new Counts(ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal)), version: 1, AppJson.Default.Options)
 {
     protected override (Counts, int) Apply(Counts counts, Add add, ApplyContext context)
     {
@@ -68,7 +70,8 @@ class Counter(IReplicated<Tally> tally, EmbeddedEngine engine, DEngineClient sto
         IServiceClient pantry = store.Service("pantry", AppJson.Default.Options);
         Counts counts = await pantry.SendAsync(new Store("cr\u00e8me"), stoppingToken);
         ServiceEvent first = await pantry.ReadEventsAsync(default, stoppingToken).FirstAsync(stoppingToken);
-        if (!first.Is(out Stored? stored) || counts.ByName[stored.Name] != sum) throw new InvalidOperationException("The service returned an unexpected event or count.");
+        if (!first.Is(out Stored? stored) || counts.ByName[stored.Name] != sum)
+            throw new InvalidOperationException("The service returned an unexpected event or count.");
         await engine.WriteSnapshotAsync(Stream.Null, stoppingToken);
         Console.WriteLine($"ada: {(await store.GetJsonAsync("sum", AppJson.Default.Int32, Consistency.Linearizable, stoppingToken))?.Value}");
         lifetime.StopApplication();

@@ -82,7 +82,8 @@ switch (args)
                                           three nodes 10 ms apart and a client 70 ms away, compared with etcd in alternating turns
             large EXECUTABLE DIRECTORY [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--etcd PATH|none] [--small-keys N]
                   [--release DIRECTORY] [--with NAME=DIRECTORY[,VARIABLE=VALUE]...]...
-                                          single nodes are filled, overwritten, killed and verified in turns: memory, bytes written, disk, startup time and put rates
+                                          single nodes are filled, overwritten, killed and verified in turns:
+                                          memory, bytes written, disk, startup time and put rates
             large EXECUTABLE DIRECTORY --cluster [--data-mb N] [--heap-mib N|none] [--set FIELD=VALUE]... [--puts-per-second N] [--down-seconds N]
                                           three nodes under steady writes: a follower is killed, one is replaced, a backup is restored
             library DIRECTORY [--release DIRECTORY] [--cases A,B] [--systems A,B] [--rounds N] [--window SECONDS] [--warm-up SECONDS]
@@ -92,13 +93,15 @@ switch (args)
             profile EXECUTABLE DIRECTORY SECONDS
                                           records three servers under load with dotnet-trace, as speedscope files
             calls                         a service's external calls: their rate, and idle CPU usage with 100,000 of them waiting
-            services [RELEASE_DIRECTORY]  service commands compared with puts, 100,000 timers pending and due together, and a JsonStateMachine compared with the release's
+            services [RELEASE_DIRECTORY]  service commands compared with puts, 100,000 timers pending and due together,
+                                          and a JsonStateMachine compared with the release's
             sqlite EXAMPLE RELEASED_EXAMPLE MEGABYTES
                                           examples/sqlite compared with a release's, in heaps of 512 MiB: bytes written, restart, insert rate, CPU and catch-up
             archive EXECUTABLE [--release DIRECTORY] [--hours N] [--release-hours N] [--days N]
                                           a restore of 24 hours of one put per second from a distant S3, compared with 1 hour on 0.4.0; listings after 7 days
             tenants EXECUTABLE [CONNECTIONS]
-                                          a quiet tenant during a flood of requests, leases and 2,000 connections; fails if its p99 more than triples despite quotas
+                                          a quiet tenant during a flood of requests, leases and 2,000 connections;
+                                          fails if its p99 more than triples despite quotas
             replay DIRECTORY              entries that a restore from that archive replays per second
             state                         memory and time per key in the two key-value stores
             strategies                    puts with DiskFirst and each MemFirst flush policy, in alternating turns: medians and their ratio

@@ -117,7 +117,8 @@ internal sealed record ArchiveCommand(string Program)
         leader.Write(Age, cancellationToken);
         _ = server.TakeCounts();
         leader.Write(Day, cancellationToken);
-        Console.WriteLine($"After {Age.TotalDays:0.##} days of writes, a leader with the default settings makes {server.TakeCounts().Listings:N0} listing calls in a day. "
+        Console.WriteLine($"After {Age.TotalDays:0.##} days of writes, a leader with the default settings makes {server.TakeCounts().Listings:N0} "
+            + "listing calls in a day. "
             + $"The archive then has {server.Files.Count:N0} files of {server.Files.Bytes >> 10:N0} KiB.");
     }
 

@@ -35,11 +35,13 @@ internal sealed class BucketServer : IDisposable
     /// <summary>Keeps this process and its children from contacting AWS or the instance metadata service, and from using the developer's credentials.</summary>
     public static void Isolate()
     {
-        foreach (string name in Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(static name => name.StartsWith("AWS_", StringComparison.Ordinal)))
+        foreach (string name in Environment.GetEnvironmentVariables().Keys.Cast<string>()
+            .Where(static name => name.StartsWith("AWS_", StringComparison.Ordinal)))
             Environment.SetEnvironmentVariable(name, null);
         (string, string)[] variables =
         [
-            ("AWS_ACCESS_KEY_ID", "bench"), ("AWS_SECRET_ACCESS_KEY", "bench"), ("AWS_REGION", "us-east-1"), ("AWS_EC2_METADATA_DISABLED", "true"), ("no_proxy", "127.0.0.1"),
+            ("AWS_ACCESS_KEY_ID", "bench"), ("AWS_SECRET_ACCESS_KEY", "bench"),
+            ("AWS_REGION", "us-east-1"), ("AWS_EC2_METADATA_DISABLED", "true"), ("no_proxy", "127.0.0.1"),
         ];
         foreach ((string name, string value) in variables) Environment.SetEnvironmentVariable(name, value);
     }
@@ -71,7 +73,10 @@ internal sealed class BucketServer : IDisposable
             var url = new Uri($"http://bench{request.Split(' ')[1]}");
             byte[]? body = url.Query.Length > 0 ? List(HttpUtility.ParseQueryString(url.Query)) : Download(url.LocalPath[Path.Length..]);
             byte[] response =
-                [.. Encoding.ASCII.GetBytes($"HTTP/1.1 {(body is null ? "404 Not Found" : "200 OK")}\r\nContent-Length: {body?.Length ?? 0}\r\n\r\n"), .. body ?? []];
+            [
+                .. Encoding.ASCII.GetBytes($"HTTP/1.1 {(body is null ? "404 Not Found" : "200 OK")}\r\nContent-Length: {body?.Length ?? 0}\r\n\r\n"),
+                .. body ?? [],
+            ];
             await delay;
             await client.GetStream().WriteAsync(response);
         }
@@ -88,11 +93,13 @@ internal sealed class BucketServer : IDisposable
     {
         Interlocked.Increment(ref _listings);
         string prefix = query["prefix"] ?? "";
-        (int first, int count) = (int.Parse(query["continuation-token"] ?? "0", CultureInfo.InvariantCulture), int.Parse(query["max-keys"]!, CultureInfo.InvariantCulture));
+        (int first, int count) =
+            (int.Parse(query["continuation-token"] ?? "0", CultureInfo.InvariantCulture), int.Parse(query["max-keys"]!, CultureInfo.InvariantCulture));
         IEnumerable<ArchiveItem> items = Files.Items.Where(item => item.Name.StartsWith(prefix, StringComparison.Ordinal));
         string[] rows = prefix.EndsWith('/')
             ? [.. items.Skip(first).Take(count + 1).Select(static item => $"<Contents><Key>{item.Name}</Key><Size>{item.Bytes}</Size></Contents>")]
-            : [.. items.Select(static item => item.Name.Split('/')[0]).Distinct().Select(static folder => $"<CommonPrefixes><Prefix>{folder}/</Prefix></CommonPrefixes>")];
+            : [.. items.Select(static item => item.Name.Split('/')[0]).Distinct()
+                .Select(static folder => $"<CommonPrefixes><Prefix>{folder}/</Prefix></CommonPrefixes>")];
         string end = rows.Length > count
             ? $"<IsTruncated>true</IsTruncated><NextContinuationToken>{first + count}</NextContinuationToken>"
             : "<IsTruncated>false</IsTruncated>";

@@ -41,7 +41,12 @@ internal sealed class FastLeader : INetwork, IPersistence, ISnapshotPort, IReply
     {
         _archive = archive;
         var id = new NodeId(1);
-        NodeOptions settings = new() { Raft = new() { KnownLevel = level }, Snapshots = new() { IsEnabled = false, LogBytesMax = 1L << 40 }, Archive = options };
+        NodeOptions settings = new()
+        {
+            Raft = new() { KnownLevel = level },
+            Snapshots = new() { IsEnabled = false, LogBytesMax = 1L << 40 },
+            Archive = options,
+        };
         var start = new NodeStart(
             id, new Membership([new Member(id, MembershipRole.Voter)], isInitial: true), settings, default, new RaftLog(), new KeyValueStore(),
             Directory: new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), HistoryId.None));
@@ -76,9 +81,11 @@ internal sealed class FastLeader : INetwork, IPersistence, ISnapshotPort, IReply
 
     public void Abandon(ArchiveJob.Full job) => Invariant.Broken("there is enough free space");
 
-    public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) => Invariant.Broken("only operations are submitted");
+    public void OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) =>
+        Invariant.Broken("only operations are submitted");
 
-    public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) => Invariant.Holds(outcome == OperationOutcome.Applied, "a put is applied");
+    public void OnOperationResult(ulong token, OperationOutcome outcome, ReadOnlySpan<byte> reply) =>
+        Invariant.Holds(outcome == OperationOutcome.Applied, "a put is applied");
 
     public void OnReadResult(ulong token, ReadStatus status, long appliedIndex) => Invariant.Broken("nothing is read");
 

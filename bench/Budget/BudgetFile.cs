@@ -16,7 +16,8 @@ internal static class BudgetFile
             if (File.Exists(path)) return path;
         }
 
-        throw new FileNotFoundException($"{Name} is not in any parent directory of {AppContext.BaseDirectory}. Run the command from a clone, or specify the file.");
+        throw new FileNotFoundException(
+            $"{Name} is not in any parent directory of {AppContext.BaseDirectory}. Run the command from a clone, or specify the file.");
     }
 
     public static Dictionary<string, double> Read(string path) =>

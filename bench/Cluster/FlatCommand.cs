@@ -28,7 +28,8 @@ internal static class FlatCommand
         await using LoadCallers callers = LoadCallers.Connect(Api.Native, cluster.Endpoints[0], Writers);
         var scenario = new ClusterScenario("put", Writers, callers.Put, LoadCallers.Keys.Bytes.Length);
         var generator = new LoadGenerator(TimeSpan.Zero, duration / (3 * third), static () => []);
-        Console.WriteLine($"Three servers, {Writers:N0} writers, {scenario.KeyCount:N0} keys, values of {LoadCallers.Keys.Value.Length} bytes. The first node led at the start.");
+        Console.WriteLine($"Three servers, {Writers:N0} writers, {scenario.KeyCount:N0} keys, values of {LoadCallers.Keys.Value.Length} bytes. "
+            + "The first node led at the start.");
         Console.WriteLine("For each node: resident MB (mean/max), MB on disk (mean/max), entries applied per second.");
 
         List<Usage[]> intervals = [];
@@ -40,15 +41,18 @@ internal static class FlatCommand
             LoadResult load = await loading;
             failed += load.Failed;
             string failures = load.Failed > 0 ? $"  {load.Failed:N0} FAILED: {load.Error}" : "";
-            Console.WriteLine($"{clock.Elapsed.TotalSeconds,5:0} s {load.PerSecond,8:N0} puts/s | {string.Join(" | ", intervals[^1].AsEnumerable())}{failures}");
+            Console.WriteLine(
+                $"{clock.Elapsed.TotalSeconds,5:0} s {load.PerSecond,8:N0} puts/s | {string.Join(" | ", intervals[^1].AsEnumerable())}{failures}");
         }
 
         bool isFlat = Compare(intervals[third..^third], intervals[^third..]);
-        Console.WriteLine($"{(isFlat ? "Memory and disk are flat: no mean" : "NOT FLAT: a mean")} has grown by more than {GrowthMax - 1:0%}. {failed:N0} puts failed.");
+        Console.WriteLine(
+            $"{(isFlat ? "Memory and disk are flat: no mean" : "NOT FLAT: a mean")} has grown by more than {GrowthMax - 1:0%}. {failed:N0} puts failed.");
         return isFlat && failed == 0 ? 0 : 1;
     }
 
-    private static async Task<Usage> ObserveAsync(ServerCluster cluster, ServerProcess server, HttpClient http, Task loading, CancellationToken cancellationToken)
+    private static async Task<Usage> ObserveAsync(
+        ServerCluster cluster, ServerProcess server, HttpClient http, Task loading, CancellationToken cancellationToken)
     {
         (long begun, long appliedBefore) = (Stopwatch.GetTimestamp(), await AppliedAsync());
         List<double> memory = [], disk = [];
@@ -58,7 +62,8 @@ internal static class FlatCommand
             disk.Add(cluster.DiskBytesOf(server) / 1e6);
         }
         while (await Task.WhenAny(loading, Task.Delay(ReadingInterval, CancellationToken.None)) != loading);
-        return new Usage(memory.Average(), memory.Max(), disk.Average(), disk.Max(), (await AppliedAsync() - appliedBefore) / Stopwatch.GetElapsedTime(begun).TotalSeconds);
+        return new Usage(memory.Average(), memory.Max(), disk.Average(), disk.Max(),
+            (await AppliedAsync() - appliedBefore) / Stopwatch.GetElapsedTime(begun).TotalSeconds);
 
         async Task<long> AppliedAsync()
         {
@@ -76,7 +81,8 @@ internal static class FlatCommand
         {
             Usage before = Usage.Over([.. second.Select(nodes => nodes[node])]), after = Usage.Over([.. last.Select(nodes => nodes[node])]);
             (double memory, double disk) = (after.MemoryMb / before.MemoryMb, after.DiskMb / before.DiskMb);
-            Console.WriteLine($"  memory {memory:0.00} (max: {after.MemoryMbMax / before.MemoryMbMax:0.00}), disk {disk:0.00} (max: {after.DiskMbMax / before.DiskMbMax:0.00}), "
+            Console.WriteLine($"  memory {memory:0.00} (max: {after.MemoryMbMax / before.MemoryMbMax:0.00}), disk {disk:0.00} (max: "
+                + $"{after.DiskMbMax / before.DiskMbMax:0.00}), "
                 + $"rate {after.PerSecond / before.PerSecond:0.00}");
             isFlat &= memory <= GrowthMax && disk <= GrowthMax;
         }
@@ -88,7 +94,8 @@ internal static class FlatCommand
     private sealed record Usage(double MemoryMb, double MemoryMbMax, double DiskMb, double DiskMbMax, double PerSecond)
     {
         public static Usage Over(Usage[] intervals) => new(
-            intervals.Average(one => one.MemoryMb), intervals.Max(one => one.MemoryMbMax), intervals.Average(one => one.DiskMb), intervals.Max(one => one.DiskMbMax),
+            intervals.Average(one => one.MemoryMb), intervals.Max(one => one.MemoryMbMax),
+            intervals.Average(one => one.DiskMb), intervals.Max(one => one.DiskMbMax),
             intervals.Average(one => one.PerSecond));
 
         public override string ToString() => $"{MemoryMb,4:0}/{MemoryMbMax,-4:0} {DiskMb,4:0}/{DiskMbMax,-4:0} {PerSecond,7:N0}";

@@ -2,7 +2,9 @@ using DEngine.Bench.Workloads;
 
 namespace DEngine.Bench.Cluster;
 
-/// <summary>The benchmark that the three-node guide describes: its settings, clients at all three nodes, and reads mixed with writes at several concurrencies.</summary>
+/// <summary>
+/// The benchmark that the three-node guide describes: its settings, clients at all three nodes, and reads mixed with writes at several concurrencies.
+/// </summary>
 internal static class GuideScenarios
 {
     private const int Connections = 9;

@@ -62,7 +62,8 @@ internal sealed class ServerCluster : IDisposable
     /// </summary>
     public static string WriteConfig(string directory, IReadOnlyList<string> endpoints, int node, string settings = "", Func<string, string>? routeTo = null)
     {
-        string members = string.Join(", ", endpoints.Select((endpoint, i) => $$"""{ id = {{i + 1}}, address = "{{routeTo?.Invoke(endpoint) ?? endpoint}}" }"""));
+        string members =
+            string.Join(", ", endpoints.Select((endpoint, i) => $$"""{ id = {{i + 1}}, address = "{{routeTo?.Invoke(endpoint) ?? endpoint}}" }"""));
         string path = Path.Combine(directory, $"n{node + 1}.toml");
         File.WriteAllText(path, $"""
             [cluster]

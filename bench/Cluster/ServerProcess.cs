@@ -19,7 +19,9 @@ internal sealed class ServerProcess : IDisposable
     {
     }
 
-    /// <summary>Starts an arbitrary program. If <paramref name="readsResponses"/> is true, its standard output is reserved for <see cref="AskAsync"/>.</summary>
+    /// <summary>
+    /// Starts an arbitrary program. If <paramref name="readsResponses"/> is true, its standard output is reserved for <see cref="AskAsync"/>.
+    /// </summary>
     public ServerProcess(ProcessStartInfo start, string endpoint, bool readsResponses = false)
     {
         Endpoint = endpoint;
@@ -106,7 +108,9 @@ internal sealed class ServerProcess : IDisposable
 
         // Wait for the last output lines, which explain the exit and may still be in the pipe.
         _process.WaitForExit();
-        lock (_output) throw new IOException($"The process of {Endpoint} ({_process.StartInfo.FileName}) exited with code {_process.ExitCode}:\n{string.Join('\n', _output)}");
+        lock (_output)
+            throw new IOException(
+                $"The process of {Endpoint} ({_process.StartInfo.FileName}) exited with code {_process.ExitCode}:\n{string.Join('\n', _output)}");
     }
 
     /// <summary>Kills the process. Its data is discarded, so it does not need a graceful shutdown.</summary>

@@ -62,7 +62,8 @@ internal sealed class StalledFollower(TimeSpan warmUp, TimeSpan duration)
         long applied = first;
         while (applied < committed)
         {
-            if (Stopwatch.GetElapsedTime(begun) > CatchUpTimeout) throw new IOException($"The follower has applied {applied} of {committed} entries after a minute.");
+            if (Stopwatch.GetElapsedTime(begun) > CatchUpTimeout)
+                throw new IOException($"The follower has applied {applied} of {committed} entries after a minute.");
             await Task.Delay(10, cancellationToken);
             applied = await IndexAsync(http, cluster.LastFollower.Endpoint, "applied_index", cancellationToken);
         }

@@ -18,7 +18,8 @@ internal static class ReplayCommand
             long began = Stopwatch.GetTimestamp();
             await archive.SaveAsync(Stream.Null, new RestorePoint { Revision = last, History = span.History });
             double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
-            Console.WriteLine($"history {span.History}: {last - span.FirstRevision:N0} entries replayed and saved in {seconds:F1} s, {(last - span.FirstRevision) / seconds:N0} per second");
+            Console.WriteLine($"history {span.History}: {last - span.FirstRevision:N0} entries replayed and saved in {seconds:F1} s, "
+                + $"{(last - span.FirstRevision) / seconds:N0} per second");
         }
 
         return 0;

@@ -29,7 +29,8 @@ internal static class StateCommand
         try
         {
             var options = new FasterKeyValueOptions { MemoryBytes = memoryBytes };
-            Measure("on FASTER", keys, valueBytes, () => new FasterKeyValueStore(directory.FullName, options), store => Math.Min(store.ValueBytes, memoryBytes));
+            Measure("on FASTER", keys, valueBytes, () => new FasterKeyValueStore(directory.FullName, options),
+                store => Math.Min(store.ValueBytes, memoryBytes));
         }
         finally
         {

@@ -50,7 +50,8 @@ internal static class StrategiesCommand
         for (int i = 0; i < strategies.Length; i++)
         {
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"| {strategies[i].Writers} | {Describe(strategies[i].Kept)} | {medians[i]:0.0} us | {1e6 / medians[i]:N0} | {medians[0] / medians[i]:0.00} |"));
+                $"| {strategies[i].Writers} | {Describe(strategies[i].Kept)} | {medians[i]:0.0} us | {1e6 / medians[i]:N0} | "
+                    + $"{medians[0] / medians[i]:0.00} |"));
         }
     }
 

@@ -28,7 +28,8 @@ internal static class SyncCommand
         double walMedian = Median(walMicroseconds), fasterMedian = Median(fasterMicroseconds);
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"entry and sync, medians of {rounds} alternating rounds: write-ahead log {walMedian:0} us, log on FASTER {fasterMedian:0} us, ratio {fasterMedian / walMedian:0.00}"));
+            $"entry and sync, medians of {rounds} alternating rounds: "
+                + $"write-ahead log {walMedian:0} us, log on FASTER {fasterMedian:0} us, ratio {fasterMedian / walMedian:0.00}"));
         return 0;
     }
 

@@ -27,7 +27,8 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
             command = Parse(arguments);
             string version = EtcdProduct.VersionOf(command.Etcd, "make bench-distance DISTANCE");
             data = Directory.CreateDirectory(Path.Combine(directory, $"data-{Guid.NewGuid():N}"));
-            Console.WriteLine($"Compared with etcd {version}. The nodes are {DistantCluster.PeersMs} ms apart, and a client \"from afar\" is {DistantCluster.AfarMs} ms from the leader.");
+            Console.WriteLine($"Compared with etcd {version}. "
+                + $"The nodes are {DistantCluster.PeersMs} ms apart, and a client \"from afar\" is {DistantCluster.AfarMs} ms from the leader.");
         }
         catch (Exception error) when (error is ArgumentException or IOException or UnauthorizedAccessException)
         {
@@ -56,7 +57,8 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
         ["--etcd", string path] => command with { Etcd = path },
         ["--rounds", string value] => command with { Rounds = EtcdOptions.Number(pair[0], value, 1, 100) },
         ["--cases", string words] => command with { Cases = CasesWith(words) },
-        _ => throw new ArgumentException($"\"{string.Join(' ', pair)}\" is not an option with its value. The options are --etcd PATH, --rounds N and --cases WORDS."),
+        _ => throw new ArgumentException(
+            $"\"{string.Join(' ', pair)}\" is not an option with its value. The options are --etcd PATH, --rounds N and --cases WORDS."),
     });
 
     private static DistanceCase[] CasesWith(string words) =>
@@ -97,10 +99,12 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
     private async Task<List<LoadOutcome[]>> TakeTurnsAsync(DistanceCase line, Side[] sides, CancellationToken cancellationToken)
     {
         int count = (line.Callers + CallersPerConnection - 1) / CallersPerConnection;
-        IStoreConnection[][] stores = [.. sides.Select(side => Enumerable.Range(0, count).Select(_ => side.Connect(side.Cluster.EndpointAt(line.Place))).ToArray())];
+        IStoreConnection[][] stores =
+            [.. sides.Select(side => Enumerable.Range(0, count).Select(_ => side.Connect(side.Cluster.EndpointAt(line.Place))).ToArray())];
         try
         {
-            TurnLoad[] loads = [.. stores.Select(own => new TurnLoad(new ClusterScenario(line.Name, line.Callers, caller => _ => line.Send(own[caller % count]))))];
+            TurnLoad[] loads =
+                [.. stores.Select(own => new TurnLoad(new ClusterScenario(line.Name, line.Callers, caller => _ => line.Send(own[caller % count]))))];
             List<LoadOutcome[]> rounds = [];
             while (rounds.Count < WarmUpRounds + Rounds)
             {

@@ -78,8 +78,12 @@ internal static class Catalog
         new("single_writer_vs_etcd", "puts, native client, 1 caller", "native-put-1", "etcd-put-1"),
         new("http_100_vs_etcd", "puts, HTTP, 100 callers", "http-put-100", "etcd-put-100"),
         new("grpc_100_vs_etcd", "puts, gRPC, 100 callers", "grpc-put-100", "etcd-put-100"),
-        .. Workloads.Select(workload => new Ratio($"{workload.Load.Name.Replace('-', '_')}_vs_etcd", workload.Label, workload.Load.Name, AtEtcd(workload.Load).Name)),
-        new("fanout_p50_etcd_vs_grpc", "median latency from put to event at those watchers, etcd / DEngine", "grpc-tls-fanout", "etcd-tls-fanout", Figure.P50Ms) { IsInverted = true },
+        .. Workloads.Select(
+            workload => new Ratio($"{workload.Load.Name.Replace('-', '_')}_vs_etcd", workload.Label, workload.Load.Name, AtEtcd(workload.Load).Name)),
+        new("fanout_p50_etcd_vs_grpc", "median latency from put to event at those watchers, etcd / DEngine", "grpc-tls-fanout", "etcd-tls-fanout", Figure.P50Ms)
+        {
+            IsInverted = true,
+        },
         new("orders_per_loop_second", "a service's five-item orders per second of the leader's loop time", "service-order", null, Figure.PerLoopSecond),
         new("tls_100_vs_etcd_tls", "puts with TLS, DEngine with authentication, 100 callers", "native-tls-put-100", "etcd-tls-put-100"),
         new("tls_login_vs_plain", "puts with TLS and authentication, relative to neither", "native-tls-put-100", "native-put-100"),
@@ -90,7 +94,10 @@ internal static class Catalog
         new(null, "linearizable reads, HTTP, 100 callers", "http-read-100", "etcd-read-100"),
         new("grpc_read_100_vs_etcd", "linearizable reads, gRPC, 100 callers", "grpc-read-100", "etcd-read-100"),
         new("cpu_per_write_etcd_vs_native", "CPU time per put, etcd / DEngine", "native-put-100", "etcd-put-100", Figure.NodesCpuUs) { IsInverted = true },
-        new("cpu_half_load_etcd_vs_native", "CPU at 4,000 puts per second, etcd / DEngine", "native-paced", "etcd-paced", Figure.NodesCpuUs) { IsInverted = true },
+        new("cpu_half_load_etcd_vs_native", "CPU at 4,000 puts per second, etcd / DEngine", "native-paced", "etcd-paced", Figure.NodesCpuUs)
+        {
+            IsInverted = true,
+        },
         new("p99_half_load_etcd_vs_native", "p99 at 4,000 puts per second, etcd / DEngine", "native-paced", "etcd-paced", Figure.P99Ms) { IsInverted = true },
         new("txn_100_vs_etcd", "transactions, native client, 100 callers", "native-txn-100", "etcd-txn-100"),
         new("event_p50_etcd_vs_native", "put to event, median, etcd / DEngine", "native-event", "etcd-event", Figure.P50Ms) { IsInverted = true },
@@ -149,7 +156,8 @@ internal static class Catalog
     public static IReadOnlySet<string> Select(IEnumerable<string> filters)
     {
         var selected = new HashSet<string>();
-        foreach (string filter in filters.SelectMany(filter => filter switch { "quick" => Quick, "check" => Check, "workloads" => WorkloadNames, _ => [filter] }))
+        foreach (string filter in filters.SelectMany(
+            filter => filter switch { "quick" => Quick, "check" => Check, "workloads" => WorkloadNames, _ => [filter] }))
         {
             string[] matches = Names.Contains(filter) ? [filter] : [.. Names.Where(name => filter.Split('-').All(name.Split('-').Contains))];
             if (matches.Length == 0) throw new ArgumentException($"No case matches \"{filter}\". The cases are {string.Join(", ", Names)}.");
@@ -166,7 +174,10 @@ internal static class Catalog
     private static LoadCase[] Puts(Api api) => [new(api, LoadOperation.Put, 100), new(api, LoadOperation.Put, 1000), new(api, LoadOperation.Put, 1)];
 
     private static LoadCase[] Served(Api api) =>
-        [.. Puts(api), new(api, LoadOperation.Paced, 100), .. Reads(api), new(api, LoadOperation.Txn, 100), new(api, LoadOperation.Event, 1), new(api, LoadOperation.Watches, 100)];
+    [
+        .. Puts(api), new(api, LoadOperation.Paced, 100), .. Reads(api), new(api, LoadOperation.Txn, 100),
+        new(api, LoadOperation.Event, 1), new(api, LoadOperation.Watches, 100),
+    ];
 
     private static LoadCase[] Reads(Api api) => [new(api, LoadOperation.Read, 100), new(api, LoadOperation.Read, 1)];
 }

@@ -56,7 +56,8 @@ internal static class Figure
     public static double Of(IEnumerable<Sample> samples, string figure) => figure switch
     {
         _ when IsRate(figure) => Turns.RateOf(samples.Select(sample => sample.Figures[figure])),
-        P50Ms or P99Ms when samples.First().Latencies is not null => LatencyCounts.PercentileMs(samples.Select(sample => sample.Latencies!), figure == P50Ms ? 50 : 99),
+        P50Ms or P99Ms when samples.First().Latencies is not null =>
+            LatencyCounts.PercentileMs(samples.Select(sample => sample.Latencies!), figure == P50Ms ? 50 : 99),
         _ => samples.Average(sample => sample.Figures[figure]),
     };
 }

@@ -28,7 +28,8 @@ internal static class Worker
 
     /// <summary>Starts a worker. Without a configuration file, the worker has no engine.</summary>
     public static ServerProcess Start(Build build, string? configPath, string endpoint, bool hasShop = false) =>
-        Start(build, [Command, build.Libraries, .. new[] { configPath, hasShop ? Shop.Name : null }.OfType<string>()], isNode: configPath is not null, endpoint);
+        Start(build, [Command, build.Libraries, .. new[] { configPath, hasShop ? Shop.Name : null }.OfType<string>()],
+            isNode: configPath is not null, endpoint);
 
     public static ServerProcess Start(Build build, string[] arguments, bool isNode, string endpoint)
     {
@@ -70,7 +71,8 @@ internal static class Worker
         EngineServices? services = hasShop ? new() { StateMachines = { [Shop.Name] = () => new Shop() } } : null;
         using EmbeddedEngine? engine = configPath is null ? null : EmbeddedEngine.StartAsync(configPath, services).GetAwaiter().GetResult();
         var loads = new LoadServer(
-            load => engine is null ? LoadCallers.Connect(load.Case.Api, load.Endpoint, load.Case.Callers, load.Tls, load.Case.Keys) : LoadCallers.Embedded(engine.Client),
+            load => engine is null ? LoadCallers.Connect(load.Case.Api, load.Endpoint,
+                load.Case.Callers, load.Tls, load.Case.Keys) : LoadCallers.Embedded(engine.Client),
             engine?.Client);
         return Serve(request =>
         {

@@ -26,7 +26,8 @@ internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders
     /// <summary>
     /// The rows in which the current build is worse than the release. A figure that is measured only once has no error estimate, and is not checked.
     /// </summary>
-    public IEnumerable<string> Worse => builds.Release is null ? [] : Rows.Where(row => Compare(row.Figure, builds.Today)?.IsWorse is true).Select(row => row.Label);
+    public IEnumerable<string> Worse =>
+        builds.Release is null ? [] : Rows.Where(row => Compare(row.Figure, builds.Today)?.IsWorse is true).Select(row => row.Label);
 
     public void Write(int smallKeys)
     {
@@ -47,7 +48,8 @@ internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders
         if (smallKeys == 0) return;
         Console.WriteLine();
         Console.WriteLine($"Memory per key is the growth of RssAnon from {KeyMemoryRun.Few(smallKeys):N0} to {smallKeys:N0} keys, divided by the keys added.");
-        Console.WriteLine($"It includes the key, garbage, and as much of the value's {Records.SmallValueBytes} bytes as is cached. DEngine writes a checkpoint after 2 MiB of log here.");
+        Console.WriteLine($"It includes the key, garbage, and as much of the value's {Records.SmallValueBytes} bytes as is cached. "
+            + "DEngine writes a checkpoint after 2 MiB of log here.");
     }
 
     private static bool IsRate(NodeFigure figure) => figure is NodeFigure.FillPutsPerSecond or NodeFigure.OverwritePutsPerSecond;
@@ -64,7 +66,8 @@ internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders
         int rounds = references.Length == 0 ? 0 : references.Append(ours[figure]).Min(values => values.Count);
         return Estimate.Of(
             [.. Enumerable.Range(0, rounds)],
-            some => Total(figure, some.Select(round => ours[figure][round])) / Total(figure, references.SelectMany(values => some.Select(round => values[round]))));
+            some =>
+                Total(figure, some.Select(round => ours[figure][round])) / Total(figure, references.SelectMany(values => some.Select(round => values[round]))));
     }
 
     private void WriteTable(string[] titles, Func<NodeFigure, string[]> cellsOf) => MarkdownTable.Write(
@@ -76,7 +79,8 @@ internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders
 
     private Estimate? SelfRatioOf(NodeFigure figure) => RatioOf(figure, Of(builds.Reference.Twin()), Of(builds.Reference));
 
-    private SampleComparison? Compare(NodeFigure figure, Build build) => RatioOf(figure, Of(build), Of(builds.Reference), Of(builds.Reference.Twin())) is { } ratio
+    private SampleComparison? Compare(NodeFigure figure, Build build) =>
+        RatioOf(figure, Of(build), Of(builds.Reference), Of(builds.Reference.Twin())) is { } ratio
         ? new SampleComparison(ratio, SelfRatioOf(figure), LowerIsBetter: !IsRate(figure))
         : null;
 }

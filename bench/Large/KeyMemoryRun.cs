@@ -39,7 +39,8 @@ internal static class KeyMemoryRun
         }
     }
 
-    private static async Task<(long Running, long Restarted)> GrowAsync(NodeGroup group, WrittenKeys ledger, int first, int end, CancellationToken cancellationToken)
+    private static async Task<(long Running, long Restarted)> GrowAsync(
+        NodeGroup group, WrittenKeys ledger, int first, int end, CancellationToken cancellationToken)
     {
         using (var client = new LargeStoreClient(group.Endpoints[0]))
         {

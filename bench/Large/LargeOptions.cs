@@ -58,7 +58,8 @@ internal sealed record LargeOptions(Contenders Builds, string Data, bool IsClust
                 (["--down-seconds", string value], true) => options with { DownSeconds = EtcdOptions.Number(pair[0], value, 1, 3_600) },
                 _ => throw new ArgumentException(
                     $"\"{string.Join(' ', pair)}\" is not an option of this mode with its value. The options are --data-mb N, --heap-mib N|none, "
-                    + "--set FIELD=VALUE and --data DIRECTORY; for one node also --etcd PATH|none, --release DIRECTORY, --with NAME=DIRECTORY and --small-keys N; "
+                    + "--set FIELD=VALUE and --data DIRECTORY; "
+                    + "for one node also --etcd PATH|none, --release DIRECTORY, --with NAME=DIRECTORY and --small-keys N; "
                     + "with --cluster also --puts-per-second N and --down-seconds N."),
             };
         }

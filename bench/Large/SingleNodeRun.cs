@@ -135,7 +135,8 @@ internal sealed class SingleNodeRun : IDisposable
     {
         if (_figures.Failures.Count > 0) return;
         if (await Failures.OfAsync(_group, () => _group.AwakeAsync(DoAsync), cancellationToken) is { } failure)
-            _figures.Failures.Add($"writes ended with {(double)_ledger.StoredKeys * _ledger.RecordBytes / 1e6:N0} MB stored, after {_ledger.Puts:N0} puts. {failure}");
+            _figures.Failures.Add(
+                $"writes ended with {(double)_ledger.StoredKeys * _ledger.RecordBytes / 1e6:N0} MB stored, after {_ledger.Puts:N0} puts. {failure}");
 
         async Task<bool> DoAsync()
         {

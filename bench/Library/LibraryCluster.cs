@@ -155,7 +155,8 @@ internal sealed class LibraryCluster : IDisposable
         string request = JsonSerializer.Serialize(nodeRequest);
         try
         {
-            return JsonSerializer.Deserialize<NodeReply>(await _processes[node].AskAsync(request, cancellationToken).WaitAsync(WaitTimeout, cancellationToken))!;
+            return JsonSerializer.Deserialize<NodeReply>(
+                await _processes[node].AskAsync(request, cancellationToken).WaitAsync(WaitTimeout, cancellationToken))!;
         }
         catch (TimeoutException)
         {

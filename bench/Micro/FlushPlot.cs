@@ -12,11 +12,15 @@ internal static class FlushPlot
     /// <param name="reports">The reports of that benchmark. Each must have results.</param>
     public static string Render(IReadOnlyList<BenchmarkReport> reports)
     {
-        IGrouping<int, BenchmarkReport>[] panels = [.. reports.GroupBy(static report => (int)report.BenchmarkCase.Parameters[nameof(AcknowledgedPuts.Writers)])];
+        IGrouping<int, BenchmarkReport>[] panels =
+            [.. reports.GroupBy(static report => (int)report.BenchmarkCase.Parameters[nameof(AcknowledgedPuts.Writers)])];
         return $$"""
-            <svg xmlns="http://www.w3.org/2000/svg" width="{{Margin + (panels.Length * (Plots.Width + Margin))}}" height="{{Top + (panels.Max(static panel => panel.Count()) * Plots.RowHeight) + Margin}}" font-family="system-ui, sans-serif" font-size="12" fill="#1b2330">
+            <svg xmlns="http://www.w3.org/2000/svg" width="{{Margin + (panels.Length * (Plots.Width + Margin))}}"
+                 height="{{Top + (panels.Max(static panel => panel.Count()) * Plots.RowHeight) + Margin}}"
+                 font-family="system-ui, sans-serif" font-size="12" fill="#1b2330">
             <style>.memory{fill:#4c8df0} .disk{fill:#9aa6b8} .value{text-anchor:end;font-weight:600}</style>
-            <rect width="100%" height="100%" fill="#fff"/><text x="{{Margin}}" y="22" font-weight="600">Acknowledged puts per second, one node: DiskFirst, and MemFirst by flush policy</text>
+            <rect width="100%" height="100%" fill="#fff"/>
+            <text x="{{Margin}}" y="22" font-weight="600">Acknowledged puts per second, one node: DiskFirst, and MemFirst by flush policy</text>
             <text x="{{Margin}}" y="39" fill="#616c7d">The dots are one standard error on each side. Each panel has its own scale.</text>
             {{string.Join('\n', panels.Select(Panel))}}
             </svg>
@@ -25,7 +29,8 @@ internal static class FlushPlot
     }
 
     private static string Panel(IGrouping<int, BenchmarkReport> panel, int position) => $"""
-        <g transform="translate({Margin + (position * (Plots.Width + Margin))} {Top})"><text y="-6" font-weight="600">{panel.Key} {(panel.Key == 1 ? "writer" : "writers")}</text>
+        <g transform="translate({Margin + (position * (Plots.Width + Margin))} {Top})">
+        <text y="-6" font-weight="600">{panel.Key} {(panel.Key == 1 ? "writer" : "writers")}</text>
         {Plots.BarRows([.. panel.Select(RowOf)])}</g>
         """;
 

@@ -13,7 +13,8 @@ internal static class MicroCommand
         BenchmarkReport[] puts =
         [
             .. BenchmarkSwitcher.FromAssembly(typeof(MicroCommand).Assembly).Run(arguments.Length == 0 ? ["--filter", "*"] : arguments, config)
-                .SelectMany(static summary => summary.Reports).Where(static report => report.BenchmarkCase.Descriptor.Type == typeof(AcknowledgedPuts) && report.ResultStatistics is not null),
+                .SelectMany(static summary => summary.Reports)
+                .Where(static report => report.BenchmarkCase.Descriptor.Type == typeof(AcknowledgedPuts) && report.ResultStatistics is not null),
         ];
         if (puts.Length > 0) File.WriteAllText(Path.Combine(Directory.CreateDirectory(config.ArtifactsPath!).FullName, "flush.svg"), FlushPlot.Render(puts));
         return 0;

@@ -87,7 +87,8 @@ internal sealed class CallFigures : ICallHandler<Charge, int>
 
     private async Task BillAsync(EmbeddedEngine leader, int count, CancellationToken cancellationToken)
     {
-        for (int end = _made + count; _made < end; _made += CallsPerCommand) await leader.Service(Name).SendAsync(new Bill(_made, CallsPerCommand), cancellationToken);
+        for (int end = _made + count; _made < end; _made += CallsPerCommand)
+            await leader.Service(Name).SendAsync(new Bill(_made, CallsPerCommand), cancellationToken);
     }
 
     private async Task WaitForCallsAsync(EmbeddedEngine leader, CancellationToken cancellationToken)

@@ -20,7 +20,8 @@ internal static class MachineLoad
 
     public static async Task<(Func<Task<double>> Measure, IAsyncDisposable Cluster)> StartAsync(CancellationToken cancellationToken)
     {
-        EmbeddedCluster cluster = await EmbeddedCluster.StartAsync(new EngineServices { StateMachines = { ["values"] = () => new Values() } }, cancellationToken);
+        EmbeddedCluster cluster =
+            await EmbeddedCluster.StartAsync(new EngineServices { StateMachines = { ["values"] = () => new Values() } }, cancellationToken);
         return (Pairing.RateOf(RequestOf), cluster);
 
         Request RequestOf(int caller)
@@ -35,7 +36,8 @@ internal static class MachineLoad
     private sealed class Values() : JsonStateMachine<ImmutableSortedDictionary<string, string>, SetValue, bool>(
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal), version: 1)
     {
-        protected override (ImmutableSortedDictionary<string, string>, bool) Apply(ImmutableSortedDictionary<string, string> values, SetValue set, ApplyContext context) =>
+        protected override (ImmutableSortedDictionary<string, string>, bool) Apply(
+            ImmutableSortedDictionary<string, string> values, SetValue set, ApplyContext context) =>
             (values.SetItem(set.Key, set.Value), true);
     }
 }

@@ -30,7 +30,8 @@ internal static class Pairing
     /// <param name="theirs">Measures one turn of the reference.</param>
     /// <param name="cancellationToken">Ends the comparison after the current turn.</param>
     public static async Task<string[]> CompareAsync(
-        string label, int warmUps, int rounds, Func<IEnumerable<double>, double> total, Func<Task<double>> ours, Func<Task<double>> theirs, CancellationToken cancellationToken)
+        string label, int warmUps, int rounds, Func<IEnumerable<double>, double> total,
+        Func<Task<double>> ours, Func<Task<double>> theirs, CancellationToken cancellationToken)
     {
         Console.WriteLine($"Measuring {label}");
         Func<Task<double>>[] sides = [ours, theirs, theirs];
@@ -50,7 +51,8 @@ internal static class Pairing
         return
         [
             label, Estimate.Text(Total(measured, 0..1)), Estimate.Text(Total(measured, 1..3)),
-            $"{Estimate.Of(measured, some => Total(some, 0..1) / Total(some, 1..3))}", $"{Estimate.Of(measured, some => Total(some, 2..3) / Total(some, 1..2))}",
+            $"{Estimate.Of(measured, some => Total(some, 0..1) / Total(some, 1..3))}",
+            $"{Estimate.Of(measured, some => Total(some, 2..3) / Total(some, 1..2))}",
         ];
 
         double Total(IEnumerable<double[]> some, Range which) => total(some.SelectMany(figures => figures[which]));

@@ -24,7 +24,8 @@ internal static class ServicesCommand
         IServiceClient service = cluster.Engines[0].Service(Name);
         rows.Add(await Pairing.CompareAsync(
             $"idle CPU in ms per second, with {Timers:N0} pending timers, relative to none", warmUps: 1, rounds: 3, Enumerable.Average,
-            () => RestAfterAsync(first => service.SendAsync(new SetTimers(first, TimersPerCommand, TimeSpan.FromDays(1)), cancellationToken).AsTask(), cancellationToken),
+            () => RestAfterAsync(
+                first => service.SendAsync(new SetTimers(first, TimersPerCommand, TimeSpan.FromDays(1)), cancellationToken).AsTask(), cancellationToken),
             () => RestAfterAsync(first => service.SendAsync(new CancelTimers(first, TimersPerCommand), cancellationToken).AsTask(), cancellationToken),
             cancellationToken));
         MarkdownTable.Write(Columns, rows, textColumns: 1);
@@ -87,7 +88,8 @@ internal static class ServicesCommand
         EmbeddedEngine leader = cluster.Engines[0];
         long term = (await leader.GetStatusAsync(cancellationToken)).Term;
         TimeSpan dueAt = await service.SendAsync(new SetTimers(0, 0, default), cancellationToken) + TimeSpan.FromSeconds(8);
-        for (int first = 0; first < Timers; first += TimersPerCommand) await service.SendAsync(new SetTimers(first, TimersPerCommand, dueAt), cancellationToken);
+        for (int first = 0; first < Timers; first += TimersPerCommand)
+            await service.SendAsync(new SetTimers(first, TimersPerCommand, dueAt), cancellationToken);
 
         ValueService local = leader.StateMachine<ValueService>().Local;
         for (var clock = Stopwatch.StartNew(); local.State.Rings < Timers && clock.Elapsed < TimeSpan.FromMinutes(1);) await Task.Delay(100, cancellationToken);

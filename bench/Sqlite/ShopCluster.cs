@@ -40,7 +40,10 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
 
         // Only the example of 0.6.0 reads --scratch.
         string[] arguments = ["--urls", WebOf(node, "").ToString(), "--config", $"{node}.toml", "--scratch", $"scratch-{node}"];
-        var start = new ProcessStartInfo("sh", ["-c", $"exec \"$@\" >>{node}.log 2>&1", "sh", Path.GetFullPath(executable), .. arguments]) { WorkingDirectory = Folder };
+        var start = new ProcessStartInfo("sh", ["-c", $"exec \"$@\" >>{node}.log 2>&1", "sh", Path.GetFullPath(executable), .. arguments])
+        {
+            WorkingDirectory = Folder,
+        };
         start.Environment["DOTNET_GCHeapHardLimit"] = $"{512 << 20:x}";
         Process process = Process.Start(start)!;
         _running[node] = (process, PeakMeter.OfMemory(process.Id));
@@ -63,13 +66,15 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
     }
 
     /// <summary>Retries a command until it is acknowledged, so it may take effect more than once.</summary>
-    public Task CommandAsync(int node, string path, object body) => UntilAsync(async () => (await SendAsync(WebOf(node, path), body)).Status == HttpStatusCode.OK);
+    public Task CommandAsync(int node, string path, object body) =>
+        UntilAsync(async () => (await SendAsync(WebOf(node, path), body)).Status == HttpStatusCode.OK);
 
     /// <summary>Waits until a node responds to a query, and returns the id of the newest order.</summary>
     public async Task<long> NewestOrderAsync(int node)
     {
         (HttpStatusCode Status, string Body) response = (default, "");
-        await UntilAsync(async () => (response = await SendAsync(WebOf(node, "query"), new { sql = "SELECT coalesce(max(id), 0) FROM orders" })).Status == HttpStatusCode.OK);
+        await UntilAsync(async () =>
+            (response = await SendAsync(WebOf(node, "query"), new { sql = "SELECT coalesce(max(id), 0) FROM orders" })).Status == HttpStatusCode.OK);
         using JsonDocument rows = JsonDocument.Parse(response.Body);
         return rows.RootElement.GetProperty("values")[0][0].GetInt64();
     }
@@ -84,7 +89,8 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
                 if (process.HasExited) throw new IOException($"Node {node} exited:\n{string.Join('\n', LogOf(node).Split('\n').TakeLast(20))}");
             }
 
-            if (Stopwatch.GetElapsedTime(began) > WaitTimeout) throw new IOException($"The cluster has made no progress for {WaitTimeout.TotalMinutes} minutes.");
+            if (Stopwatch.GetElapsedTime(began) > WaitTimeout)
+                throw new IOException($"The cluster has made no progress for {WaitTimeout.TotalMinutes} minutes.");
         }
     }
 

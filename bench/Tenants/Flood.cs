@@ -29,7 +29,8 @@ internal static class Flood
         for (int i = 0; i < CallersPerFrontEnd; i++)
         {
             bool grants = i % 2 == 0;
-            callers.Add(RepeatAsync(async () => _ = grants ? (await native.GrantLeaseAsync(TimeSpan.FromDays(1))).Id : await native.PutAsync(NextKey(), Value)));
+            callers.Add(
+                RepeatAsync(async () => _ = grants ? (await native.GrantLeaseAsync(TimeSpan.FromDays(1))).Id : await native.PutAsync(NextKey(), Value)));
             callers.Add(RepeatAsync(async () => (await (grants
                 ? http.PostAsJsonAsync("/lease/grant", new { ttl_secs = 86_400 })
                 : http.PostAsJsonAsync("/put", new { key = NextKey(), value = Value }))).Dispose()));

@@ -121,6 +121,7 @@ internal static class TenantsCommand
         Console.WriteLine($"\nWith quotas the p99 is {ratio:0.00} times the p99 without the flood; the limit is {RatioMax}.");
         return ratio <= RatioMax ? 0 : 1;
 
-        static string[] Row(string name, List<int[]> turns) => [name, $"{LatencyCounts.PercentileMs(turns, 50):0.00}", $"{LatencyCounts.PercentileMs(turns, 99):0.00}"];
+        static string[] Row(string name, List<int[]> turns) =>
+            [name, $"{LatencyCounts.PercentileMs(turns, 50):0.00}", $"{LatencyCounts.PercentileMs(turns, 99):0.00}"];
     }
 }

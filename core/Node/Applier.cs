@@ -332,7 +332,8 @@ public sealed class Applier
             return ApplyStatus.SessionExpired;
         }
 
-        if (Access.IsUnchecked(caller, command) && _sessions.Find(envelope.SessionId) is { } named) return RespondToUnauthenticated(named.Replies, envelope, out reply);
+        if (Access.IsUnchecked(caller, command) && _sessions.Find(envelope.SessionId) is { } named)
+            return RespondToUnauthenticated(named.Replies, envelope, out reply);
         if (envelope.Sequence == SessionEnvelope.ClosingSequence && command.IsEmpty)
         {
             _sessions.Close(envelope.SessionId);

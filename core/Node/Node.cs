@@ -132,7 +132,8 @@ public sealed partial class Node
     {
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(start.Options.DigestInterval, TimeSpan.Zero);
         (_options, _ports, _now) = (start.Options, ports, now);
-        (ulong firstWriteId, ulong firstReadId, ulong firstAdminRequestId, ulong sessionSeed) = (random.NextUInt64(), random.NextUInt64(), random.NextUInt64(), random.NextUInt64());
+        (ulong firstWriteId, ulong firstReadId, ulong firstAdminRequestId, ulong sessionSeed) =
+            (random.NextUInt64(), random.NextUInt64(), random.NextUInt64(), random.NextUInt64());
         _timer = new MachineTimer(_options, ports.Clock, ports.CallWatcher);
         _machineHolder = start.StateMachine as IMachineSetHolder;
         _machineHolder?.Set.Node = start.Id;
@@ -177,14 +178,20 @@ public sealed partial class Node
         Preference = new LeaderPreference(_raft, LeaderServices, _options) { Digests = _digests };
         _adminServer = new AdminRequestServer(_raft, _addresses, LeaderServices, _sender, firstAdminRequestId) { OnDone = Preference.OnAdminRequestDone };
         _adminAuthorizer = new AdminRequestAuthorizer(_raft, _applier, _adminServer);
-        _adminClient = new AdminRequestClient(_raft, _options.Raft, _addresses, _adminAuthorizer.Serve, _sender, firstAdminRequestId) { JoinsByItself = _options.JoinsByItself };
+        _adminClient = new AdminRequestClient(_raft, _options.Raft, _addresses, _adminAuthorizer.Serve, _sender, firstAdminRequestId)
+        {
+            JoinsByItself = _options.JoinsByItself,
+        };
 
         if (IStoreHolder.StoreIn(start.StateMachine) is { } store) _storeMaintenance = new StoreMaintenance(store, _raft, _options.Store);
         _storeMaintenance?.OnRestored(start.Restore?.Ages ?? default, _applier.Time);
         if (_storeMaintenance is not null) _repairSource = new ValueRepairSource(_storeMaintenance.Store, ports.Snapshots, _sender);
         if (_storeMaintenance is not null) _memoryTrimmer = new StoreMemoryTrimmer(_storeMaintenance.Store, Memory);
         if (_storeMaintenance?.Store is IPagedStore paged) _pages = new PageManager(paged, _raft, _applier, ports, _sender, _options.Raft);
-        _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeMaintenance, _pages) { HasDeferredWrites = Machines?.HasDeferredWrites == true };
+        _freeSpace = new FreeSpace(_raft, _applier, _options, _fullDisks, _storeMaintenance, _pages)
+        {
+            HasDeferredWrites = Machines?.HasDeferredWrites == true,
+        };
         if (_pages is not null)
         {
             var offerSpace = new OfferSpace(_freeSpace, Machines, ports.Observer, _options.Snapshots.RetryInterval);
@@ -572,7 +579,8 @@ public sealed partial class Node
         return new Write(target, command, _timer.CostOf(command.Classified), term, now);
     }
 
-    private void Submit(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now) => Route(Unwrap(target, kind, payload, _raft.Term, now), now);
+    private void Submit(ReplyTarget target, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now) =>
+        Route(Unwrap(target, kind, payload, _raft.Term, now), now);
 
     private void Route(in Write write, TimeSpan now)
     {

@@ -15,7 +15,8 @@ public sealed class KeyValueRecord
 
     private readonly int _keyLength;
 
-    internal KeyValueRecord(byte[] bytes, int keyLength, ReadOnlyMemory<byte> value, in RecordMetadata facts) => (_bytes, _keyLength, Value, Facts) = (bytes, keyLength, value, facts);
+    internal KeyValueRecord(byte[] bytes, int keyLength, ReadOnlyMemory<byte> value, in RecordMetadata facts) =>
+        (_bytes, _keyLength, Value, Facts) = (bytes, keyLength, value, facts);
 
     public ReadOnlyMemory<byte> Key => new(_bytes, 0, _keyLength);
 

@@ -60,7 +60,8 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
     /// Whether the data uses more than 99% of the quota, or the last write was rejected and would be rejected again. It is reported to operators, and is not
     /// replicated.
     /// </summary>
-    public bool IsAtQuota => _header.QuotaBytes is > 0 and var quota && Keys.LiveBytes + Math.Max(quota / 100, QuotaRejectionIndex > _header.Revision ? _rejectedBytes : 0) > quota;
+    public bool IsAtQuota =>
+        _header.QuotaBytes is > 0 and var quota && Keys.LiveBytes + Math.Max(quota / 100, QuotaRejectionIndex > _header.Revision ? _rejectedBytes : 0) > quota;
 
     /// <summary>
     /// Counts the keys that commands have processed, plus one for each KiB of stored values that they have read. A short command can cause a lot of work, so
@@ -121,7 +122,8 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         if (!isSimple && read is null)
         {
             // Neither a quota change nor an invalid command changes a key or a lease, so neither advances the lease clock.
-            if (context.Level >= FeatureLevel.Fifth && _header.HasHistory && QuotaCommand.TryRead(command) is { } change) Change(change).Write(new FieldWriter(reply));
+            if (context.Level >= FeatureLevel.Fifth && _header.HasHistory && QuotaCommand.TryRead(command) is { } change)
+                Change(change).Write(new FieldWriter(reply));
             else new KeyValueReply(KeyValueStatus.Invalid, false, context.Index).Write(reply);
             return;
         }

@@ -15,7 +15,9 @@ internal static class KeyValueRoutes
             return Results.Ok(new { });
         });
         routes.MapGet("/kv/{**key}", async (HttpContext context, IKeyValueClient store) =>
-            await store.GetAsync(KeyOf(context)) is { } entry ? Results.Ok(new { value = entry.ValueText }) : Results.NotFound(new { error = "key_not_found" }));
+            await store.GetAsync(KeyOf(context)) is { } entry
+                ? Results.Ok(new { value = entry.ValueText })
+                : Results.NotFound(new { error = "key_not_found" }));
     }
 
     /// <summary>Reads the key from the raw URL, because a route value leaves %2F undecoded, which makes it indistinguishable from %252F.</summary>

@@ -96,7 +96,8 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
         verifier.Add(file.WrittenSpan);
         var backup = new Backup(node.Id, file.WrittenSpan.ToArray(), world.Checker.EntriesThrough(verifier.Last));
         if (warning.Length == 0 && verifier.Last < owed)
-            throw new ViolationException($"BAK the backup of the directory of {node.Id} ends at {verifier.Last} without a warning; the node has acknowledged {owed}");
+            throw new ViolationException(
+                $"BAK the backup of the directory of {node.Id} ends at {verifier.Last} without a warning; the node has acknowledged {owed}");
 
         // A newly received snapshot can connect to the log that was set aside, so the directory may be complete before the running node has recovered (Y4).
         if (warning.Length == 0 && node.Durable.IsIncomplete && node.Durable.HasLostBeyond(verifier.Last))

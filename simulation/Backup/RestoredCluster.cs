@@ -155,11 +155,13 @@ internal sealed class RestoredCluster
         if (_world.Machine is not { Own.Responders.IsEmpty: false } machineChecker) return;
         foreach (byte[] command in _lost)
         {
-            if (_world.LeaderOr(-1) is >= 0 and var leader && _random.Chance(RetryChance)) _world.Nodes[leader].Call(machineChecker.CallOf(command, _random.NextUInt64()));
+            if (_world.LeaderOr(-1) is >= 0 and var leader && _random.Chance(RetryChance))
+                _world.Nodes[leader].Call(machineChecker.CallOf(command, _random.NextUInt64()));
             _world.RunUntil(_world.Queue.Now + _plan.Node.Raft.HeartbeatInterval);
         }
 
-        if (ServiceLivenessChecker.FindEndlessCall(_world, _plan.Node.Raft.ElectionTimeoutMax * 100) is { Length: > 0 } endless) throw new ViolationException(endless);
+        if (ServiceLivenessChecker.FindEndlessCall(_world, _plan.Node.Raft.ElectionTimeoutMax * 100) is { Length: > 0 } endless)
+            throw new ViolationException(endless);
     }
 
     /// <summary>

@@ -58,7 +58,8 @@ internal sealed class BitFlipTotals
 
     private static void WriteLine(TextWriter output, string kind, long[] counts) => output.WriteLine(string.Create(
         CultureInfo.InvariantCulture,
-        $"{kind,-14}{counts.Sum(),8}{counts[(int)BitFlipOutcome.Harmless],12}{counts[(int)BitFlipOutcome.PutRight],12}{counts[(int)BitFlipOutcome.FetchedBack],14}{counts[(int)BitFlipOutcome.Refused],9}"));
+        $"{kind,-14}{counts.Sum(),8}{counts[(int)BitFlipOutcome.Harmless],12}{counts[(int)BitFlipOutcome.PutRight],12}"
+        + $"{counts[(int)BitFlipOutcome.FetchedBack],14}{counts[(int)BitFlipOutcome.Refused],9}"));
 
     private static string KindOf(string file)
     {

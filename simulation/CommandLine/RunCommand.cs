@@ -61,7 +61,8 @@ internal static class RunCommand
     private static int Run(ulong seed, string? historyPath, bool asJson, bool showsEvents, int shrinkSeconds, TextWriter output, TextWriter error)
     {
         RunPlan plan = RunPlan.Draw(seed);
-        RunResult result = Simulator.Run(plan, new RunOptions { Watcher = showsEvents ? new TraceWriter(asJson ? error : output) { ShowsClients = false } : null });
+        RunResult result =
+            Simulator.Run(plan, new RunOptions { Watcher = showsEvents ? new TraceWriter(asJson ? error : output) { ShowsClients = false } : null });
         output.WriteLine(asJson ? ToJson(result) : result.ToString());
         if (result.IsFailure && !asJson)
         {

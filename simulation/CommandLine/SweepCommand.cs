@@ -132,6 +132,7 @@ internal static class SweepCommand
         if (part <= totals.PartsPrinted) return;
         totals.PartsPrinted = part;
         string which = totals.Failures.Count == 0 ? "" : $" ({string.Join(", ", totals.Failures.Take(FailuresShown).Select(failure => failure.Seed))})";
-        output.WriteLine($"{totals.Visited} of {range.Count} seeds, {totals.Failures.Count} failed{which}, {Stopwatch.GetElapsedTime(started).TotalSeconds:F0} s");
+        output.WriteLine(
+            $"{totals.Visited} of {range.Count} seeds, {totals.Failures.Count} failed{which}, {Stopwatch.GetElapsedTime(started).TotalSeconds:F0} s");
     }
 }

@@ -67,7 +67,8 @@ internal sealed class SweepTotals
     public void Run(ulong seed)
     {
         if ((OnlyJoining && !RunPlan.Draw(seed).HasAddresses) || (OnlyWitnesses && RunPlan.Draw(seed).Witnesses == 0)
-            || (OnlyLastingFaults && RunPlan.Draw(seed).LastingFault == LastingFault.None) || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true })
+            || (OnlyLastingFaults && RunPlan.Draw(seed).LastingFault == LastingFault.None)
+            || (OnlyServices && RunPlan.Draw(seed).Machine is not { IsService: true })
             || (OnlyArchives && !RunPlan.Draw(seed).Archive.IsOn) || (OnlyLostVolumes && !RunPlan.Draw(seed).ReplacesEmpty)
             || (OnlyDurableMachines && !RunPlan.Draw(seed).Application.HasDurableMachine))
         {
@@ -104,6 +105,8 @@ internal sealed class SweepTotals
         if (_neededOperator > 0) exempted += $", {_neededOperator} continued after an operator accepted a data loss";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{Runs} seeds, {_failures.Count} failed{exempted}: {_simulated.TotalHours:F2} h simulated in {elapsed.TotalSeconds:F0} s, {_events} events, {_operations} operations, {_faults} faults; all traces {_traces:x16}\neach core: {_simulated.TotalSeconds / cores:F0} times real time, {_events / cores:F0} events/s, {_operations / cores:F0} operations/s");
+            $"{Runs} seeds, {_failures.Count} failed{exempted}: {_simulated.TotalHours:F2} h simulated in {elapsed.TotalSeconds:F0} s, {_events} events, "
+                + $"{_operations} operations, {_faults} faults; all traces {_traces:x16}\neach core: "
+                + $"{_simulated.TotalSeconds / cores:F0} times real time, {_events / cores:F0} events/s, {_operations / cores:F0} operations/s");
     }
 }

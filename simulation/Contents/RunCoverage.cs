@@ -31,7 +31,8 @@ internal sealed class RunCoverage
 
     public void Add(Quantity quantity)
     {
-        if (!_isSettled || quantity is Quantity.AcceptedLosses or Quantity.Abandonments or Quantity.FrozenFollowers or Quantity.RestoredPoints or Quantity.ArchiveGaps
+        if (!_isSettled
+            || quantity is Quantity.AcceptedLosses or Quantity.Abandonments or Quantity.FrozenFollowers or Quantity.RestoredPoints or Quantity.ArchiveGaps
             or Quantity.StatesKeptAsPages or Quantity.RefusedRestores or Quantity.HardshipFaults)
         {
             _counts[(int)quantity]++;

@@ -7,8 +7,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Exemptions;
 
 /// <summary>
-/// Defines the bounds of <see cref="Exemption.WrongStateSpread"/>. A leader distributes its state in snapshots before any node knows that the state is incorrect,
-/// and digest comparison is decided by majority. Only the membership in effect when a check fails counts.
+/// Defines the bounds of <see cref="Exemption.WrongStateSpread"/>. A leader distributes its state in snapshots before any node knows
+/// that the state is incorrect, and digest comparison is decided by majority. Only the membership in effect when a check fails counts.
 /// </summary>
 internal sealed class DivergedStateExemption(SimulatedWorld world)
 {

@@ -58,7 +58,8 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
     /// if an operator has accepted that loss.
     /// </summary>
     private bool HasNoSoundState =>
-        Nodes.Where(node => node is { Node.Raft.Log.LastIndex: > 0, LacksData: false } && !AwaitsRecovery(node) && world.TakesPart(node) && world.Members.IsVoter(node.Id)
+        Nodes.Where(node =>
+            node is { Node.Raft.Log.LastIndex: > 0, LacksData: false } && !AwaitsRecovery(node) && world.TakesPart(node) && world.Members.IsVoter(node.Id)
             && !IsTooFarBehind(node)).ToArray() is [_, ..] candidates
         && Array.TrueForAll(candidates, node => node.HasLostValue && HasUnrecoverableValue(node));
 
@@ -84,14 +85,16 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
     /// transfer, and the quorum needs it while another voter is down. Meanwhile the follower stores every entry, but applies none.
     /// </summary>
     public bool IsRepairPostponed(SimulatedNode node) => node is { IsLeader: false, HasLostValue: true } && HasUnrecoverableValue(node)
-        && world.Members.IsQuorum(voter => voter != node.Id) && !world.Members.IsQuorum(voter => voter != node.Id && world.TakesPart(Nodes[(int)voter.Value - 1]));
+        && world.Members.IsQuorum(voter => voter != node.Id)
+        && !world.Members.IsQuorum(voter => voter != node.Id && world.TakesPart(Nodes[(int)voter.Value - 1]));
 
     /// <summary>Returns true if the node knows that it has lost a value that every other running member either does not have or has lost too.</summary>
     private bool HasUnrecoverableValue(SimulatedNode node) => node.Pages!.Store.Lost.Any(
         lost => !Nodes.Any(peer => peer != node && world.TakesPart(peer) && node.Node!.Raft.Membership.IsMember(peer.Id) && HasSoundCopy(peer, lost)));
 
     private static bool HasSoundCopy(SimulatedNode node, Row version) => node.Node?.Store?.Keys is { } keys
-        && Enumerable.Range(0, keys.Changes.Count).SelectMany(at => new Row?[] { keys.Changes[at].Record, keys.Changes[at].Replaced }).Append(keys.Live.Find(version.KeyBytes))
+        && Enumerable.Range(0, keys.Changes.Count).SelectMany(at => new Row?[] { keys.Changes[at].Record, keys.Changes[at].Replaced })
+            .Append(keys.Live.Find(version.KeyBytes))
             .Any(record => record is { } row && row.IsSameVersion(version) && row.Digest == version.Digest)
         && node.Pages?.Store.Lost.Any(lost => lost.IsSameVersion(version)) != true;
 

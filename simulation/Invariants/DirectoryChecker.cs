@@ -67,7 +67,8 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         if (seen.Count == 0 || seen[^1] != directoryIncarnation) seen.Add(directoryIncarnation);
         var kind = (MessageKind)frame.Bytes[FrameFormat.HeaderBytes];
         string? reason = FindReason(node, seen, new NodeId((uint)speaker + 1), frame.Sender.Stamp, directoryIncarnation, kind);
-        if (reason is not null || ReportsLoss(kind, frame.Bytes)) _notifiedLosses[listener, speaker] = Math.Max(_notifiedLosses[listener, speaker], directoryIncarnation.Losses);
+        if (reason is not null || ReportsLoss(kind, frame.Bytes))
+            _notifiedLosses[listener, speaker] = Math.Max(_notifiedLosses[listener, speaker], directoryIncarnation.Losses);
 
         // A notice from a node whose messages do not count is ignored, even if it is true.
         if (reason is null && kind == MessageKind.IdentityNotice && IsInvalidatedBy(node, (IdentityNotice)Read(frame.Bytes)))
@@ -122,20 +123,24 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         _notifiedLosses[(int)listener.Value - 1, (int)loser.Value - 1] >= checker.DiskOf((int)loser.Value - 1).Losses;
 
     /// <summary>
-    /// Returns true if a configuration's record of a member shows that a directory is a stale copy, in the incarnation <paramref name="directoryIncarnation"/> or in any later
-    /// one.
+    /// Returns true if a configuration's record of a member shows that a directory is a stale copy, in the incarnation
+    /// <paramref name="directoryIncarnation"/> or in any later one.
     /// </summary>
     public bool Knows(Member? named, DirectoryIncarnation directoryIncarnation) =>
-        named is { } member && member.Identity == directoryIncarnation.Directory && _incarnations.TryGetValue((member.Identity, member.Incarnation), out DirectoryIncarnation? known)
+        named is { } member && member.Identity == directoryIncarnation.Directory
+            && _incarnations.TryGetValue((member.Identity, member.Incarnation), out DirectoryIncarnation? known)
         && !directoryIncarnation.Continues(known);
 
-    private string? FindReason(SimulatedNode node, List<DirectoryIncarnation> seen, NodeId speaker, in DirectoryStamp stamp, DirectoryIncarnation directoryIncarnation, MessageKind kind)
+    private string? FindReason(SimulatedNode node, List<DirectoryIncarnation> seen, NodeId speaker,
+        in DirectoryStamp stamp, DirectoryIncarnation directoryIncarnation, MessageKind kind)
     {
         Membership members = node.Node!.Raft.Membership;
 
         // A new directory does not claim to belong to any history, wherever it comes from.
-        if (directoryIncarnation.IsFromOtherCluster != node.HasForeignDirectory) return members.History.IsFormed && !stamp.History.IsNone ? "belongs to another history" : null;
-        if (directoryIncarnation.IsStaleCopy && (Knows(members.Find(speaker), directoryIncarnation) || HasSeenLaterIncarnation(seen, directoryIncarnation))) return "runs on a stale copy of its directory";
+        if (directoryIncarnation.IsFromOtherCluster != node.HasForeignDirectory)
+            return members.History.IsFormed && !stamp.History.IsNone ? "belongs to another history" : null;
+        if (directoryIncarnation.IsStaleCopy && (Knows(members.Find(speaker), directoryIncarnation) || HasSeenLaterIncarnation(seen, directoryIncarnation)))
+            return "runs on a stale copy of its directory";
 
         // The sender of a request may be a member that this node does not know about yet.
         bool isOther = IsResponse(kind) && members.IdentityOf(speaker) is { IsNone: false } known && known != directoryIncarnation.Directory
@@ -158,7 +163,8 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     {
         NodeIdentity known = notice.Known;
         if (known != node.Identity) return !known.IsNone && !IsKnown(node.Id, node.Identity) && IsKnown(node.Id, known);
-        return _incarnations.TryGetValue((known, notice.Life), out DirectoryIncarnation? directoryIncarnation) && !node.Truth.Past!.Continues(directoryIncarnation);
+        return _incarnations.TryGetValue((known, notice.Life), out DirectoryIncarnation? directoryIncarnation)
+            && !node.Truth.Past!.Continues(directoryIncarnation);
     }
 
     /// <summary>Returns true if the node may use this directory according to a configuration that is in effect somewhere, or may still take effect.</summary>

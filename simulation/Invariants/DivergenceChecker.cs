@@ -24,7 +24,8 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     {
         if (_willDiverge && node.HasDiverged) _wasWrong[node.Position] = true;
         if (node.Node is { DoubtIndex: > 0 } running && running.Gate.Admits(Protocol.Messages.ReadConsistency.Eventual, node.Now))
-            throw new ViolationException($"DIG {node.Id} shows its state to callers' threads although it differs from another node at entry {running.DoubtIndex}");
+            throw new ViolationException(
+                $"DIG {node.Id} shows its state to callers' threads although it differs from another node at entry {running.DoubtIndex}");
     }
 
     /// <summary>Called when a node finds that its digest differs from another node's. The node serves nothing until the mismatch is resolved.</summary>
@@ -36,7 +37,9 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
     /// <summary>Checks that a node that returns part of its state to a client has no unresolved digest mismatch.</summary>
     public static void OnServed(SimulatedNode node, Core.Nodes.Node running)
     {
-        if (running.DoubtIndex > 0) throw new ViolationException($"DIG {node.Id} serves although it differs from another node at entry {running.DoubtIndex}, and no majority has decided");
+        if (running.DoubtIndex > 0)
+            throw new ViolationException(
+                $"DIG {node.Id} serves although it differs from another node at entry {running.DoubtIndex}, and no majority has decided");
     }
 
     /// <summary>
@@ -67,7 +70,8 @@ internal sealed class DivergenceChecker(SimulatedWorld cluster, int nodeCount)
             if ((node.HasDiverged || running.DoubtIndex > 0) && cluster.Exemptions.DivergedStates.ExemptsUndecided()) continue;
             if (node.HasDiverged) throw new ViolationException($"DIG {node.Id} continues with a diverged state, at entry {running.AppliedIndex}");
             if (running.DoubtIndex > 0)
-                throw new ViolationException($"DIG {node.Id} still has an unresolved digest mismatch at entry {running.DoubtIndex} although a majority is correct");
+                throw new ViolationException(
+                    $"DIG {node.Id} still has an unresolved digest mismatch at entry {running.DoubtIndex} although a majority is correct");
         }
     }
 }

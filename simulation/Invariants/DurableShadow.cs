@@ -249,7 +249,8 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         if (recovery.Storage.Recovery == RecoveryReason.None)
         {
             CheckLog(node, recovery);
-            if (IsMarkedRecovering && _log.Count == 0 && _inProgress.All(static batch => batch.Entries.Length == 0 && !batch.EndsRecovery)) CheckEntriesRegained(node, recovery);
+            if (IsMarkedRecovering && _log.Count == 0 && _inProgress.All(static batch => batch.Entries.Length == 0 && !batch.EndsRecovery))
+                CheckEntriesRegained(node, recovery);
             else if (_hasStarted) CheckOrder(node, recovery);
             IsIncomplete = false;
             IsMarkedRecovering = false;

@@ -119,7 +119,8 @@ internal sealed class LevelChecker(SafetyChecker checker)
 
         if (level < FeatureLevel.Fourth && AccessCommand.TryRead(CommandIn(entry)) is { NamesService: true })
             throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no permissions on services");
-        if (level < FeatureLevel.Fifth && QuotaCommand.IsIn(CommandIn(entry))) throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no quotas");
+        if (level < FeatureLevel.Fifth && QuotaCommand.IsIn(CommandIn(entry)))
+            throw new ViolationException($"LVL {leader} appends {entry} at level {level}, which has no quotas");
         if (members is null || level == before) return;
 
         // Only the voters form a cluster, at the newest level that all of them support.

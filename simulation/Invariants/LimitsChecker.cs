@@ -32,7 +32,8 @@ internal sealed class LimitsChecker(RunPlan plan)
     public void Observe(Node node)
     {
         CheckLimit(node, "write requests are pending", node.PendingWrites, RenewalReserve.With(plan.Node.PendingWritesMax));
-        if (node.PendingWrites > 1) CheckLimit(node, "bytes of write requests are pending", node.PendingWriteBytes, RenewalReserve.With(plan.Node.PendingWriteBytesMax));
+        if (node.PendingWrites > 1)
+            CheckLimit(node, "bytes of write requests are pending", node.PendingWriteBytes, RenewalReserve.With(plan.Node.PendingWriteBytesMax));
         CheckLimit(node, "read requests are pending", node.PendingReads, plan.Node.PendingReadsMax);
         if (!node.Raft.IsLeader) return;
         CheckRounds(node, ref _periods[(int)node.Id.Value - 1]);
@@ -77,7 +78,8 @@ internal sealed class LimitsChecker(RunPlan plan)
     {
         CheckLimit(node, "entries are in one message", request.EntryCount, plan.Node.Raft.AppendEntriesMax);
         OnEntries(node, entries);
-        if (!entries.IsEmpty && node.Raft.ProgressOf(target) is { State: ReplicationState.Replicate, IsWitness: false } piped) CheckWindow(node, piped, entries);
+        if (!entries.IsEmpty && node.Raft.ProgressOf(target) is { State: ReplicationState.Replicate, IsWitness: false } piped)
+            CheckWindow(node, piped, entries);
     }
 
     /// <summary>Checks the size of the entries that a node sends, either as the leader or to repair a gap in a peer's log.</summary>

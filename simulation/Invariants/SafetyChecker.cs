@@ -287,7 +287,8 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         List<LogPosition> missing = Committed.FindAll(position => !Has(log, position) && _committedInTerm[position] < change.Term);
         if (missing.Count == 0) return;
         LogPosition last = log.LastAtOrBelow(log.LastIndex, change.Term - 1);
-        if (!exemptions.Losses.ExemptsLeader(log, last)) throw new ViolationException($"LC {node.Id} leads term {change.Term} without committed entry {missing[0]}");
+        if (!exemptions.Losses.ExemptsLeader(log, last))
+            throw new ViolationException($"LC {node.Id} leads term {change.Term} without committed entry {missing[0]}");
         _givenUp.UnionWith(missing.Where(position => position > last));
     }
 
@@ -390,13 +391,15 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         if (IsDecided(node, entry, voter => Disks[(int)voter.Id.Value - 1].Holds(position))) return;
         if (exemptions.ExemptsQuorum(node.Id, position, isHeld => IsDecided(node, entry, isHeld))) return;
         IEnumerable<string> holders = Enumerable.Range(0, nodeCount).Where(holder => Disks[holder].Holds(position)).Select(holder => $"n{holder + 1}");
-        throw new ViolationException($"CQ {node.Id} committed {position}, which only {string.Join(' ', holders)} hold durably, of the members {node.Raft.Membership}");
+        throw new ViolationException(
+            $"CQ {node.Id} committed {position}, which only {string.Join(' ', holders)} hold durably, of the members {node.Raft.Membership}");
     }
 
     /// <summary>Records a membership entry that a leader has appended. <see cref="MembershipChecker"/> checks whether the change is justified.</summary>
     private void OnMembership(Node node, in Entry entry)
     {
-        Membership next = MembershipFormat.TryRead(entry.Payload.Span) ?? throw new ViolationException($"CFG {node.Id} appends {entry}, which is not a configuration");
+        Membership next = MembershipFormat.TryRead(entry.Payload.Span)
+            ?? throw new ViolationException($"CFG {node.Id} appends {entry}, which is not a configuration");
         foreach (NodeId voter in next.Voters)
         {
             bool isNews = !node.Raft.MembershipAt(entry.Index - 1).IsVoter(voter);

@@ -51,7 +51,10 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         {
             long first = raft.Log.LastIndex;
             while (first > raft.Log.FirstIndex && raft.Log[first - 1].Term == raft.Term) first--;
-            _leadershipTerms[raft.Term] = leadership = new LeadershipTerm((node.Position, node.IncarnationNumber), raft.Log[first].Stamp.Time, at) { NextIndex = first };
+            _leadershipTerms[raft.Term] = leadership = new LeadershipTerm((node.Position, node.IncarnationNumber), raft.Log[first].Stamp.Time, at)
+            {
+                NextIndex = first,
+            };
         }
 
         leadership.RoundStarts.TryAdd(raft.Round, at);
@@ -64,7 +67,8 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         RaftNode raft = node.Node!.Raft;
         bool isFollowed = raft.Term == heartbeat.Term && raft.Log.Last.Term == heartbeat.Term && raft.Membership.Level >= FeatureLevel.Fourth;
         if (!isFollowed || heartbeat.Time == TimeSpan.Zero || heartbeat.Round == 0) return;
-        if (_leadershipTerms.TryGetValue(heartbeat.Term, out LeadershipTerm? leadership) && leadership.RoundStarts.TryGetValue(heartbeat.Round, out TimeSpan sentAt))
+        if (_leadershipTerms.TryGetValue(heartbeat.Term, out LeadershipTerm? leadership)
+            && leadership.RoundStarts.TryGetValue(heartbeat.Round, out TimeSpan sentAt))
             _heartbeats[node.Position] = new ReceivedHeartbeat(node.IncarnationNumber, heartbeat.Term, sentAt);
     }
 
@@ -73,11 +77,13 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
     {
         if (!vote.Granted) return;
         ReceivedHeartbeat lastHeartbeat = LastHeartbeatOf(voter, voter.Node!.Raft.Log.Last.Term);
-        if (_votes.TryGetValue((vote.Term, candidate), out ReceivedHeartbeat other)) lastHeartbeat = other.Term != lastHeartbeat.Term ? default : other.SentAt < lastHeartbeat.SentAt ? other : lastHeartbeat;
+        if (_votes.TryGetValue((vote.Term, candidate), out ReceivedHeartbeat other))
+            lastHeartbeat = other.Term != lastHeartbeat.Term ? default : other.SentAt < lastHeartbeat.SentAt ? other : lastHeartbeat;
         _votes[(vote.Term, candidate)] = lastHeartbeat;
     }
 
-    private ReceivedHeartbeat LastHeartbeatOf(SimulatedNode node, long term) => _heartbeats[node.Position] is var lastHeartbeat && lastHeartbeat.IncarnationNumber == node.IncarnationNumber && lastHeartbeat.Term == term ? lastHeartbeat : default;
+    private ReceivedHeartbeat LastHeartbeatOf(SimulatedNode node, long term) => _heartbeats[node.Position] is var lastHeartbeat
+        && lastHeartbeat.IncarnationNumber == node.IncarnationNumber && lastHeartbeat.Term == term ? lastHeartbeat : default;
 
     private void CheckEntry(SimulatedNode leader, in Entry entry, TimeSpan at)
     {
@@ -134,9 +140,11 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
         }
 
         // A clock reading may have been in flight since the run began. Wrong clocks are off by hours.
-        double allowedMs = Math.Abs((before?.DateMsAt(entry.Stamp.Time) ?? trueMs) - trueMs) + at.TotalMilliseconds + Timekeeper.DateToleranceMs + WallClocks.SkewMsMax;
+        double allowedMs = Math.Abs((before?.DateMsAt(entry.Stamp.Time) ?? trueMs) - trueMs)
+            + at.TotalMilliseconds + Timekeeper.DateToleranceMs + WallClocks.SkewMsMax;
         if (Math.Abs(dateMs - trueMs) > allowedMs && world.WallClocks.WrongCount <= 1 && !world.HasClockFault)
-            throw new ViolationException($"TIME {leader.Id} records a date in {entry.Position} that is {dateMs - trueMs} ms off, though only one clock is wrong");
+            throw new ViolationException(
+                $"TIME {leader.Id} records a date in {entry.Position} that is {dateMs - trueMs} ms off, though only one clock is wrong");
     }
 
     /// <param name="LeadMs">

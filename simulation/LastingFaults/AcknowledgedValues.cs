@@ -85,7 +85,8 @@ internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
         }
 
         return lost == 0 ? null
-            : throw new ViolationException($"KEPT {lost} of {Count} acknowledged values are gone, although the operator only followed advice and was not warned of the loss");
+            : throw new ViolationException(
+                $"KEPT {lost} of {Count} acknowledged values are gone, although the operator only followed advice and was not warned of the loss");
     }
 
     private static bool IsOk(ClientOperation operation) => operation.Outcome == nameof(HistoryEventType.Ok);

@@ -40,7 +40,8 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
     }
 
     /// <summary>Returns a node's advice. The error for a put that is rejected for lack of space gives the same advice as a node whose disk is full.</summary>
-    private Advice AdviceOf(SimulatedNode node) => (node.Health with { IsDiskFull = node.Health.IsDiskFull || (node.IsLeader && values.WasRejectedForSpace) }).Advice;
+    private Advice AdviceOf(SimulatedNode node) =>
+        (node.Health with { IsDiskFull = node.Health.IsDiskFull || (node.IsLeader && values.WasRejectedForSpace) }).Advice;
 
     private void Follow(SimulatedNode node, Advice advice)
     {

@@ -41,7 +41,8 @@ internal sealed class BackgroundFaults(SimulatedWorld world, RunPlan plan)
         {
             0 => new CrashStep(node, Unsynced.Stays, duration),
             1 => new CrashStep(node, Unsynced.Shuffled, duration),
-            2 => new DiskFaultStep(node, DiskFaultKind.CrashBefore + (byte)_random.Next(3), null, (int)_random.Between(1, 20), (int)_random.Next(1 << 20), duration),
+            2 => new DiskFaultStep(node, DiskFaultKind.CrashBefore + (byte)_random.Next(3),
+                null, (int)_random.Between(1, 20), (int)_random.Next(1 << 20), duration),
             3 => new CutStep(Shapes.Isolate(plan.NodeCount, node), duration),
             4 => new PauseStep(node, duration),
             5 => new DiskHangStep(node, duration),

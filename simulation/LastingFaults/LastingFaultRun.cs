@@ -11,9 +11,9 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.LastingFaults;
 
 /// <summary>
-/// The final phase of a run with one or two lasting faults (<see cref="LastingFault"/>). The store is filled, the faults are injected, and disks and links stay as
-/// small and slow as they are. With only the steps that the nodes recommend, the cluster must serve requests again, at a reasonable cost and with every
-/// acknowledged value.
+/// The final phase of a run with one or two lasting faults (<see cref="LastingFault"/>).
+/// The store is filled, the faults are injected, and disks and links stay as small and slow as they are.
+/// With only the steps that the nodes recommend, the cluster must serve requests again, at a reasonable cost and with every acknowledged value.
 /// </summary>
 internal sealed class LastingFaultRun
 {
@@ -75,7 +75,8 @@ internal sealed class LastingFaultRun
         // The space of deleted keys must be reclaimed, so a single put is not enough after the disks were full.
         bool serves = ServesAgain(progress, putsOwed: Has(LastingFault.FullDisks) ? Math.Max(1, filled / 8) : 1);
         if (_operator.HasDeclinedEmptyStore)
-            return new Ending(RunVerdict.Unrecoverable, "files are permanently lost, and the operator was warned that accepting the loss would empty the store");
+            return new Ending(RunVerdict.Unrecoverable,
+                "files are permanently lost, and the operator was warned that accepting the loss would empty the store");
         if (!serves) return StuckEnding("the cluster does not serve again with all its nodes");
         if (_members.Down is { } down)
         {
@@ -242,5 +243,6 @@ internal sealed class LastingFaultRun
         _world.AdvanceTo(end);
     }
 
-    private Ending StuckEnding(string what) => Ending.StuckIf($"OUT {what} after {_plan.LastingFault}; the operator's actions: {_operator.Steps}. {Phases.Describe(_world)}");
+    private Ending StuckEnding(string what) =>
+        Ending.StuckIf($"OUT {what} after {_plan.LastingFault}; the operator's actions: {_operator.Steps}. {Phases.Describe(_world)}");
 }

@@ -15,9 +15,9 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.LastingFaults;
 
 /// <summary>
-/// The end of a run with <see cref="LastingFault.SlowCommands"/>. Embedded callers send fast commands or batches until their nodes' windows are full. Then every
-/// command takes <see cref="ApplicationPlan.SlowCallMax"/> for a while. There must be no election, every caller must get an exact outcome by its deadline, and
-/// the cluster must return to its earlier rate by itself.
+/// The end of a run with <see cref="LastingFault.SlowCommands"/>. Embedded callers send fast commands or batches until their nodes' windows are full.
+/// Then every command takes <see cref="ApplicationPlan.SlowCallMax"/> for a while.
+/// There must be no election, every caller must get an exact outcome by its deadline, and the cluster must return to its earlier rate by itself.
 /// </summary>
 internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
 {

@@ -47,6 +47,7 @@ public sealed record Applied<TState, TCommand, TReply>(ApplyContext Context, TCo
     public override int GetHashCode() => (int)Context.Index;
 
     /// <summary>Returns a description of the same entry that uses the application's types.</summary>
-    internal Applied<TOtherState, TOtherCommand, TOtherReply> As<TOtherState, TOtherCommand, TOtherReply>(TOtherCommand command, TOtherReply reply, TOtherState state) =>
+    internal Applied<TOtherState, TOtherCommand, TOtherReply> As<TOtherState, TOtherCommand, TOtherReply>(
+        TOtherCommand command, TOtherReply reply, TOtherState state) =>
         new(Context, command, reply, state) { Events = Events, StoredEvents = StoredEvents, Timers = Timers, TimerKey = TimerKey };
 }

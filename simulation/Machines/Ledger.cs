@@ -22,7 +22,8 @@ internal class Ledger(MachineForms forms) : CustomMachine(forms, new CustomState
     {
         foreach (byte value in command) Current.Sum = (Current.Sum * 31) + value + (ulong)context.Time.Ticks;
         byte[] response = BitConverter.GetBytes(Current.Sum);
-        if (Forms.VariesReplyLength && command is [<= (byte)'m' and var letter]) Array.Resize(ref response, letter == 'm' ? NamedStateMachine.ReplyBytesMax : 0);
+        if (Forms.VariesReplyLength && command is [<= (byte)'m' and var letter])
+            Array.Resize(ref response, letter == 'm' ? NamedStateMachine.ReplyBytesMax : 0);
         if (Forms.HasEmptyState && IsReset(command)) Current.Sum = 0;
         Forms.Write(reply, response);
         context.Emit(command);

@@ -11,7 +11,8 @@ namespace DEngine.Simulation.Machines;
 /// <param name="Create">Creates an empty state machine.</param>
 /// <param name="MakeCommand">Generates a random command.</param>
 /// <param name="CreateModel">Creates the model that checks one run.</param>
-internal sealed record MachineDefinition(Func<IStateMachine> Create, Func<Dice, byte[]> MakeCommand, Func<Action<Applied<IStateMachine, byte[], byte[]>>> CreateModel)
+internal sealed record MachineDefinition(
+    Func<IStateMachine> Create, Func<Dice, byte[]> MakeCommand, Func<Action<Applied<IStateMachine, byte[], byte[]>>> CreateModel)
 {
     public const string Name = "own", PartnerName = "partner";
 

@@ -29,7 +29,8 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
     /// Whether a version upgrade should wait for work to be in progress, where it is most likely to cause trouble. The operator waits briefly for a pending
     /// call or, in a service without calls, for a timer.
     /// </summary>
-    private bool AwaitsWork => machineChecker.Own.IsService && !world.IsSettled && (machineChecker.Own.Responders.IsEmpty ? machineChecker.Data.Timers.Count : machineChecker.Data.PendingCalls.Count) == 0;
+    private bool AwaitsWork => machineChecker.Own.IsService && !world.IsSettled
+        && (machineChecker.Own.Responders.IsEmpty ? machineChecker.Data.Timers.Count : machineChecker.Data.PendingCalls.Count) == 0;
 
     /// <summary>Returns the admin command to send to the leader now, or null if there is none.</summary>
     public MachineControl? Decide(SimulatedNode leader)
@@ -41,7 +42,8 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
 
         // An unreachable member may still be recorded as halted on an entry that has since been skipped.
         bool NeedsSkip(MachineFault fault) =>
-            fault.Kind == HaltKind.Command && machineChecker.IsPoison(fault.Index) && !record.Skipped.Contains(fault.Index) && fault.Index > record.Comparison.AgreedIndex;
+            fault.Kind == HaltKind.Command && machineChecker.IsPoison(fault.Index)
+                && !record.Skipped.Contains(fault.Index) && fault.Index > record.Comparison.AgreedIndex;
         if (record.Halts.Values.FirstOrDefault(halt => NeedsSkip(halt.Fault)) is { } poisoned)
         {
             HasOverruled = true;
@@ -52,7 +54,8 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
         bool IsStranded(SimulatedNode node) => manager.HasHaltedDurableReplica && node.Node!.Raft.Log.LastIndex < leader.Node.Raft.Log.Base.Index;
 
         SimulatedNode[] members = [.. world.Nodes.ToArray().Where(node =>
-            ReplicaOn(node) is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id) && !node.HasForeignDirectory && IsLinked(leader, node)
+            ReplicaOn(node) is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id)
+                && !node.HasForeignDirectory && IsLinked(leader, node)
             && node.Aftermath is not (Aftermath.DiskHangs or Aftermath.Frozen) && !IsStranded(node))];
         bool isHelpless = record.Comparison.DisputedIndex > 0
             || Array.Exists(members, node => ReplicaOn(node)!.WantsPeerState

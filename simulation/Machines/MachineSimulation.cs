@@ -108,7 +108,8 @@ public sealed class MachineSimulation
     /// If false, a step that throws an exception fails the run. If true, the exception counts as a rejection, and the model does not receive that step.
     /// </param>
     public static MachineSimulation OfService<TState>(
-        Func<ReplicatedService<TState>> create, Func<Dice, ClientView<TState, object, object?>, object> workload, Func<Action<ServiceStep<TState>>>? model = null,
+        Func<ReplicatedService<TState>> create, Func<Dice, ClientView<TState, object, object?>, object> workload,
+        Func<Action<ServiceStep<TState>>>? model = null,
         bool mayThrow = false)
     {
         ArgumentNullException.ThrowIfNull(create);

@@ -12,7 +12,8 @@ using DEngine.Simulation.Scenarios.Language;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>A replica that applies each step once and is never restored from a snapshot. The model checks it, and the nodes are compared with it.</summary>
-internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<IStateMachine, byte[], byte[]>> model, EventKeyChecker keys, ExternalSystem outside)
+internal sealed class ReferenceReplica(
+    IStateMachine machine, Action<Applied<IStateMachine, byte[], byte[]>> model, EventKeyChecker keys, ExternalSystem outside)
     : IStateMachineObserver
 {
     /// <summary>The failure name of a step that halts every node.</summary>
@@ -134,7 +135,8 @@ internal sealed class ReferenceReplica(IStateMachine machine, Action<Applied<ISt
 #pragma warning disable RS0030 // The date comes from the log, and no clock is read.
             var asked = new QueryContext { Time = context.Time, UtcNow = context.UtcNow };
 #pragma warning restore RS0030
-            ServiceReply.Write(reply, ServiceStatus.Ok, type.ReplyFormat!.Write(type.Run(type.Format.Read(query.Json.Span)!, asked), "result", isStrict: false));
+            ServiceReply.Write(reply, ServiceStatus.Ok,
+                type.ReplyFormat!.Write(type.Run(type.Format.Read(query.Json.Span)!, asked), "result", isStrict: false));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

@@ -94,7 +94,8 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     /// Whether leaders may fire timers, and make or time out external calls. It depends on how often they have done so, until the end of the run sets it
     /// explicitly.
     /// </summary>
-    public bool MayRunTimersAndCalls { get => _mayWorkUnasked ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayWorkUnasked = value; }
+    public bool MayRunTimersAndCalls { get =>
+        _mayWorkUnasked ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayWorkUnasked = value; }
 
     /// <summary>The steps that the model has seen on the current branch, in order.</summary>
     public IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> Committed => _replicas.GetValueOrDefault(branches.Current)?.Applied ?? [];
@@ -134,7 +135,8 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     /// <summary>Whether the command at an index fails on every node.</summary>
     public bool IsPoison(long index) => _poisoned.Contains(index);
 
-    public EventHistory EventsOf(CommittedStates branch) => _replicas.GetValueOrDefault(branch)?.Events ?? (own.IsService ? ReplicaOf(branch).Events : new EventHistory());
+    public EventHistory EventsOf(CommittedStates branch) =>
+        _replicas.GetValueOrDefault(branch)?.Events ?? (own.IsService ? ReplicaOf(branch).Events : new EventHistory());
 
     /// <summary>
     /// Takes over the state of the cluster from whose backup this one is restored. Entries keep their times, and the handlers, the event reader and the
@@ -192,7 +194,8 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     {
         ReferenceReplica replica = ReplicaOf(branches.Current);
         if (replica.LastUpTo(long.MaxValue) is not { } last) return;
-        Clock.Skip(Deadlines.SkipFor(ServiceOf(branches.Current), ServiceTime.Of(Clock.After(last.Context)), CallText.Read(text).Json.Span, aim, own.TimeSkipMax));
+        Clock.Skip(
+            Deadlines.SkipFor(ServiceOf(branches.Current), ServiceTime.Of(Clock.After(last.Context)), CallText.Read(text).Json.Span, aim, own.TimeSkipMax));
         byte[] reply = replica.Query(text, Clock.After(last.Context));
         ClientOf(client)?.OnReply(text, reply);
     }
@@ -257,7 +260,8 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     public IReadOnlyList<StateMachineEvent> OnApplied(NodeId node, in MachineStep step, ReadOnlyMemory<byte> kept, Exception? failure = null)
     {
         ReferenceStep reference = ReplicaOf(branches.Of(PositionOf(step.Context))).LastUpTo(step.Index)!;
-        if (reference.Context != step.Context) throw new ViolationException($"OWN {node} applies a command with {step.Context}; elsewhere it was {reference.Context}");
+        if (reference.Context != step.Context)
+            throw new ViolationException($"OWN {node} applies a command with {step.Context}; elsewhere it was {reference.Context}");
         ReadOnlyMemory<byte> reply = kept;
         if (step.IsBatch && kept.IsEmpty && reference.Reply.Length > NamedStateMachine.ReplyBytesMax) return reference.Events;
         if ((step.Kind == StepKind.Command || step.IsBatch) && !NamedStateMachine.TryReadReply(kept, out reply))

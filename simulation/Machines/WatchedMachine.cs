@@ -92,7 +92,9 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
         foreach (WatchedReplica replica in _watched) replica.OnSnapshotRestored();
     }
 
-    /// <summary>A halted replica has an outdated state, so in a run that allows halts only <see cref="StateMachineChecker"/> compares the state machines.</summary>
+    /// <summary>
+    /// A halted replica has an outdated state, so in a run that allows halts only <see cref="StateMachineChecker"/> compares the state machines.
+    /// </summary>
     public ulong ComputeDigest() => _machineChecker.MayHalt && _watched.Length > 0 ? _store.ComputeDigest() : Set.ComputeDigest();
 
     private static NamedStateMachine[] UncheckedPartnerOf(StateMachineChecker machineChecker) =>

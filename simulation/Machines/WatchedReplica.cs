@@ -67,7 +67,8 @@ internal sealed class WatchedReplica : IStateMachineObserver
         bool isFromReceipt = wasReplaying && Replica is { IsReplaying: true } or { IsRunning: true };
         if (isFromReceipt) Count?.Invoke(Quantity.ReplayedReceipts);
         if (step.IsBatch) Count?.Invoke(Quantity.CommandBatches);
-        if (kind == StepKind.Command || step.IsBatch) _machineChecker.Proposals.OnApplied(new LogPosition(context.Term, context.Index), command, kept.WrittenSpan);
+        if (kind == StepKind.Command || step.IsBatch)
+            _machineChecker.Proposals.OnApplied(new LogPosition(context.Term, context.Index), command, kept.WrittenSpan);
         Check(step, kept.WrittenMemory, isFromReceipt);
         if (!Replica.IsRunning || isFromReceipt) return;
         Applied?.Invoke(step);

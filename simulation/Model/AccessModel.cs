@@ -94,7 +94,8 @@ internal sealed class AccessModel
         command is [12, 0xFF, 0xFF, 0xFF, 0xFF, var length, .. var rest] && rest.Length > length ? rest[length..] : [];
 
     private static (string Start, string End) BoundsOf(KeyRange keys) => (
-        StoreModel.Text(keys.Start.Span), keys.IsSingleKey ? $"{StoreModel.Text(keys.Start.Span)}\0" : keys.End.IsEmpty ? NoEnd : StoreModel.Text(keys.End.Span));
+        StoreModel.Text(keys.Start.Span), keys.IsSingleKey ? $"{StoreModel.Text(keys.Start.Span)}\0"
+            : keys.End.IsEmpty ? NoEnd : StoreModel.Text(keys.End.Span));
 
     /// <summary>Returns every access to keys that a transaction names, regardless of which branches run.</summary>
     private static IEnumerable<(KeyRange Keys, KeyAccess Access)> UsesOf(TxnOperation operation, ModelState store) => operation switch
@@ -107,7 +108,8 @@ internal sealed class AccessModel
     };
 
     private static IEnumerable<(KeyRange Keys, KeyAccess Access)> UsesOf(long lease, ModelState store) =>
-        store.Records.Values.Where(record => lease != 0 && record.Lease == lease).Select(record => (KeyRange.Key(Encoding.Latin1.GetBytes(record.Key)), KeyAccess.Write));
+        store.Records.Values.Where(record => lease != 0 && record.Lease == lease)
+            .Select(record => (KeyRange.Key(Encoding.Latin1.GetBytes(record.Key)), KeyAccess.Write));
 
     private bool Allows(string user, ModelState store, ReadOnlySpan<byte> command)
     {
@@ -190,7 +192,9 @@ internal sealed class AccessModel
                 _services[(role, command.Service!.Service, command.Service.Message.ToUpperInvariant())] = command.Service.Access;
                 return AccessStatus.Ok;
             case AccessAction.RevokeServicePermission when _roles.Contains(role):
-                return _services.Remove((role, command.Service!.Service, command.Service.Message.ToUpperInvariant())) ? AccessStatus.Ok : AccessStatus.PermissionNotGranted;
+                return _services.Remove((role, command.Service!.Service, command.Service.Message.ToUpperInvariant()))
+                    ? AccessStatus.Ok
+                    : AccessStatus.PermissionNotGranted;
             default:
                 return AccessStatus.RoleNotFound;
         }

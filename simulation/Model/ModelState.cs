@@ -40,7 +40,8 @@ internal sealed record ModelLimit(QuotaKind Kind, string Name, string Resource, 
     {
         Rate => 0,
         Leases => state.Leases.Values.Count(lease => lease.Owner == Name),
-        _ => state.Records.Values.Where(record => record.Key.StartsWith(Name, StringComparison.Ordinal)).Sum(record => Resource == Keys ? 1 : record.Key.Length + record.Value.Length),
+        _ => state.Records.Values.Where(record => record.Key.StartsWith(Name, StringComparison.Ordinal))
+            .Sum(record => Resource == Keys ? 1 : record.Key.Length + record.Value.Length),
     };
 
     public override string ToString() => $"{Most} {Resource} of {Kind} '{Name}'";
@@ -51,7 +52,8 @@ internal sealed record ModelState
 {
     public long Index { get; init; }
 
-    public ImmutableSortedDictionary<string, ModelRecord> Records { get; init; } = ImmutableSortedDictionary.Create<string, ModelRecord>(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<string, ModelRecord> Records { get; init; } =
+        ImmutableSortedDictionary.Create<string, ModelRecord>(StringComparer.Ordinal);
 
     public ImmutableSortedDictionary<long, ModelLease> Leases { get; init; } = ImmutableSortedDictionary<long, ModelLease>.Empty;
 
@@ -151,8 +153,11 @@ internal sealed record ModelState
         ModelRecord[] all = In(keys);
         if (options.CountOnly) return Page([], more: false, all.Length);
         ModelRecord[] matching = Array.FindAll(all, record =>
-            IsWithin(record.Modified, options.MinRevision, options.MaxRevision) && IsWithin(record.Created, options.MinCreateRevision, options.MaxCreateRevision));
-        IEnumerable<ModelRecord> ordered = options.Descending ? matching.OrderByDescending(RankOf, StringComparer.Ordinal) : matching.OrderBy(RankOf, StringComparer.Ordinal);
+            IsWithin(record.Modified, options.MinRevision, options.MaxRevision)
+                && IsWithin(record.Created, options.MinCreateRevision, options.MaxCreateRevision));
+        IEnumerable<ModelRecord> ordered = options.Descending
+            ? matching.OrderByDescending(RankOf, StringComparer.Ordinal)
+            : matching.OrderBy(RankOf, StringComparer.Ordinal);
         return Page(
             ordered.Take(options.Limit).Select(record => options.KeysOnly ? record with { Value = "" } : record),
             matching.Length > options.Limit, options.WithCount ? all.Length : null);

@@ -116,7 +116,8 @@ internal sealed partial class StoreModel
     /// Returns the lease ID that the engine chose at a step, or -1 if it is invalid. The engine may choose any positive ID that no lease has.
     /// </summary>
     private long NewLease(int step) =>
-        StoreReply.TryRead(_chosen) is { Status: StoreStatus.Ok } reply && reply.Numbers.ElementAtOrDefault(step) is > 0 and var id && !State.Leases.ContainsKey(id) ? id : -1;
+        StoreReply.TryRead(_chosen) is { Status: StoreStatus.Ok } reply && reply.Numbers.ElementAtOrDefault(
+            step) is > 0 and var id && !State.Leases.ContainsKey(id) ? id : -1;
 
     /// <summary>Ends each implicit lease, which was created for a key, once no key is attached to it.</summary>
     private void EndUnusedLeases()

@@ -44,7 +44,8 @@ internal sealed class TxnModel(ModelState before, ModelState newest, Func<long, 
             _ => record.Lease.CompareTo(condition.Number),
         };
         CompareResult found = order == 0 ? CompareResult.Equal : order < 0 ? CompareResult.Less : CompareResult.Greater;
-        return (condition.Target != CompareTarget.Value || record.Version > 0) && (condition.Result == CompareResult.NotEqual ? order != 0 : condition.Result == found);
+        return (condition.Target != CompareTarget.Value || record.Version > 0)
+            && (condition.Result == CompareResult.NotEqual ? order != 0 : condition.Result == found);
     }
 
     private bool Choose(Txn transaction)

@@ -41,7 +41,8 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
     {
         if (_leftAfterFaults == 0) return;
         DeterministicRandom random = _streams.Of(Concern.Backups, 0, ++_faults);
-        if (!random.Chance(0.3) || Array.Find(world.Nodes.ToArray(), node => node is { Node: null, IsMissingAcknowledgedData: true }) is not { } corrupted) return;
+        if (!random.Chance(0.3) || Array.Find(world.Nodes.ToArray(), node => node is { Node: null, IsMissingAcknowledgedData: true }) is not { } corrupted)
+            return;
         _leftAfterFaults--;
         world.Perform(new BackupStep(corrupted.Position, IsOfDirectory: true));
     }

@@ -422,7 +422,8 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
         {
             // A new file name needs space in the directory.
             int kept = (int)random.Next(1 << 20);
-            DiskOperationKind rejected = random.Chance(0.7) ? DiskOperationKind.Write : random.Chance(0.7) ? DiskOperationKind.Rename : DiskOperationKind.Create;
+            DiskOperationKind rejected = random.Chance(0.7) ? DiskOperationKind.Write
+                : random.Chance(0.7) ? DiskOperationKind.Rename : DiskOperationKind.Create;
             world.Perform(new DiskFaultStep(node, DiskFaultKind.Full, rejected, count, kept, duration));
             return;
         }

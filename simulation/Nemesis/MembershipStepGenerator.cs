@@ -69,7 +69,8 @@ internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world
         TimeSpan timeout = random.Between(plan.Node.Raft.HeartbeatInterval, plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.3) ? 1 : 10));
         if (random.Chance(0.7) && Generate(world.LeaderOr(asked), ref random) is { Changes: var changes })
         {
-            if (!world.Members.IsMember(world.IdOf(changes[0].Node))) return new AdminRequestStep(asked, AdminRequestVerb.Join, [new(changes[0].Node, default)], timeout);
+            if (!world.Members.IsMember(world.IdOf(changes[0].Node)))
+                return new AdminRequestStep(asked, AdminRequestVerb.Join, [new(changes[0].Node, default)], timeout);
             MemberChange[] ordered = [.. changes.Select(c => c.Target == MembershipTarget.Voter ? c : c with { Target = MembershipTarget.Removed })];
             return new AdminRequestStep(asked, AdminRequestVerb.Change, ordered, timeout);
         }

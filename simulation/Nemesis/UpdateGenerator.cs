@@ -22,7 +22,8 @@ internal sealed class UpdateGenerator(RunPlan plan, SimulatedWorld world)
     /// version would be raised with nothing in progress, or never.
     /// </summary>
     private readonly bool _rollsOut =
-        plan is { Machine: { IsService: true, CreateOld: not null }, Faults.SparesProcesses: false } && new RandomStreams(plan.Seed).Of(Concern.Rollout).Chance(0.7);
+        plan is { Machine: { IsService: true, CreateOld: not null }, Faults.SparesProcesses: false }
+            && new RandomStreams(plan.Seed).Of(Concern.Rollout).Chance(0.7);
 
     /// <summary>
     /// An outdated node gets messages of the new level only if it is rolled back just as the level is raised. In these runs the operator therefore updates

@@ -172,7 +172,8 @@ internal sealed class DiskTruth
         bool IsHalfTorn(int at) => file.U32(at + CopyCheckedBytes) != Crc32C.Compute(file.Bytes.AsSpan(at, CopyCheckedBytes));
     }
 
-    private bool IsReadable(List<DiskRegion> snapshot) => snapshot[^1].Role == RegionRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair) && _pages.AreReadable(snapshot[0].File);
+    private bool IsReadable(List<DiskRegion> snapshot) =>
+        snapshot[^1].Role == RegionRole.SnapshotEnd && !snapshot.Exists(IsBeyondRepair) && _pages.AreReadable(snapshot[0].File);
 
     private static bool ChangesBeginning(DiskRegion place) =>
         place.Role is RegionRole.Drop or RegionRole.Restart || ((place.HoldsEntry || place.Role == RegionRole.Cut) && place.Position.Index <= 1);

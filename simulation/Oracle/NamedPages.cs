@@ -13,7 +13,8 @@ internal sealed class NamedPages
     public NamedPages(SimulatedDisk disk)
     {
         _disk = disk;
-        foreach (string name in disk.Shown().Where(name => CheckpointFile.IsSnapshot(name) || CheckpointFile.IsSetAside(name))) _named[name] = CheckpointFile.Read(disk, name).Pages;
+        foreach (string name in disk.Shown().Where(name => CheckpointFile.IsSnapshot(name) || CheckpointFile.IsSetAside(name)))
+            _named[name] = CheckpointFile.Read(disk, name).Pages;
         _readable = [.. _named.Where(named => named.Value.TrueForAll(IsReadable)).Select(named => named.Key)];
     }
 

@@ -40,8 +40,10 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
 {
     /// <summary>The corruption or data loss to carry over to the next startup if this one does not complete.</summary>
     public PastCorruption Corruption { get; } =
-        past | (before.IsLogCorrupted ? PastCorruption.Log : 0) | (before.IsSnapshotCorrupted ? PastCorruption.Snapshot : 0) | (before.IsCopyCorrupted ? PastCorruption.Copy : 0)
-        | (before.EndsPossiblyTorn ? PastCorruption.PossiblyTorn : 0) | (before.IsReachLost ? PastCorruption.Reach : 0) | (before.IsIncarnationRecordCorrupted ? PastCorruption.IncarnationRecord : 0);
+        past | (before.IsLogCorrupted ? PastCorruption.Log : 0) | (before.IsSnapshotCorrupted ? PastCorruption.Snapshot : 0)
+            | (before.IsCopyCorrupted ? PastCorruption.Copy : 0)
+        | (before.EndsPossiblyTorn ? PastCorruption.PossiblyTorn : 0) | (before.IsReachLost ? PastCorruption.Reach : 0)
+        | (before.IsIncarnationRecordCorrupted ? PastCorruption.IncarnationRecord : 0);
 
     /// <summary>
     /// Returns whether the node may report that it lost data to corruption. A corrupted snapshot does not justify that if an older snapshot and the log
@@ -58,7 +60,8 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     public void OnRejected(string reason)
     {
         if (before.IsIdentityLost && before.Log.Count > 0) return;
-        if (!Corruption.HasFlag(PastCorruption.Files) && !Corruption.HasFlag(PastCorruption.Log | PastCorruption.Copy)) throw Violation($"does not start: {reason}");
+        if (!Corruption.HasFlag(PastCorruption.Files) && !Corruption.HasFlag(PastCorruption.Log | PastCorruption.Copy))
+            throw Violation($"does not start: {reason}");
     }
 
     /// <param name="found">What the startup recovered.</param>

@@ -55,7 +55,8 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastCo
         {
             (string file, int offset) = (named.Groups[1].Value, int.Parse(named.Groups[2].Value, CultureInfo.InvariantCulture));
             DiskRegion? place = before.Places.FirstOrDefault(place => place.File == file && place.Offset <= offset && offset < place.Offset + place.Length);
-            if (place is { WrongBits: 0, Role: not (RegionRole.Lost or RegionRole.Header) }) throw Violation($"reports corruption at {offset}, which is {place}");
+            if (place is { WrongBits: 0, Role: not (RegionRole.Lost or RegionRole.Header) })
+                throw Violation($"reports corruption at {offset}, which is {place}");
         }
     }
 
@@ -68,7 +69,8 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastCo
         if (before.Copy is not { } copy) return;
 
         // A log that this startup has written back was opened as recovering, so the copy's commit index was not used.
-        bool mustKnow = isIntact && report.CompleteThroughBeforeTruncation == 0 && corruptionKind == PastCorruption.None && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
+        bool mustKnow = isIntact && report.CompleteThroughBeforeTruncation == 0 && corruptionKind == PastCorruption.None
+            && report.Damage.Length == 0 && found.Log.LastIndex > found.Log.Base.Index;
         long known = Math.Min(copy.Committed, found.Log.LastIndex);
         if (report.Committed > known || (mustKnow && report.Committed < known))
             throw Violation($"considers {report.Committed} entries committed; its vote copy has {copy.Committed}, and its log ends at {found.Log.Last}");

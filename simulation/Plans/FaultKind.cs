@@ -76,14 +76,17 @@ public enum FaultKind : byte
     /// <summary>An operator transfers leadership.</summary>
     Transfer,
 
-    /// <summary>A command has a different effect on one node than on the others. This kind is selected separately; see <see cref="WrongEffectGenerator"/>.</summary>
+    /// <summary>
+    /// A command has a different effect on one node than on the others. This kind is selected separately; see <see cref="WrongEffectGenerator"/>.
+    /// </summary>
     WrongEffect,
 
     /// <summary>An operator changes the membership. This kind is selected separately; see <see cref="MembershipGenerator"/>.</summary>
     Membership,
 
     /// <summary>
-    /// A disk is replaced by an empty one, on at most a minority of the nodes at a time. This kind is selected separately; see <see cref="MembershipGenerator"/>.
+    /// A disk is replaced by an empty one, on at most a minority of the nodes at a time.
+    /// This kind is selected separately; see <see cref="MembershipGenerator"/>.
     /// </summary>
     Wipe,
 

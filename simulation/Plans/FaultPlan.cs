@@ -99,7 +99,8 @@ public sealed record FaultPlan
     public FaultPlan With(FaultKind kind, int weight) => this with { Weights = Weights.SetItem((int)kind, weight) };
 
     /// <summary>Returns a copy of the plan with every kind of fault and every moment turned off.</summary>
-    internal FaultPlan Nothing() => this with { Weights = [.. new int[Weights.Length]], Moments = [.. new double[Moments.Length]], Updates = Updates.None, ClientRestarts = 0 };
+    internal FaultPlan Nothing() =>
+        this with { Weights = [.. new int[Weights.Length]], Moments = [.. new double[Moments.Length]], Updates = Updates.None, ClientRestarts = 0 };
 
     /// <summary>Returns a copy of the plan without the faults that terminate a process.</summary>
     internal FaultPlan Sparing()

@@ -79,7 +79,8 @@ public enum Moment : byte
     Outrun,
 
     /// <summary>
-    /// A client that sent a request to this node gives up without knowing the outcome. This moment is selected separately; see <see cref="ClientFaultProfiles"/>.
+    /// A client that sent a request to this node gives up without knowing the outcome.
+    /// This moment is selected separately; see <see cref="ClientFaultProfiles"/>.
     /// </summary>
     ClientGivesUp,
 

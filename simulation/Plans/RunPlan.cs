@@ -106,7 +106,8 @@ public sealed record RunPlan
     internal int BackgroundFaultCount { get; init; }
 
     /// <summary>The store bounds from the node options. The larger history limits that may replace the default one are scaled down in proportion.</summary>
-    internal StoreBounds StoreBounds => Node.Store with { PagedHistoryBytesMax = 4 * Node.Store.HistoryBytesMax, ClientHistoryBytesMax = 16 * Node.Store.HistoryBytesMax };
+    internal StoreBounds StoreBounds =>
+        Node.Store with { PagedHistoryBytesMax = 4 * Node.Store.HistoryBytesMax, ClientHistoryBytesMax = 16 * Node.Store.HistoryBytesMax };
 
     /// <summary>The node size of each store's tree.</summary>
     internal NodeFill TreeFill { get => field with { Limits = Node.Limits }; init; } = NodeFill.Default;
@@ -138,5 +139,6 @@ public sealed record RunPlan
     public static RunPlan Draw(ulong seed) =>
         LastingFaultGenerator.Generate(seed)
         ?? ApplicationGenerator.GenerateHost(BatchGenerator.Generate(
-            DurabilityGenerator.Generate(ApplicationGenerator.Generate(ProfileGenerator.Aim(ProfileGenerator.Stress(ArchiveGenerator.Generate(Swarm.Generate(seed, Profile.Generate(seed)))))))));
+            DurabilityGenerator.Generate(ApplicationGenerator.Generate(
+                ProfileGenerator.Aim(ProfileGenerator.Stress(ArchiveGenerator.Generate(Swarm.Generate(seed, Profile.Generate(seed)))))))));
 }

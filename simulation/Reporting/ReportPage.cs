@@ -10,7 +10,10 @@ internal static class ReportPage
 
     /// <summary>The page's scripts, in dependency order.</summary>
     private static readonly string[] Scripts =
-        ["errors.js", "data.js", "words.js", "look.js", "view.js", "lanes.js", "arrows.js", "timeline.js", "overview.js", "panel.js", "filters.js", "controls.js", "check.js"];
+    [
+        "errors.js", "data.js", "words.js", "look.js", "view.js", "lanes.js", "arrows.js",
+        "timeline.js", "overview.js", "panel.js", "filters.js", "controls.js", "check.js",
+    ];
 
     public static void Write(TextWriter page, ReportHead head, string data)
     {

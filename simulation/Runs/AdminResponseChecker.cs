@@ -33,7 +33,8 @@ internal static class AdminResponseChecker
             world.RunUntil(world.Queue.Now + (timeout * 2), () => pending.Result is not null);
 
             // Slow disks or links can end a term even without faults. The responses then come from a different leader.
-            if (world.HighestTerm() != term) return world.Exemptions.ExemptsElections(world.HighestTerm() - term) ? null : $"{adminRequest} has ended term {term}";
+            if (world.HighestTerm() != term)
+                return world.Exemptions.ExemptsElections(world.HighestTerm() - term) ? null : $"{adminRequest} has ended term {term}";
             if (pending.Result?.Answer.Status != expected) return $"{adminRequest} gets the response {pending.Result?.Answer.Status} instead of {expected}";
             if (!world.Members.Voters.SequenceEqual(before.Voters)) return $"{adminRequest} has changed the voters";
         }

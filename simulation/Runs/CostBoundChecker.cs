@@ -111,7 +111,8 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         {
             string? key = holder.HeldKey;
             follower.PausedUntil = world.Queue.Now + timeToLive;
-            if (IsWithin(timeToLive, () => holder.HeldKey != key)) return $"a lease of {timeToLive.TotalSeconds:F3} s is lost because the follower {follower.Id} is frozen";
+            if (IsWithin(timeToLive, () => holder.HeldKey != key))
+                return $"a lease of {timeToLive.TotalSeconds:F3} s is lost because the follower {follower.Id} is frozen";
             world.Contents.Add(Quantity.FrozenFollowers);
         }
 

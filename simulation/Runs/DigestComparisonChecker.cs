@@ -19,7 +19,8 @@ internal static class DigestComparisonChecker
     {
         if (IsCompared(world) || world.RunUntil(world.Queue.Now + bound, () => IsCompared(world))) return "";
         if (FirstUncompared(world) is not { } node) return "DIG no node leads for long enough to compare digests";
-        return $"DIG {node.Id} has applied {node.AppliedIndex} entries, but even without faults a majority has confirmed only {node.ConfirmedDigestIndex} of them";
+        return $"DIG {node.Id} has applied {node.AppliedIndex} entries, but even without faults a majority has confirmed only "
+            + $"{node.ConfirmedDigestIndex} of them";
     }
 
     private static bool IsCompared(SimulatedWorld world) => world.LeaderOr(-1) >= 0 && FirstUncompared(world) is null;
@@ -37,7 +38,8 @@ internal static class DigestComparisonChecker
 
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (node.LacksData || !world.TakesPart(node) || world.Network.IsCut(leader, node.Position) || DivergenceChecker.HasUnresolvableMismatch(node)) continue;
+            if (node.LacksData || !world.TakesPart(node) || world.Network.IsCut(leader, node.Position) || DivergenceChecker.HasUnresolvableMismatch(node))
+                continue;
             if (node.Node is { } running && running.ConfirmedDigestIndex < running.AppliedIndex) return running;
         }
 

@@ -34,9 +34,11 @@ internal static class DiskSpaceChecker
     /// <inheritdoc cref="FindWaste(SimulatedWorld, RunPlan, TimeSpan)"/>
     public static string FindWasteAfterDeletions(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
     {
-        if (world.Clients is not [var client, ..] || plan.Pages.PageBytes == 0 || world.LeaderOr(-1) is not (>= 0 and var leader) || !world.Nodes[leader].Node!.Raft.HasCheckpoint) return "";
+        if (world.Clients is not [var client, ..] || plan.Pages.PageBytes == 0
+            || world.LeaderOr(-1) is not (>= 0 and var leader) || !world.Nodes[leader].Node!.Raft.HasCheckpoint) return "";
         HashSet<string> written = [.. Enumerable.Range(0, plan.Workload.KeyCount).Select(number => WorkloadPlan.KeyOf(number))];
-        ModelRecord[] records = [.. world.States.At(world.States.LastIndex).Records.Values.Where(record => written.Contains(record.Key)).OrderByDescending(BytesOf)];
+        ModelRecord[] records =
+            [.. world.States.At(world.States.LastIndex).Records.Values.Where(record => written.Contains(record.Key)).OrderByDescending(BytesOf)];
         long number = FirstOperation;
         foreach (ModelRecord record in records.Take(Math.Min(DeletionsMax, records.Length - (records.Length / 4))))
             client.Begin(new OperationStep(client.Index, ++number, ClientFunction.Delete, record.Key));
@@ -106,7 +108,8 @@ internal static class DiskSpaceChecker
 
         // The factor of 2 is the one in the manual. Small values take slightly more space in a file than they are counted as, and the second term allows for
         // that.
-        if (newest.PageBytes > (2 * saved) + (deadBytesMin * 5 / 4)) return $"keeps {newest.PageBytes} bytes of pages for {saved} bytes of data and history, in {name}";
+        if (newest.PageBytes > (2 * saved) + (deadBytesMin * 5 / 4))
+            return $"keeps {newest.PageBytes} bytes of pages for {saved} bytes of data and history, in {name}";
 
         long dropped = saved - BytesOfVersions(node.Branch, node.Node!.AppliedIndex, long.MaxValue);
         if (dropped > node.Disk.LengthOf(name) + Math.Max(deadBytesMin, newest.PageBytes / 4))
@@ -114,7 +117,10 @@ internal static class DiskSpaceChecker
 
         // After a crash or a snapshot from the leader, older checkpoints may remain until the next checkpoint.
         if (node.IncarnationNumber > 1 || node.SnapshotsReceived > 0 || node.IsCorrupted) return null;
-        long older = node.Disk.Shown().Where(CheckpointFile.IsSnapshot).SelectMany(other => CheckpointFile.Read(node.Disk, other).Pages).Except(newest.Pages).Sum(page => page.Bytes);
-        return older > FallbackCheckpointChecker.OlderBytesMax(newest, deadBytesMin) ? $"keeps {older} bytes of pages that only checkpoints before {name} need" : null;
+        long older = node.Disk.Shown().Where(CheckpointFile.IsSnapshot)
+            .SelectMany(other => CheckpointFile.Read(node.Disk, other).Pages).Except(newest.Pages).Sum(page => page.Bytes);
+        return older > FallbackCheckpointChecker.OlderBytesMax(newest, deadBytesMin)
+            ? $"keeps {older} bytes of pages that only checkpoints before {name} need"
+            : null;
     }
 }

@@ -36,7 +36,9 @@ internal sealed class LeaseWatch(SimulatedWorld world, RunPlan plan)
         // If disks can stall, a leader may transfer leadership even without faults.
         if (leader < 0 || world.HighestTerm() != _term || !MayExpect(world.Nodes[leader].Node!.Raft)) return "";
         TimeSpan time = _last - _begin;
-        return _held >= time * ShareMin ? "" : $"LIVE {world.Nodes[leader].Id} has held a lease for {_held.TotalSeconds:F3} s of {time.TotalSeconds:F3} s without faults";
+        return _held >= time * ShareMin
+            ? ""
+            : $"LIVE {world.Nodes[leader].Id} has held a lease for {_held.TotalSeconds:F3} s of {time.TotalSeconds:F3} s without faults";
     }
 
     /// <summary>

@@ -73,7 +73,8 @@ internal static class LeftoverChecker
     /// Returns the number of state images that the node may still hold. An offer is kept for a while after its last request, and a peer's state is kept until
     /// the next snapshot.
     /// </summary>
-    private static int ImagesOf(Node node) => node.Machines?.Set.Replicas.ToArray().Sum(replica => (replica.Offer is null ? 0 : 1) + (replica.LastGoodState is null ? 0 : 1)) ?? 0;
+    private static int ImagesOf(Node node) =>
+        node.Machines?.Set.Replicas.ToArray().Sum(replica => (replica.Offer is null ? 0 : 1) + (replica.LastGoodState is null ? 0 : 1)) ?? 0;
 
     /// <summary>
     /// Returns whether the node has an archive but is cut off from the leader. Such a node does not learn how far the archive extends, and keeps its log up to
@@ -97,7 +98,9 @@ internal static class LeftoverChecker
         foreach (PeerProgress peer in raft.Peers) isSending |= peer.Transfer is not null;
 
         // A node keeps the last entry that the archive has.
-        return kept > Math.Max(policy.RetainedEntries, node.Archive is null ? 0 : 1) && !isSending ? $"keeps {kept} entries that are in {raft.Snapshot}; it should keep {policy.RetainedEntries}" : "";
+        return kept > Math.Max(policy.RetainedEntries, node.Archive is null ? 0 : 1) && !isSending
+            ? $"keeps {kept} entries that are in {raft.Snapshot}; it should keep {policy.RetainedEntries}"
+            : "";
     }
 
     /// <summary>

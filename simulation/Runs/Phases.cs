@@ -156,7 +156,8 @@ internal static class Phases
         return CheckHistory(world);
     }
 
-    private static ArchiveRestoreChecker? CreateArchiveChecker(SimulatedWorld world, RunPlan plan) => world.Archive is { } archive ? new ArchiveRestoreChecker(world, plan, archive) : null;
+    private static ArchiveRestoreChecker? CreateArchiveChecker(SimulatedWorld world, RunPlan plan) =>
+        world.Archive is { } archive ? new ArchiveRestoreChecker(world, plan, archive) : null;
 
     /// <summary>Transfers leadership in a settled cluster while no client writes. The new leader must take over immediately and serve reads.</summary>
     private static string HandOver(SimulatedWorld world, RunPlan plan, TimeSpan bound)
@@ -330,7 +331,9 @@ internal static class Phases
         foreach (SimulatedNode node in world.Nodes)
         {
             parts.Add(node.Node is { } running
-                ? $"{node.Id} {running.Raft.Role} term {running.Raft.Term} last {running.Raft.Log.Last} durable {running.Raft.DurableIndex} commit {running.Raft.CommitIndex} applied {running.AppliedIndex} writes {running.PendingWrites} reads {running.PendingReads} members {running.Raft.Membership} by {running.Raft.MembershipIndex}"
+                ? $"{node.Id} {running.Raft.Role} term {running.Raft.Term} last {running.Raft.Log.Last} durable {running.Raft.DurableIndex} commit "
+                    + $"{running.Raft.CommitIndex} applied {running.AppliedIndex} writes {running.PendingWrites} reads {running.PendingReads} members "
+                    + $"{running.Raft.Membership} by {running.Raft.MembershipIndex}"
                 : $"{node.Id} down");
             if (node.Node is { Raft: { IsRecovering: true } lossy }) parts[^1] += $" recovering ({lossy.Recovery}{(lossy.Counts ? ", loss accepted" : "")})";
             if (node.Node is { Raft.IsAbandoned: true }) parts[^1] += " abandoned";
@@ -364,7 +367,8 @@ internal static class Phases
             if (peer.Match == leader.Log.LastIndex && peer.Counts) continue;
             text += $" ({peer.Id} {peer.State} match {peer.Match} next {peer.Next}";
             if (!peer.Counts) text += peer.IsReplaced ? ", replaced" : peer.IsAbandoned ? ", abandoned" : ", recovering";
-            if (peer.Transfer is { } transfer) text += $", {transfer.Snapshot}, {transfer.Confirmed} confirmed, {(transfer.IsAsking ? "asks" : $"next {transfer.Next}")}";
+            if (peer.Transfer is { } transfer)
+                text += $", {transfer.Snapshot}, {transfer.Confirmed} confirmed, {(transfer.IsAsking ? "asks" : $"next {transfer.Next}")}";
             text += ")";
         }
 

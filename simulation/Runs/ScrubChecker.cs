@@ -47,7 +47,8 @@ internal static class ScrubChecker
         return "";
 
         // A node postpones receiving a new state while the other nodes are not a quorum without it.
-        bool CanBeRepaired(SimulatedNode node) => world.TakesPart(node) && Array.FindAll(world.Nodes.ToArray(), other => other != node && world.TakesPart(other)) is var others
+        bool CanBeRepaired(SimulatedNode node) =>
+            world.TakesPart(node) && Array.FindAll(world.Nodes.ToArray(), other => other != node && world.TakesPart(other)) is var others
             && Array.Exists(others, other => !other.IsWitness && !other.HasLostValue && world.Members.IsVoter(other.Id))
             && (world.Members.IsQuorum(voter => Array.Exists(others, other => other.Id == voter)) || !world.Members.IsQuorum(voter => voter != node.Id));
 

@@ -37,9 +37,11 @@ internal static class StoreMaintenanceChecker
 
         // A leader without peers checks its history once a second.
         StoreBounds bounds = plan.StoreBounds;
-        if (bounds.YieldsToBudget && plan is { Pages.PageBytes: > 0, Node.Memory: not null }) bounds = bounds with { HistoryBytesMax = bounds.ClientHistoryBytesMax };
+        if (bounds.YieldsToBudget && plan is { Pages.PageBytes: > 0, Node.Memory: not null })
+            bounds = bounds with { HistoryBytesMax = bounds.ClientHistoryBytesMax };
         bool awaitsAge = bounds.HistoryAgeMax > TimeSpan.Zero && bounds.HistoryAgeMax <= AwaitedAgeMax;
-        TimeSpan end = world.Queue.Now + waitLimit + ((bounds.HistoryAgeMin + TimeSpan.FromSeconds(1)) * 4) + (awaitsAge ? bounds.HistoryAgeMax * 2 : TimeSpan.Zero);
+        TimeSpan end = world.Queue.Now + waitLimit + ((bounds.HistoryAgeMin + TimeSpan.FromSeconds(1)) * 4)
+            + (awaitsAge ? bounds.HistoryAgeMax * 2 : TimeSpan.Zero);
         for (TimeSpan at = world.Queue.Now; FindExcess(world.States, bounds, awaitsAge) is { } excess; world.RunUntil(at += timeout))
         {
             if (at > end) return $"LIVE history keeps {excess}: {Phases.Describe(world)}";
@@ -60,7 +62,8 @@ internal static class StoreMaintenanceChecker
             bytes += events.Sum(change => change.Record.Key.Length + (change.Previous?.Value.Length ?? 0));
         }
 
-        bool exceeds = isAged || (bounds.HistoryRevisionsMax > 0 && revisions > bounds.HistoryRevisionsMax) || (bounds.HistoryBytesMax > 0 && bytes > bounds.HistoryBytesMax);
+        bool exceeds = isAged || (bounds.HistoryRevisionsMax > 0 && revisions > bounds.HistoryRevisionsMax)
+            || (bounds.HistoryBytesMax > 0 && bytes > bounds.HistoryBytesMax);
         return exceeds && revisions > 1 ? $"{revisions} revisions with {bytes} bytes, beyond {bounds}" : null;
     }
 

@@ -9,7 +9,10 @@ namespace DEngine.Simulation.Scenarios;
 internal static class ApplicationMachine
 {
     /// <summary>What <c>own-machine application</c> stands for until <see cref="MachineSimulation.Replay"/> supplies the real one.</summary>
-    public static MachineDefinition Missing { get; } = Ledger.Own with { Create = () => throw new InvalidOperationException("the application's state machine is missing") };
+    public static MachineDefinition Missing { get; } = Ledger.Own with
+    {
+        Create = () => throw new InvalidOperationException("the application's state machine is missing"),
+    };
 
     /// <summary>Reads a scenario that the simulator can run by itself.</summary>
     /// <exception cref="ScenarioSyntaxException">The text is not a valid scenario, or it needs an application's state machine.</exception>

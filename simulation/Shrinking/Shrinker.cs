@@ -104,7 +104,8 @@ public sealed class Shrinker
     private ShrinkResult Result(RunResult failure, int before, int earlierRuns)
     {
         Candidate best = _attempts.FailsInSafetyPhase ? _timing.WithRoundEnd() : _attempts.Best;
-        string scenario = AnnotatedScenarioWriter.Annotate(best, $"Seed {failure.Seed}, shrunk from {before} random decisions to {best.Decisions.Count}.", out _);
+        string scenario =
+            AnnotatedScenarioWriter.Annotate(best, $"Seed {failure.Seed}, shrunk from {before} random decisions to {best.Decisions.Count}.", out _);
         return new ShrinkResult(failure.Seed, failure, scenario, before, best.Decisions.Count, earlierRuns + _attempts.Runs);
     }
 }

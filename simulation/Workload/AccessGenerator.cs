@@ -15,7 +15,10 @@ internal static class AccessGenerator
     private const string Root = "root", User = "user", Role = "role";
 
     public static readonly KeyRange[] Ranges =
-        [KeyRange.All, KeyRange.Prefix("k"), "k0", KeyRange.Between("k1", "s/1"), KeyRange.From("s/1"), KeyRange.Prefix(StoreRequestGenerator.Prefix), KeyRange.From("l")];
+    [
+        KeyRange.All, KeyRange.Prefix("k"), "k0", KeyRange.Between("k1", "s/1"),
+        KeyRange.From("s/1"), KeyRange.Prefix(StoreRequestGenerator.Prefix), KeyRange.From("l"),
+    ];
 
     /// <summary>Two service names that differ only in case, because service names are case-sensitive.</summary>
     public static readonly string[] Services = [MachineDefinition.Name, MachineDefinition.Name.ToUpperInvariant()];
@@ -23,7 +26,10 @@ internal static class AccessGenerator
     /// <summary>The message names for permissions: all messages, one message in two spellings, and a second message.</summary>
     public static readonly string[] Messages = ["", nameof(AlarmService.Note), "NOTE", nameof(AlarmService.SetAlarm)];
 
-    private static readonly AccessCommand[] Withdrawals = [new(AccessAction.RevokeRole, User, Root), new(AccessAction.DeleteUser, User), new(AccessAction.ChangePassword, User)];
+    private static readonly AccessCommand[] Withdrawals =
+    [
+        new(AccessAction.RevokeRole, User, Root), new(AccessAction.DeleteUser, User), new(AccessAction.ChangePassword, User),
+    ];
 
     /// <summary>
     /// Generates an access change. It usually picks the next step toward enabling authentication and having a user with permissions. Otherwise it picks an
@@ -63,7 +69,9 @@ internal static class AccessGenerator
     {
         if (!state.IsEnabled || command.Length == 0 || random.Chance(0.1)) return command;
         string name = random.Chance(isChange ? 0.1 : 0.7) ? User : Root;
-        CallerMark caller = random.Chance(0.8) && state.CredentialIds.TryGetValue(name, out long credentialId) ? new(CallerKind.User, credentialId) : CallerMark.Trusted;
+        CallerMark caller = random.Chance(0.8) && state.CredentialIds.TryGetValue(name, out long credentialId)
+            ? new(CallerKind.User, credentialId)
+            : CallerMark.Trusted;
         return caller.Before(command).Span.ToArray();
     }
 

@@ -145,7 +145,8 @@ internal sealed class LockHolder : IClientPort, IWireUser
         TrySend(connection, client => new Request(client, RequestKind.Command) { Attempt = attempt, EntryKind = kind, Payload = payload });
 
     bool IClientPort.TrySendRead(long connection, ulong read) =>
-        TrySend(connection, client => new Request(client, RequestKind.Read) { Attempt = read, Consistency = ReadConsistency.Linearizable, Key = _reads[read].Key });
+        TrySend(
+            connection, client => new Request(client, RequestKind.Read) { Attempt = read, Consistency = ReadConsistency.Linearizable, Key = _reads[read].Key });
 
     void IClientPort.FailRead(ulong read, ReadStatus status) => _reads.Remove(read);
 
@@ -265,7 +266,8 @@ internal sealed class LockHolder : IClientPort, IWireUser
         }
         while (TryAct());
 
-        WakeAt(_leases.Select(lease => lease.Scheduler.NextDeadline).Concat([_next?.At, _router.NextDeadline, _poller?.NextDeadline]).Min() ?? TimeSpan.MaxValue);
+        WakeAt(
+            _leases.Select(lease => lease.Scheduler.NextDeadline).Concat([_next?.At, _router.NextDeadline, _poller?.NextDeadline]).Min() ?? TimeSpan.MaxValue);
     }
 
     private void WakeAt(TimeSpan next)

@@ -55,5 +55,6 @@ internal sealed class LockHolders(SimulatedWorld world, RunPlan plan)
 
     public void Stop() => _holders.ForEach(holder => holder.Stop());
 
-    private bool RejectsWatches(SimulatedNode node) => new RandomStreams(plan.Seed).Of(Concern.BrokenLocks, node.Position + 1, node.IncarnationNumber).Chance(plan.Workload.RejectedWatches);
+    private bool RejectsWatches(SimulatedNode node) =>
+        new RandomStreams(plan.Seed).Of(Concern.BrokenLocks, node.Position + 1, node.IncarnationNumber).Chance(plan.Workload.RejectedWatches);
 }

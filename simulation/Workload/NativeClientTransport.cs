@@ -146,7 +146,8 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
         if (outcome == OperationOutcome.Unknown && asked.Open == 0)
         {
             throw new ViolationException(
-                $"ANS client {asked.Client.Index} received an unknown outcome for {asked.Operation.Function} {asked.Operation.Key}, but none of its attempts can have been applied");
+                $"ANS client {asked.Client.Index} received an unknown outcome for {asked.Operation.Function} {asked.Operation.Key}, "
+                    + "but none of its attempts can have been applied");
         }
 
         asked.Client.OnNativeWrite(asked.Operation, outcome, reply);

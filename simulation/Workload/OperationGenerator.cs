@@ -104,7 +104,9 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
             case ClientFunction.Add when plan.Machine is { } own:
                 var dice = new Dice(random.NextUInt64());
                 if (GenerateBatch(own, number, dice) is { } batch) return MachineDefinition.Escape(batch);
-                return (machineChecker is null ? own.MakeCommand(dice) : machineChecker.GenerateCommand(client, dice)) is { } command ? MachineDefinition.Escape(command) : "";
+                return (machineChecker is null ? own.MakeCommand(dice) : machineChecker.GenerateCommand(client, dice)) is { } command
+                    ? MachineDefinition.Escape(command)
+                    : "";
             case ClientFunction.Read or ClientFunction.Scan or ClientFunction.Delete or ClientFunction.Add:
                 return "";
             case ClientFunction.Append:

@@ -53,7 +53,8 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
             StoreAction.Quota => QuotaCommand.Encode(QuotaGenerator.Change(plan.Workload, world.States.Access.IsEnabled, ref random)).Span.ToArray(),
             _ => _store.Begin(operation.Step),
         };
-        return operation.Command = AccessGenerator.WithCaller(command, operation.Step.Store is StoreAction.Access or StoreAction.Quota, world.States.Access, ref random);
+        return operation.Command =
+            AccessGenerator.WithCaller(command, operation.Step.Store is StoreAction.Access or StoreAction.Quota, world.States.Access, ref random);
     }
 
     /// <summary>Records and checks the reply to an applied command. Returns the name of the outcome.</summary>
@@ -152,7 +153,8 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
     public void RejectedByQuota(ClientOperation operation, Rejection rejection)
     {
         QuotaChecker.OnRejected(
-            rejection, operation.Command, world.Branches.All.SelectMany(branch => Enumerable.Range(0, (int)branch.LastIndex).Select(age => branch.At(branch.LastIndex - age).Store)));
+            rejection, operation.Command,
+            world.Branches.All.SelectMany(branch => Enumerable.Range(0, (int)branch.LastIndex).Select(age => branch.At(branch.LastIndex - age).Store)));
         if (rejection.Cause is RejectionCause.LeaseQuota or RejectionCause.KeysQuota or RejectionCause.BytesQuota) world.Contents.Add(Quantity.TenantRefusals);
         if (rejection.Cause is RejectionCause.LeaseQuota) world.Contents.Add(Quantity.RefusedGrants);
     }
@@ -205,7 +207,8 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
     private byte[] BeginCall(ClientOperation operation)
     {
         ulong number = (operation.Number * (ulong)plan.Workload.ClientCount) + (ulong)client;
-        return world.Machine!.CallOf(MachineDefinition.Unescape(operation.Step.Value), number, operation.Step.Aim).Encode(NamePrefix.Of(MachineDefinition.Name)).Span.ToArray();
+        return world.Machine!.CallOf(MachineDefinition.Unescape(operation.Step.Value), number, operation.Step.Aim)
+            .Encode(NamePrefix.Of(MachineDefinition.Name)).Span.ToArray();
     }
 
     private long CountMin(ClientOperation operation) => operation.CountedOn == world.States ? operation.CountMin : 0;

@@ -8,7 +8,11 @@ namespace DEngine.Simulation.Workload;
 internal static class QuotaGenerator
 {
     /// <summary>The quota prefixes: nested prefixes of the transactions' keys, and last the prefix of the registers.</summary>
-    private static readonly string[] Prefixes = [StoreRequestGenerator.Prefix, StoreRequestGenerator.Prefix, $"{StoreRequestGenerator.Prefix}0", $"{StoreRequestGenerator.Prefix}1", $"{StoreRequestGenerator.Prefix}1a", "k"];
+    private static readonly string[] Prefixes =
+    [
+        StoreRequestGenerator.Prefix, StoreRequestGenerator.Prefix, $"{StoreRequestGenerator.Prefix}0",
+        $"{StoreRequestGenerator.Prefix}1", $"{StoreRequestGenerator.Prefix}1a", "k",
+    ];
 
     public static Quota Change(WorkloadPlan load, bool hasAuthentication, ref DeterministicRandom random)
     {

@@ -58,7 +58,8 @@ internal sealed class SequenceNumberReuse(SimulatedWorld world, RunPlan plan, in
         if (response.Status != CommandStatus.Applied || !SessionEnvelope.TryRead(again.Payload.Span, out SessionEnvelope envelope)) return;
         if (!WorkloadCommand.TryReadReply(response.Reply, out KeyValueReply reply, out _))
             throw new ViolationException($"ANS client {client} got a reply that cannot be read for a reused sequence number");
-        CommittedStates branch = world.Commands.OnApplied($"client {client}, reusing sequence number {envelope.Sequence},", envelope.Command.ToArray(), reply.Revision);
+        CommittedStates branch =
+            world.Commands.OnApplied($"client {client}, reusing sequence number {envelope.Sequence},", envelope.Command.ToArray(), reply.Revision);
         if (branch.Contains(again.FirstEntry) && !response.Reply.AsSpan().SequenceEqual(again.FirstReply))
         {
             throw new ViolationException(

@@ -233,7 +233,8 @@ internal sealed class SimulatedClient : ISessionPort
     private void Expect(ClientOperation operation)
     {
         if (_current != operation)
-            throw new ViolationException($"ANS client {Index} received the outcome of {operation.Function} {operation.Key}, but is not waiting for that operation");
+            throw new ViolationException(
+                $"ANS client {Index} received the outcome of {operation.Function} {operation.Key}, but is not waiting for that operation");
     }
 
     void ISessionPort.Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
@@ -252,7 +253,9 @@ internal sealed class SimulatedClient : ISessionPort
     private OperationStep ForLivenessPhase(OperationStep generated)
     {
         if (_readsOnly)
-            return new OperationStep(Index, generated.Number, ClientFunction.Read, generated.Function == ClientFunction.Scan ? WorkloadPlan.KeyOf(0) : generated.Key);
+            return new OperationStep(Index, generated.Number, ClientFunction.Read, generated.Function == ClientFunction.Scan
+                ? WorkloadPlan.KeyOf(0)
+                : generated.Key);
 
         // A state machine whose files are lost may stay halted. The store must keep running, so the client increments the counter instead.
         if (generated.Function == ClientFunction.Add && _world.LeaderOr(-1) is >= 0 and var leader && _world.Nodes[leader].HasLostMachineFiles)
@@ -404,7 +407,8 @@ internal sealed class SimulatedClient : ISessionPort
     {
         TimeSpan now = _world.Queue.Now;
         operation.Response = outcome;
-        if (RejectionCodec.Read(outcome, reply) is { Cause: RejectionCause.MemoryBudget or RejectionCause.HeapFull or RejectionCause.EventBound or RejectionCause.FedMachineFull })
+        if (RejectionCodec.Read(
+            outcome, reply) is { Cause: RejectionCause.MemoryBudget or RejectionCause.HeapFull or RejectionCause.EventBound or RejectionCause.FedMachineFull })
         {
             MemoryChecker.OnRejected(operation.Command);
             _world.Contents.Add(Quantity.MemoryRefusals);

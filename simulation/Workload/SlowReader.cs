@@ -105,7 +105,8 @@ internal sealed class SlowReader
         if (_readsEvents)
         {
             ChangeList changes = root.Changes;
-            for (int at = changes.PositionOf(_revision) + _checker.Count; piece.Count < _pieceItems && at < changes.Count && changes[at].Revision == _revision; at++)
+            for (int at = changes.PositionOf(_revision) + _checker.Count; piece.Count < _pieceItems
+                && at < changes.Count && changes[at].Revision == _revision; at++)
                 piece.Add(new ModelEvent(Load(root, changes[at].Record), changes[at].Replaced is { } replaced ? Load(root, replaced) : null));
             return piece;
         }
@@ -119,5 +120,6 @@ internal sealed class SlowReader
         return piece;
     }
 
-    private ModelRecord Load(PublishedRoot root, in Row row) => QueryChecker.RecordOf(row.BorrowEntry(_fillsCache ? root.Values.Load(row) : root.Values.LoadOnce(row)));
+    private ModelRecord Load(PublishedRoot root, in Row row) =>
+        QueryChecker.RecordOf(row.BorrowEntry(_fillsCache ? root.Values.Load(row) : root.Values.LoadOnce(row)));
 }

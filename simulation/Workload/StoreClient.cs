@@ -50,7 +50,8 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         _known = (reply.Index, reply.StoreRevision, state.CompactRevision);
         _acknowledged = (branch, reply.StoreRevision);
         if (reply.Status == StoreStatus.Ok && _sent is not null) RequestLimitsChecker.OnAccepted(_clientName, _sent);
-        foreach (ModelLease renewed in state.Leases.Values.Where(lease => lease.Renewed == reply.Index)) world.KeyLeases.OnRenewed(renewed, operation.StartedAt);
+        foreach (ModelLease renewed in state.Leases.Values.Where(lease => lease.Renewed == reply.Index))
+            world.KeyLeases.OnRenewed(renewed, operation.StartedAt);
         bool isLock = operation.Step.Store == StoreAction.Lock;
         ref long own = ref isLock ? ref _lockLease : ref _lease;
         if (_sent is StoreCommand.Grant && reply.Status == StoreStatus.Ok) own = reply.Detail;
@@ -59,7 +60,8 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         if (_sent is not StoreCommand.Transact transact || reply.Status != StoreStatus.Ok) return;
         world.Contents.Add(Quantity.Transactions);
         SimulatedNode[] readers = Array.FindAll(world.Nodes.ToArray(), node =>
-            node is { Node: not null, IsWitness: false, HasDiverged: false, HasForeignDirectory: false } && node.Root.AppliedIndex >= reply.Index && node.Branch == branch);
+            node is { Node: not null, IsWitness: false, HasDiverged: false, HasForeignDirectory: false }
+                && node.Root.AppliedIndex >= reply.Index && node.Branch == branch);
         if (readers.Length == 0) return;
         TxnResult? result = CheckerOf(branch).ReadResult(readers[operation.Step.Number % readers.Length].Root, transact.Transaction, reply);
         if (!isLock || result?.Responses[^1].Entry is not { } owner || owner.Lease != _lockLease) return;
@@ -77,7 +79,8 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         if (step.Store == StoreAction.Query)
         {
             CheckerOf(branch).Ask(root, generator.Query());
-            if (_acknowledged.Branch == branch && !world.Branches.HasForked) CheckerOf(branch).AskAtAcknowledged(root, _acknowledged.Revision, step.Consistency);
+            if (_acknowledged.Branch == branch && !world.Branches.HasForked)
+                CheckerOf(branch).AskAtAcknowledged(root, _acknowledged.Revision, step.Consistency);
             return;
         }
 
@@ -115,7 +118,8 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
             : new StoreCommand.Transact(Txn.If(named).Then(Txn.Delete(key)));
     }
 
-    private StoreRequestGenerator GeneratorFor(OperationStep step) => new(new RandomStreams(plan.Seed).Of(Concern.StoreRequest, client, step.Number), _known, _lease);
+    private StoreRequestGenerator GeneratorFor(OperationStep step) =>
+        new(new RandomStreams(plan.Seed).Of(Concern.StoreRequest, client, step.Number), _known, _lease);
 
     private QueryChecker CheckerOf(CommittedStates branch) =>
         new(branch, _clientName) { CompactedTo = world.Branches.All.Max(states => states.At(states.LastIndex).Store.CompactRevision) };

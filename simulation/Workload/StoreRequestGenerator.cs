@@ -84,7 +84,9 @@ internal sealed class StoreRequestGenerator(DeterministicRandom random, (long In
     {
         var target = (CompareTarget)Next(5);
         long number = Chance(0.3) ? 0 : target == CompareTarget.Version ? Next(4) : target == CompareTarget.Lease ? lease : Revision();
-        return new TxnCondition(Range(), target, (CompareResult)Next(4), target == CompareTarget.Value ? 0 : number, target == CompareTarget.Value ? StoreBytes.Encode(Value()) : default);
+        return new TxnCondition(Range(), target, (CompareResult)Next(4), target == CompareTarget.Value ? 0 : number, target == CompareTarget.Value
+            ? StoreBytes.Encode(Value())
+            : default);
     }
 
     private TxnOperation Operation(bool writes, int depth) => Next(10) switch

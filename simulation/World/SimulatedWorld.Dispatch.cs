@@ -62,7 +62,8 @@ internal sealed partial class SimulatedWorld
         }
         catch (StorageDamagedException corruption)
         {
-            if (!node.MayEncounterCorruption) throw new ViolationException($"PAGE {node.Id} exits because of corruption where there is none: {corruption.Message}");
+            if (!node.MayEncounterCorruption)
+                throw new ViolationException($"PAGE {node.Id} exits because of corruption where there is none: {corruption.Message}");
             EndProcess(node, Unsynced.Stays, _plan.Node.Raft.ElectionTimeoutMin);
         }
         catch (StateDivergedException diverged)

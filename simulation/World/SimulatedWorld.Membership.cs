@@ -19,7 +19,9 @@ internal sealed partial class SimulatedWorld
     /// before the run, the membership that the node's log would contain.
     /// </summary>
     private Membership StartOf(SimulatedNode node) =>
-        node.Truth.Home is { _plan.IsForming: false } home && !node.WasWiped && home._formed.IsMember(node.Id) ? home._formed : FileOf(node) ?? _configuredMembers;
+        node.Truth.Home is { _plan.IsForming: false } home && !node.WasWiped && home._formed.IsMember(node.Id)
+            ? home._formed
+            : FileOf(node) ?? _configuredMembers;
 
     /// <summary>Returns the members in a node's configuration file, or null if the run has no addresses and all nodes get the same configuration.</summary>
     public Membership? FileOf(SimulatedNode node) => _plan.HasAddresses ? Addresses.FileOf(node.Position, _configuredMembers) : null;

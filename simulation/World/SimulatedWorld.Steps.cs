@@ -401,7 +401,8 @@ internal sealed partial class SimulatedWorld
         _faults++;
         node.Crash(unsynced);
         if (node.IsBroken || node.Aftermath == Aftermath.Down) return;
-        Queue.After(IsSettled && !staysDownWhenSettled && !node.Faults.AreReadsFailing ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
+        Queue.After(IsSettled && !staysDownWhenSettled && !node.Faults.AreReadsFailing ? TimeSpan.Zero : down,
+            new SimulationEvent(EventKind.Restart, node.Position));
     }
 
     /// <summary>Handles a process that has shut down gracefully, and schedules its restart.</summary>

@@ -126,11 +126,13 @@ internal enum EventKind : byte
 /// <summary>A scheduled event.</summary>
 /// <param name="Kind">The kind of event.</param>
 /// <param name="Node">The position of the target node, or -1 if there is none.</param>
-/// <param name="IncarnationNumber">The incarnation of the target node, so that no event reaches a node across a crash. It is -1 if the incarnation does not matter.</param>
+/// <param name="IncarnationNumber">The incarnation of the target node, so that no event reaches a node across a crash.
+/// It is -1 if the incarnation does not matter.</param>
 /// <param name="From">The position of the source node, or -1 if there is none.</param>
 /// <param name="Number">A value whose meaning depends on the kind.</param>
 /// <param name="Frame">The frame of a <see cref="EventKind.Deliver"/>.</param>
-internal readonly record struct SimulationEvent(EventKind Kind, int Node = -1, int IncarnationNumber = -1, int From = -1, long Number = 0, SimulatedFrame? Frame = null)
+internal readonly record struct SimulationEvent(
+    EventKind Kind, int Node = -1, int IncarnationNumber = -1, int From = -1, long Number = 0, SimulatedFrame? Frame = null)
 {
     /// <summary>
     /// Whether the event is a decision, which selects the next step and occurs only in a random run. The resulting step is part of the run's trace. The

@@ -5,8 +5,8 @@ using DEngine.Simulation.Plans.Generators;
 namespace DEngine.Simulation.World;
 
 /// <summary>
-/// The nodes' wall clocks. In a run whose monotonic clocks drift, the wall clocks differ by some milliseconds, and up to two are wrong: such a clock steps a few
-/// times in the run, between the true date and dates that are hours to years before or after it.
+/// The nodes' wall clocks. In a run whose monotonic clocks drift, the wall clocks differ by some milliseconds, and up to two are
+/// wrong: such a clock steps a few times in the run, between the true date and dates that are hours to years before or after it.
 /// </summary>
 internal sealed class WallClocks
 {

@@ -127,7 +127,8 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
             _ => "The node had found that it lacks entries which it has acknowledged, and has not got them back",
         };
         if (warnings.Count > 0) missing = string.Join(". ", missing.Length > 0 ? [missing.TrimEnd('.'), .. warnings] : warnings);
-        string mixed = $"Files of two directories have been mixed: the log is of {owner}, and this one is {directory.Identity}. What was saved may be of either, or of both.";
+        string mixed = $"Files of two directories have been mixed: the log is of {owner}, and this one is {directory.Identity}. "
+            + "What was saved may be of either, or of both.";
         return isMixed ? $"{mixed} {missing}".TrimEnd() : missing;
     }
 
@@ -136,7 +137,8 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     {
         var stamp = new EntryStamp(applier.Time, applier.Level > FeatureLevel.Second ? applier.Level : FeatureLevel.Second);
         foreach (AccessCommand command in commands)
-            _ = applier.Apply(new Entry(applier.Applied with { Index = applier.AppliedIndex + 1 }, EntryKind.Command, RootAccount.PayloadOf(command), stamp), out _);
+            _ = applier.Apply(
+                new Entry(applier.Applied with { Index = applier.AppliedIndex + 1 }, EntryKind.Command, RootAccount.PayloadOf(command), stamp), out _);
         applier.Publish();
     }
 
@@ -168,6 +170,8 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         return applier.AppliedIndex > 0 ? applier : throw new IOException(found.Storage.Damage.Length == 0
             ? "The data directory has no log entries, so there is nothing to save."
             : $"Nothing can be saved, because the first log entries cannot be read: {found.Storage.Damage}. Keep the directory. "
-                + (Salvage is null ? RestoreAdvice : $"{OtherCopies} If neither is possible, restore from the archive or a backup with 'dengine snapshot restore'."));
+                + (Salvage is null
+                    ? RestoreAdvice
+                    : $"{OtherCopies} If neither is possible, restore from the archive or a backup with 'dengine snapshot restore'."));
     }
 }

@@ -38,7 +38,8 @@ internal sealed class OpenFiles
         return null;
     }
 
-    private static string? PathOf(SafeFileHandle file) => OperatingSystem.IsLinux() ? new FileInfo($"/proc/self/fd/{file.DangerousGetHandle()}").LinkTarget : null;
+    private static string? PathOf(SafeFileHandle file) =>
+        OperatingSystem.IsLinux() ? new FileInfo($"/proc/self/fd/{file.DangerousGetHandle()}").LinkTarget : null;
 
     private sealed record Place(string Name, string? Path);
 }

@@ -10,7 +10,8 @@ namespace DEngine.Storage.Disk;
 internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDisk own) : IDisk
 {
     /// <summary>The files of the original disk, by their current names.</summary>
-    private readonly Dictionary<string, OverlaidFile> _loans = names.ToDictionary(static name => name, static name => new OverlaidFile(name), StringComparer.Ordinal);
+    private readonly Dictionary<string, OverlaidFile> _loans =
+        names.ToDictionary(static name => name, static name => new OverlaidFile(name), StringComparer.Ordinal);
 
     public long FreeBytes => own.FreeBytes;
 
@@ -19,7 +20,8 @@ internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDi
 
     public IDiskFile Create(string name) => _loans.ContainsKey(name) ? throw new IOException($"The file {name} already exists.") : own.Create(name);
 
-    public IDiskFile Open(string name) => _loans.TryGetValue(name, out OverlaidFile? loan) ? new BorrowedFile(loan, original.Open(loan.Original)) : own.Open(name);
+    public IDiskFile Open(string name) =>
+        _loans.TryGetValue(name, out OverlaidFile? loan) ? new BorrowedFile(loan, original.Open(loan.Original)) : own.Open(name);
 
     public bool Exists(string name) => _loans.ContainsKey(name) || own.Exists(name);
 

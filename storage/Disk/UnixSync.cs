@@ -37,7 +37,8 @@ internal static partial class UnixSync
     /// Calls posix_fadvise(POSIX_FADV_DONTNEED), which evicts the file's clean pages from memory. It is only advice, so its result is ignored.
     /// </summary>
     [SupportedOSPlatform("linux")]
-    public static void DropCache(SafeFileHandle file) => _ = Environment.Is64BitProcess || RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal)
+    public static void DropCache(SafeFileHandle file) =>
+        _ = Environment.Is64BitProcess || RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal)
         ? Advise(file, 0, 0, AdviceDontNeed)
         : AdviseLong(file, 0, 0, AdviceDontNeed);
 

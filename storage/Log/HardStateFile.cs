@@ -101,7 +101,8 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     /// </summary>
     public HardState? Read()
     {
-        (_version, Completeness, Reach, Newest, Owner, IncarnationNumber, Exists, Committed) = (0, LogCompleteness.Unknown, default, default, default, 0, false, 0);
+        (_version, Completeness, Reach, Newest, Owner, IncarnationNumber, Exists, Committed) =
+            (0, LogCompleteness.Unknown, default, default, default, 0, false, 0);
         string name = disk.Exists(Name) ? Name : TemporaryName;
         if (!disk.Exists(name)) return null;
         using IDiskFile file = disk.Open(name);

@@ -85,7 +85,12 @@ public sealed record LogInspection
         // Read the copy before the log, because the node may be running, and a log only grows. A read that overlaps a write is not corruption, so it is
         // retried.
         bool isCopyCorrupted = (copy.Read() ?? copy.Read()) is null && copy.Exists;
-        var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions()) { OnRecord = onRecord, IsReachUncertain = isCopyCorrupted, KeepsPayloads = false };
+        var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions())
+        {
+            OnRecord = onRecord,
+            IsReachUncertain = isCopyCorrupted,
+            KeepsPayloads = false,
+        };
         string corruption;
         try
         {

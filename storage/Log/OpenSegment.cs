@@ -40,7 +40,8 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     public bool HasSpaceFor(long bytes) => End.Offset + bytes + ControlRecordBytes <= options.SegmentBytes || End.Offset == SegmentHeader.Bytes;
 
     /// <summary>Whether a control record of this many bytes fits into the segment.</summary>
-    public bool HasSpaceForControlRecord(long bytes) => End.Offset + bytes <= Math.Max(options.SegmentBytes, _zeroedThrough) || End.Offset == SegmentHeader.Bytes;
+    public bool HasSpaceForControlRecord(long bytes) =>
+        End.Offset + bytes <= Math.Max(options.SegmentBytes, _zeroedThrough) || End.Offset == SegmentHeader.Bytes;
 
     /// <summary>Appends records with a single write.</summary>
     /// <exception cref="DiskFullException">

@@ -65,7 +65,8 @@ public sealed partial class WriteAheadLog
         // The records after the corruption no longer count. The log has to record that, because the corrupted segment may be deleted before them.
         bool isCut = isMissed && !IsFillable(completeness);
         if (isNews || isVoteNews || firstSegment > 0)
-            Begin(incarnation, isVoteNews ? hardState : null, replay.CoveredBefore, Math.Max(firstSegment, replay.CoveredBefore > 0 ? replay.FirstNeeded : 0), isCut);
+            Begin(incarnation, isVoteNews ? hardState : null, replay.CoveredBefore,
+                Math.Max(firstSegment, replay.CoveredBefore > 0 ? replay.FirstNeeded : 0), isCut);
 
         // The readable entries after a gap may be the last copy, so they stay until a leader's entries have replaced them.
         if (replay.Pieces.Count == 0) _gaps.GiveUp(Usable().Sequence);

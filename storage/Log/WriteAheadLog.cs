@@ -325,8 +325,8 @@ public sealed partial class WriteAheadLog : ILogStorage
     }
 
     /// <summary>
-    /// Appends, without syncing, the node's new <see cref="LogIncarnation"/>, and then its term and vote if the log no longer has them. The order matters: a crash may
-    /// leave only the first of the two, and that one records that the node is recovering.
+    /// Appends, without syncing, the node's new <see cref="LogIncarnation"/>, and then its term and vote if the log no longer has them.
+    /// The order matters: a crash may leave only the first of the two, and that one records that the node is recovering.
     /// </summary>
     /// <param name="incarnation">The node's durability mode and recovery reason from now on.</param>
     /// <param name="hardState">The term and vote, or null if the log already has them.</param>

@@ -158,7 +158,8 @@ internal static class DirectoryMigration
         Span<byte> copy = stackalloc byte[20];
         foreach (int offset in (ReadOnlySpan<int>)[0, 512])
         {
-            if (file.Read(offset, copy) == copy.Length && copy.StartsWith("DENGIID1"u8) && BinaryPrimitives.ReadUInt32LittleEndian(copy[16..]) == Crc32C.Compute(copy[..16]))
+            if (file.Read(offset, copy) == copy.Length && copy.StartsWith("DENGIID1"u8)
+                && BinaryPrimitives.ReadUInt32LittleEndian(copy[16..]) == Crc32C.Compute(copy[..16]))
                 return new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(copy[8..]));
         }
 

@@ -100,13 +100,15 @@ internal sealed class OldContent
     /// <summary>Reads <c>[u8 version, 1][u16 members]</c> and for each member <c>[u32 id][u8 role][u64 identity]</c>. Addresses were not stored.</summary>
     private byte[] TranslateMembers(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length < MembersHeaderBytes || bytes[0] != 1 || bytes.Length != MembersHeaderBytes + (BinaryPrimitives.ReadUInt16LittleEndian(bytes[1..]) * MemberBytes))
+        if (bytes.Length < MembersHeaderBytes || bytes[0] != 1
+            || bytes.Length != MembersHeaderBytes + (BinaryPrimitives.ReadUInt16LittleEndian(bytes[1..]) * MemberBytes))
             throw new InvalidDataException("a list of members cannot be read");
         var members = new List<Member>();
         for (ReadOnlySpan<byte> rest = bytes[MembersHeaderBytes..]; !rest.IsEmpty; rest = rest[MemberBytes..])
         {
             members.Add(new Member(
-                new NodeId(BinaryPrimitives.ReadUInt32LittleEndian(rest)), (MembershipRole)rest[4], new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(rest[5..]))));
+                new NodeId(BinaryPrimitives.ReadUInt32LittleEndian(rest)), (MembershipRole)rest[4],
+                new NodeIdentity(BinaryPrimitives.ReadUInt64LittleEndian(rest[5..]))));
         }
 
         Members = new Membership(members, history: History, level: FeatureLevel.First);

@@ -101,7 +101,8 @@ internal sealed class OldSegment : IDisposable
     {
         difference = 0;
         ReadOnlySpan<byte> header = _reader.Read(offset, (int)Math.Min(RecordHeaderBytes, _reader.Length - offset));
-        if (header.Length < RecordHeaderBytes || header[12] == 0 || BinaryPrimitives.ReadUInt16LittleEndian(header[14..]) != (ushort)(0x57A1 ^ _sequence)) return default;
+        if (header.Length < RecordHeaderBytes || header[12] == 0 || BinaryPrimitives.ReadUInt16LittleEndian(header[14..]) != (ushort)(0x57A1 ^ _sequence))
+            return default;
         long total = (RecordHeaderBytes + (long)UInt32(header, 8) + Alignment - 1) & -Alignment;
         if (total > Math.Min(_reader.Length - offset, Array.MaxLength)) return default;
         ReadOnlySpan<byte> record = _reader.Read(offset, (int)total);

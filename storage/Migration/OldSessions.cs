@@ -48,7 +48,8 @@ internal sealed class OldSessions
         Session session = node.Value;
         session.AcknowledgedBelow = Math.Max(session.AcknowledgedBelow, envelope.AcknowledgedBelow);
         while (session.Applied.Count > 0 && session.Applied.Min < session.AcknowledgedBelow) session.Applied.Remove(session.Applied.Min);
-        return envelope.Sequence >= session.AcknowledgedBelow && envelope.Sequence - session.AcknowledgedBelow < Window && session.Applied.Add(envelope.Sequence);
+        return envelope.Sequence >= session.AcknowledgedBelow
+            && envelope.Sequence - session.AcknowledgedBelow < Window && session.Applied.Add(envelope.Sequence);
     }
 
     private Session Open(ulong id)

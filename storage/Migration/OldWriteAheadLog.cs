@@ -19,7 +19,8 @@ internal sealed class OldWriteAheadLog(IDisk disk, WriteAheadLogOptions options)
     private const ulong HardStateMagic = 0x5453_4844_474E_4544; // "DENGDHST"
 
     /// <summary>Creates the new log in disk-first mode. The migration acknowledges nothing, so the new log does not depend on the machine's boot.</summary>
-    public ILogStorage CreateSuccessor(IDisk target, NodeIdentity owner) => new WriteAheadLog(target, options with { Owner = owner, AcknowledgesUnsynced = false });
+    public ILogStorage CreateSuccessor(IDisk target, NodeIdentity owner) =>
+        new WriteAheadLog(target, options with { Owner = owner, AcknowledgesUnsynced = false });
 
     public OldLogEnd Read(Action<OldChange> onChange)
     {

@@ -86,7 +86,8 @@ internal sealed class StagedFiles(IDisk disk, string prefix = StagedFiles.Prefix
 
     public void Delete(string name) => disk.Delete(prefix + name);
 
-    public IReadOnlyList<string> List() => [.. disk.List().Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(name => name[prefix.Length..])];
+    public IReadOnlyList<string> List() =>
+        [.. disk.List().Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(name => name[prefix.Length..])];
 
     public void SyncDirectory() => disk.SyncDirectory();
 

@@ -24,7 +24,8 @@ internal sealed class BacklogFiles(IDisk disk, PageOptions options) : IBacklogFi
     {
         _bytes.ResetWrittenCount();
         var fields = new FieldWriter(_bytes);
-        foreach (Entry entry in entries) fields.Number(entry.Term).Number(entry.Index).Byte((byte)entry.Kind).Number((long)entry.Stamp.Value).Bytes(entry.Payload.Span);
+        foreach (Entry entry in entries)
+            fields.Number(entry.Term).Number(entry.Index).Byte((byte)entry.Kind).Number((long)entry.Stamp.Value).Bytes(entry.Payload.Span);
 
         if (disk.FreeBytes - options.Floors.BacklogFiles < 2L * _bytes.WrittenCount) return;
         try
@@ -44,11 +45,13 @@ internal sealed class BacklogFiles(IDisk disk, PageOptions options) : IBacklogFi
 
     public Entry[]? Read(long block)
     {
-        if (!_blocks.TryGetValue(block, out (int Length, uint Checksum) known) || ScratchFile.TryRead(disk, NameOf(block), 0, known.Length, known.Checksum) is not { } bytes) return null;
+        if (!_blocks.TryGetValue(block, out (int Length, uint Checksum) known)
+            || ScratchFile.TryRead(disk, NameOf(block), 0, known.Length, known.Checksum) is not { } bytes) return null;
         List<Entry> entries = [];
         for (var fields = new FieldReader(bytes); !fields.IsAtEnd;)
         {
-            (var position, var kind, var stamp) = (new LogPosition(fields.Number(), fields.Number()), (EntryKind)fields.Byte(), new EntryStamp((ulong)fields.Number()));
+            (var position, var kind, var stamp) =
+                (new LogPosition(fields.Number(), fields.Number()), (EntryKind)fields.Byte(), new EntryStamp((ulong)fields.Number()));
             entries.Add(new Entry(position, kind, fields.Bytes(), stamp));
         }
 

@@ -64,7 +64,8 @@ internal sealed class LostValues
         HashSet<Page> present = [.. pages];
         foreach (AddressTable<LostValue> table in new[] { _lost, _repaired })
         {
-            foreach (LostValue place in table.All.Where(place => !place.Page.HasAlive(place.Record.Address) || !present.Contains(place.Page))) table.Remove(place.Record.Address);
+            foreach (LostValue place in table.All.Where(place => !place.Page.HasAlive(place.Record.Address) || !present.Contains(place.Page)))
+                table.Remove(place.Record.Address);
         }
     }
 

@@ -42,7 +42,8 @@ internal sealed class Manifest
 
     private static ListedPage ReadPage(FieldReader fields)
     {
-        var head = new PageHead(fields.Number(min: 1), fields.Number(min: 0), (int)fields.Number(0, int.MaxValue), (uint)fields.Number(0, uint.MaxValue), (ulong)fields.Number());
+        var head = new PageHead(fields.Number(min: 1), fields.Number(min: 0),
+            (int)fields.Number(0, int.MaxValue), (uint)fields.Number(0, uint.MaxValue), (ulong)fields.Number());
         var page = new ListedPage(head, (int)fields.Number(1, Page.SlotsMax), fields.Bytes(), fields.Flags(1)[0]);
         fields.Require(page.Alive.IsEmpty || page.Alive.Length == (page.Slots + 7) / 8);
         return page;

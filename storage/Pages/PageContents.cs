@@ -26,7 +26,8 @@ internal static class PageContents
         }
 
         return summary is null ? FromSlabs(page, rows)
-            : PageReader.Rows(summary, page.Number, page.Slots, page.AddressOf).Where((_, slot) => page.IsAlive(slot)).Select(row => WithValueInMemory(row, rows()));
+            : PageReader.Rows(summary, page.Number, page.Slots, page.AddressOf)
+                .Where((_, slot) => page.IsAlive(slot)).Select(row => WithValueInMemory(row, rows()));
     }
 
     /// <summary>Prefers the row in the slab if it still has the value, which saves a read and repairs a corrupted value.</summary>

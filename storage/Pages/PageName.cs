@@ -21,6 +21,7 @@ internal static class PageName
     {
         page = 0;
         return name.Length == Prefix.Length + 16 + Suffix.Length
-            && long.TryParse(name.AsSpan(Prefix.Length, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out page) && page > 0 && Of(page) == name;
+            && long.TryParse(name.AsSpan(Prefix.Length, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out page)
+            && page > 0 && Of(page) == name;
     }
 }

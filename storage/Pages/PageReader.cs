@@ -26,7 +26,8 @@ internal static class PageReader
         bool isRead = TryRead(reads, page.Number, page.OffsetOf(slot), stored);
         bool isSound = isRead && row.Facts.Digest(row.KeyBytes, value) == row.Digest;
         if (!isSound) page.IsCorrupted = true;
-        if (!isSound && !(isRead && TryRepairFlippedBit(value, BinaryPrimitives.ReadUInt32LittleEndian(stored)) && row.Facts.Digest(row.KeyBytes, value) == row.Digest)) return null;
+        if (!isSound && !(isRead && TryRepairFlippedBit(value, BinaryPrimitives.ReadUInt32LittleEndian(stored))
+            && row.Facts.Digest(row.KeyBytes, value) == row.Digest)) return null;
         return stored.AsMemory(PageWriter.ChecksumBytes);
     }
 

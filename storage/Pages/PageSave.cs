@@ -49,7 +49,8 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
 
     /// <summary>Whether a save would clean some of a state's pages if the disk has enough free space.</summary>
     public static bool IsCleaningDue(PageVolume volume, PageOptions options) =>
-        volume.Pages.Where(page => !volume.HasLostIn(page)).Sum(static page => page.Bytes - page.LiveBytes) > DeadBytesMax(volume.Pages.Sum(static page => page.LiveBytes), options);
+        volume.Pages.Where(page => !volume.HasLostIn(page))
+            .Sum(static page => page.Bytes - page.LiveBytes) > DeadBytesMax(volume.Pages.Sum(static page => page.LiveBytes), options);
 
     public bool Step(bool isSpaceLow)
     {
@@ -100,7 +101,9 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         // The space of cleaned pages is freed only by the checkpoint. So when disk space is short, all the cleaning of one save uses at most half of the space
         // that the checkpoint leaves.
         long free = files.Disk.FreeBytes, availableBytes = isSpaceLow ? (free - snapshotBytes - _movedBytes) / 2 : free - files.Options.Floors.Saves;
-        List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsCorrupted && CanMove(page)) is { } flawed ? [flawed] : Victims(isSpaceLow, free, availableBytes);
+        List<Page> victims = volume.Pages.FirstOrDefault(page => page.IsCorrupted && CanMove(page)) is { } flawed
+            ? [flawed]
+            : Victims(isSpaceLow, free, availableBytes);
         long bytes = victims.Sum(static page => page.LiveBytes);
         if (bytes == 0) return false;
         if (bytes > availableBytes || _movedBytes >= _movedBytesMax)
@@ -147,8 +150,8 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     }
 
     /// <summary>
-    /// Selects adjacent pages to clean, whose live versions fit into one new page. They need no more than <paramref name="availableBytes"/>, unless every page with dead
-    /// bytes does.
+    /// Selects adjacent pages to clean, whose live versions fit into one new page.
+    /// They need no more than <paramref name="availableBytes"/>, unless every page with dead bytes does.
     /// </summary>
     private List<Page> Victims(bool isSpaceLow, long free, long availableBytes)
     {
@@ -186,6 +189,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         return [.. pages.Take(first..(last + 1))];
 
         bool Fits(int at) => at >= 0 && at < pages.Count && pages[at] is var page
-            && bytes + page.LiveBytes <= Math.Min(volume.PageBytes, availableBytes) && count + page.LiveCount <= Page.SlotsMax && isWorthMoving(page) && CanMove(page);
+            && bytes + page.LiveBytes <= Math.Min(volume.PageBytes, availableBytes)
+            && count + page.LiveCount <= Page.SlotsMax && isWorthMoving(page) && CanMove(page);
     }
 }

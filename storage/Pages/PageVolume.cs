@@ -169,7 +169,8 @@ internal sealed class PageVolume : IValueStore
     /// <exception cref="StorageDamagedException">A version cannot be read. No version has been moved.</exception>
     public void Merge(List<Page> neighbours, IEnumerable<Row> alive)
     {
-        Page merged = _files.Writer.Write(_files.NextNumber(), neighbours.Sum(static page => page.LiveCount), alive.Select(row => new LoadedRow(row, LoadOnce(row))));
+        Page merged =
+            _files.Writer.Write(_files.NextNumber(), neighbours.Sum(static page => page.LiveCount), alive.Select(row => new LoadedRow(row, LoadOnce(row))));
         _pages.Replace(neighbours, merged);
         Lost.KeepOnly(Pages);
         CountDisk();

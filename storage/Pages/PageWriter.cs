@@ -51,7 +51,8 @@ internal sealed class PageWriter(IDisk disk, int portionBytes)
             Append(file, _summary.WrittenSpan);
             Flush(file);
             if (_synced < _end) SnapshotFiles.Sync(file);
-            page.Head = new PageHead(number, valueBytes, _summary.WrittenCount, Crc32C.Compute(_summary.WrittenSpan), XxHash3.HashToUInt64(_summary.WrittenSpan));
+            page.Head =
+                new PageHead(number, valueBytes, _summary.WrittenCount, Crc32C.Compute(_summary.WrittenSpan), XxHash3.HashToUInt64(_summary.WrittenSpan));
             return page;
         }
         catch (IOException error) when (error is DiskFullException or StorageDamagedException)

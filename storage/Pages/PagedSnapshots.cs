@@ -47,7 +47,8 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         get
         {
             if (!files.Checkpoints.TryGetValue(_saved.Last, out Dictionary<long, long>? newest)) return false;
-            long pages = files.Checkpoints.Values.SelectMany(static named => named).Where(page => !newest.ContainsKey(page.Key)).Distinct().Sum(static page => page.Value);
+            long pages = files.Checkpoints.Values.SelectMany(static named => named)
+                .Where(page => !newest.ContainsKey(page.Key)).Distinct().Sum(static page => page.Value);
             long whole = snapshots.OlderThan(_saved) is var older && files.Checkpoints.ContainsKey(older.Last) ? 0 : older.Bytes;
             return pages + whole > Math.Max(files.Options.DeadBytesMin, newest.Values.Sum() / OlderShare);
         }
@@ -62,7 +63,8 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     private ISetAsideSnapshots SetAsideFiles => snapshots;
 
     /// <summary>Creates an instance for a tool that reads a data directory on one thread, into a store without pages.</summary>
-    public static PagedSnapshots ForReading(IDisk disk) => new(new SnapshotFiles(disk), new PageFiles(disk, new DiskPageReads(disk), new PageOptions()), store: null);
+    public static PagedSnapshots ForReading(IDisk disk) =>
+        new(new SnapshotFiles(disk), new PageFiles(disk, new DiskPageReads(disk), new PageOptions()), store: null);
 
     public SnapshotId Open()
     {
@@ -101,7 +103,8 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     /// The initial free space check normally uses the size of the previous snapshot. That size is ignored for a checkpoint, because the previous snapshot may
     /// be a full one. Each portion has its own free space check.
     /// </remarks>
-    public void BeginWrite(LogPosition last, FeatureLevel level = default) => snapshots.BeginWrite(last, level, isSmall: store is not null && level >= FeatureLevel.Third);
+    public void BeginWrite(LogPosition last, FeatureLevel level = default) =>
+        snapshots.BeginWrite(last, level, isSmall: store is not null && level >= FeatureLevel.Third);
 
     public void Write(SnapshotSection section, ReadOnlySpan<byte> piece)
     {
@@ -198,7 +201,9 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         (long bytes, long free) = (_receiving.Bytes, files.Disk.FreeBytes);
         if (!PrefersPages && !SnapshotPageConverter.IsNeeded(bytes, free, files.Options)) return null;
         bool mayTake = SnapshotPageConverter.MayTake(snapshots.Part);
-        long needed = mayTake ? Math.Max(SnapshotPageConverter.FreeBytesMin(bytes, files.Options), _lacked.Snapshot == _receiving ? _lacked.FreeBytes : 0) : bytes;
+        long needed = mayTake
+            ? Math.Max(SnapshotPageConverter.FreeBytesMin(bytes, files.Options), _lacked.Snapshot == _receiving ? _lacked.FreeBytes : 0)
+            : bytes;
         if (free < needed) throw new DiskFullException(
             $"Not enough disk space to unpack a snapshot of {bytes} bytes into page files: they need {needed} more bytes, and {free} are free.");
         return mayTake ? new SnapshotPageConverter(files, paged, snapshots, _receiving, restore) : null;
@@ -257,7 +262,8 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         {
             using IDiskFile file = files.Disk.Open(name);
             SnapshotReader reader = SnapshotReader.Open(file, mayRepair: true);
-            while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece) && section == SnapshotSection.Pages) (manifest ??= new()).Add(piece);
+            while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece) && section == SnapshotSection.Pages)
+                (manifest ??= new()).Add(piece);
             return manifest;
         }
         catch (InvalidDataException)

@@ -91,7 +91,8 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     /// <summary>Whether the history has shrunk so much that startup would rebuild a lot of it from the last checkpoint, only to drop it again.</summary>
     private bool HasHistoryShrunk =>
-        _changesAtSave - Engine.Keys.Changes.Count > Math.Max(_files.Options.DeadBytesMin / ChangeBytes, Engine.Keys.Live.Count / DroppedShare) && !Engine.HasChangesToDrop;
+        _changesAtSave - Engine.Keys.Changes.Count > Math.Max(_files.Options.DeadBytesMin / ChangeBytes, Engine.Keys.Live.Count / DroppedShare)
+            && !Engine.HasChangesToDrop;
 
     public StoreView Open(ViewOptions options = ViewOptions.None) => _published.Open(Views, options);
 
@@ -160,7 +161,8 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     }
 
     public bool WantsSave(long snapshotBytes) =>
-        _volume.WantsSave || HasHistoryShrunk || _volume.Notes.DroppedBytes - snapshotBytes > Math.Max(_files.Options.DeadBytesMin, _volume.DiskBytes / DroppedShare);
+        _volume.WantsSave || HasHistoryShrunk
+            || _volume.Notes.DroppedBytes - snapshotBytes > Math.Max(_files.Options.DeadBytesMin, _volume.DiskBytes / DroppedShare);
 
     public IPageWriting BeginSave(long snapshotBytes)
     {

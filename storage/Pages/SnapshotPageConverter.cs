@@ -90,7 +90,8 @@ internal sealed class SnapshotPageConverter : IDisposable
         try
         {
             SnapshotReader reader = SnapshotReader.Open(snapshot);
-            return reader.TryRead(out SnapshotSection first, out _) && reader.Level >= (first == SnapshotSection.Membership ? FeatureLevel.Third : FeatureLevel.Fifth);
+            return reader.TryRead(out SnapshotSection first, out _)
+                && reader.Level >= (first == SnapshotSection.Membership ? FeatureLevel.Third : FeatureLevel.Fifth);
         }
         catch (InvalidDataException)
         {
@@ -245,7 +246,8 @@ internal sealed class SnapshotPageConverter : IDisposable
     /// <summary>Returns the chunks that a checkpoint has before the chunks that it shares with a full snapshot.</summary>
     private IEnumerable<(SnapshotSection Section, byte[] Piece)> Front(PublishedRoot state)
     {
-        foreach (byte[] piece in Manifest.Write(state.Changes.FirstRevision, _built!.Pages, hasLost: static _ => false)) yield return (SnapshotSection.Pages, piece);
+        foreach (byte[] piece in Manifest.Write(state.Changes.FirstRevision, _built!.Pages, hasLost: static _ => false))
+            yield return (SnapshotSection.Pages, piece);
         yield return (SnapshotSection.Ages, HistoryAges.Unknown);
         if (_restore is { Membership: null, Origin.IsNone: true }) yield return (SnapshotSection.Origin, SnapshotOrigin.Write(HistoryId.OfBackup(_id)));
     }

@@ -69,7 +69,8 @@ internal sealed class UnwrittenVersions
             slab = row.Slab;
             _ = row.TryGetValue(out ReadOnlyMemory<byte> value);
             ulong found = row.Facts.Digest(row.KeyBytes, value.Span);
-            if ((uint)found != check || (row.HasLongValue && row.Digest != found)) throw StateDivergedException.InMemory(row.HasLongValue ? row.Digest : check, found);
+            if ((uint)found != check || (row.HasLongValue && row.Digest != found))
+                throw StateDivergedException.InMemory(row.HasLongValue ? row.Digest : check, found);
             yield return new LoadedRow(row, value);
         }
     }

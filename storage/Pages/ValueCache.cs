@@ -76,7 +76,8 @@ internal sealed class ValueCache(long bytesMax)
         while (excess > 0 && _entries.TryDequeue(out (long Address, long Bytes, bool IsRun) oldest))
         {
             if (!oldest.IsRun) _ = _read.TryRemove(oldest.Address, out _);
-            for (long below; oldest.IsRun && (below = EvictedBelow) < oldest.Address;) _ = Interlocked.CompareExchange(ref _evictedBelow, oldest.Address, below);
+            for (long below; oldest.IsRun && (below = EvictedBelow) < oldest.Address;)
+                _ = Interlocked.CompareExchange(ref _evictedBelow, oldest.Address, below);
             excess = Math.Min(excess - oldest.Bytes, Interlocked.Add(ref _bytes, -oldest.Bytes) - BytesMax);
         }
     }

@@ -99,11 +99,13 @@ public sealed class RawNode : IDisposable
 
         ulong identity = random.NextUInt64();
         DirectoryLife incarnation = DirectoryIdentity.Begin(
-            disk, new DirectoryOwner(options.ClusterId, id), WriteAheadLog.IsIn(disk) || CustomLogGuard.IsIn(disk), () => identity, (uint)random.NextUInt64(), isOnlyVoter);
+            disk, new DirectoryOwner(options.ClusterId, id), WriteAheadLog.IsIn(disk) || CustomLogGuard.IsIn(disk),
+            () => identity, (uint)random.NextUInt64(), isOnlyVoter);
         _snapshots = new SnapshotFiles(disk);
         _log = options.LogStorage is { } makeLog
             ? new CustomLogGuard(makeLog(incarnation), disk)
-            : new WriteAheadLog(disk, new WriteAheadLogOptions { Owner = incarnation.Directory, Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
+            : new WriteAheadLog(
+                disk, new WriteAheadLogOptions { Owner = incarnation.Directory, Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
         try
         {
             NodeRecovery found = NodeRecovery.Read(_log, _snapshots, stateMachine, settings.Sessions, isOnlyVoter);
@@ -292,7 +294,13 @@ public sealed class RawNode : IDisposable
         TimeSpan election = options.ElectionTimeout;
         return new NodeOptions
         {
-            Raft = new RaftOptions { ElectionTimeoutMin = election, ElectionTimeoutMax = election * 2, HeartbeatInterval = election / 10, LeaseDuration = election / 2 },
+            Raft = new RaftOptions
+            {
+                ElectionTimeoutMin = election,
+                ElectionTimeoutMax = election * 2,
+                HeartbeatInterval = election / 10,
+                LeaseDuration = election / 2,
+            },
             Snapshots = new SnapshotPolicy { EntriesMax = options.EntriesPerSnapshot, RetainedEntries = options.EntriesPerSnapshot / 20, Patience = election },
             JoinsByItself = false,
         };
@@ -308,7 +316,8 @@ public sealed class RawNode : IDisposable
     {
         var self = new NodeId(options.NodeId);
         IEnumerable<Member> voters = options.Voters.Select(static voter => new Member(new NodeId(voter), MembershipRole.Voter));
-        if (options.IsJoining) voters = voters.Where(voter => voter.Id != self).Append(new Member(self, MembershipRole.Learner, Address: RawPorts.AddressOf(self)));
+        if (options.IsJoining)
+            voters = voters.Where(voter => voter.Id != self).Append(new Member(self, MembershipRole.Learner, Address: RawPorts.AddressOf(self)));
         return new Membership(voters, isInitial: true);
     }
 
@@ -320,7 +329,9 @@ public sealed class RawNode : IDisposable
     {
         if (stored is null) yield break;
         uint[] voters = [.. stored.Voters.ToArray().Select(static voter => voter.Value)];
-        bool agrees = options.IsJoining ? options.Voters.All(voter => voter == options.NodeId || voters.Contains(voter)) : options.Voters.Order().SequenceEqual(voters.Order());
+        bool agrees = options.IsJoining
+            ? options.Voters.All(voter => voter == options.NodeId || voters.Contains(voter))
+            : options.Voters.Order().SequenceEqual(voters.Order());
         if (!agrees)
         {
             yield return $"RawNodeOptions.Voters is [{string.Join(", ", options.Voters)}], but the voters stored on the disk of node {options.NodeId} are "

@@ -23,5 +23,6 @@ internal static class EtcdTrailer
         return padding;
     }
 
-    public static bool Is(ReadOnlySpan<byte> bytes, long backupBytes) => bytes.Length == LengthAfter(backupBytes) && bytes.StartsWith(PaddingAfter(backupBytes));
+    public static bool Is(ReadOnlySpan<byte> bytes, long backupBytes) =>
+        bytes.Length == LengthAfter(backupBytes) && bytes.StartsWith(PaddingAfter(backupBytes));
 }

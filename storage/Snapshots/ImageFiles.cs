@@ -102,7 +102,8 @@ internal sealed class ImageFiles(IDisk disk, long reserveBytes, long portionByte
             _syncedBytes = _bytes;
         }
 
-        public byte[] Read(int number) => ScratchFile.TryRead(disk, name, _pieces[number].Offset, _pieces[number].Length, _pieces[number].Checksum) ?? throw Lost();
+        public byte[] Read(int number) =>
+            ScratchFile.TryRead(disk, name, _pieces[number].Offset, _pieces[number].Length, _pieces[number].Checksum) ?? throw Lost();
 
         public void Delete() => disk.Delete(name);
 

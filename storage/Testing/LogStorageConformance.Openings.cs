@@ -75,7 +75,8 @@ public static partial class LogStorageConformance
         if (!log.TryOpenIn(NewIncarnation(1, starts: 1))) return;
         for (uint starts = 2; starts < 5; starts++)
         {
-            Expect.Throws<ForeignStorageException>(() => log.TryOpenIn(NewIncarnation(2, starts)), "Open must reject a log that belongs to another data directory.");
+            Expect.Throws<ForeignStorageException>(() => log.TryOpenIn(NewIncarnation(2, starts)),
+                "Open must reject a log that belongs to another data directory.");
             log.TryOpenIn(NewIncarnation(1, starts));
             log.Append(term: 1, count: 3);
             log.Sync();

@@ -38,7 +38,8 @@ public sealed class CultureTests
     public Task Culture_sensitive_text_operations_warn_in_a_state_machine_without_a_version() => AssertMarkedAsync(Machine(Texts, version: 0));
 
     [Fact]
-    public async Task Culture_sensitive_text_operations_do_not_warn_in_a_versioned_state_machine() => Assert.Empty(await Compile(Machine(Texts)).AnalyzeAsync());
+    public async Task Culture_sensitive_text_operations_do_not_warn_in_a_versioned_state_machine() =>
+        Assert.Empty(await Compile(Machine(Texts)).AnalyzeAsync());
 
     [Fact]
     public Task Comparisons_warn_in_a_state_machine_without_a_version() => AssertMarkedAsync(Machine(Comparisons, version: 0));

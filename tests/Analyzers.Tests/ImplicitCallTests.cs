@@ -14,7 +14,8 @@ public sealed class ImplicitCallTests
         """));
 
     [Fact]
-    public Task Copies_and_base_constructors_are_checked() => AssertMarkedAsync(Machine("Use((Seat)reply[0] with { Row = 2 }); Use(new Stall()); Use(new Box());", """
+    public Task Copies_and_base_constructors_are_checked() =>
+        AssertMarkedAsync(Machine("Use((Seat)reply[0] with { Row = 2 }); Use(new Stall()); Use(new Box());", """
         record Place { public long Seen; protected Place(Place other) => Seen = DateTime.Now.Ticks; public Place() { } } // DENGINE004
         record Seat : Place { public int Row { get; init; } public Guid Id { get; } = Guid.NewGuid(); }
         record Bench : Seat { protected Bench(Bench other) : base(other) => Seen = Random.Shared.Next(); } // DENGINE005
@@ -55,7 +56,8 @@ public sealed class ImplicitCallTests
         """);
 
     [Fact]
-    public Task Collection_expressions_are_checked() => AssertMarkedAsync(Machine("Cart cart = [7]; Shelf shelf = []; Crate crate = [1]; Use((cart, shelf, crate));", """
+    public Task Collection_expressions_are_checked() =>
+        AssertMarkedAsync(Machine("Cart cart = [7]; Shelf shelf = []; Crate crate = [1]; Use((cart, shelf, crate));", """
         class Cart : List<object>
         {
             public long Made = DateTime.Now.Ticks; // DENGINE004

@@ -69,7 +69,8 @@ public sealed class ServiceTests
     [InlineData("Bank.SendAsync(buy)", "event handler")]
     public async Task A_warning_names_the_handler_and_the_right_call(string mistake, string advice)
     {
-        string source = Service($"AddCommand<Buy, long>((sold, buy, context) => {{ {mistake}; return (sold, 0); }});", "public IServiceClient Bank { get; init; }");
+        string source =
+            Service($"AddCommand<Buy, long>((sold, buy, context) => {{ {mistake}; return (sold, 0); }});", "public IServiceClient Bank { get; init; }");
         string message = Assert.Single(await Compile(source).AnalyzeAsync()).GetMessage(CultureInfo.InvariantCulture);
 
         Assert.Contains("Every node runs Shop's handler of Buy.", message, StringComparison.Ordinal);

@@ -26,7 +26,8 @@ public sealed class BoxOfficeTests : IDisposable
     [Fact]
     public async Task Despite_a_leader_kill_each_seat_is_sold_and_paid_once_and_mailed_and_holds_expire_and_the_feed_has_no_gap()
     {
-        await using IDistributedApplicationTestingBuilder builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.Tickets_AppHost>(_patience.Token);
+        await using IDistributedApplicationTestingBuilder builder =
+            await DistributedApplicationTestingBuilder.CreateAsync<Projects.Tickets_AppHost>(_patience.Token);
         IReadOnlyList<ProjectResource> instances = builder.Resources.OfType<DEngineResource>().Single().Instances;
         foreach (ProjectResource instance in instances)
             builder.CreateResourceBuilder(instance).WithEnvironment("Mailbox", _mailbox.FullName).WithEnvironment("Bank", _bank.FullName);

@@ -15,7 +15,8 @@ public sealed class ClientTests
     public async Task Options_come_from_the_section_then_from_the_named_one_then_from_the_connection_string()
     {
         HostApplicationBuilder builder = Builder(
-            ("Aspire:DEngine:Client:Options:RequestTimeout", "1s"), ("Aspire:DEngine:Client:Options:RequestsMax", "1"), ("Aspire:DEngine:Client:Options:KeyBytesMax", "1"),
+            ("Aspire:DEngine:Client:Options:RequestTimeout", "1s"),
+            ("Aspire:DEngine:Client:Options:RequestsMax", "1"), ("Aspire:DEngine:Client:Options:KeyBytesMax", "1"),
             ("Aspire:DEngine:Client:store:Options:RequestsMax", "2"), ("Aspire:DEngine:Client:store:Options:KeyBytesMax", "2"),
             ("Aspire:DEngine:Client:ConnectionString", "127.0.0.1:1"), ("ConnectionStrings:store", "127.0.0.1:2,keyBytesMax=3"));
         DEngineClientOptions? read = null;
@@ -62,10 +63,12 @@ public sealed class ClientTests
         HostApplicationBuilder builder = Builder();
         builder.AddDEngineClient("store");
         using IHost host = builder.Build();
-        Assert.Contains("ConnectionStrings:store", (await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync())).Message, StringComparison.Ordinal);
+        Assert.Contains("ConnectionStrings:store",
+            (await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync())).Message, StringComparison.Ordinal);
     }
 
-    private static IEnumerable<string> ChecksOf(IHost host) => host.Services.GetRequiredService<IOptions<HealthCheckServiceOptions>>().Value.Registrations.Select(check => check.Name);
+    private static IEnumerable<string> ChecksOf(IHost host) =>
+        host.Services.GetRequiredService<IOptions<HealthCheckServiceOptions>>().Value.Registrations.Select(check => check.Name);
 
     private static HostApplicationBuilder Builder(params (string Key, string Value)[] settings)
     {

@@ -34,7 +34,9 @@ public sealed class ExampleTests : IDisposable
         while ((await store.ScanAsync("locks/report/")).Entries.Count == 0) await Task.Delay(20, _patience.Token);
 
         string leader = await FindLeaderAsync(app);
-        Assert.True((await app.Services.GetRequiredService<ResourceCommandService>().ExecuteCommandAsync(leader, KnownResourceCommands.StopCommand, _patience.Token)).Success);
+        Assert.True(
+            (await app.Services.GetRequiredService<ResourceCommandService>()
+                .ExecuteCommandAsync(leader, KnownResourceCommands.StopCommand, _patience.Token)).Success);
         await app.ResourceNotifications.WaitForResourceAsync(leader, KnownResourceStates.TerminalStates, _patience.Token);
 
         await UntilAsync("book", two, HttpMethod.Get, "/cart/7");
@@ -62,7 +64,8 @@ public sealed class ExampleTests : IDisposable
         try
         {
             Assert.Equal((1, 2), (await CountARunAsync(nodes: 1), await CountARunAsync(nodes: 1)));
-            Assert.Contains("a 1-node cluster", (await Assert.ThrowsAsync<DistributedApplicationException>(() => CountARunAsync(nodes: 3))).Message, StringComparison.Ordinal);
+            Assert.Contains("a 1-node cluster",
+                (await Assert.ThrowsAsync<DistributedApplicationException>(() => CountARunAsync(nodes: 3))).Message, StringComparison.Ordinal);
         }
         finally
         {
@@ -71,7 +74,8 @@ public sealed class ExampleTests : IDisposable
 
         async Task<int> CountARunAsync(int nodes)
         {
-            await using IDistributedApplicationTestingBuilder builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(_patience.Token);
+            await using IDistributedApplicationTestingBuilder builder =
+                await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(_patience.Token);
             builder.Resources.Clear();
             builder.AddDEngine("kept", nodes).WithDataDirectory(directory.FullName).WithSetting("store.max_bytes", "1000");
             await using DistributedApplication app = await builder.BuildAsync(_patience.Token);
@@ -89,7 +93,8 @@ public sealed class ExampleTests : IDisposable
         string ended = MakeDirectory("owner"), running = MakeDirectory("owner"), foreign = MakeDirectory("notes");
         using (File.Open(Path.Combine(running, "owner"), FileMode.Open, FileAccess.ReadWrite, FileShare.None))
         {
-            await using IDistributedApplicationTestingBuilder builder = await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(_patience.Token);
+            await using IDistributedApplicationTestingBuilder builder =
+                await DistributedApplicationTestingBuilder.CreateAsync<Projects.AppHost>(_patience.Token);
             builder.Resources.Clear();
             builder.AddDEngine("next");
             await using DistributedApplication app = await builder.BuildAsync(_patience.Token);

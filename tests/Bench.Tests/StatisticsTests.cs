@@ -47,7 +47,8 @@ public sealed class StatisticsTests
     [InlineData(0.85, true, 0.00, 0.00)]
     public void A_real_regression_is_reported_as_worse_and_noise_is_not(double truth, bool lowerIsBetter, double shareMin, double shareMax)
     {
-        int worse = Enumerable.Range(0, Runs).Count(seed => new SampleComparison(RatioOfRun(seed, 24, truth), RatioOfRun(Runs + seed, 24, 1), lowerIsBetter).IsWorse is true);
+        int worse = Enumerable.Range(0, Runs)
+            .Count(seed => new SampleComparison(RatioOfRun(seed, 24, truth), RatioOfRun(Runs + seed, 24, 1), lowerIsBetter).IsWorse is true);
 
         Assert.InRange((double)worse / Runs, shareMin, shareMax);
     }
@@ -81,7 +82,8 @@ public sealed class StatisticsTests
     private static Estimate RatioOfRun(int seed, int rounds, double truth)
     {
         var random = new Random(seed);
-        (double Ours, double Theirs)[] rates = [.. Enumerable.Range(0, rounds).Select(_ => 1 + (0.4 * random.NextDouble())).Select(speed => (Noisy(speed * truth), Noisy(speed)))];
+        (double Ours, double Theirs)[] rates =
+            [.. Enumerable.Range(0, rounds).Select(_ => 1 + (0.4 * random.NextDouble())).Select(speed => (Noisy(speed * truth), Noisy(speed)))];
         return Estimate.Of(rates, some => Turns.RateOf(some.Select(round => round.Ours)) / Turns.RateOf(some.Select(round => round.Theirs)))!;
 
         double Noisy(double rate) => rate * (0.9 + (0.2 * random.NextDouble()));

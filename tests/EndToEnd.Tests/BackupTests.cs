@@ -100,7 +100,8 @@ public sealed class BackupTests : IDisposable
 
         string missing = Path.Combine(_directory.FullName, "missing", "b.snap");
         Assert.Equal(2, (await cluster.Run("snapshot", "save", missing)).ExitCode);
-        Session nobody = await Session.Run("snapshot", "save", Path.Combine(_directory.FullName, "none.snap"), "--endpoints", $"127.0.0.1:{FreePorts.Take(1)[0]}", "--timeout", "1");
+        Session nobody = await Session.Run("snapshot", "save", Path.Combine(_directory.FullName, "none.snap"),
+            "--endpoints", $"127.0.0.1:{FreePorts.Take(1)[0]}", "--timeout", "1");
         Assert.Equal(3, nobody.ExitCode);
         Assert.Single(_directory.GetFiles());
     }

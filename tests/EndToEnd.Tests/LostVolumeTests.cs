@@ -45,7 +45,8 @@ public sealed class LostVolumeTests
         Assert.Equal(0, (await cluster.Run("remove", "3")).ExitCode);
 
         foreach (int node in (int[])[1, 2])
-            await UntilMetricsAsync(node, page => !page.Contains("To=\"3\"", StringComparison.Ordinal) && !page.Contains("member=\"3\"", StringComparison.Ordinal));
+            await UntilMetricsAsync(
+                node, page => !page.Contains("To=\"3\"", StringComparison.Ordinal) && !page.Contains("member=\"3\"", StringComparison.Ordinal));
 
         Task UntilMetricsAsync(int node, Func<string, bool> isSo) =>
             RealCluster.UntilAsync(async () => isSo(await http.GetStringAsync(new Uri($"http://{cluster.Addresses[node - 1]}/metrics"))));

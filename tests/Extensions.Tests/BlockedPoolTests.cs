@@ -36,7 +36,8 @@ public sealed class BlockedPoolTests : IAsyncLifetime
         await EndsWellAsync(Start(nameof(BlockedApplication.UseExtensions), await StartNodesAsync(1)));
 
     [Fact]
-    public async Task A_view_and_a_registration_report_the_blocked_thread_pool() => await EndsWellAsync(Start(nameof(BlockedApplication.Follow), await StartNodesAsync(1)));
+    public async Task A_view_and_a_registration_report_the_blocked_thread_pool() =>
+        await EndsWellAsync(Start(nameof(BlockedApplication.Follow), await StartNodesAsync(1)));
 
     [Fact]
     [Trait("Size", "Long")]
@@ -57,7 +58,8 @@ public sealed class BlockedPoolTests : IAsyncLifetime
     }
 
     private static async Task<string> ReadLineAsync(Process application) =>
-        await application.StandardOutput.ReadLineAsync().WaitAsync(WaitLimit) ?? throw new InvalidOperationException(await application.StandardError.ReadToEndAsync());
+        await application.StandardOutput.ReadLineAsync().WaitAsync(WaitLimit)
+            ?? throw new InvalidOperationException(await application.StandardError.ReadToEndAsync());
 
     private static async Task EndsWellAsync(Process application)
     {

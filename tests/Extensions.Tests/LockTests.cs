@@ -9,7 +9,8 @@ public sealed class LockTests(SharedNode node) : StoreTest(node)
 
     [Fact]
     public void An_invalid_timeout_throws_synchronously() =>
-        Assert.Throws<ArgumentOutOfRangeException>(() => { _ = new DEngineLockProvider(Remote, Prefix).CreateLock("a").TryAcquireAsync(TimeSpan.FromSeconds(-2)).AsTask(); });
+        Assert.Throws<ArgumentOutOfRangeException>(
+            () => { _ = new DEngineLockProvider(Remote, Prefix).CreateLock("a").TryAcquireAsync(TimeSpan.FromSeconds(-2)).AsTask(); });
 
     [Fact]
     public async Task Names_near_and_beyond_the_maximum_key_length_are_distinct_locks()

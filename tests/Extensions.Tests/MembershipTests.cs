@@ -112,7 +112,8 @@ public sealed class MembershipTests(SharedNode node) : StoreTest(node)
         MembershipEntry closed = Silo(3);
         closed.ProxyPort = 0;
         await InsertAsync(Silo(1), Silo(2, SiloStatus.Joining), closed);
-        IGatewayListProvider list = ServicesOf(Remote, builder => ((IClientBuilder)builder).UseDEngineClustering(Prefix)).GetRequiredService<IGatewayListProvider>();
+        IGatewayListProvider list = ServicesOf(Remote, builder => ((IClientBuilder)builder).UseDEngineClustering(Prefix))
+            .GetRequiredService<IGatewayListProvider>();
         Assert.Equal(new Uri("gwy.tcp://127.0.0.1:101/7"), Assert.Single(await list.GetGatewaysAsync(default)));
     }
 
@@ -138,7 +139,8 @@ public sealed class MembershipTests(SharedNode node) : StoreTest(node)
         ServicesOf(store, builder => ((ISiloBuilder)builder).UseDEngineClustering(Prefix)).GetRequiredService<IMembershipTable>();
 
     private IServiceProvider ServicesOf(IKeyValueClient store, Action<Builder> use) =>
-        Application(store, app => use(new Builder(app.Services.Configure<ClusterOptions>(cluster => cluster.ClusterId = "shop/blue"), app.Configuration))).Services;
+        Application(
+            store, app => use(new Builder(app.Services.Configure<ClusterOptions>(cluster => cluster.ClusterId = "shop/blue"), app.Configuration))).Services;
 
     /// <summary>A fake builder that avoids starting Orleans. Real silos run in .ci/test-extensions.sh.</summary>
     private sealed record Builder(IServiceCollection Services, IConfiguration Configuration) : ISiloBuilder, IClientBuilder;

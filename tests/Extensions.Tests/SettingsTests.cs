@@ -65,7 +65,8 @@ public sealed class SettingsTests(SharedNode node) : StoreTest(node)
         await Embedded.PutAsync(Prefix + "a", "allowed");
         bool isDenied = true;
         IKeyValueClient store = Intercepted.Before(
-            Remote, nameof(Remote.GetRangeAsync), _ => Volatile.Read(ref isDenied) ? throw new PermissionDeniedException("denied") : Task.CompletedTask, int.MaxValue);
+            Remote, nameof(Remote.GetRangeAsync),
+            _ => Volatile.Read(ref isDenied) ? throw new PermissionDeniedException("denied") : Task.CompletedTask, int.MaxValue);
         using ConfigurationRoot settings = Settings(store, new() { Optional = true, StartTimeout = Timeout.InfiniteTimeSpan });
         Assert.Equal("default", settings["a"]);
         Volatile.Write(ref isDenied, false);

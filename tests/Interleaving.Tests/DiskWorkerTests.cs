@@ -16,7 +16,8 @@ public sealed class DiskWorkerTests(ITestOutputHelper output)
     /// submitted, and all of them before the stop completes.
     /// </summary>
     [Fact]
-    public void A_batch_is_written_as_it_was_submitted_and_before_it_is_used_again() => Interleavings.TryAll(output, "a loop with two batches and the disk", () =>
+    public void A_batch_is_written_as_it_was_submitted_and_before_it_is_used_again() =>
+        Interleavings.TryAll(output, "a loop with two batches and the disk", () =>
     {
         var log = new RecordingLog();
         var inbox = new Inbox<ExploredThreads>(100, 100);

@@ -43,7 +43,8 @@ internal static class Interleavings
     }
 
     /// <summary>Asserts that some interleaving of a trial with a planted bug fails one of the trial's assertions.</summary>
-    public static void AssertFound(Action explore) => Assert.IsAssignableFrom<Xunit.Sdk.XunitException>(Assert.Throws<InterleavingException>(explore).InnerException);
+    public static void AssertFound(Action explore) =>
+        Assert.IsAssignableFrom<Xunit.Sdk.XunitException>(Assert.Throws<InterleavingException>(explore).InnerException);
 }
 
 /// <summary>The code that runs in each interleaving.</summary>

@@ -11,7 +11,8 @@ public sealed class PublishedReadTests(ITestOutputHelper output)
     /// on, no thread at the leader gets the earlier state through a lease read (R7).
     /// </summary>
     [Fact]
-    public void A_lease_read_is_never_older_than_the_commit_index_that_the_leader_has_already_sent() => Interleavings.TryAll(output, "a pass of the leader and a reader", () =>
+    public void A_lease_read_is_never_older_than_the_commit_index_that_the_leader_has_already_sent() =>
+        Interleavings.TryAll(output, "a pass of the leader and a reader", () =>
     {
         var cluster = new SmallCluster();
         ClusterNode leader = cluster.Leader;

@@ -74,7 +74,8 @@ public sealed class ResponseExchangeTests(ITestOutputHelper output)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void No_task_keeps_waiting_on_a_closed_connection(bool isReading) => Interleavings.TryAll(output, isReading ? "a reader and an end" : "a writer and an end", () =>
+    public void No_task_keeps_waiting_on_a_closed_connection(bool isReading) =>
+        Interleavings.TryAll(output, isReading ? "a reader and an end" : "a writer and an end", () =>
     {
         ResponseExchange<object, ExploredThreads> responses = New();
         responses.OnRequest();

@@ -40,7 +40,8 @@ internal sealed class ScriptedWriter
     public long PublishedIndex { get; private set; }
 
     /// <summary>The revisions that a key has had since a state; 0 stands for a state without the key.</summary>
-    public IEnumerable<long> RevisionsSince(long index, string key) => States.Where(state => state.Key >= index).Select(state => state.Value.GetValueOrDefault(key));
+    public IEnumerable<long> RevisionsSince(long index, string key) =>
+        States.Where(state => state.Key >= index).Select(state => state.Value.GetValueOrDefault(key));
 
     public void Run(string script)
     {

@@ -4,7 +4,9 @@ using Xunit.Abstractions;
 
 namespace DEngine.Interleaving.Tests;
 
-/// <summary>The writer replaces slots in nodes that readers are in, and moves their rows to other slabs (R6). The scripts are those of <see cref="ScriptedWriter"/>.</summary>
+/// <summary>
+/// The writer replaces slots in nodes that readers are in, and moves their rows to other slabs (R6). The scripts are those of <see cref="ScriptedWriter"/>.
+/// </summary>
 public sealed class TreeTests(ITestOutputHelper output)
 {
     private const int PreemptionsMax = 3;
@@ -56,7 +58,8 @@ public sealed class TreeTests(ITestOutputHelper output)
     }));
 
     [Fact]
-    public void A_writer_that_replaces_a_slot_before_it_records_the_undo_is_detected() => Interleavings.AssertFound(() => TryHolding("c", cell => cell.Hold(), (slot, view, address) =>
+    public void A_writer_that_replaces_a_slot_before_it_records_the_undo_is_detected() =>
+        Interleavings.AssertFound(() => TryHolding("c", cell => cell.Hold(), (slot, view, address) =>
     {
         ThreadSet.Step("replace");
         slot.Leaf.Replace(slot.Found, address);

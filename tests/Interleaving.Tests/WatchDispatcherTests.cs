@@ -40,7 +40,8 @@ public sealed class WatchDispatcherTests(ITestOutputHelper output)
             node.Put("key");
         }
 
-        return new Trial([CloseAndPut, node.Dispatch, () => node.Read(node.Open(), 2)], () => Assert.True(node.IsUsed, "the timer runs for the watch that is left"));
+        return new Trial([CloseAndPut, node.Dispatch, () => node.Read(node.Open(), 2)],
+            () => Assert.True(node.IsUsed, "the timer runs for the watch that is left"));
     }, PreemptionsMax);
 
     [Fact]

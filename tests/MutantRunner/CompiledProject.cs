@@ -55,9 +55,11 @@ internal sealed class CompiledProject
         {
             if (IsLeftOut(argument)) continue;
             if (argument.StartsWith(OutPrefix, StringComparison.Ordinal)) yield return $"{OutPrefix}\"{Path.Combine(output, FileName)}\"";
-            else if (argument.StartsWith(ReferenceAssemblyPrefix, StringComparison.Ordinal)) yield return $"{ReferenceAssemblyPrefix}\"{Path.Combine(output, "ref", FileName)}\"";
+            else if (argument.StartsWith(ReferenceAssemblyPrefix, StringComparison.Ordinal))
+                yield return $"{ReferenceAssemblyPrefix}\"{Path.Combine(output, "ref", FileName)}\"";
             else if (IsSource(argument) && sources.TryGetValue(FullPath(argument), out string? source)) yield return $"\"{source}\"";
-            else yield return references.Where(pair => IsReferenceTo(argument, pair.Key)).Select(pair => $"{ReferencePrefix}\"{pair.Value}\"").FirstOrDefault(argument);
+            else yield return references.Where(pair => IsReferenceTo(argument, pair.Key))
+                .Select(pair => $"{ReferencePrefix}\"{pair.Value}\"").FirstOrDefault(argument);
         }
     }
 
@@ -67,7 +69,8 @@ internal sealed class CompiledProject
         || (argument.StartsWith(AnalyzerPrefix, StringComparison.Ordinal)
             && (argument.Contains("NetAnalyzers", StringComparison.Ordinal) || argument.Contains("CodeStyle", StringComparison.Ordinal)));
 
-    private static bool IsSource(string argument) => argument.Trim('"').EndsWith(".cs", StringComparison.Ordinal) && !argument.StartsWith("/reference", StringComparison.Ordinal);
+    private static bool IsSource(string argument) =>
+        argument.Trim('"').EndsWith(".cs", StringComparison.Ordinal) && !argument.StartsWith("/reference", StringComparison.Ordinal);
 
     private static bool IsReferenceTo(string argument, string assembly) =>
         argument.StartsWith(ReferencePrefix, StringComparison.Ordinal) && argument[ReferencePrefix.Length..].Trim('"') == assembly;

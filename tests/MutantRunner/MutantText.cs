@@ -41,7 +41,9 @@ internal static class MutantText
     {
         if (value is null) return null;
         string[] words = value.Split(' ', 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        return words.Length == 2 ? new MutantTest(words[0], words[1]) : throw new MutantException($"{fileName}: \"test:\" names a project's directory and a filter");
+        return words.Length == 2
+            ? new MutantTest(words[0], words[1])
+            : throw new MutantException($"{fileName}: \"test:\" names a project's directory and a filter");
     }
 
     private static Dictionary<string, string> ReadHeader(string fileName, string[] lines)

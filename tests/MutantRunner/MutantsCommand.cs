@@ -10,12 +10,20 @@ internal static class MutantsCommand
 
     public static RootCommand Create()
     {
-        var only = new Option<string?>("--only") { Description = "Only these ids, or files whose name begins so, such as C1,D1a,RI; writes no page.", HelpName = "IDS" };
+        var only = new Option<string?>("--only")
+        {
+            Description = "Only these ids, or files whose name begins so, such as C1,D1a,RI; writes no page.",
+            HelpName = "IDS",
+        };
         var seeds = new Option<int>("--seeds") { Description = "Seeds for each mutant, from 1 on.", DefaultValueFactory = _ => 300 };
         var jobs = new Option<int>("--jobs") { Description = "Mutants at the same time.", DefaultValueFactory = _ => Environment.ProcessorCount };
         var limit = new Option<int>("--limit") { Description = "Seconds of wall clock for one sweep or test.", DefaultValueFactory = _ => 600 };
         var copy = new Option<string?>("--copy") { Description = "Where the copy of the tree is made, and kept for the next time.", HelpName = "DIR" };
-        var shrink = new Option<string?>("--shrink") { Description = "Shrink the first seed of each mutant found to a scenario in this directory.", HelpName = "DIR" };
+        var shrink = new Option<string?>("--shrink")
+        {
+            Description = "Shrink the first seed of each mutant found to a scenario in this directory.",
+            HelpName = "DIR",
+        };
         var check = new Option<bool>("--check") { Description = "Only list the mutants whose lines or files are gone." };
         var command = new RootCommand("Puts known bugs into a copy of the tree, one at a time, and checks that a seed or a test finds each.")
         {
@@ -29,7 +37,8 @@ internal static class MutantsCommand
             };
             try
             {
-                if (options.Seeds < 1 || options.Jobs < 1 || options.Limit <= TimeSpan.Zero) throw new MutantException("--seeds, --jobs and --limit must be 1 or more");
+                if (options.Seeds < 1 || options.Jobs < 1 || options.Limit <= TimeSpan.Zero)
+                    throw new MutantException("--seeds, --jobs and --limit must be 1 or more");
                 string root = FindRoot();
                 Mutant[] mutants = Select(MutantBank.Load(root), parsed.GetValue(only));
                 if (parsed.GetValue(check)) return Check(root, mutants);

@@ -35,15 +35,17 @@ internal static class ResultPage
             | `bug: ...` | what goes wrong |
             | `notices: ...` | which check should detect it |
             | `seen: ...` | which system has had the bug |
-            | `test: tests/Core.Tests FILTER` | optional: runs these tests instead of the simulator, for code that the simulator does not run or seldom reaches |
+            | `test: tests/Core.Tests FILTER` | optional: runs these tests instead, for code that the simulator does not run or seldom reaches |
             | `@@ core/File.cs` | begins a hunk: `-` removes a line, `+` adds one, a space keeps one. The original lines must occur exactly once in the file |
 
             ## Results
 
             These results are from the last full run. Mutants that were added since are not listed, and the code may have changed.
 
-            That run had {results.Count} mutants, and found {found}: {needed.Length} by the cluster simulation and {found - needed.Length} by a named test. The simulation runs seeds 1 to {seeds}
-            and stops at the first failure. The median failing seed is {needed.ElementAtOrDefault(needed.Length / 2)}, and the highest is {needed.LastOrDefault()}.
+            That run had {results.Count} mutants, and found {found}: {needed.Length} by the cluster simulation
+            and {found - needed.Length} by a named test. The simulation runs seeds 1 to {seeds}
+            and stops at the first failure.
+            The median failing seed is {needed.ElementAtOrDefault(needed.Length / 2)}, and the highest is {needed.LastOrDefault()}.
             The unchanged code must pass the same seed or test.
             The checkers were written with these bugs in mind, so mutation testing guards against regressions but says little about unknown bugs.
 

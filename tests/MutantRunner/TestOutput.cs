@@ -21,7 +21,8 @@ internal static partial class TestOutput
             return new Outcome(true, Outcome.FailedTest, 0, FailedName().Match(name) is { Success: true } match ? match.Groups["name"].Value : name.Trim());
         }
 
-        if (exitCode != 0 && output.Contains("aborted", StringComparison.Ordinal)) return new Outcome(true, Outcome.FailedTest, 0, "the process of the tests ended");
+        if (exitCode != 0 && output.Contains("aborted", StringComparison.Ordinal))
+            return new Outcome(true, Outcome.FailedTest, 0, "the process of the tests ended");
         if (passed > 0 && exitCode == 0) return new Outcome(false, "", 0, passed == 1 ? "the test passed" : $"{passed} tests passed");
         return Outcome.Stale($"no test was run: {lines.LastOrDefault(line => line.Trim().Length > 0)?.Trim()}");
     }

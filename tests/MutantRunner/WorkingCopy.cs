@@ -58,7 +58,8 @@ internal sealed class WorkingCopy : IDisposable
         (int? code, string output) = Tool.Run("dotnet", arguments, Root, BuildLimit);
         if (code == 0) return;
         string[] lines = output.Split('\n');
-        throw new MutantException($"the unchanged tree does not compile: {lines.FirstOrDefault(line => line.Contains("error ", StringComparison.Ordinal)) ?? lines[^1]}");
+        throw new MutantException(
+            $"the unchanged tree does not compile: {lines.FirstOrDefault(line => line.Contains("error ", StringComparison.Ordinal)) ?? lines[^1]}");
     }
 
     public void Dispose()
@@ -73,7 +74,8 @@ internal sealed class WorkingCopy : IDisposable
     {
         string mark = Path.Combine(Root, Mark);
         Directory.CreateDirectory(Root);
-        if (!File.Exists(mark) && Directory.EnumerateFileSystemEntries(Root).Any()) throw new MutantException($"{Root} is neither empty nor a copy of the tree");
+        if (!File.Exists(mark) && Directory.EnumerateFileSystemEntries(Root).Any())
+            throw new MutantException($"{Root} is neither empty nor a copy of the tree");
         File.WriteAllText(mark, "");
         if (Directory.Exists(MutantsDirectory)) Directory.Delete(MutantsDirectory, recursive: true);
         HashSet<string> kept = [.. _files];

@@ -95,7 +95,8 @@ public sealed class AddressTests
         IPAddress foreign = IPAddress.Parse("192.0.2.1");
         using Listeners listeners = Listeners.Open([foreign, IPAddress.Loopback], 0);
 
-        Assert.Equal(SocketError.AddressAlreadyInUse, Assert.Throws<SocketException>(() => Listeners.Open([Second, IPAddress.Loopback], listeners.Port)).SocketErrorCode);
+        Assert.Equal(SocketError.AddressAlreadyInUse,
+            Assert.Throws<SocketException>(() => Listeners.Open([Second, IPAddress.Loopback], listeners.Port)).SocketErrorCode);
         Assert.Equal(SocketError.AddressNotAvailable, Assert.Throws<SocketException>(() => Listeners.Open([foreign], 0)).SocketErrorCode);
     }
 

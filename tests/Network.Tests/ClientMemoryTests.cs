@@ -31,7 +31,8 @@ public sealed class ClientMemoryTests : IAsyncLifetime
         await Alone.PutAsync("k", new string('a', MiB));
         var services = new ClientServices(Alone.Loop, Alone.Store, (_, _) => true, asked => asked);
         var options = new TransportOptions { LongFrameTimeout = Timeout.InfiniteTimeSpan };
-        _serving = new ClientConnection(new NetworkStream(_pair.Right, ownsSocket: true), services, options, _memory, _reads, FrameFormat.ClientFrameBytesMax).RunAsync(default);
+        _serving = new ClientConnection(new NetworkStream(_pair.Right, ownsSocket: true), services, options, _memory, _reads, FrameFormat.ClientFrameBytesMax)
+            .RunAsync(default);
     }
 
     public async Task DisposeAsync()

@@ -65,7 +65,8 @@ internal sealed class LoopbackProxy : IDisposable
         {
             Task connecting = _far.ConnectAsync(IPAddress.Loopback, targetPort);
             await connecting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            if (connecting.IsCompletedSuccessfully) await Task.WhenAny(PumpAsync(near, _far, () => _dropsRequests), PumpAsync(_far, near, () => _dropsResponses));
+            if (connecting.IsCompletedSuccessfully)
+                await Task.WhenAny(PumpAsync(near, _far, () => _dropsRequests), PumpAsync(_far, near, () => _dropsResponses));
             if (!_dropsRequests) Dispose();
         }
 

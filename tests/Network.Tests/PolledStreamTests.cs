@@ -95,7 +95,8 @@ public sealed class PolledStreamTests : IAsyncLifetime, IAsyncDisposable
 
         await using Stream adopted = _alone.Loop.Adopt(new NetworkStream(pair.Right, ownsSocket: true), isPeer: true);
 
-        string inode = long.Parse(new FileInfo($"/proc/self/fd/{pair.Right.Handle}").LinkTarget!["socket:[".Length..^1], provider: null).ToString("x", provider: null);
+        string inode = long.Parse(new FileInfo($"/proc/self/fd/{pair.Right.Handle}").LinkTarget!["socket:[".Length..^1], provider: null)
+            .ToString("x", provider: null);
         Assert.Single(Directory.GetFiles("/proc/self/fdinfo"), descriptor => TextOf(descriptor).Contains($" ino:{inode} ", StringComparison.Ordinal));
     }
 

@@ -112,7 +112,8 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
         return process;
     }
 
-    private void Start(int node) => _nodes[node] = Launch("start", "--config", "node.toml", $"cluster.node_id={node + 1}", $"cluster.listen_address={_addresses[node]}");
+    private void Start(int node) =>
+        _nodes[node] = Launch("start", "--config", "node.toml", $"cluster.node_id={node + 1}", $"cluster.listen_address={_addresses[node]}");
 
     private void Kill(int node)
     {
@@ -146,7 +147,8 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
     private async Task WriteAsync()
     {
         await using DEngineClient client = Connect(_addresses);
-        for (int end = _writes + WritesOfARound; _writes < end; _writes++) await PersistAsync(async () => await client.PutAsync($"k{_writes}", ValueOf(_writes)));
+        for (int end = _writes + WritesOfARound; _writes < end; _writes++)
+            await PersistAsync(async () => await client.PutAsync($"k{_writes}", ValueOf(_writes)));
     }
 
     private async Task VerifyAsync(int node)

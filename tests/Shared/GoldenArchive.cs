@@ -18,7 +18,8 @@ internal sealed class GoldenArchive : IDisposable
     }
 
     public static IEnumerable<string> NamesOf(params string[] kinds) =>
-        kinds.SelectMany(kind => Directory.GetFiles(Folder(), $"*-{kind}{Suffix}")).Select(path => Path.GetFileName(path)[..^Suffix.Length]).Order(StringComparer.Ordinal);
+        kinds.SelectMany(kind => Directory.GetFiles(Folder(), $"*-{kind}{Suffix}"))
+            .Select(path => Path.GetFileName(path)[..^Suffix.Length]).Order(StringComparer.Ordinal);
 
     public string PathOf(string name) => Path.Combine(_directory.FullName, name);
 

@@ -105,7 +105,8 @@ public sealed class HistorySideBySideTests : IDisposable
 
     private static StoreResponse Ask(IStateMachine store, StoreQuery query) => ((IStore)store).Read(query, QueryReader.Execute);
 
-    private static IEnumerable<string> Read(IStateMachine store, RangeOptions options) => Ask(store, RangeOf(options)).Pages.Single().Entries.Select(entry => Show(entry));
+    private static IEnumerable<string> Read(IStateMachine store, RangeOptions options) =>
+        Ask(store, RangeOf(options)).Pages.Single().Entries.Select(entry => Show(entry));
 
     private static IEnumerable<string> Watch(IStateMachine store, long revision)
     {
@@ -116,7 +117,9 @@ public sealed class HistorySideBySideTests : IDisposable
     }
 
     private static string Show(KeyValueEntry? shown) =>
-        shown is { } entry ? $"{entry.KeyText} {entry.Revision} {entry.CreateRevision} {entry.Version} {entry.Lease} {Convert.ToBase64String(entry.Value.Span)}" : "";
+        shown is { } entry
+            ? $"{entry.KeyText} {entry.Revision} {entry.CreateRevision} {entry.Version} {entry.Lease} {Convert.ToBase64String(entry.Value.Span)}"
+            : "";
 
     /// <summary>Returns the remaining pieces of a capture, as base64.</summary>
     private static List<string> Drain(IStateCapture capture)
@@ -124,7 +127,8 @@ public sealed class HistorySideBySideTests : IDisposable
         using (capture)
         {
             List<string> pieces = [];
-            for (var piece = new ArrayBufferWriter<byte>(); capture.WriteNext(piece); piece.ResetWrittenCount()) pieces.Add(Convert.ToBase64String(piece.WrittenSpan));
+            for (var piece = new ArrayBufferWriter<byte>(); capture.WriteNext(piece); piece.ResetWrittenCount())
+                pieces.Add(Convert.ToBase64String(piece.WrittenSpan));
             return pieces;
         }
     }

@@ -165,7 +165,8 @@ public sealed class LostPartsTests
     {
         var node = new DirectoryOwner("orders", new NodeId(2));
         DirectoryLife incarnation = DirectoryIdentity.Begin(disk, node, FasterLogStorage.IsIn(disk), () => generated, nonce: (uint)generated);
-        using FasterLogStorage log = FasterLogHarness.Open(disk, Of(incarnation.Directory) with { Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
+        using FasterLogStorage log =
+            FasterLogHarness.Open(disk, Of(incarnation.Directory) with { Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
         DirectoryIdentity.OnLogOpened(disk);
         if (vote is null) return incarnation.Directory;
         log.Write(new PersistBatch { Ticket = 1, HardState = vote });

@@ -105,8 +105,10 @@ public sealed class GoldenDataTests
     {
         (NodeRecovery recovery, SnapshotHarness state) = SnapshotHarness.Recover(disk, Options with { Life = 0 });
         var text = new StringBuilder();
-        text.AppendLine(System.Globalization.CultureInfo.InvariantCulture, $"{recovery.HardState}; recovering: {recovery.Storage.Recovery}; {recovery.Storage.Damage}");
-        text.AppendLine(System.Globalization.CultureInfo.InvariantCulture, $"snapshot {recovery.Snapshot.Last} of {recovery.Restore!.Membership}, log {recovery.Log.FirstIndex} to {recovery.Log.Last}");
+        text.AppendLine(System.Globalization.CultureInfo.InvariantCulture,
+            $"{recovery.HardState}; recovering: {recovery.Storage.Recovery}; {recovery.Storage.Damage}");
+        text.AppendLine(System.Globalization.CultureInfo.InvariantCulture,
+            $"snapshot {recovery.Snapshot.Last} of {recovery.Restore!.Membership}, log {recovery.Log.FirstIndex} to {recovery.Log.Last}");
         for (long index = recovery.Log.FirstIndex; index <= recovery.Log.LastIndex; index++)
             text.AppendLine(System.Globalization.CultureInfo.InvariantCulture, $"{recovery.Log[index]}, {recovery.Log[index].Stamp}");
         text.AppendLine(System.Globalization.CultureInfo.InvariantCulture, $"applied {state.Applier.Applied} at {state.Applier.Time}");

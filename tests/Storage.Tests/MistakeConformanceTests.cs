@@ -19,7 +19,8 @@ public sealed class MistakeConformanceTests
     }
 
     [Fact]
-    public void A_state_machine_without_a_mistake_passes() => Assert.Equal(StateMachineConformance.Cases.Count, StateMachineConformance.RunAll(() => new Fixture(Slip.None)));
+    public void A_state_machine_without_a_mistake_passes() =>
+        Assert.Equal(StateMachineConformance.Cases.Count, StateMachineConformance.RunAll(() => new Fixture(Slip.None)));
 
     [Theory]
     [InlineData(Slip.LastPieceWithFalse, "Return true from every call that writes a piece")]
@@ -28,7 +29,8 @@ public sealed class MistakeConformanceTests
     [InlineData(Slip.KeepsItsFile, "delete any old files")]
     [InlineData(Slip.RestoreLacksDigest, "would reject its own snapshot")]
     public void A_mistake_is_detected_and_its_rule_is_named(Slip slip, string rule) =>
-        Assert.Contains(rule, Assert.Throws<ConformanceException>(() => StateMachineConformance.RunAll(() => new Fixture(slip))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            rule, Assert.Throws<ConformanceException>(() => StateMachineConformance.RunAll(() => new Fixture(slip))).Message, StringComparison.Ordinal);
 
     private sealed class Fixture(Slip slip) : StateMachineFixture
     {

@@ -20,10 +20,20 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Runtime"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core"],
         ["DEngine.Network"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Runtime"],
         ["DEngine.Simulation"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Testing"],
-        ["DEngine.Hosting"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster", "DEngine.Runtime", "DEngine.Network", "DEngine.Extensions.Hosting"],
-        ["DEngine.AspNetCore"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.Extensions.Hosting"],
+        ["DEngine.Hosting"] =
+        [
+            "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage",
+            "DEngine.Storage.Faster", "DEngine.Runtime", "DEngine.Network", "DEngine.Extensions.Hosting",
+        ],
+        ["DEngine.AspNetCore"] =
+        [
+            "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.Extensions.Hosting",
+        ],
         ["DEngine.Etcd"] =
-            ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore"],
+        [
+            "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage",
+            "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore",
+        ],
         ["DEngine.S3"] = ["DEngine.Client", "DEngine.Storage", "DEngine.Hosting"],
         ["DEngine.Sqlite"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Hosting"],
         ["DEngine.EntityFrameworkCore"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Hosting", "DEngine.Sqlite"],
@@ -35,7 +45,11 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Extensions.Orleans"] = ["DEngine.Protocol", "DEngine.Client"],
         ["DEngine.Aspire.Client"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Extensions.Hosting"],
         ["DEngine.Aspire.Hosting"] = [],
-        ["dengine"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.S3"],
+        ["dengine"] =
+        [
+            "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage",
+            "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.S3",
+        ],
         ["dengine-sim"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Simulation"],
     };
 
@@ -65,7 +79,11 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Extensions.Orleans"] = ["System.", "Microsoft.Extensions.", "Orleans."],
         ["DEngine.Aspire.Client"] = ["System.", "Microsoft.Extensions.", "OpenTelemetry"],
         ["DEngine.Aspire.Hosting"] = ["System.", "Microsoft.Extensions.", "Aspire.Hosting"],
-        ["dengine"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Spectre.Console", "Google.Protobuf", "Grpc.", "OpenTelemetry"],
+        ["dengine"] =
+        [
+            "System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives",
+            "Spectre.Console", "Google.Protobuf", "Grpc.", "OpenTelemetry",
+        ],
         ["dengine-sim"] = ["System.", "Spectre.Console"],
     };
 

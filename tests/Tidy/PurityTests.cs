@@ -21,8 +21,10 @@ public sealed class PurityTests
     /// <summary>Namespaces and types that match the impure list but are pure.</summary>
     private static readonly string[] Pure =
     [
-        "System.Diagnostics.CodeAnalysis.", "System.Diagnostics.Debugg", "System.Diagnostics.UnreachableException", "System.Diagnostics.StackTraceHiddenAttribute",
-        "System.IO.Hashing.", "System.IO.Stream", "System.IO.MemoryStream", "System.IO.TextReader", "System.IO.TextWriter", "System.IO.StringReader", "System.IO.StringWriter",
+        "System.Diagnostics.CodeAnalysis.", "System.Diagnostics.Debugg",
+        "System.Diagnostics.UnreachableException", "System.Diagnostics.StackTraceHiddenAttribute",
+        "System.IO.Hashing.", "System.IO.Stream", "System.IO.MemoryStream", "System.IO.TextReader",
+        "System.IO.TextWriter", "System.IO.StringReader", "System.IO.StringWriter",
         "System.IO.IOException", "System.IO.EndOfStreamException", "System.IO.InvalidDataException", "System.IO.FileNotFoundException", "System.IO.SeekOrigin",
         "System.IO.FileLoadException", "System.IO.BinaryReader", "System.IO.BinaryWriter",
     ];
@@ -96,7 +98,8 @@ public sealed class PurityTests
         new Excepted("Microsoft.Win32.SafeHandles.SafeFileHandle", OfRealDisk));
 
     [Fact]
-    public void Simulation_is_pure() => MustBePure("DEngine.Simulation", new Excepted("System.DateTimeOffset", "a time in an archive, which comes from the log"));
+    public void Simulation_is_pure() =>
+        MustBePure("DEngine.Simulation", new Excepted("System.DateTimeOffset", "a time in an archive, which comes from the log"));
 
     [Fact]
     public void Testing_is_pure_except_for_its_suites() => MustBePure(

@@ -53,7 +53,9 @@ public sealed partial class SupportedApiTests
     }
 
     private static bool Names((string Namespace, string Name) entry, Type type) =>
-        type.DeclaringType is { } outer ? Names(entry, outer) : entry.Namespace == type.Namespace && (entry.Name == All || entry.Name == type.Name.Split('`')[0]);
+        type.DeclaringType is { } outer
+            ? Names(entry, outer)
+            : entry.Namespace == type.Namespace && (entry.Name == All || entry.Name == type.Name.Split('`')[0]);
 
     private static bool IsHidden(MemberInfo member) =>
         member.GetCustomAttribute<EditorBrowsableAttribute>(inherit: false)?.State == EditorBrowsableState.Never

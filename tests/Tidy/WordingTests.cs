@@ -41,7 +41,8 @@ public sealed partial class WordingTests
 
     [Fact]
     public void The_pages_use_standard_terms() =>
-        Findings.MustBeExcepted(Repository.Files("*.md").SelectMany(page => FindingsIn(page, CodeOrLinkTarget().Replace(Repository.Read(page), ""), Nonstandard)), Rule);
+        Findings.MustBeExcepted(
+            Repository.Files("*.md").SelectMany(page => FindingsIn(page, CodeOrLinkTarget().Replace(Repository.Read(page), ""), Nonstandard)), Rule);
 
     [Fact]
     public void Comments_use_standard_terms() =>
@@ -94,7 +95,8 @@ public sealed partial class WordingTests
     [GeneratedRegex(@"<(?:summary|returns)> ?(?:Of the|Those|True:)|[;>.] ?(?:[Nn]ull|[Ff]alse): ")]
     private static partial Regex Shorthand();
 
-    [GeneratedRegex(@"^ *(?:(?<public>public)|internal|private|file) (?:[a-z]+ )*?(?:class|struct|enum|interface|record) (?<name>[A-Z]\w*)", RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^ *(?:(?<public>public)|internal|private|file) (?:[a-z]+ )*?(?:class|struct|enum|interface|record) (?<name>[A-Z]\w*)", RegexOptions.Multiline)]
     private static partial Regex TypeDeclaration();
 
     [GeneratedRegex("(?<=[a-z])(?=[A-Z])")]

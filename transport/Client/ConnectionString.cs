@@ -24,7 +24,9 @@ internal sealed class ConnectionString
         new(nameof(DEngineClientOptions.SilenceTimeout), TimeoutForms, (o, text) => ToTimeout(text) is { } time ? o with { SilenceTimeout = time } : null),
         new(nameof(DEngineClientOptions.DefaultConsistency), "linearizable, lease or eventual",
             (o, text) => ToConsistency(text) is { } consistency ? o with { DefaultConsistency = consistency } : null),
-        new(nameof(DEngineClientOptions.DiscoversMembers), "true or false", (o, text) => bool.TryParse(text, out bool on) ? o with { DiscoversMembers = on } : null),
+        new(nameof(DEngineClientOptions.DiscoversMembers), "true or false", (o, text) => bool.TryParse(text, out bool on)
+            ? o with { DiscoversMembers = on }
+            : null),
         new(nameof(DEngineClientOptions.RequestsMax), "a number of at least 1",
             (o, text) => ToNumber(text) is > 0 and int count ? o with { RequestsMax = count } : null),
         new(nameof(DEngineClientOptions.KeyBytesMax), "a number of at least 1",
@@ -37,7 +39,8 @@ internal sealed class ConnectionString
         new(nameof(DEngineClientOptions.Password), "any text", (o, text) => o with { Password = text }),
         new("EscapedPassword", "URL-encoded text", (o, text) => o with { Password = Uri.UnescapeDataString(text) }),
         new(nameof(DEngineClientOptions.UseTls), "true or false", (o, text) => bool.TryParse(text, out bool on) ? o with { UseTls = on } : null, "tls", "ssl"),
-        new(nameof(DEngineClientOptions.CertificateAuthorityPath), "a path", (o, text) => text.Length > 0 ? o with { CertificateAuthorityPath = text } : null, "cacert"),
+        new(nameof(DEngineClientOptions.CertificateAuthorityPath), "a path",
+            (o, text) => text.Length > 0 ? o with { CertificateAuthorityPath = text } : null, "cacert"),
         new(nameof(DEngineClientOptions.CertificatePath), "a path", (o, text) => text.Length > 0 ? o with { CertificatePath = text } : null, "cert"),
         new(nameof(DEngineClientOptions.PrivateKeyPath), "a path", (o, text) => text.Length > 0 ? o with { PrivateKeyPath = text } : null, "key"),
         new(nameof(DEngineClientOptions.PrivateKeyPasswordPath), "a path",

@@ -129,7 +129,8 @@ public sealed partial class DEngineClient
         {
             _pendingLogins = Math.Max(0, _pendingLogins - 1);
             if (failure.IsEmpty && LoginFailure is not null) client._changes?.Notify(ConnectionChangeKind.Connected, address, "authentication succeeded");
-            (LoginFailure, WasLoginOverloaded) = (failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), status is CommandStatus.Overloaded or CommandStatus.NoLeader);
+            (LoginFailure, WasLoginOverloaded) =
+                (failure.IsEmpty ? null : Encoding.UTF8.GetString(failure), status is CommandStatus.Overloaded or CommandStatus.NoLeader);
             if (LoginFailure is not null) client._changes?.Notify(ConnectionChangeKind.LoginFailed, address, LoginFailure);
             if (WasLoginOverloaded && LoginFailure is not null) client._lastOutcomes[address] = LoginFailure;
             if (failure.IsEmpty) client._loginBackoff.OnAccepted();

@@ -46,7 +46,8 @@ public sealed partial class DEngineClient
     private void Leave(bool isNested)
     {
         IDeferredCompletion? due = isNested ? null : _due.Take();
-        if (!_isTickDue && _failure is null && (_router.Count > 0 || _router.NextDeadline is not null)) _isTickDue = _ticker.Change(TickInterval, Timeout.InfiniteTimeSpan);
+        if (!_isTickDue && _failure is null && (_router.Count > 0 || _router.NextDeadline is not null))
+            _isTickDue = _ticker.Change(TickInterval, Timeout.InfiniteTimeSpan);
         _gate.Exit();
         DeferredCompletions.Deliver(due);
     }
@@ -88,7 +89,8 @@ public sealed partial class DEngineClient
         try
         {
             NodeAddress address = Parse(endpoint.Address);
-            NativeConnection connection = await NativeConnection.ConnectAsync(address.Host, address.Port, _options.ClusterId ?? "", wire, _transport, _disposing.Token);
+            NativeConnection connection =
+                await NativeConnection.ConnectAsync(address.Host, address.Port, _options.ClusterId ?? "", wire, _transport, _disposing.Token);
             try
             {
                 if (!endpoint.Directory.IsNone && endpoint.Directory != connection.Directory)
@@ -134,7 +136,8 @@ public sealed partial class DEngineClient
         // Send this before any request, so that the member list arrives after the handshake has been checked, and before the response to any read.
         connection.WatchMembers();
         if (_options.User is not null) wire.LogIn();
-        bool isOwn = _router.OnGreeted(wire.Id, connection.Node, connection.Directory, connection.History, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
+        bool isOwn = _router.OnGreeted(wire.Id, connection.Node, connection.Directory,
+            connection.History, _clock.Now, FrameFormat.PayloadBytesMax(connection.FrameBytesMax));
         _lastOutcomes[address] = isOwn
             ? $"node {connection.Node.Value} accepted the connection"
             : $"node {connection.Node.Value} does not belong to the cluster that this client was using, and may have lost its data directory";

@@ -93,7 +93,8 @@ public sealed partial class DEngineClient
         public Activity? Span { get; set; }
 
         public RequestSummary Summary => OfService is not null ? new(OfService is ServiceRead.Query ? "service_query" : "service_events")
-            : !Query.IsEmpty ? RequestSummary.Of(StoreCodec.TryReadQuery(Query)) : Limit > 0 ? new("scan", KeyRange.Prefix(Key)) : new("get", KeyRange.Key(Key));
+            : !Query.IsEmpty ? RequestSummary.Of(StoreCodec.TryReadQuery(Query))
+            : Limit > 0 ? new("scan", KeyRange.Prefix(Key)) : new("get", KeyRange.Key(Key));
     }
 
     /// <summary>A read that has been submitted to the router. It is guarded by the lock, and only its first outcome counts.</summary>

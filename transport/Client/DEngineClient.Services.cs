@@ -35,7 +35,8 @@ public sealed partial class DEngineClient
         /// <summary>
         /// How long a read waits for an event. It stays below the silence timeout, after which a node that does not respond is considered dead.
         /// </summary>
-        public TimeSpan EventWait => TimeSpan.FromMilliseconds(Math.Min(Timeouts.Finite(client._options.SilenceTimeout).TotalMilliseconds / 3, ServiceRead.WaitMsMax));
+        public TimeSpan EventWait =>
+            TimeSpan.FromMilliseconds(Math.Min(Timeouts.Finite(client._options.SilenceTimeout).TotalMilliseconds / 3, ServiceRead.WaitMsMax));
 
         public byte[] Write(string name, object message, JsonSerializerOptions json)
         {
@@ -68,7 +69,12 @@ public sealed partial class DEngineClient
 
         private async Call<ServiceResponse> AskAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
         {
-            var remote = new RemoteRead { Query = read.Encode(), OfService = read, Consistency = read.Confirmation ?? consistency ?? client._options.DefaultConsistency };
+            var remote = new RemoteRead
+            {
+                Query = read.Encode(),
+                OfService = read,
+                Consistency = read.Confirmation ?? consistency ?? client._options.DefaultConsistency,
+            };
 
             // The time that a reader waits for an event says nothing about the cluster's speed, so it is neither measured nor traced.
             _ = await (read is ServiceRead.Events events ? client.ReadUntracedAsync(remote, client._options.RequestTimeout + events.Wait, cancellationToken)
@@ -85,7 +91,9 @@ public sealed partial class DEngineClient
         {
             try
             {
-                return await AskAsync(question, consistency: null, cancellationToken) is ServiceResponse.Failure failure ? ServiceErrors.Of(failure, question) : null;
+                return await AskAsync(question, consistency: null, cancellationToken) is ServiceResponse.Failure failure
+                    ? ServiceErrors.Of(failure, question)
+                    : null;
             }
             catch (Exception error) when (error is DEngineException or ObjectDisposedException)
             {

@@ -34,10 +34,12 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
     public ValueTask<long> CompactAsync(long revision, CancellationToken cancellationToken = default) => _calls.CompactAsync(revision, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<long> GetRevisionAtAsync(DateTimeOffset time, CancellationToken cancellationToken = default) => _calls.GetRevisionAtAsync(time, cancellationToken);
+    public ValueTask<long> GetRevisionAtAsync(DateTimeOffset time, CancellationToken cancellationToken = default) =>
+        _calls.GetRevisionAtAsync(time, cancellationToken);
 
     /// <inheritdoc/>
-    public ValueTask<RevisionTime?> GetTimeOfAsync(long revision, CancellationToken cancellationToken = default) => _calls.GetTimeOfAsync(revision, cancellationToken);
+    public ValueTask<RevisionTime?> GetTimeOfAsync(long revision, CancellationToken cancellationToken = default) =>
+        _calls.GetTimeOfAsync(revision, cancellationToken);
 
     /// <inheritdoc/>
     /// <remarks>
@@ -107,7 +109,12 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
     {
         public void OnEntry(in ClientEntry message, ReadOnlySpan<byte> value)
         {
-            var entry = new KeyValueEntry(default, value.ToArray(), message.Revision) { CreateRevision = message.CreateRevision, Version = message.Version, Lease = message.Lease };
+            var entry = new KeyValueEntry(default, value.ToArray(), message.Revision)
+            {
+                CreateRevision = message.CreateRevision,
+                Version = message.Version,
+                Lease = message.Lease,
+            };
             client.OnReadResponse(Id, message.Id, ReadStatus.Ready, read => new ScanPage([entry with { Key = read.Key }], entry.Revision, false));
         }
 

@@ -103,7 +103,9 @@ public sealed partial class DEngineClient
 
     private string StaleWatchText(string cause)
     {
-        lock (_gate) return $"The watch may be missing changes: {cause} for {WatchOutageTimeout.TotalSeconds} s. Check the cluster with 'dengine cluster', and watch again. {EndpointOutcomes}.";
+        lock (_gate)
+            return $"The watch may be missing changes: {cause} for {WatchOutageTimeout.TotalSeconds} s. "
+                + $"Check the cluster with 'dengine cluster', and watch again. {EndpointOutcomes}.";
     }
 
     private WatchStream OpenStream(WatchRequest request, TimeSpan? endsWhenStaleFrom)
@@ -305,7 +307,8 @@ public sealed partial class DEngineClient
             {
                 if (!client._streams.Remove(message.Id)) return;
                 stream.FoundNoCapacity = message.Reason is WatchEnd.Overloaded or WatchEnd.Again;
-                stream.GoesToAnotherNode = stream.FoundNoCapacity && (!client._router.Uses(Id) || client._watchMoves.OnRejected(client._endpoints.Count, client._clock.Now));
+                stream.GoesToAnotherNode = stream.FoundNoCapacity
+                    && (!client._router.Uses(Id) || client._watchMoves.OnRejected(client._endpoints.Count, client._clock.Now));
                 stream.End(error, wasRejected: true);
                 if (message.Reason == WatchEnd.Elsewhere || stream.GoesToAnotherNode) client._router.OnWatchEndedByNode(Id, client._clock.Now);
             }

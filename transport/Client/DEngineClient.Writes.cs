@@ -30,7 +30,8 @@ public sealed partial class DEngineClient
     private Call<WriteResult> SubmitOnceAsync(CommandBuffer command, Activity? span, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        return SubmitAsync(new RemoteWrite<WriteResult>(this, command, static (_, written) => written, cancellationToken) { TakesRejection = true, Span = span });
+        return SubmitAsync(
+            new RemoteWrite<WriteResult>(this, command, static (_, written) => written, cancellationToken) { TakesRejection = true, Span = span });
     }
 
     private Call<T> SubmitAsync<T>(CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)
@@ -64,7 +65,8 @@ public sealed partial class DEngineClient
         _ => throw ErrorOf(written),
     };
 
-    private sealed class RemoteWrite<T>(DEngineClient client, CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)
+    private sealed class RemoteWrite<T>(
+        DEngineClient client, CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)
         : CallSource<T>, IRemoteWrite, IDeferredCompletion
     {
         private CancellationTokenRegistration _registration;
@@ -100,7 +102,8 @@ public sealed partial class DEngineClient
         {
             if (_failure is not null) Fail(_failure);
             else if (_written.Rejection != AccessCheckResult.Allowed && !TakesRejection) _ = RetryAsync();
-            else if (cancellationToken.IsCancellationRequested && _written.Outcome == OperationOutcome.NoLeader) Fail(new OperationCanceledException(cancellationToken));
+            else if (cancellationToken.IsCancellationRequested && _written.Outcome == OperationOutcome.NoLeader)
+                Fail(new OperationCanceledException(cancellationToken));
             else if (cancellationToken.IsCancellationRequested && _written.Outcome == OperationOutcome.Unknown) Fail(StoppedWaiting());
             else Finish(_written);
         }

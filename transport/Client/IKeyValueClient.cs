@@ -48,7 +48,9 @@ public partial interface IKeyValueClient
     /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     // This is an instance member so that the compiler treats "new() { Lease = id }" as options, and not as the cancellation token of an extension method.
     sealed ValueTask<long> PutAsync(StoreBytes key, StoreBytes value, PutOptions? options, CancellationToken cancellationToken = default) =>
-        options is null || options == PutOptions.Default ? PutAsync(key.Memory, value.Memory, cancellationToken) : StoreExtensions.PutAsync(this, key, value, options, cancellationToken);
+        options is null || options == PutOptions.Default
+            ? PutAsync(key.Memory, value.Memory, cancellationToken)
+            : StoreExtensions.PutAsync(this, key, value, options, cancellationToken);
 
     /// <summary>
     /// Serializes a value as JSON by using reflection, and stores it under a key, with a lease or a time to live (TTL). Null or empty options result in a plain

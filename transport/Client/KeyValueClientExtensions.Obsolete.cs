@@ -25,7 +25,9 @@ public static partial class KeyValueClientExtensions
     public static ValueTask<ConditionalResult> DeleteAsync(this IKeyValueClient client, string key, CancellationToken? cancellation) =>
         client.DeleteAsync(key, cancellationToken: cancellation ?? default);
 
-    /// <summary>Calls <see cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}?, ReadOnlyMemory{byte}, CancellationToken)"/>.</summary>
+    /// <summary>
+    /// Calls <see cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}?, ReadOnlyMemory{byte}, CancellationToken)"/>.
+    /// </summary>
     [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<ConditionalResult> CompareAndSwapAsync(
         this IKeyValueClient client, string key, string? expected, string value, CancellationToken? cancellation) =>
@@ -55,7 +57,9 @@ public static partial class KeyValueClientExtensions
     public static ValueTask<ConditionalResult> DeleteAsync(this IKeyValueClient client, ReadOnlyMemory<byte> key, CancellationToken? cancellation) =>
         client.DeleteAsync(key, cancellationToken: cancellation ?? default);
 
-    /// <summary>Calls <see cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}?, ReadOnlyMemory{byte}, CancellationToken)"/>.</summary>
+    /// <summary>
+    /// Calls <see cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}?, ReadOnlyMemory{byte}, CancellationToken)"/>.
+    /// </summary>
     [Obsolete(OldNames.Cancellation), EditorBrowsable(EditorBrowsableState.Never)]
     public static ValueTask<ConditionalResult> CompareAndSwapAsync(
         this IKeyValueClient client, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value,

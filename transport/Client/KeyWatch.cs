@@ -103,7 +103,8 @@ public sealed class KeyWatch : IAsyncEnumerable<WatchBatch>, IAsyncDisposable
     /// Waits for the first batch. For a watch with progress notifications, that batch has no events, and gives the revision before the first one that the watch
     /// reports.
     /// </summary>
-    internal async Task EstablishAsync(CancellationToken cancellationToken) => StartRevision = await PeekAsync(cancellationToken).ConfigureAwait(false) is { Events.Count: 0 } first
+    internal async Task EstablishAsync(CancellationToken cancellationToken) =>
+        StartRevision = await PeekAsync(cancellationToken).ConfigureAwait(false) is { Events.Count: 0 } first
         ? first.Revision
         : throw new NotSupportedException(
             "This IKeyValueClient implementation ignores KeyWatchOptions.WithProgress. With that option, WatchAsync must first return a batch without events.");

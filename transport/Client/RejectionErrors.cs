@@ -14,7 +14,8 @@ internal static class RejectionErrors
     /// <summary>
     /// Returns whether the rejection says only that no leader accepted the command. In that case, the caller's own node or connection has more details.
     /// </summary>
-    public static bool IsNoLeader(this Rejection rejection) => rejection is { Status: CommandStatus.NoLeader, Cause: RejectionCause.NoLeader or RejectionCause.Unstated };
+    public static bool IsNoLeader(this Rejection rejection) =>
+        rejection is { Status: CommandStatus.NoLeader, Cause: RejectionCause.NoLeader or RejectionCause.Unstated };
 
     /// <param name="rejection">The command's most recent rejection.</param>
     /// <param name="leader">The leader, as far as the caller's node knows.</param>
@@ -29,9 +30,12 @@ internal static class RejectionErrors
             (RejectionCause.LargeDeletion, _) => new InvalidRequestException(text, ErrorCodes.TooLarge),
             (RejectionCause.BeyondLimits, _) => new InvalidRequestException(text, rejection.Machine is "" ? ErrorCodes.InvalidRequest : ErrorCodes.TooLarge),
             (RejectionCause.UnfitJson, _) => new InvalidRequestException(text),
-            (RejectionCause.UnknownService or RejectionCause.UnknownMessage, _) => new InvalidRequestException(text, ErrorCodes.NotFound) { IsConfidential = true },
-            (_, CommandStatus.Overloaded) => new OverloadedException(text) { IsQuotaOrShare = rejection.IsQuotaOrShare, IsConfiguredQuota = rejection.IsConfiguredQuota },
-            (_, CommandStatus.StorageFull) => new StorageFullException(text) { IsQuotaOrShare = rejection.IsQuotaOrShare, IsConfiguredQuota = rejection.IsConfiguredQuota },
+            (RejectionCause.UnknownService or RejectionCause.UnknownMessage, _) =>
+                new InvalidRequestException(text, ErrorCodes.NotFound) { IsConfidential = true },
+            (_, CommandStatus.Overloaded) =>
+                new OverloadedException(text) { IsQuotaOrShare = rejection.IsQuotaOrShare, IsConfiguredQuota = rejection.IsConfiguredQuota },
+            (_, CommandStatus.StorageFull) =>
+                new StorageFullException(text) { IsQuotaOrShare = rejection.IsQuotaOrShare, IsConfiguredQuota = rejection.IsConfiguredQuota },
             _ => new InvalidRequestException(text) { IsConfidential = true },
         };
     }
@@ -90,10 +94,13 @@ internal static class RejectionErrors
             RejectionCause.VersionNotDeclared => $"{lacksWord} Declare version {rejection.Limit + 1} in its constructor. {raise}",
             RejectionCause.MemberOutdated => $"The command uses \"{subject}\", which {target} on node {node} cannot read. Update that node first.",
             RejectionCause.LeaderOutdated =>
-                $"The leader cannot read this command for {target}, and node {node} runs newer code. The command may use something new. {raise} {subject}".TrimEnd(),
-            RejectionCause.HeapBeingMeasured => $"The heap of node {node} is nearly full, and the node is measuring the state size of \"{machine}\". Try again.",
+                $"The leader cannot read this command for {target}, and node {node} runs newer code. "
+                + $"The command may use something new. {raise} {subject}".TrimEnd(),
+            RejectionCause.HeapBeingMeasured =>
+                $"The heap of node {node} is nearly full, and the node is measuring the state size of \"{machine}\". Try again.",
             RejectionCause.HeapFull =>
-                $"The state machine \"{machine}\" has no room to grow on node {node}, whose heap of {rejection.Limit >> 20} MiB is nearly full. {NothingWritten}. "
+                $"The state machine \"{machine}\" has no room to grow on node {node}, whose heap of {rejection.Limit >> 20} MiB is nearly full. "
+                + $"{NothingWritten}. "
                 + "Send commands that are declared to shrink the state (Shrinks), or give that node more memory. Reads and timers still work.",
             RejectionCause.HandlersUnregistered =>
                 $"The event handlers of \"{machine}\" are not registered in the Raft log yet, and would miss the command's events. Try again.",
@@ -121,9 +128,11 @@ internal static class RejectionErrors
             RejectionCause.LeaseQuota =>
                 $"No lease was granted: the user {owner} has {rejection.Amount} leases, and its quota is {rejection.Limit} leases. Revoke some. {RaiseQuota}",
             RejectionCause.BytesQuota =>
-                $"{NothingWritten}: the prefix {owner} would exceed its quota of {rejection.Limit} bytes, of which {rejection.Amount} are used. Write less, or delete keys there. {RaiseQuota}",
+                $"{NothingWritten}: the prefix {owner} would exceed its quota of {rejection.Limit} bytes, of which {rejection.Amount} are used. "
+                + $"Write less, or delete keys there. {RaiseQuota}",
             RejectionCause.KeysQuota =>
-                $"{NothingWritten}: the prefix {owner} would exceed its quota of {rejection.Limit} keys, of which {rejection.Amount} are used. Delete keys there. {RaiseQuota}",
+                $"{NothingWritten}: the prefix {owner} would exceed its quota of {rejection.Limit} keys, of which {rejection.Amount} are used. "
+                + $"Delete keys there. {RaiseQuota}",
             RejectionCause.QuotaUndecided => $"{NothingWritten}: writes in progress may use up the quota of {owner}, or are changing it. Try again.",
             RejectionCause.UnknownService =>
                 $"Node {node} does not expose a service named \"{machine}\". On the nodes, register it with AddDEngineService, and expose its messages "

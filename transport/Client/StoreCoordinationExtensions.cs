@@ -29,7 +29,8 @@ public static class StoreCoordinationExtensions
         client.LockAsync(name, Defaults, cancellationToken);
 
     /// <inheritdoc cref="LockAsync(IKeyValueClient, string, CancellationToken)"/>
-    public static ValueTask<KeyLock> LockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
+    public static ValueTask<KeyLock> LockAsync(
+        this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
         Call.Map(LockContender.AcquireAsync(client, name, default, options, Timeout.InfiniteTimeSpan, cancellationToken), static owner => new KeyLock(owner!));
 
     /// <summary>Acquires a distributed lock if it is free, without waiting for another holder.</summary>
@@ -39,8 +40,11 @@ public static class StoreCoordinationExtensions
         client.TryLockAsync(name, Defaults, cancellationToken);
 
     /// <inheritdoc cref="TryLockAsync(IKeyValueClient, string, CancellationToken)"/>
-    public static ValueTask<KeyLock?> TryLockAsync(this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
-        Call.Map(LockContender.AcquireAsync(client, name, default, options, TimeSpan.Zero, cancellationToken), static owner => owner is null ? null : new KeyLock(owner));
+    public static ValueTask<KeyLock?> TryLockAsync(
+        this IKeyValueClient client, string name, KeyLockOptions options, CancellationToken cancellationToken = default) =>
+        Call.Map(LockContender.AcquireAsync(client, name, default, options, TimeSpan.Zero, cancellationToken), static owner => owner is null
+            ? null
+            : new KeyLock(owner));
 
     /// <summary>
     /// Campaigns in a leader election, and waits until the caller is elected. The value, such as an address, is published for others to read. Candidates are
@@ -48,13 +52,15 @@ public static class StoreCoordinationExtensions
     /// </summary>
     /// <exception cref="KeyLockLostException">The candidate's lease ended or its key was deleted, or the key could not be read for a full TTL.</exception>
     /// <exception cref="DEngineException">The caller was not elected. It is always safe to retry.</exception>
-    public static ValueTask<KeyLeadership> CampaignAsync(this IKeyValueClient client, string name, StoreBytes value, CancellationToken cancellationToken = default) =>
+    public static ValueTask<KeyLeadership> CampaignAsync(
+        this IKeyValueClient client, string name, StoreBytes value, CancellationToken cancellationToken = default) =>
         client.CampaignAsync(name, value, Defaults, cancellationToken);
 
     /// <inheritdoc cref="CampaignAsync(IKeyValueClient, string, StoreBytes, CancellationToken)"/>
     public static ValueTask<KeyLeadership> CampaignAsync(
         this IKeyValueClient client, string name, StoreBytes value, KeyLockOptions options, CancellationToken cancellationToken = default) =>
-        Call.Map(LockContender.AcquireAsync(client, name, value, options, Timeout.InfiniteTimeSpan, cancellationToken), static owner => new KeyLeadership(owner!));
+        Call.Map(LockContender.AcquireAsync(client, name, value, options, Timeout.InfiniteTimeSpan, cancellationToken),
+            static owner => new KeyLeadership(owner!));
 
     /// <summary>Gets the key and value of an election's leader. The entry's <see cref="KeyValueEntry.CreateRevision"/> is the leader's fencing token.</summary>
     /// <returns>The leader's entry, or null if there is no candidate.</returns>

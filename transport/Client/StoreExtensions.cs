@@ -26,7 +26,8 @@ public static class StoreExtensions
 
     /// <summary>Reads a key as it was at a revision.</summary>
     /// <returns>The entry, or null if the key did not exist at that revision.</returns>
-    public static ValueTask<KeyValueEntry?> GetAtAsync(this IKeyValueClient client, StoreBytes key, long revision, CancellationToken cancellationToken = default) =>
+    public static ValueTask<KeyValueEntry?> GetAtAsync(
+        this IKeyValueClient client, StoreBytes key, long revision, CancellationToken cancellationToken = default) =>
         CallAsync(
             client,
             () => client.GetRangeAsync(KeyRange.Key(key), new RangeOptions { Revision = revision }, cancellationToken),
@@ -37,7 +38,8 @@ public static class StoreExtensions
     public static ValueTask<IReadOnlyList<KeyValueEntry?>> GetManyAsync(
         this IKeyValueClient client, IEnumerable<StoreBytes> keys, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
         CallAsync<TxnResult, IReadOnlyList<KeyValueEntry?>>(
-            client, () => client.CommitAsync(GetsOf(keys), consistency, cancellationToken), static result => [.. result.Responses.Select(static response => response.Entry)]);
+            client, () => client.CommitAsync(GetsOf(keys), consistency, cancellationToken),
+            static result => [.. result.Responses.Select(static response => response.Entry)]);
 
     /// <summary>
     /// Enumerates all entries of a range in key order, at a single revision. The range can be of any size, because it is read one page at a time.
@@ -66,8 +68,10 @@ public static class StoreExtensions
 
     /// <summary>Deletes all keys of a range, up to 200,000, in one revision.</summary>
     /// <returns>The number of deleted keys, and the revision.</returns>
-    public static ValueTask<DeleteResult> DeleteRangeAsync(this IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken = default) => CallAsync(
-        client, () => client.CommitAsync(Txn.Do(Txn.Delete(keys)), null, cancellationToken), static result => new DeleteResult(result.Responses[0].Deleted, result.Revision));
+    public static ValueTask<DeleteResult> DeleteRangeAsync(this IKeyValueClient client, KeyRange keys, CancellationToken cancellationToken = default) =>
+        CallAsync(
+        client, () => client.CommitAsync(Txn.Do(Txn.Delete(keys)), null, cancellationToken),
+        static result => new DeleteResult(result.Responses[0].Deleted, result.Revision));
 
     /// <summary>
     /// Deletes all keys of a range of any size, in batches of one revision each. The deletion is not atomic, and a key that is put in the meantime may remain.
@@ -87,7 +91,8 @@ public static class StoreExtensions
         this IKeyValueClient client, StoreBytes key, long revision, CancellationToken cancellationToken = default) =>
         DeleteIfAsync(client, KeyRange.Key(key), Txn.Revision(KeyRange.Key(key)).Is(revision), cancellationToken);
 
-    private static Call<ConditionalResult> DeleteIfAsync(IKeyValueClient client, KeyRange key, TxnCondition condition, CancellationToken cancellationToken) => CallAsync(
+    private static Call<ConditionalResult> DeleteIfAsync(IKeyValueClient client, KeyRange key, TxnCondition condition, CancellationToken cancellationToken) =>
+        CallAsync(
         client,
         () => client.CommitAsync(Txn.If(condition).Then(Txn.Delete(key)), null, cancellationToken),
         static result => new ConditionalResult(result is { Succeeded: true, Responses: [{ Deleted: > 0 }] }, result.Revision));

@@ -22,7 +22,8 @@ public static class StoreShortcuts
         Checked(client).GetAsync(key.Memory, null, cancellationToken);
 
     /// <summary>Creates a key if it does not exist. If it exists, nothing changes and <see cref="ConditionalResult.Succeeded"/> is false.</summary>
-    public static ValueTask<ConditionalResult> PutIfAbsentAsync(this IKeyValueClient client, StoreBytes key, StoreBytes value, CancellationToken cancellationToken = default) =>
+    public static ValueTask<ConditionalResult> PutIfAbsentAsync(
+        this IKeyValueClient client, StoreBytes key, StoreBytes value, CancellationToken cancellationToken = default) =>
         client.CompareAndSwapAsync(key, expected: null, value, cancellationToken);
 
     /// <summary>
@@ -45,7 +46,8 @@ public static class StoreShortcuts
     /// the key must not exist.
     /// </summary>
     public static ValueTask<ConditionalResult> CompareAndSwapAsync(
-        this IKeyValueClient client, StoreBytes key, ExpectedValue? expected, StoreBytes value, PutOptions options, CancellationToken cancellationToken = default)
+        this IKeyValueClient client, StoreBytes key, ExpectedValue? expected,
+        StoreBytes value, PutOptions options, CancellationToken cancellationToken = default)
     {
         TxnCondition condition = expected?.Bytes is { } bytes ? Txn.Value(KeyRange.Key(key)).Is(bytes) : Txn.Absent(KeyRange.Key(key));
         return Call.Map(
@@ -68,11 +70,13 @@ public static class StoreShortcuts
         client.ScanAllAsync(keys ?? throw new ArgumentNullException(nameof(keys)), null, cancellationToken);
 
     /// <inheritdoc cref="StoreExtensions.GetManyAsync"/>
-    public static ValueTask<IReadOnlyList<KeyValueEntry?>> GetManyAsync(this IKeyValueClient client, IEnumerable<StoreBytes> keys, CancellationToken cancellationToken) =>
+    public static ValueTask<IReadOnlyList<KeyValueEntry?>> GetManyAsync(
+        this IKeyValueClient client, IEnumerable<StoreBytes> keys, CancellationToken cancellationToken) =>
         client.GetManyAsync(keys, null, cancellationToken);
 
     /// <inheritdoc cref="StoreExtensions.GetManyAsync"/>
-    public static ValueTask<IReadOnlyList<KeyValueEntry?>> GetManyAsync<TKeys>(this IKeyValueClient client, TKeys keys, CancellationToken cancellationToken = default)
+    public static ValueTask<IReadOnlyList<KeyValueEntry?>> GetManyAsync<TKeys>(
+        this IKeyValueClient client, TKeys keys, CancellationToken cancellationToken = default)
         where TKeys : IEnumerable<string> => client.GetManyAsync(keys, null, cancellationToken);
 
     /// <inheritdoc cref="StoreExtensions.GetManyAsync"/>
@@ -105,7 +109,8 @@ public static class StoreShortcuts
     /// </summary>
     /// <returns>The lock, or null if another caller still holds it when the timeout elapses.</returns>
     /// <exception cref="DEngineException">The lock was not acquired. It is always safe to retry.</exception>
-    public static ValueTask<KeyLock?> TryLockAsync(this IKeyValueClient client, ReadOnlySpan<char> name, TimeSpan timeout, CancellationToken cancellationToken = default) =>
+    public static ValueTask<KeyLock?> TryLockAsync(
+        this IKeyValueClient client, ReadOnlySpan<char> name, TimeSpan timeout, CancellationToken cancellationToken = default) =>
         client.TryLockAsync(name, timeout, new KeyLockOptions(), cancellationToken);
 
     /// <inheritdoc cref="TryLockAsync(IKeyValueClient, ReadOnlySpan{char}, TimeSpan, CancellationToken)"/>
@@ -113,7 +118,9 @@ public static class StoreShortcuts
         this IKeyValueClient client, ReadOnlySpan<char> name, TimeSpan timeout, KeyLockOptions options, CancellationToken cancellationToken = default)
     {
         if (timeout != Timeout.InfiniteTimeSpan) ArgumentOutOfRangeException.ThrowIfLessThan(timeout, TimeSpan.Zero);
-        return Call.Map(LockContender.AcquireAsync(client, name.ToString(), default, options, timeout, cancellationToken), static owner => owner is null ? null : new KeyLock(owner));
+        return Call.Map(LockContender.AcquireAsync(client, name.ToString(), default, options, timeout, cancellationToken), static owner => owner is null
+            ? null
+            : new KeyLock(owner));
     }
 
     private static IKeyValueClient Checked(IKeyValueClient client) => client ?? throw new ArgumentNullException(nameof(client));

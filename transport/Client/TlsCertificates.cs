@@ -64,7 +64,8 @@ public sealed class TlsCertificates
     /// environment variable is used.
     /// </param>
     /// <exception cref="IOException">A file cannot be loaded. The message names the file and gives the reason.</exception>
-    public static TlsCertificates FromFiles(string? authorityPath, string? certificatePath = null, string? privateKeyPath = null, string? passwordPath = null) =>
+    public static TlsCertificates FromFiles(
+        string? authorityPath, string? certificatePath = null, string? privateKeyPath = null, string? passwordPath = null) =>
         FromFiles(authorityPath, certificatePath, privateKeyPath, passwordPath, Environment.GetEnvironmentVariable);
 
     /// <summary>Loads certificates from files, and reads environment variables through the given function.</summary>

@@ -73,7 +73,8 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         ? (int)(LoadCase.PacedPerSecond * Turns.Seconds)
         : Math.Max(RequestsPerCallerMin * load.Callers, (int)(perSecond * Turns.Seconds));
 
-    private Task<TimeSpan[]> SettleAsync(CancellationToken cancellationToken) => Task.WhenAll(Clusters.Select(cluster => cluster.SettleAsync(cancellationToken)));
+    private Task<TimeSpan[]> SettleAsync(CancellationToken cancellationToken) =>
+        Task.WhenAll(Clusters.Select(cluster => cluster.SettleAsync(cancellationToken)));
 
     private async Task<Sample> TakeTurnAsync(Entrant entrant, CancellationToken cancellationToken) =>
         await entrant.Cluster.TakeTurnAsync(entrant.Load, _requests[entrant.WorkGroup], firstKey: null, cancellationToken) with { Contest = subject.Name };
@@ -108,7 +109,9 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
     {
         LoadCase load = entrant.Load;
         int keysEach = load.IsWorkload ? Fill.KeysOfRequest(load) : 1;
-        LoadCase puts = load.IsWorkload ? load with { Operation = LoadOperation.Fill, Callers = Fill.Callers } : load with { Operation = LoadOperation.Put, Callers = FillCallers };
+        LoadCase puts = load.IsWorkload
+            ? load with { Operation = LoadOperation.Fill, Callers = Fill.Callers }
+            : load with { Operation = LoadOperation.Put, Callers = FillCallers };
         Sample turn = await entrant.Cluster.TakeTurnAsync(puts, Math.Min(FillKeysPerTurn, load.Keys) / keysEach, firstKey / keysEach, cancellationToken);
         if (turn.Failed > 0) throw new IOException($"The cluster of {entrant.Cluster.Product.Label(subject.Name)} could not be filled. {turn.Error}");
     }
@@ -119,7 +122,8 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         foreach (Entrant large in entrants.Where(entrant => entrant.Load.Name == Catalog.GrowthLarge))
         {
             double bytes = await large.Cluster.ResidentBytesAsync(cancellationToken);
-            if (entrants.FirstOrDefault(other => other.Load != large.Load && other.Cluster.Product.Build == large.Cluster.Product.Build) is not { } small) continue;
+            if (entrants.FirstOrDefault(other => other.Load != large.Load && other.Cluster.Product.Build == large.Cluster.Product.Build) is not { } small)
+                continue;
             bytes = (bytes - await small.Cluster.ResidentBytesAsync(cancellationToken)) / (large.Load.Keys - small.Load.Keys);
             var figures = new Dictionary<string, double> { [Figure.BytesPerKey] = bytes - LoadCallers.Keys.Bytes[0].Length - LoadCallers.Keys.Value.Length };
             results.Add(new Sample(large.Cluster.Product.Label(large.Load.Name), figures, OthersShare: 0) { Contest = subject.Name, Round = 1 });
@@ -146,7 +150,9 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
 
         // The first two rounds only find the size of a turn.
         int RoundsOf(IEnumerable<Entrant> group) =>
-            2 + (int)(options.WarmUp / Turns.Seconds * (group.Any(entrant => entrant is { IsNew: true, Load.Api: not (Api.Etcd or Api.EtcdTls) }) ? 1 : ShortWarmUp));
+            2 + (int)(options.WarmUp / Turns.Seconds * (group.Any(entrant => entrant is { IsNew: true, Load.Api: not (Api.Etcd or Api.EtcdTls) })
+                ? 1
+                : ShortWarmUp));
     }
 
     private async Task FinishAsync(Entrant entrant, List<Sample> turns, CancellationToken cancellationToken)

@@ -38,7 +38,8 @@ internal sealed class ExpiryCase(IKeyValueClient client)
         await using DEngineClient client = LoadCallers.OpenClient(leader);
         await using LoadCallers callers = LoadCallers.Connect(Api.Native, leader, PacedCallers);
         await new KeyValueTarget(client) { Keys = LoadCallers.Keys }.FillAsync(cancellationToken);
-        return await new ExpiryCase(client).RunAsync(cluster, new ClusterScenario(Catalog.Expiry, PacedCallers, callers.Put, LoadCase.UsualKeys), cancellationToken);
+        return await new ExpiryCase(client)
+            .RunAsync(cluster, new ClusterScenario(Catalog.Expiry, PacedCallers, callers.Put, LoadCase.UsualKeys), cancellationToken);
     }
 
     private static Task<LoadResult> PaceAsync(ClusterScenario puts, TimeSpan warmUp, CancellationToken cancellationToken) =>
@@ -50,7 +51,9 @@ internal sealed class ExpiryCase(IKeyValueClient client)
         LoadResult without = await PaceAsync(puts, Rest, cancellationToken);
         TimeSpan firstEnd = await WriteKeysInTimeAsync();
         long count = await CountAsync();
-        if (count != Keys) throw new InvalidDataException($"{count:N0} of {Keys:N0} keys exist {(firstEnd - _clock.Elapsed).TotalSeconds:0.0} s before the first one should expire.");
+        if (count != Keys)
+            throw new InvalidDataException(
+                $"{count:N0} of {Keys:N0} keys exist {(firstEnd - _clock.Elapsed).TotalSeconds:0.0} s before the first one should expire.");
 
         LoadResult during = await PaceAsync(puts, TimeSpan.FromTicks(Math.Max(0, (firstEnd - _clock.Elapsed).Ticks)), cancellationToken);
         await UntilGoneAsync();
@@ -60,7 +63,11 @@ internal sealed class ExpiryCase(IKeyValueClient client)
             [Figure.P99MsWithout] = without.Latencies.Percentile(99).TotalMilliseconds,
             [Figure.GoneMs] = (_clock.Elapsed - firstEnd).TotalMilliseconds,
         };
-        return new Sample(cluster.Product.Label(Catalog.Expiry), figures, others.Read()) { Failed = without.Failed + during.Failed, Error = without.Error ?? during.Error };
+        return new Sample(cluster.Product.Label(Catalog.Expiry), figures, others.Read())
+        {
+            Failed = without.Failed + during.Failed,
+            Error = without.Error ?? during.Error,
+        };
     }
 
     /// <summary>
@@ -97,7 +104,8 @@ internal sealed class ExpiryCase(IKeyValueClient client)
     {
         for (TimeSpan deadline = _clock.Elapsed + WaitTimeout; await CountAsync() is > 0 and long left; await Task.Delay(50))
         {
-            if (_clock.Elapsed > deadline) throw new TimeoutException($"{left:N0} keys still exist about {WaitTimeout.TotalSeconds} s after they should have expired.");
+            if (_clock.Elapsed > deadline)
+                throw new TimeoutException($"{left:N0} keys still exist about {WaitTimeout.TotalSeconds} s after they should have expired.");
         }
     }
 }

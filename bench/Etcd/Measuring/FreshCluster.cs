@@ -27,7 +27,8 @@ internal static class FreshCluster
             }
         }));
         double microseconds = cluster.Nodes.Sum(node => node.ExactProcessorTime.TotalMicroseconds) / (2 * Transactions);
-        return new Sample(cluster.Product.Label($"{cluster.Product.Name}-cold"), new Dictionary<string, double> { [Figure.NodesCpuUs] = microseconds }, others.Read());
+        return new Sample(cluster.Product.Label($"{cluster.Product.Name}-cold"),
+            new Dictionary<string, double> { [Figure.NodesCpuUs] = microseconds }, others.Read());
     }
 
     /// <summary>Measures the median run time of a CLI process that gets one key.</summary>
@@ -39,11 +40,13 @@ internal static class FreshCluster
         for (int i = 0; i < times.Length; i++)
         {
             long begun = Stopwatch.GetTimestamp();
-            using (var get = new ServerProcess(cluster.Product.GetCommand(cluster.Root, leader, LoadCallers.Keys.Texts[0]), "a get")) await get.WaitForSuccessAsync(cancellationToken);
+            using (var get = new ServerProcess(cluster.Product.GetCommand(cluster.Root, leader, LoadCallers.Keys.Texts[0]), "a get"))
+                await get.WaitForSuccessAsync(cancellationToken);
             times[i] = Stopwatch.GetElapsedTime(begun).TotalMilliseconds;
         }
 
         Array.Sort(times);
-        return new Sample(cluster.Product.Label($"{cluster.Product.Name}-command"), new Dictionary<string, double> { [Figure.P50Ms] = times[Commands / 2] }, others.Read());
+        return new Sample(cluster.Product.Label($"{cluster.Product.Name}-command"),
+            new Dictionary<string, double> { [Figure.P50Ms] = times[Commands / 2] }, others.Read());
     }
 }

@@ -14,7 +14,8 @@ internal sealed class LoadContests(EtcdOptions options, DirectoryInfo data, Resu
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         LoadCase[] chosen = [.. Catalog.Loads.Where(load => options.Cases.Contains(load.Name))];
-        IEnumerable<LoadCase> contests = chosen.Where(load => Catalog.Ratios.Any(ratio => ratio.Ours == load.Name) || !chosen.SelectMany(CounterpartsOf).Contains(load));
+        IEnumerable<LoadCase> contests =
+            chosen.Where(load => Catalog.Ratios.Any(ratio => ratio.Ours == load.Name) || !chosen.SelectMany(CounterpartsOf).Contains(load));
         foreach (IEnumerable<LoadCase> kind in contests.GroupBy(load => load.ClusterKind())) await RunAsync(kind, cancellationToken);
     }
 
@@ -57,7 +58,8 @@ internal sealed class LoadContests(EtcdOptions options, DirectoryInfo data, Resu
         return api switch
         {
             Api.Etcd or Api.EtcdTls => new EtcdProduct(options.Etcd!) { Tls = tls },
-            Api.Native or Api.NativeTls or Api.Http or Api.Grpc or Api.GrpcTls => new ServerProduct(build) { Tls = tls, RequiresAuthentication = api == Api.NativeTls },
+            Api.Native or Api.NativeTls or Api.Http or Api.Grpc or Api.GrpcTls =>
+                new ServerProduct(build) { Tls = tls, RequiresAuthentication = api == Api.NativeTls },
             Api.DiskFirst or Api.MemFirst or Api.Service => new EmbeddedProduct(build, api),
             Api.DotNext => new DotNextProduct(build),
             _ => throw new ArgumentOutOfRangeException(nameof(api), api, "This API has no product."),

@@ -22,7 +22,9 @@ internal sealed class LoadServer(Func<LoadRequest, LoadCallers> connect, IKeyVal
         if (_session?.Case != load.Case)
         {
             _session?.DisposeAsync().AsTask().GetAwaiter().GetResult();
-            _session = load.Case.IsWorkload ? EtcdWorkload.OpenAsync(load).GetAwaiter().GetResult() : LoadSession.OpenAsync(load, connect(load)).GetAwaiter().GetResult();
+            _session = load.Case.IsWorkload
+                ? EtcdWorkload.OpenAsync(load).GetAwaiter().GetResult()
+                : LoadSession.OpenAsync(load, connect(load)).GetAwaiter().GetResult();
         }
 
         return _session.RunAsync(load).GetAwaiter().GetResult();

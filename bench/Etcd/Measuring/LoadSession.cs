@@ -24,18 +24,25 @@ internal sealed class LoadSession : ILoadSession
         (Case, _callers, _watch) = (request.Case, callers, watch);
         _page = Case.Operation == LoadOperation.Page ? new OpenPage(request.Endpoint) : null;
         Func<int, Request> requestOf = Case.Operation switch { LoadOperation.Txn => callers.Transact, LoadOperation.Read => callers.Get, _ => callers.Put };
-        _load = new TurnLoad(new ClusterScenario(Case.Name, Case.Callers, requestOf, watch is null ? Case.Keys : 1)) { EffectOf = watch is null ? null : ArrivalAsync };
+        _load = new TurnLoad(new ClusterScenario(Case.Name, Case.Callers, requestOf, watch is null ? Case.Keys : 1))
+        {
+            EffectOf = watch is null ? null : ArrivalAsync,
+        };
     }
 
     public LoadCase Case { get; }
 
     /// <summary>Opens a session, which takes ownership of the callers.</summary>
     public static async Task<LoadSession> OpenAsync(LoadRequest request, LoadCallers callers) => new(
-        request, callers, request.Case.Operation == LoadOperation.Event ? await Watches.OpenAsync(request.Case.Api, request.Endpoint, [KeyRange.Key(LoadCallers.Keys.Bytes[0])]) : null);
+        request, callers, request.Case.Operation == LoadOperation.Event
+            ? await Watches.OpenAsync(request.Case.Api, request.Endpoint, [KeyRange.Key(LoadCallers.Keys.Bytes[0])])
+            : null);
 
     public async Task<LoadOutcome> RunAsync(LoadRequest request)
     {
-        Task<LoadOutcome> turn = Case.Operation == LoadOperation.Paced ? _load.RunPacedAsync(request.Requests, LoadCase.PacedPerSecond) : _load.RunAsync(request.Requests, request.FirstKey);
+        Task<LoadOutcome> turn = Case.Operation == LoadOperation.Paced
+            ? _load.RunPacedAsync(request.Requests, LoadCase.PacedPerSecond)
+            : _load.RunAsync(request.Requests, request.FirstKey);
         if (_page is not null) await _page.PollDuringAsync(turn);
         return await turn;
     }

@@ -82,7 +82,8 @@ internal sealed class LoadedCluster : IDisposable
     {
         if (turn.Failed > 0 || load.IsLocal) return turn;
         double seconds = (1 / turn.Figures[Figure.PerSecond]) + (load.Operation == LoadOperation.Paced ? 0 : cpuSecondsPerRequest / Linux.Processors);
-        return FiguresOf(load, seconds, (turn.Figures[Figure.NodesCpuUs] / 1e6) + cpuSecondsPerRequest).Aggregate(turn, (sample, figure) => sample.With(figure.Key, figure.Value));
+        return FiguresOf(load, seconds, (turn.Figures[Figure.NodesCpuUs] / 1e6) + cpuSecondsPerRequest)
+            .Aggregate(turn, (sample, figure) => sample.With(figure.Key, figure.Value));
     }
 
     /// <inheritdoc cref="NodeGroup.SettleAsync"/>

@@ -4,10 +4,13 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>Sends a fixed number of requests in each turn. After a failure the turn ends early, so that a dead cluster does not cost a timeout for each request.</summary>
+/// <summary>
+/// Sends a fixed number of requests in each turn. After a failure the turn ends early, so that a dead cluster does not cost a timeout for each request.
+/// </summary>
 internal sealed class TurnLoad(ClusterScenario scenario)
 {
-    private readonly (Request Request, Random Keys)[] _callers = [.. Enumerable.Range(0, scenario.Workers).Select(caller => (scenario.RequestOf(caller), new Random(caller)))];
+    private readonly (Request Request, Random Keys)[] _callers =
+        [.. Enumerable.Range(0, scenario.Workers).Select(caller => (scenario.RequestOf(caller), new Random(caller)))];
     private readonly LatencyCounts _latencies = new();
     private long _failed;
     private volatile string? _error;

@@ -16,7 +16,10 @@ internal static class BenchReportPage
     private static readonly (string Name, string Label)[] LocalRows =
         [("local-dictionary", "plain dictionary"), ("local-eventual", "eventual"), ("local-lease", "lease"), ("local-hot", "eventual, one key")];
 
-    private static readonly string[] Columns = [Figure.PerSecond, Figure.P50Ms, Figure.P99Ms, Figure.NodesCpuUs, Figure.GeneratorCpuUs, Figure.LoopUs, Figure.PauseUs];
+    private static readonly string[] Columns =
+    [
+        Figure.PerSecond, Figure.P50Ms, Figure.P99Ms, Figure.NodesCpuUs, Figure.GeneratorCpuUs, Figure.LoopUs, Figure.PauseUs,
+    ];
 
     public static string Render(Results results)
     {
@@ -26,11 +29,13 @@ internal static class BenchReportPage
         {
             ["machine"] = WebUtility.HtmlEncode($"{results.Machine}. {results.Started:yyyy-MM-dd HH:mm} UTC, {results.Elapsed.TotalSeconds:0} s."),
             ["verdicts"] = string.Concat(
-                results.Conclusions().Select(conclusion => $"""<li class="{(conclusion.IsWarning ? "warning" : "fine")}">{WebUtility.HtmlEncode(conclusion.Text)}</li>""")),
+                results.Conclusions()
+                    .Select(conclusion => $"""<li class="{(conclusion.IsWarning ? "warning" : "fine")}">{WebUtility.HtmlEncode(conclusion.Text)}</li>""")),
             ["axis"] = Plots.RatioAxis(),
             ["ratios"] = string.Concat(Catalog.Ratios.Select(ratio => RatioRow(results, ratio))),
             ["plots"] = AllPlots(results),
-            ["loads"] = string.Concat(Catalog.Loads.Where(load => results.Of(load.Name, Figure.PerSecond) is not null).Select(load => LoadRow(results, load.Name))),
+            ["loads"] =
+                string.Concat(Catalog.Loads.Where(load => results.Of(load.Name, Figure.PerSecond) is not null).Select(load => LoadRow(results, load.Name))),
             ["turns"] = $"{options.Turns}",
             ["warm-up"] = $"{options.WarmUp}",
         };
@@ -44,7 +49,8 @@ internal static class BenchReportPage
         return $"""
             <tr><td>{ratio.Label}{(ratio.LowerIsBetter ? " <small>lower is better</small>" : "")}<code>{ratio.Key}</code></td>
             <td class="number"><b>{Estimate.Text(estimate.Value)}</b>{(results.IsDisturbed(ratio) ? "*" : "")}</td>
-            <td class="number faint">{(estimate.Error is { } error ? Estimate.Text(error) : "")}</td><td>{(ratio.Theirs is null ? "" : Plots.Ratio(estimate, colour))}</td></tr>
+            <td class="number faint">{(estimate.Error is { } error ? Estimate.Text(error) : "")}</td>
+            <td>{(ratio.Theirs is null ? "" : Plots.Ratio(estimate, colour))}</td></tr>
             """;
     }
 
@@ -111,7 +117,8 @@ internal static class BenchReportPage
     }
 
     private static string ColourOf(string name) =>
-        name.StartsWith("etcd", StringComparison.Ordinal) ? "etcd" : name is Catalog.Machine or "local-dictionary" or "dotnext-put-1" or "dotnext-put-100" ? "other" : "ours";
+        name.StartsWith("etcd", StringComparison.Ordinal) ? "etcd"
+            : name is Catalog.Machine or "local-dictionary" or "dotnext-put-1" or "dotnext-put-100" ? "other" : "ours";
 
     private static string Section(string title, string note, params string[] plots) => plots.All(plot => plot.Length == 0)
         ? ""

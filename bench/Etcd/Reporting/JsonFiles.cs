@@ -17,14 +17,30 @@ internal static class JsonFiles
             results.Started,
             Seconds = Math.Round(results.Elapsed.TotalSeconds),
             results.Machine,
-            Options = new { results.Options.Rounds, results.Options.Turns, WindowSeconds = results.Options.Window, WarmUpSeconds = results.Options.WarmUp, results.Options.Cases },
+            Options = new
+            {
+                results.Options.Rounds,
+                results.Options.Turns,
+                WindowSeconds = results.Options.Window,
+                WarmUpSeconds = results.Options.WarmUp,
+                results.Options.Cases,
+            },
             results.Failed,
             results.Disturbed,
             Ratios =
                 from ratio in Catalog.Ratios
                 let estimate = results.Of(ratio)
                 where estimate is not null
-                select new { ratio.Key, ratio.Label, ratio.LowerIsBetter, estimate.Value, estimate.Error, estimate.Rounds, Disturbed = results.IsDisturbed(ratio) },
+                select new
+                {
+                    ratio.Key,
+                    ratio.Label,
+                    ratio.LowerIsBetter,
+                    estimate.Value,
+                    estimate.Error,
+                    estimate.Rounds,
+                    Disturbed = results.IsDisturbed(ratio),
+                },
             Release = results.Options.Builds.Release?.Name,
             results.ComparedWithRelease,
             Variants = results.Options.Builds.Variants.ToDictionary(build => build.Name, results.CompareWithReference),

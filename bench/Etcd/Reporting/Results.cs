@@ -54,7 +54,8 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
     {
         string label = LabelOf(name, build);
         contest ??= Measured.Where(sample => sample.Case == label).OrderBy(sample => sample.Contest != name).FirstOrDefault()?.Contest;
-        return Estimate.Of([.. Rounds(contest, figure, label).Select(round => round.ToArray())], rounds => Figure.Of(rounds.SelectMany(round => round), figure));
+        return Estimate.Of([.. Rounds(contest, figure, label).Select(round => round.ToArray())],
+            rounds => Figure.Of(rounds.SelectMany(round => round), figure));
     }
 
     /// <summary>Returns the value of a ratio, or null if its two sides have no round in common.</summary>
@@ -64,7 +65,8 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
         return ratio.Theirs is null
             ? Of(ratio.Ours, ratio.Figure, build)
             : Paired(
-                Rounds(contest, ratio.Figure, LabelOf(ratio.Ours, build)), ratio.Figure, Rounds(contest, ratio.TheirFigure, LabelOf(ratio.Theirs, build)), ratio.TheirFigure,
+                Rounds(contest, ratio.Figure, LabelOf(ratio.Ours, build)), ratio.Figure,
+                Rounds(contest, ratio.TheirFigure, LabelOf(ratio.Theirs, build)), ratio.TheirFigure,
                 (ours, theirs) => ratio.IsInverted ? theirs / ours : ours / theirs);
     }
 
@@ -89,7 +91,9 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
         if (OverReference(name, figure, build) is not { } ratio) return null;
         Build reference = options.Builds.Reference;
         var comparison = new SampleComparison(ratio, OverReference(name, figure, reference.Twin()), LowerIsBetter: !Figure.IsRate(figure));
-        return (name, figure) is ("native-paced", Figure.P50Ms) ? comparison with { Tolerance = PacedMedianRiseMsMax / Of(name, figure, reference)!.Value } : comparison;
+        return (name, figure) is ("native-paced", Figure.P50Ms)
+            ? comparison with { Tolerance = PacedMedianRiseMsMax / Of(name, figure, reference)!.Value }
+            : comparison;
     }
 
     public bool IsDisturbed(Ratio ratio) => IsDisturbed(ratio.Ours) || (ratio.Theirs is not null && ContestOf(ratio.Ours) is null && IsDisturbed(ratio.Theirs));
@@ -108,7 +112,8 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
             string reference = options.Builds.Reference.Name;
             string[] worse = [.. lines.Where(line => line.Comparison.IsWorse is true).Select(line => $"{line.Case} ({line.Figure})")];
             int conclusive = lines.Count(line => line.Comparison.IsWorse is not null);
-            yield return conclusive == 0 ? ($"The build \"{build.Name}\" is not compared with {reference}, because that needs {SampleComparison.RoundsMin} rounds.", true)
+            yield return conclusive == 0
+                ? ($"The build \"{build.Name}\" is not compared with {reference}, because that needs {SampleComparison.RoundsMin} rounds.", true)
                 : worse.Length == 0 ? ($"The build \"{build.Name}\" is no worse than {reference} in any of {conclusive} rows.", false)
                 : ($"The build \"{build.Name}\" is worse than {reference} in {worse.Length} of {conclusive} rows: {string.Join(", ", worse)}.", true);
             string[] noisy = [.. lines.Where(line => line.Comparison.Noise > NoiseMax).Select(line => $"{line.Case} ({line.Figure})")];
@@ -142,10 +147,12 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     private static string LabelOf(string name, Build? build) => build is not null && Catalog.IsOurs(name) ? build.Label(name) : name;
 
-    private static Estimate? Paired(ILookup<int, Sample> ours, string ourFigure, ILookup<int, Sample> theirs, string theirFigure, Func<double, double, double> combine) =>
+    private static Estimate? Paired(
+        ILookup<int, Sample> ours, string ourFigure, ILookup<int, Sample> theirs, string theirFigure, Func<double, double, double> combine) =>
         Estimate.Of(
             [.. ours.Select(round => round.Key).Where(theirs.Contains)],
-            rounds => combine(Figure.Of(rounds.SelectMany(round => ours[round]), ourFigure), Figure.Of(rounds.SelectMany(round => theirs[round]), theirFigure)));
+            rounds =>
+                combine(Figure.Of(rounds.SelectMany(round => ours[round]), ourFigure), Figure.Of(rounds.SelectMany(round => theirs[round]), theirFigure)));
 
     private Estimate? WithReference(string name, string figure, Build build, Func<double, double, double> combine)
     {
@@ -155,5 +162,6 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
     }
 
     private ILookup<int, Sample> Rounds(string? contest, string figure, params string[] labels) =>
-        Measured.Where(sample => sample.Contest == contest && labels.Contains(sample.Case) && sample.Figures.ContainsKey(figure)).ToLookup(sample => sample.Round);
+        Measured.Where(sample => sample.Contest == contest && labels.Contains(sample.Case) && sample.Figures.ContainsKey(figure))
+            .ToLookup(sample => sample.Round);
 }

@@ -66,7 +66,8 @@ internal static class TerminalReport
                 string Difference(Build build) => $"{results.MinusReference(name, figure, build)}";
             }
 
-            foreach (Ratio ratio in Catalog.Ratios.Where(ratio => ratio.Ours == name && ratio.Theirs is not null && Catalog.IsOurs(ratio.Theirs) && results.Of(ratio) is not null))
+            foreach (Ratio ratio in Catalog.Ratios.Where(
+                ratio => ratio.Ours == name && ratio.Theirs is not null && Catalog.IsOurs(ratio.Theirs) && results.Of(ratio) is not null))
                 AddRow(ratio.Key!, build => $"{results.Of(ratio, build)}", "", _ => "", "");
 
             void AddRow(string figure, Func<Build, string> valueOf, string self, Func<Build, string> ratioOf, string overEtcd) => rows.Add(
@@ -79,7 +80,9 @@ internal static class TerminalReport
         MarkdownTable.Write(
             [
                 "case", "figure", builds.Reference.Name, "relative to itself",
-                .. builds.Others.SelectMany(build => (string[])[build.Name, $"relative to {builds.Reference.Name}"]), .. hasEtcd ? (string[])["today relative to etcd"] : [],
+                .. builds.Others.SelectMany(build => (string[])[build.Name, $"relative to {builds.Reference.Name}"]), .. hasEtcd
+                    ? (string[])["today relative to etcd"]
+                    : [],
             ],
             rows,
             textColumns: 2);

@@ -41,7 +41,8 @@ internal sealed record Build(string Server)
         string? server = Below("dengine", "dist/dengine", $"transport/Server/{Compiled}/dengine").FirstOrDefault(File.Exists);
         string? libraries = server is null ? null : WithLibraries([DirectoryOf(server), .. Below(".", "bench", $"transport/Server/{Compiled}")]);
         if (server is null || libraries is null)
-            throw new ArgumentException($"{directory} lacks dengine or {Hosting}. Specify a built clone, or the output of `dotnet build transport/Server -c Release`.");
+            throw new ArgumentException(
+                $"{directory} lacks dengine or {Hosting}. Specify a built clone, or the output of `dotnet build transport/Server -c Release`.");
 
         name ??= AssemblyName.GetAssemblyName(Path.Combine(libraries, Hosting)).Version!.ToString(3);
         return new Build(server) { Name = name, Libraries = libraries }.With(parts[1..]);
@@ -80,7 +81,8 @@ internal sealed record Build(string Server)
     public string Label(string name) => Name == Today ? name : $"{name} of {Name}";
 
     public override string ToString() =>
-        $"{Name}: {Server} ({(IsNative ? "native" : "on the runtime")}), libraries of {Libraries}{string.Concat(Variables.Select(pair => $", {pair.Key}={pair.Value}"))}";
+        $"{Name}: {Server} ({(IsNative ? "native" : "on the runtime")}), libraries of "
+        + $"{Libraries}{string.Concat(Variables.Select(pair => $", {pair.Key}={pair.Value}"))}";
 
     private static string DirectoryOf(string server) =>
         Path.GetDirectoryName(File.Exists(server) ? File.ResolveLinkTarget(server, returnFinalTarget: true)?.FullName ?? server : server)!;

@@ -35,7 +35,8 @@ internal static class DotNextNode
         using var log = new WriteAheadLog(options, store);
         using var cluster = new RaftCluster(configuration) { AuditTrail = log };
         cluster.StartAsync().GetAwaiter().GetResult();
-        var loads = new LoadServer(_ => new LoadCallers(_ => PutAsync, _ => throw new NotSupportedException(), transact: null, () => Task.CompletedTask), embedded: null);
+        var loads = new LoadServer(
+            _ => new LoadCallers(_ => PutAsync, _ => throw new NotSupportedException(), transact: null, () => Task.CompletedTask), embedded: null);
         return Worker.Serve(request =>
         {
             if (request.TransferTo is not null) _ = ((IRaftCluster)cluster).ResignAsync(CancellationToken.None).AsTask().GetAwaiter().GetResult();

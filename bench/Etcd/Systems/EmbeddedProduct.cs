@@ -19,7 +19,8 @@ internal sealed class EmbeddedProduct(Build build, Api api) : Product
 
     public override ServerProcess Start(BenchClusterLayout layout, int node) =>
         Worker.Start(
-            build, ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, LongTimeouts + (api == Api.MemFirst ? MemFirst : "")), layout.Endpoints[node],
+            build, ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, LongTimeouts + (api == Api.MemFirst ? MemFirst : "")),
+            layout.Endpoints[node],
             hasShop: api == Api.Service);
 
     public override async Task<TimeSpan?> PauseTimeAsync(ServerProcess node, CancellationToken cancellationToken) =>

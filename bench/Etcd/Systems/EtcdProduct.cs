@@ -41,7 +41,9 @@ internal sealed class EtcdProduct(string executable) : Product
     public override ServerProcess Start(BenchClusterLayout layout, int node)
     {
         string client = $"{Scheme}://{layout.Endpoints[node]}", peer = $"{Scheme}://{layout.PeerEndpoints[node]}";
-        string[] timeouts = layout.Timeouts == BenchTimeouts.Short ? ["--election-timeout", $"{ShortElectionMs}", "--heartbeat-interval", $"{ShortHeartbeatMs}"] : [];
+        string[] timeouts = layout.Timeouts == BenchTimeouts.Short
+            ? ["--election-timeout", $"{ShortElectionMs}", "--heartbeat-interval", $"{ShortHeartbeatMs}"]
+            : [];
         string[] tls = Tls is null ? [] :
         [
             "--cert-file", Tls.NodeCertificate, "--key-file", Tls.NodeKey, "--peer-cert-file", Tls.NodeCertificate, "--peer-key-file", Tls.NodeKey,

@@ -61,7 +61,8 @@ internal sealed class LoadCallers(Func<int, Request> put, Func<int, Request> get
 
     /// <summary>Creates callers whose put requests place orders with the shop service.</summary>
     private static LoadCallers Orders(DEngineClient[] clients) => new(
-        caller => Shop.RequestOf(clients[caller % clients.Length].Service(Shop.Name)), _ => throw new NotSupportedException("These callers only place orders."), transact: null,
+        caller => Shop.RequestOf(clients[caller % clients.Length].Service(Shop.Name)),
+        _ => throw new NotSupportedException("These callers only place orders."), transact: null,
         () => Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask())));
 
     private static LoadCallers Http(HttpTarget target) => new(target.Put, target.Get, transact: null, () => Task.Run(target.Dispose));

@@ -129,8 +129,8 @@ internal sealed class NodeGroup : IDisposable
         cancellationToken);
 
     /// <summary>
-    /// Waits for a condition. Throws an exception if a node exits meanwhile, or after <see cref="StartupTimeout"/>. <paramref name="what"/> completes the message
-    /// "dengine did not".
+    /// Waits for a condition. Throws an exception if a node exits meanwhile, or after <see cref="StartupTimeout"/>.
+    /// <paramref name="what"/> completes the message "dengine did not".
     /// </summary>
     public async Task UntilAsync(string what, Func<Task<bool>> isDone, TimeSpan interval, CancellationToken cancellationToken)
     {
@@ -139,7 +139,8 @@ internal sealed class NodeGroup : IDisposable
         {
             await Task.Delay(interval, cancellationToken);
             ThrowIfEnded();
-            if (Stopwatch.GetElapsedTime(begun) > StartupTimeout) throw new TimeoutException($"{Product.Label(Product.Name)} did not {what} in {StartupTimeout.TotalSeconds} s.");
+            if (Stopwatch.GetElapsedTime(begun) > StartupTimeout)
+                throw new TimeoutException($"{Product.Label(Product.Name)} did not {what} in {StartupTimeout.TotalSeconds} s.");
         }
     }
 

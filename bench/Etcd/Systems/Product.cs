@@ -54,7 +54,8 @@ internal abstract class Product
     public abstract ServerProcess Start(BenchClusterLayout layout, int node);
 
     /// <summary>Returns the CLI command that gets one key.</summary>
-    public virtual ProcessStartInfo GetCommand(string directory, string endpoint, string key) => throw new NotSupportedException($"{Name} has no command line.");
+    public virtual ProcessStartInfo GetCommand(string directory, string endpoint, string key) =>
+        throw new NotSupportedException($"{Name} has no command line.");
 
     /// <summary>Returns the total time for which the garbage collector has paused a node since it started, or null if the node does not report it.</summary>
     public virtual Task<TimeSpan?> PauseTimeAsync(ServerProcess node, CancellationToken cancellationToken) => Task.FromResult<TimeSpan?>(null);

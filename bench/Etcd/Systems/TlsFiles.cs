@@ -34,7 +34,9 @@ internal sealed record TlsFiles(string Directory)
         return new SslClientAuthenticationOptions
         {
             CertificateChainPolicy = trust,
-            ClientCertificates = asRoot ? [X509Certificate2.CreateFromPemFile(Path.Combine(Directory, "client.pem"), Path.Combine(Directory, "client-key.pem"))] : null,
+            ClientCertificates = asRoot
+                ? [X509Certificate2.CreateFromPemFile(Path.Combine(Directory, "client.pem"), Path.Combine(Directory, "client-key.pem"))]
+                : null,
         };
     }
 }

@@ -22,7 +22,8 @@ internal abstract class EtcdWorkload : ILoadSession
     protected EtcdWorkload(LoadRequest loadRequest)
     {
         Case = loadRequest.Case;
-        _channels = [.. Enumerable.Range(0, Math.Min(ConnectionsMax, Case.Callers)).Select(_ => LoadCallers.OpenChannel(loadRequest.Endpoint, loadRequest.Tls))];
+        _channels =
+            [.. Enumerable.Range(0, Math.Min(ConnectionsMax, Case.Callers)).Select(_ => LoadCallers.OpenChannel(loadRequest.Endpoint, loadRequest.Tls))];
         _stores = [.. _channels.Select(channel => new KV.KVClient(channel))];
         byte[] value = new byte[Case.ValueBytes];
         new Random(0).NextBytes(value);

@@ -17,7 +17,8 @@ internal sealed class Fill(LoadRequest loadRequest) : EtcdWorkload(loadRequest)
     protected override Request RequestOf(int caller) => number =>
     {
         IEnumerable<int> keys = Enumerable.Range(number * KeysOfRequest(Case), KeysOfRequest(Case));
-        return StoreOf(caller).TxnAsync(new TxnRequest { Success = { keys.Select(key => new Step { Put = new() { Key = KeyOf(key), Value = Value } }) } }).ResponseAsync;
+        return StoreOf(caller)
+            .TxnAsync(new TxnRequest { Success = { keys.Select(key => new Step { Put = new() { Key = KeyOf(key), Value = Value } }) } }).ResponseAsync;
     };
 }
 
@@ -49,7 +50,8 @@ internal sealed class Pages(LoadRequest loadRequest) : EtcdWorkload(loadRequest)
     protected override Request RequestOf(int caller) => async drawn =>
     {
         int first = Case.Operation == LoadOperation.List ? _listed : drawn;
-        RangeResponse page = await StoreOf(caller).RangeAsync(new RangeRequest { Key = KeyOf(first), RangeEnd = PrefixEnd, Limit = Limit, Revision = _revision });
+        RangeResponse page = await StoreOf(caller)
+            .RangeAsync(new RangeRequest { Key = KeyOf(first), RangeEnd = PrefixEnd, Limit = Limit, Revision = _revision });
         Check(page.Count == Case.Keys - first && page.Records.Count == Math.Min(Limit, page.Count), "a page has the wrong count or length");
 
         // Other clients write while Kubernetes lists, so the later pages are read at a past revision.

@@ -115,7 +115,8 @@ internal sealed class PeerGate(TimeSpan silence)
     /// Whether frames from a stale copy of a peer's data directory have been rejected for a long time, and were still being rejected after
     /// <paramref name="since"/>.
     /// </summary>
-    public bool IsStaleCopy(NodeId peer, TimeSpan since) => _rejected.TryGetValue(peer, out Rejections rejections) && rejections.IsReported && rejections.Latest > since;
+    public bool IsStaleCopy(NodeId peer, TimeSpan since) =>
+        _rejected.TryGetValue(peer, out Rejections rejections) && rejections.IsReported && rejections.Latest > since;
 
     /// <summary>Returns the newest admitted incarnation of a peer's data directory, or none if the peer was last seen on another directory.</summary>
     public Incarnation IncarnationOf(NodeId peer, NodeIdentity directory) =>

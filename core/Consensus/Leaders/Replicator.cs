@@ -148,8 +148,9 @@ internal sealed class Replicator(
     private static TimeSpan? Earlier(TimeSpan? first, TimeSpan? second) => first is null || second < first ? second : first;
 
     /// <summary>
-    /// A learner gets the entry that forms the cluster only once it is committed. If the voters lost that entry, the learner would belong to a cluster that does
-    /// not exist. It would then keep them from forming one, or reject the one that they form.
+    /// A learner gets the entry that forms the cluster only once it is committed.
+    /// If the voters lost that entry, the learner would belong to a cluster that does not exist.
+    /// It would then keep them from forming one, or reject the one that they form.
     /// </summary>
     private bool WaitsForFormation(PeerProgress follower) => !state.Membership.IsVoter(follower.Id) && state.Memberships.At(state.CommitIndex).IsInitial;
 

@@ -94,7 +94,10 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan nonM
     private PeerRoute RouteTo(NodeId peer)
     {
         (_, string? hint, bool isFirst, _) = _nonMembers.Find(nonMember => nonMember.Peer == peer);
-        string?[] addresses = [isFirst ? hint : null, raft.Membership.FindOrDefault(peer).Address, hint, raft.StampOf(peer).Address, raft.Listed.FindOrDefault(peer).Address];
+        string?[] addresses =
+        [
+            isFirst ? hint : null, raft.Membership.FindOrDefault(peer).Address, hint, raft.StampOf(peer).Address, raft.Listed.FindOrDefault(peer).Address,
+        ];
         return new PeerRoute(peer, [.. addresses.OfType<string>().Distinct()]);
     }
 

@@ -86,7 +86,8 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     {
         _before ??= raft.Membership.Find(node);
         string? address = target == MembershipTarget.Learner ? Address ?? raft.StampOf(node).Address ?? (_before ?? raft.Listed.Find(node))?.Address : null;
-        MemberAttributes attributes = (_before?.Attributes & ~MemberAttributes.Replacing) ?? (raft.Listed.FindOrDefault(node).Attributes & MemberAttributes.Witness);
+        MemberAttributes attributes = (_before?.Attributes & ~MemberAttributes.Replacing)
+            ?? (raft.Listed.FindOrDefault(node).Attributes & MemberAttributes.Witness);
         MembershipStatus status = raft.ChangeMembership([new MembershipChange(node, target, address, attributes)], now);
         switch (status)
         {

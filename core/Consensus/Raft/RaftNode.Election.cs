@@ -155,7 +155,8 @@ public sealed partial class RaftNode
         return term > Term || (HardState.VotedFor == candidate && !isForming) || (HardState.VotedFor.IsNone && Leader.IsNone);
     }
 
-    private void ReportVote(NodeId candidate, long term, bool isPreVote, VoteDecision decision) => _state.Report(new VoteAnswered(candidate, term, isPreVote, decision switch
+    private void ReportVote(NodeId candidate, long term, bool isPreVote, VoteDecision decision) =>
+        _state.Report(new VoteAnswered(candidate, term, isPreVote, decision switch
     {
         VoteDecision.Granted => null,
         VoteDecision.StaleTerm => "the candidate's term is stale",

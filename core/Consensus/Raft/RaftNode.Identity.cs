@@ -40,7 +40,8 @@ public sealed partial class RaftNode
     public HistoryId History => Membership.History.IsFormed ? Membership.History : _historyAtStart;
 
     /// <summary>
-    /// What this node knows about whether authentication is enabled. <see cref="Nodes.AuthenticationTracker"/> sets it, and peers learn it from the <see cref="Stamp"/>.
+    /// What this node knows about whether authentication is enabled. <see cref="Nodes.AuthenticationTracker"/> sets it, and peers learn it
+    /// from the <see cref="Stamp"/>.
     /// </summary>
     internal AuthRequirement AuthRequirement { get; private set; }
 
@@ -125,7 +126,8 @@ public sealed partial class RaftNode
         OnHistoryReceived(from, sender.History);
         bool isResponse = kind.RequiresMemberSender() || (kind == MessageKind.RecoveryNotice && Role == Role.Leader);
         Incarnation before = Role == Role.Leader ? Gate.IncarnationOf(from, sender.Directory) : Incarnation.None;
-        SenderCheckResult decision = Gate.CheckSender(from, sender, Stamp, Membership.FindOrDefault(from), isResponse, answering, Role != Role.Leader && ProtectsLeader(), now);
+        SenderCheckResult decision =
+            Gate.CheckSender(from, sender, Stamp, Membership.FindOrDefault(from), isResponse, answering, Role != Role.Leader && ProtectsLeader(), now);
         if (decision != SenderCheckResult.Admitted)
         {
             OnFrameRejected(from, sender, kind, decision, now);

@@ -109,7 +109,8 @@ public sealed partial class RaftNode
         snapshots ??= new SnapshotPolicy();
         snapshots.Validate();
         Invariant.Holds(!id.IsNone, "a node has an id");
-        Invariant.Holds(snapshot.Last.Index >= log.Base.Index && snapshot.Last.Index <= log.LastIndex, "the snapshot ends in the log (K4)", snapshot.Last, log.Last);
+        Invariant.Holds(snapshot.Last.Index >= log.Base.Index && snapshot.Last.Index <= log.LastIndex,
+            "the snapshot ends in the log (K4)", snapshot.Last, log.Last);
         Invariant.Holds(log.Last.Term <= hardState.Term, "no entry's term exceeds the current term", log.Last, hardState);
         bool isLogComplete = recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost;
         bool isCommitKnown = committed > 0 || (isLogComplete && log.LastIndex == snapshot.Last.Index);

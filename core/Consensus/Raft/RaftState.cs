@@ -66,7 +66,9 @@ internal sealed class RaftState
     /// <summary>Compacted entries that are kept on disk for lagging followers. Their files are deleted after the leader has stepped down.</summary>
     public LogBacklog Backlog { get; private set; }
 
-    /// <summary>The offer: a snapshot that a leader generates from its live state while it sends it, because it has no file that a follower could use.</summary>
+    /// <summary>
+    /// The offer: a snapshot that a leader generates from its live state while it sends it, because it has no file that a follower could use.
+    /// </summary>
     public OfferedState Offers { get; }
 
     /// <summary>Counts disk reads for followers, which can still be in progress when a term ends.</summary>

@@ -175,7 +175,8 @@ internal sealed class RecoveryReports
     /// to lead.
     /// </summary>
     public NodeId[] FindMissingBeyond(LogPosition last, Membership membership) =>
-        [.. _reports.Where(notice => notice.Value.Held > last && IsSilent(notice.Value) && membership.IsMember(notice.Key)).Select(notice => notice.Key).Order()];
+        [.. _reports.Where(notice => notice.Value.Held > last && IsSilent(notice.Value) && membership.IsMember(notice.Key))
+            .Select(notice => notice.Key).Order()];
 
     private bool HasResponded(NodeId node, out RecoveryReason reason)
     {

@@ -42,7 +42,8 @@ internal sealed record StartFacts
     /// Whether the log does not join the snapshot, although nothing is corrupted or missing. That means that the node crashed between storing the snapshot and
     /// truncating the log (K4).
     /// </summary>
-    public bool IsTruncationInterrupted => Log.Recovery == RecoveryReason.None && CorruptedSnapshots.Count == 0 && !IsSnapshotMissing && LogMisses(Snapshot.Last);
+    public bool IsTruncationInterrupted =>
+        Log.Recovery == RecoveryReason.None && CorruptedSnapshots.Count == 0 && !IsSnapshotMissing && LogMisses(Snapshot.Last);
 
     /// <summary>
     /// Returns the index that a snapshot must reach for the log to continue from it. The log's compaction record gives that index, even if no entry is left
@@ -64,5 +65,6 @@ internal sealed record StartFacts
     }
 
     /// <summary>Whether the log begins within a snapshot, and either ends before the snapshot's last entry or has a different entry at that index.</summary>
-    private bool LogMisses(LogPosition snapshot) => Entries.Count > 0 && Entries[0].Index <= snapshot.Index && !Entries.Any(entry => entry.Position == snapshot);
+    private bool LogMisses(LogPosition snapshot) =>
+        Entries.Count > 0 && Entries[0].Index <= snapshot.Index && !Entries.Any(entry => entry.Position == snapshot);
 }

@@ -40,7 +40,8 @@ internal sealed record StartupPlan
         bool isLost = facts.IsSnapshotMissing || (facts.CorruptedSnapshots is [var newest, ..] && log.LastIndex < newest.Last.Index);
 
         // An empty log is truncated too, because that record lets a later startup see that the node lacks only the snapshot.
-        bool lacksOnlySnapshot = isLost && facts.Entries.Count == 0 && found.Recovery == RecoveryReason.None && facts.RequiredSnapshotIndex > facts.Snapshot.Last.Index;
+        bool lacksOnlySnapshot = isLost && facts.Entries.Count == 0 && found.Recovery == RecoveryReason.None
+            && facts.RequiredSnapshotIndex > facts.Snapshot.Last.Index;
         string corruption = SnapshotCorruptionOf(facts);
         return new StartupPlan
         {
@@ -76,6 +77,9 @@ internal sealed record StartupPlan
         ? $"The snapshot of entries up to {facts.RequiredSnapshotIndex}, which the log depends on, is missing"
         : string.Join("; ", facts.SnapshotProblems);
 
-    /// <summary>A snapshot's term may reach the disk before the node's record of that term. The node cannot have voted in a term that it never wrote down.</summary>
-    private static HardState HardStateOf(HardState stored, LogPosition snapshot) => stored.Term >= snapshot.Term ? stored : new HardState(snapshot.Term, NodeId.None);
+    /// <summary>
+    /// A snapshot's term may reach the disk before the node's record of that term. The node cannot have voted in a term that it never wrote down.
+    /// </summary>
+    private static HardState HardStateOf(HardState stored, LogPosition snapshot) =>
+        stored.Term >= snapshot.Term ? stored : new HardState(snapshot.Term, NodeId.None);
 }

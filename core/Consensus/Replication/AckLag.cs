@@ -15,7 +15,8 @@ internal sealed class AckLag
     /// <summary>
     /// Returns the average latency, or a higher value while a response is late. Returns <see cref="TimeSpan.MaxValue"/> before the first response.
     /// </summary>
-    public TimeSpan At(TimeSpan now) => _mean is not { } mean ? TimeSpan.MaxValue : (now - _timed?.SentAt) / LateFactor is { } waited && waited > mean ? waited : mean;
+    public TimeSpan At(TimeSpan now) =>
+        _mean is not { } mean ? TimeSpan.MaxValue : (now - _timed?.SentAt) / LateFactor is { } waited && waited > mean ? waited : mean;
 
     /// <param name="mark">The index, ticket or round that identifies the message.</param>
     /// <param name="now">The time of the pass.</param>

@@ -69,7 +69,8 @@ internal sealed class Commitment(long index, bool isKnown = true)
     /// Records the commit index that a term's leader has announced, which may be beyond this node's log. The values from earlier leaders are discarded, because
     /// an accepted data loss may have given up those entries.
     /// </summary>
-    public void OnLeaderCommit(long term, long leaderIndex) => _leaderCommit = (term, _leaderCommit.Term == term ? Math.Max(_leaderCommit.Index, leaderIndex) : leaderIndex);
+    public void OnLeaderCommit(long term, long leaderIndex) =>
+        _leaderCommit = (term, _leaderCommit.Term == term ? Math.Max(_leaderCommit.Index, leaderIndex) : leaderIndex);
 
     /// <summary>Advances a follower's commit index. The leader must have committed that index, and this log must match the leader's up to it.</summary>
     public void Follow(long index) => Index = Math.Max(Index, index);

@@ -73,7 +73,8 @@ internal static class PeerStages
 
     public static bool IsPipelining(this PeerStage stage) => stage is PeerStage.Replicating or PeerStage.CatchingUp;
 
-    public static bool NeedsSnapshot(this PeerStage stage) => stage is PeerStage.AwaitingSnapshot or PeerStage.ReceivingSnapshot or PeerStage.InstallingSnapshot;
+    public static bool NeedsSnapshot(this PeerStage stage) =>
+        stage is PeerStage.AwaitingSnapshot or PeerStage.ReceivingSnapshot or PeerStage.InstallingSnapshot;
 
     public static bool IsCatchingUp(this PeerStage stage) => stage is PeerStage.CatchingUp or PeerStage.ProbingToCatchUp;
 }

@@ -80,7 +80,8 @@ internal sealed class SnapshotSender(SnapshotPolicy policy, StepLimits limits = 
     }
 
     private bool IsWindowOpen(SnapshotTransfer transfer) =>
-        !transfer.IsAsking && transfer.Next < transfer.Snapshot.Bytes && transfer.Next - transfer.Confirmed < Math.Min(policy.WindowBytes, FittingBytes(transfer));
+        !transfer.IsAsking && transfer.Next < transfer.Snapshot.Bytes
+            && transfer.Next - transfer.Confirmed < Math.Min(policy.WindowBytes, FittingBytes(transfer));
 
     /// <summary>
     /// Returns roughly what the link carries in a third of <see cref="SnapshotPolicy.Patience"/>, plus the minimum window. More bytes would only wait in the

@@ -61,7 +61,8 @@ internal sealed class SpareFollowers(NodeId self, ProgressTracker peers, TimeSpa
     }
 
     private TimeSpan QuorumLag(Membership membership, NodeId without, TimeSpan now) => new(-membership.ReachedByQuorum(
-        (Spares: this, Without: without, Now: now), static (state, voter) => -(voter == state.Without ? TimeSpan.MaxValue : state.Spares.LagOf(voter, state.Now)).Ticks));
+        (Spares: this, Without: without, Now: now),
+        static (state, voter) => -(voter == state.Without ? TimeSpan.MaxValue : state.Spares.LagOf(voter, state.Now)).Ticks));
 
     private TimeSpan LagOf(NodeId voter, TimeSpan now)
     {

@@ -30,11 +30,14 @@ internal sealed class WriteGathering(RaftLog log, TimeSpan interval)
     private TimeSpan _expectedUntil;
     private bool _haveCallersReturned;
 
-    /// <summary>The last entry that is not held. Later ones go to no peer, so an entry is committed only after the leader has submitted it to its disk.</summary>
+    /// <summary>
+    /// The last entry that is not held. Later ones go to no peer, so an entry is committed only after the leader has submitted it to its disk.
+    /// </summary>
     public long ReleasedIndex => log.LastIndex - _heldCount;
 
     /// <summary>When the held writes must be released, which may be in the past, or null if none is held.</summary>
-    public TimeSpan? Deadline => _heldCount == 0 ? null : _haveCallersReturned || _heldCount >= FullCount || _heldBytes >= FullBytes ? TimeSpan.Zero : _nextBatchAt;
+    public TimeSpan? Deadline =>
+        _heldCount == 0 ? null : _haveCallersReturned || _heldCount >= FullCount || _heldBytes >= FullBytes ? TimeSpan.Zero : _nextBatchAt;
 
     /// <summary>
     /// Appends a leader's own entry to the log. Unless it is a client's write, it is added to <paramref name="batch"/> immediately, after the held writes.

@@ -21,7 +21,8 @@ internal static class DiskGrowth
     {
         if (!unwrapped.HasEnvelope) return unwrapped.Kind == EntryKind.Command;
         ReadOnlySpan<byte> command = unwrapped.Body;
-        if (unwrapped.Envelope.Closes || AccessCommand.IsIn(command) || QuotaCommand.IsIn(command) || MachineControl.IsIn(command) || RevisionMarker.IsIn(command)) return false;
+        if (unwrapped.Envelope.Closes || AccessCommand.IsIn(command) || QuotaCommand.IsIn(command)
+            || MachineControl.IsIn(command) || RevisionMarker.IsIn(command)) return false;
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple)) return simple.Operation != KeyValueOperation.Delete;
         return StoreCommand.TryRead(command) switch
         {

@@ -38,7 +38,8 @@ internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
     public void OnAdded(PersistBatch batch)
     {
         _isStale |= _isDuringSnapshot && !batch.IsBesideSnapshot;
-        (_fullBelow, _leavesFree, _deletionsLeaveFree, _isDuringSnapshot) = (batch.FullBelow, batch.LeavesFree, batch.DeletionsLeaveFree, batch.IsBesideSnapshot);
+        (_fullBelow, _leavesFree, _deletionsLeaveFree, _isDuringSnapshot) =
+            (batch.FullBelow, batch.LeavesFree, batch.DeletionsLeaveFree, batch.IsBesideSnapshot);
     }
 
     /// <summary>Returns true if a write may be attempted.</summary>

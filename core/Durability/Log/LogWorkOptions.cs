@@ -26,8 +26,8 @@ public sealed record LogWorkOptions
     public long RoomLookBytes { get; init; } = 1 << 20;
 
     /// <summary>
-    /// Gets the bytes that are added to <see cref="PersistBatch.FullBelow"/>. Half as many are added to <see cref="PersistBatch.LeavesFree"/>. The default is 0,
-    /// because the thresholds of a node's batches already include the disk reserve.
+    /// Gets the bytes that are added to <see cref="PersistBatch.FullBelow"/>. Half as many are added to <see cref="PersistBatch.LeavesFree"/>.
+    /// The default is 0, because the thresholds of a node's batches already include the disk reserve.
     /// </summary>
     public long RoomMarginBytes { get; init; }
 

@@ -52,8 +52,8 @@ public sealed class PersistBatch
 
     /// <summary>
     /// Gets the entries that replace corrupted ones, in index order; usually there are none. Write them before any other part of this batch. In the log, they
-    /// directly precede the surviving entries (<see cref="LogRecovery.EntriesAfterGap"/>). The batch that has the last of them also sets <see cref="Recovery"/> to
-    /// <see cref="RecoveryReason.None"/>.
+    /// directly precede the surviving entries (<see cref="LogRecovery.EntriesAfterGap"/>).
+    /// The batch that has the last of them also sets <see cref="Recovery"/> to <see cref="RecoveryReason.None"/>.
     /// </summary>
     public List<Entry> Fills { get; } = [];
 

@@ -37,7 +37,10 @@ public enum SnapshotSection : byte
     /// <summary>A piece of the times of the store's revisions, before the state. From feature level 0.4 on.</summary>
     Times = 10,
 
-    /// <summary>The members of the cluster whose archive has this backup (<see cref="MembershipFormat"/>). Only a replay of that archive uses them. From feature level 0.4 on.</summary>
+    /// <summary>
+    /// The members of the cluster whose archive has this backup (<see cref="MembershipFormat"/>). Only a replay of that archive uses them.
+    /// From feature level 0.4 on.
+    /// </summary>
     ArchivedMembers = 11,
 
     /// <summary>

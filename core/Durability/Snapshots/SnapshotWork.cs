@@ -78,7 +78,8 @@ public sealed class SnapshotWork(
     internal bool IsHurried { get; private set; }
 
     /// <summary>Whether a snapshot is being read for a peer.</summary>
-    internal bool IsSending => (_requests.TryPeek(out SnapshotRequest? next) && next is SnapshotRequest.Read) || (_longJobs.TryPeek(out StoreJob? job) && job is StateOffer);
+    internal bool IsSending =>
+        (_requests.TryPeek(out SnapshotRequest? next) && next is SnapshotRequest.Read) || (_longJobs.TryPeek(out StoreJob? job) && job is StateOffer);
 
     /// <summary>Gets whether there is a step to do.</summary>
     public bool HasWork => _shortJobs.Count > 0 || NextTurn() is not null;
@@ -126,7 +127,8 @@ public sealed class SnapshotWork(
         return step;
     }
 
-    private static SnapshotResult Step(Queue<StoreJob> jobs) => jobs.Peek().Step() ? new SnapshotResult.ReadGoesOn() : new SnapshotResult.ForStore(jobs.Dequeue());
+    private static SnapshotResult Step(Queue<StoreJob> jobs) =>
+        jobs.Peek().Step() ? new SnapshotResult.ReadGoesOn() : new SnapshotResult.ForStore(jobs.Dequeue());
 
     /// <summary>Returns the first lane with work after the lane that had the last turn, or null if no lane has work.</summary>
     private Lane? NextTurn()

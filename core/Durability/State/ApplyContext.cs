@@ -56,7 +56,9 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     /// <exception cref="InvalidOperationException">The entry has no date.</exception>
     public DateTimeOffset UtcNow
     {
-        get => DateMs != 0 ? DateTimeOffset.FromUnixTimeMilliseconds(DateMs) : throw (IsBelow(FeatureLevel.Fourth) ? Needs(FeatureLevel.Fourth, nameof(UtcNow)) : LacksDate(nameof(UtcNow)));
+        get => DateMs != 0
+            ? DateTimeOffset.FromUnixTimeMilliseconds(DateMs)
+            : throw (IsBelow(FeatureLevel.Fourth) ? Needs(FeatureLevel.Fourth, nameof(UtcNow)) : LacksDate(nameof(UtcNow)));
         init => DateMs = value.ToUnixTimeMilliseconds();
     }
 #pragma warning restore RS0030
@@ -211,13 +213,15 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     private CommandScope ScopeFor(string member) => ScopeFor(member, FeatureLevel.Fourth);
 
     private CommandScope ScopeFor(string member, FeatureLevel level) => IsBelow(level) ? throw Needs(level, member) : Scope
-        ?? throw new InvalidOperationException($"{member} works only in a context that the engine has made. Test it with ServiceTest, MachineSimulation or EmbeddedTestCluster.");
+        ?? throw new InvalidOperationException(
+            $"{member} works only in a context that the engine has made. Test it with ServiceTest, MachineSimulation or EmbeddedTestCluster.");
 
     private InvalidOperationException Needs(FeatureLevel level, string member) =>
         new($"{member} needs feature level {level}, and entry {Index} was written at {Level}. Update every node, then say `dengine upgrade` (UpgradeAsync).");
 
     private InvalidOperationException LacksDate(string member) =>
-        new($"{member} is not known, because entry {Index} has no date. A RawNode needs RawNodeOptions.WallClock for one, and a test sets {member} in its context.");
+        new($"{member} is not known, because entry {Index} has no date. "
+            + $"A RawNode needs RawNodeOptions.WallClock for one, and a test sets {member} in its context.");
 
     /// <summary>Replaces the compiler-generated method, which would read <see cref="UtcNow"/> and so might throw.</summary>
     private bool PrintMembers(StringBuilder builder)

@@ -53,6 +53,7 @@ internal sealed class CheckedCapture(IStateCapture? capture, int prefixBytes = 0
     {
         if (_pieceBytes <= SnapshotFormat.ChunkBytesMax - prefixBytes) return;
         throw new CaptureFailedException(
-            $"One call of WriteNext has written a piece beyond the limit of {SnapshotFormat.ChunkBytesMax >> 20} MiB. Write about 64 KiB in each call, and return true.");
+            $"One call of WriteNext has written a piece beyond the limit of {SnapshotFormat.ChunkBytesMax >> 20} MiB. "
+                + "Write about 64 KiB in each call, and return true.");
     }
 }

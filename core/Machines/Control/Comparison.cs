@@ -75,7 +75,8 @@ internal sealed class Comparison
 
     public void OnCheck(long index, bool withState)
     {
-        Invariant.Holds(index == 0 || index > Math.Max(CheckIndex, AgreedIndex), "check indexes increase along the log (U9)", index, Math.Max(CheckIndex, AgreedIndex));
+        Invariant.Holds(index == 0 || index > Math.Max(CheckIndex, AgreedIndex),
+            "check indexes increase along the log (U9)", index, Math.Max(CheckIndex, AgreedIndex));
         (CheckIndex, _isWithState, IsStateAgreed) = (index, withState, false);
         AreRepliesUnchecked = false;
         IsStateUnchecked &= !withState;
@@ -107,8 +108,10 @@ internal sealed class Comparison
             && Array.Exists(all, other => (other.Replies, other.Shape) == (one.Replies, one.Shape) && other.State != one.State));
         if (repliesDiffer || statesDiffer) DisputedIndex = CheckIndex;
         else if (AgreedIndex == CheckIndex) DisputedIndex = 0;
-        Invariant.Holds(Math.Max(AgreedIndex, DisputedIndex) <= CheckIndex, "nothing is agreed or disputed beyond the newest check (U9)", (AgreedIndex, DisputedIndex), CheckIndex);
-        Invariant.Holds(!IsStateAgreed || IsSettled, "a majority that agrees on the state also agrees on the replies, and ends a dispute (U9)", (AgreedIndex, DisputedIndex), CheckIndex);
+        Invariant.Holds(Math.Max(AgreedIndex, DisputedIndex) <= CheckIndex,
+            "nothing is agreed or disputed beyond the newest check (U9)", (AgreedIndex, DisputedIndex), CheckIndex);
+        Invariant.Holds(!IsStateAgreed || IsSettled, "a majority that agrees on the state also agrees on the replies, and ends a dispute (U9)",
+            (AgreedIndex, DisputedIndex), CheckIndex);
         return (agreesOnReplies, agreesOnState);
     }
 }

@@ -41,7 +41,8 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
 
     /// <summary>Advice that lists the possible reasons why replicas differ, starting with the most likely.</summary>
     public const string DivergenceAdvice =
-        "Check the application's code for an Apply that uses a clock, random numbers or fields, and for an Apply or initial state that was changed without a new "
+        "Check the application's code for an Apply that uses a clock, random numbers or fields, "
+            + "and for an Apply or initial state that was changed without a new "
         + "version. A changed JSON format of the state, such as another encoder or collection type, also causes this. Faulty RAM is the least likely cause.";
 
     /// <summary>Advice that explains why a default value must not change, and what to do instead.</summary>
@@ -68,7 +69,8 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     public static string Quote(Exception failure)
     {
         string message = failure is TypeInitializationException { InnerException: { } inner } ? $"{failure.Message} {inner.Message}" : failure.Message;
-        return $"{failure.GetType().Name}: {string.Concat(message.Take(MessageLengthMax).Select(sign => char.IsControl(sign) || char.IsSurrogate(sign) ? ' ' : sign))}";
+        return $"{failure.GetType().Name}: "
+            + $"{string.Concat(message.Take(MessageLengthMax).Select(sign => char.IsControl(sign) || char.IsSurrogate(sign) ? ' ' : sign))}";
     }
 
     public void Write(BinaryWriter writer)
@@ -87,11 +89,14 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         HaltKind.Command =>
             $"Fix the application's code and restart it, or skip the command on all nodes: `dengine machine skip {name} {Index}` (SkipCommandAsync).",
         HaltKind.Differs when Cause.StartsWith(RestoreCausePrefix, StringComparison.Ordinal) =>
-            "No data is lost. Restore to a point after the next full backup. Or, unless the cause is a version upgrade or an adoption, run the first release of the "
+            "No data is lost. Restore to a point after the next full backup. "
+            + "Or, unless the cause is a version upgrade or an adoption, run the first release of the "
             + "application that had that version. To continue with the state that this code computes from the restored commands, and verify it yourself: "
             + $"`dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
-        HaltKind.Differs => $"{DivergenceAdvice} The node copies the state from a healthy replica. If it halts again, roll its code back before you stop another node. "
-            + $"Only if no replica is healthy and this code is correct, copy its state to all nodes: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
+        HaltKind.Differs =>
+            $"{DivergenceAdvice} The node copies the state from a healthy replica. If it halts again, roll its code back before you stop another node. "
+            + "Only if no replica is healthy and this code is correct, copy its state to all nodes: "
+            + $"`dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.Save => "Its commands are kept. Fix the application's code and restart it.",
         HaltKind.Restore when Cause.StartsWith(FilesCausePrefix, StringComparison.Ordinal) => FilesAdvice,
         HaltKind.Restore => "No data is lost. Run a version of the application that can read the state. A new member of a JSON state needs a default value.",
@@ -102,7 +107,9 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         _ => throw new InvariantViolationException($"unknown fault {Kind}"),
     };
 
-    /// <summary>Returns the message for a cluster of one member without continuous backup, where the usual cause is that a developer has edited the code.</summary>
+    /// <summary>
+    /// Returns the message for a cluster of one member without continuous backup, where the usual cause is that a developer has edited the code.
+    /// </summary>
     /// <param name="name">The name of the state machine.</param>
     /// <param name="node">The only member.</param>
     /// <param name="directory">The node's data directory.</param>
@@ -116,7 +123,8 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
             HaltKind.Differs =>
                 $"The state machine \"{name}\" has halted on node {node.Value}: its code has changed, or is not deterministic, so the commands up to entry "
                 + $"{Index} no longer give the same results. No data is lost. Undo the change, start the application, and stop it gracefully before you "
-                + $"change the code again. Or keep the new results: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync). During development, {delete}",
+                + $"change the code again. Or keep the new results: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync). "
+                + $"During development, {delete}",
             HaltKind.Restore or HaltKind.ChangedDefault or HaltKind.Command =>
                 $"{Describe(name, node)} If the code has changed during development, {delete}",
             _ => Describe(name, node),

@@ -25,7 +25,8 @@ internal sealed class MachineRegistry
     public static MachineRegistry Read(BinaryReader reader)
     {
         var read = new MachineRegistry();
-        foreach ((uint node, Announcement program) in reader.ReadList(() => (reader.ReadUInt32(), Announcement.Read(reader)))) read.Announcements[node] = program;
+        foreach ((uint node, Announcement program) in reader.ReadList(() => (reader.ReadUInt32(), Announcement.Read(reader))))
+            read.Announcements[node] = program;
         foreach ((string name, MachineRecord record) in reader.ReadList(() => (reader.ReadName(), MachineRecord.Read(reader)))) read.Records[name] = record;
         return read;
     }
@@ -53,7 +54,9 @@ internal sealed class MachineRegistry
 
     /// <summary>Returns the oldest code that any member has for a state machine. The state machine's first command is applied with that version.</summary>
     public MachineCode OldestOf(string name) =>
-        _members.Select(member => CodeOf(member, name)).OfType<MachineCode>().MinBy(code => code.Version) is { Version: > 0 } oldest ? oldest : MachineCode.None;
+        _members.Select(member => CodeOf(member, name)).OfType<MachineCode>().MinBy(code => code.Version) is { Version: > 0 } oldest
+            ? oldest
+            : MachineCode.None;
 
     public void OnMembers(Membership membership)
     {
@@ -203,7 +206,8 @@ internal sealed class MachineRegistry
         if (Array.Find(_members, member => CodeOf(member, name) is null) is { IsNone: false } lacking)
         {
             return new ControlReply(record.Code.Version,
-                $"Node {lacking.Value} has not announced the state machine \"{name}\". Start it with the new version of the application, or remove it from the cluster.");
+                $"Node {lacking.Value} has not announced the state machine \"{name}\". "
+                    + "Start it with the new version of the application, or remove it from the cluster.");
         }
 
         MachineCode oldest = OldestOf(name);

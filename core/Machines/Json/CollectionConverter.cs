@@ -75,7 +75,8 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
     protected virtual void WriteItem(Utf8JsonWriter writer, TItem item, JsonSerializerOptions options) =>
         JsonSerializer.Serialize(writer, item, options.InfoOf<TItem>());
 
-    protected virtual TItem ReadItem(ref Utf8JsonReader reader, JsonSerializerOptions options) => JsonSerializer.Deserialize(ref reader, options.InfoOf<TItem>())!;
+    protected virtual TItem ReadItem(ref Utf8JsonReader reader, JsonSerializerOptions options) =>
+        JsonSerializer.Deserialize(ref reader, options.InfoOf<TItem>())!;
 
     /// <summary>Returns the marker that is written as the first item to name the sort order, or null if none is written.</summary>
     protected virtual string? MarkOf(IComparer<string> order, JsonScope scope)

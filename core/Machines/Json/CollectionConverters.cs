@@ -106,13 +106,15 @@ internal static class CollectionConverters
         protected override ImmutableSortedDictionary<TKey, TValue> Empty(StringComparer? order) =>
             ImmutableSortedDictionary.Create<TKey, TValue>(typeof(TKey) == typeof(string) ? order as IComparer<TKey> : null);
 
-        protected override ImmutableSortedDictionary<TKey, TValue> Append(ImmutableSortedDictionary<TKey, TValue> collection, List<KeyValuePair<TKey, TValue>> items) =>
+        protected override ImmutableSortedDictionary<TKey, TValue> Append(
+            ImmutableSortedDictionary<TKey, TValue> collection, List<KeyValuePair<TKey, TValue>> items) =>
             collection.AddRange(items);
 
         protected override IComparer<string>? OrderOf(ImmutableSortedDictionary<TKey, TValue> collection) =>
             (collection as ImmutableSortedDictionary<string, TValue>)?.KeyComparer;
 
-        protected override bool Precedes(ImmutableSortedDictionary<TKey, TValue> collection, KeyValuePair<TKey, TValue> first, KeyValuePair<TKey, TValue> second) =>
+        protected override bool Precedes(
+            ImmutableSortedDictionary<TKey, TValue> collection, KeyValuePair<TKey, TValue> first, KeyValuePair<TKey, TValue> second) =>
             collection.KeyComparer.Compare(first.Key, second.Key) < 0;
 
         protected override void WriteItem(Utf8JsonWriter writer, KeyValuePair<TKey, TValue> item, JsonSerializerOptions options)

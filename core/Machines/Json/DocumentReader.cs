@@ -95,11 +95,14 @@ internal sealed class DocumentReader<T>
     private Frame? Open(Frame outer, string? member, bool isObject)
     {
         Type? type = outer.Object is null ? outer.Batch.Converter.ValueType : outer.Object.Properties.FirstOrDefault(property =>
-            property.Name == member && property.CustomConverter is null && (property.Set is not null || property.AssociatedParameter is not null))?.PropertyType;
+            property.Name == member && property.CustomConverter is null
+                && (property.Set is not null || property.AssociatedParameter is not null))?.PropertyType;
         if (type is null || !_options.TryGetTypeInfo(type, out JsonTypeInfo? json)) return null;
-        if (Nullable.GetUnderlyingType(type) is { } inner && json.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly) json = _options.GetTypeInfo(inner);
+        if (Nullable.GetUnderlyingType(type) is { } inner && json.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly)
+            json = _options.GetTypeInfo(inner);
         string name = member is not null ? $".{member}" : _open.Count > 1 ? "[]" : "";
-        if (json.Converter is ICollectionConverter items) return items.IsDictionary == isObject ? new Frame(new Batch(items, _options, _rules)) { Name = name } : null;
+        if (json.Converter is ICollectionConverter items)
+            return items.IsDictionary == isObject ? new Frame(new Batch(items, _options, _rules)) { Name = name } : null;
         return json.Kind == JsonTypeInfoKind.Object && isObject ? new Frame(outer.Batch) { Object = json, Name = name } : null;
     }
 

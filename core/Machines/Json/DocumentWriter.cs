@@ -39,7 +39,9 @@ internal sealed class DocumentWriter
         if (level == _levels.Count) _levels.Add(new Level(_json.Options, new JsonScope(_rules) { InlineItemsMax = level == 0 ? 0 : InlineItemsMax }));
         Level own = _levels[level];
         IBatchWriter batches = collection.Converter.BeginWrite(collection.Collection, _json.Options);
-        ValueComparison? comparison = isChecked ? new ValueComparison(path, _rules, own.Scope.Holes) { IsRootAnItem = level == 0, RootMember = collection.Member } : null;
+        ValueComparison? comparison = isChecked
+            ? new ValueComparison(path, _rules, own.Scope.Holes) { IsRootAnItem = level == 0, RootMember = collection.Member }
+            : null;
         while (true)
         {
             WriteBatch(own, batches, comparison, depth);
@@ -101,7 +103,8 @@ internal sealed class DocumentWriter
 
     private static class Punctuation
     {
-        public static readonly byte[] OpenObject = [(byte)'{'], CloseObject = [(byte)'}'], OpenArray = [(byte)'['], CloseArray = [(byte)']'], Comma = [(byte)','];
+        public static readonly byte[] OpenObject = [(byte)'{'], CloseObject =
+            [(byte)'}'], OpenArray = [(byte)'['], CloseArray = [(byte)']'], Comma = [(byte)','];
     }
 
     private sealed class Level(JsonSerializerOptions options, JsonScope scope)

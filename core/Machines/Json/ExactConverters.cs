@@ -107,7 +107,8 @@ internal static class ExactConverters
             else writer.WriteNumberValue(value);
         }
 
-        public override void WriteAsPropertyName(Utf8JsonWriter writer, decimal value, JsonSerializerOptions options) => writer.WritePropertyName(Format(value));
+        public override void WriteAsPropertyName(Utf8JsonWriter writer, decimal value, JsonSerializerOptions options) =>
+            writer.WritePropertyName(Format(value));
 
         private static string Format(decimal value) => (decimal.IsNegative(value) ? "-" : "") + Math.Abs(value).ToString(CultureInfo.InvariantCulture);
     }

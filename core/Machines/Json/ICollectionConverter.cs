@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>Writes and reads one type of immutable collection in batches. A batch is a JSON array, or an object for a dictionary, with some of the items.</summary>
+/// <summary>
+/// Writes and reads one type of immutable collection in batches. A batch is a JSON array, or an object for a dictionary, with some of the items.
+/// </summary>
 internal interface ICollectionConverter
 {
     /// <summary>The type of the items, or of a dictionary's values.</summary>

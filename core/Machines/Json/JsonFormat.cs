@@ -22,7 +22,9 @@ internal sealed record JsonFormat<T>
     /// <param name="strictness">What a document must contain in order to be read.</param>
     public JsonFormat(JsonSerializerOptions? options, JsonRules rules, JsonStrictness strictness = JsonStrictness.Loose)
     {
-        (First, Exact) = options is null && !rules.SimulatesNativeAot ? ByReflection[(int)strictness].Value : Resolve(options, strictness, rules.SimulatesNativeAot);
+        (First, Exact) = options is null && !rules.SimulatesNativeAot
+            ? ByReflection[(int)strictness].Value
+            : Resolve(options, strictness, rules.SimulatesNativeAot);
         Rules = rules with { Members = StoredMembers.For(Exact.Options, rules.SimulatesNativeAot) };
         _copier = new ValueCopier(Exact);
         rules.Types.Add(First);
@@ -184,7 +186,9 @@ internal sealed record JsonFormat<T>
     {
         var scope = new JsonScope(rules);
         using JsonScope.Entered entered = scope.Enter();
-        byte[] document = _copier.TryVerify(value, what, rules) ? JsonSerializer.SerializeToUtf8Bytes(value, Exact) : RoundTrip.Write(value, Exact, what, rules);
+        byte[] document = _copier.TryVerify(value, what, rules)
+            ? JsonSerializer.SerializeToUtf8Bytes(value, Exact)
+            : RoundTrip.Write(value, Exact, what, rules);
         return scope.NeedsSecondLevel && level < FeatureLevel.Second ? throw JsonFormat.RejectAtFirstLevel(what) : document;
     }
 }
@@ -206,6 +210,7 @@ internal static class JsonFormat
     }
 
     public static NotSupportedException RejectAtFirstLevel(string what) => new(
-        $"The {what} holds a string that is not valid Unicode, or a collection with a comparer of its own, and feature level {FeatureLevel.First} has no form for "
+        $"The {what} holds a string that is not valid Unicode, or a collection with a comparer of its own, "
+            + $"and feature level {FeatureLevel.First} has no form for "
         + "that. Update all nodes, then run `dengine upgrade`.");
 }

@@ -195,7 +195,8 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
     /// <inheritdoc/>
     public ulong ComputeDigest() => _service.ComputeDigest();
 
-    void IVersionedStateMachine.OnVersionRaised(int previousVersion, in ApplyContext context) => _service.OnVersionRaised(previousVersion, context, OnVersionRaised);
+    void IVersionedStateMachine.OnVersionRaised(int previousVersion, in ApplyContext context) =>
+        _service.OnVersionRaised(previousVersion, context, OnVersionRaised);
 
     bool IStateMachine.Shrinks(ReadOnlySpan<byte> command) => HasValidChecksum(command) && Shrinks(Decode(command));
 

@@ -34,7 +34,8 @@ internal sealed class StateShape
     }
 
     public static InvalidDataException Unreadable(string what, Type type, Exception unfit, string where = "") =>
-        new($"{what} cannot be read as {TypeFacts.NameOf(type)}. Nothing is lost: run a version of the application that can read it. {unfit.Message}{where}", unfit);
+        new($"{what} cannot be read as {TypeFacts.NameOf(type)}. Nothing is lost: run a version of the application that can read it. {unfit.Message}{where}",
+            unfit);
 
     /// <param name="state">The contract of the state, under the strict options.</param>
     /// <param name="rules">The rules, which receive warnings about anything that cannot be checked, or null if all fields are visible.</param>
@@ -116,5 +117,6 @@ internal sealed class StateShape
         if (property.CustomConverter is null) Check(type, path);
     }
 
-    private NotSupportedException Reject(string path, string why) => new($"The state of type {TypeFacts.NameOf(_state.Type)} cannot be replicated: {path} {why}.");
+    private NotSupportedException Reject(string path, string why) =>
+        new($"The state of type {TypeFacts.NameOf(_state.Type)} cannot be replicated: {path} {why}.");
 }

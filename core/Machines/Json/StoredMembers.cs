@@ -47,7 +47,8 @@ internal sealed class StoredMembers
     public static bool IsRestored(JsonPropertyInfo property) =>
         property is { Get: not null, Set: not null } or { Get: not null, AssociatedParameter: not null };
 
-    public static bool RejectsNull(JsonPropertyInfo property) => property.Options.RespectNullableAnnotations && !(property.IsGetNullable && property.IsSetNullable);
+    public static bool RejectsNull(JsonPropertyInfo property) =>
+        property.Options.RespectNullableAnnotations && !(property.IsGetNullable && property.IsSetNullable);
 
     /// <summary>Returns a property's name in the code, which may differ from its name in JSON.</summary>
     public static string NameOf(JsonPropertyInfo property) => (property.AttributeProvider as MemberInfo)?.Name ?? property.Name;

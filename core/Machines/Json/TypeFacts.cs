@@ -37,7 +37,8 @@ internal sealed class TypeFacts
         IsPlain = type.Namespace is "System" or "System.Text.Json" && !type.Name.Contains("Tuple", StringComparison.Ordinal);
         if (!type.IsAssignableTo(typeof(System.Collections.IEnumerable))) return;
         Comparers = [.. ComparerNames.Select(type.GetProperty).OfType<PropertyInfo>()];
-        TextOrder = Array.Find(Comparers, comparer => Is(comparer.PropertyType, typeof(IComparer<>)) && HoldsText(comparer.PropertyType.GenericTypeArguments[0]));
+        TextOrder =
+            Array.Find(Comparers, comparer => Is(comparer.PropertyType, typeof(IComparer<>)) && HoldsText(comparer.PropertyType.GenericTypeArguments[0]));
         HasRandomOrder = IsHashTable(type) && type.GenericTypeArguments[0] is { IsPrimitive: false, IsEnum: false } key && key != typeof(Guid);
     }
 

@@ -15,7 +15,8 @@ namespace DEngine.Core.StateMachine.Json;
 /// <param name="holes">The holes whose paths the comparison fills in.</param>
 internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>? holes = null)
 {
-    private const string Changed = "comes back with another value. It must be a public property with init, or a parameter that the record's constructor keeps as it is";
+    private const string Changed =
+        "comes back with another value. It must be a public property with init, or a parameter that the record's constructor keeps as it is";
     private const string Inexact = "comes back equal but not the same: with another scale, sign of zero, offset or kind. Let its JsonConverter keep that";
     private const string LocalTime = "is a DateTime of kind Local, which each node reads in its own time zone. Use UTC (ToUniversalTime) or a DateTimeOffset";
     private const string CultureOrder = "is sorted by the culture of the thread, so nodes may differ in its order and in which keys are equal. Make it an "
@@ -155,7 +156,8 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
     {
         if (Equals(written, read)) return true;
         if (rules is null) return false;
-        if (comparer.PropertyType == typeof(IEqualityComparer<string>)) return StringComparer.Ordinal.Equals(written) && read == EqualityComparer<string>.Default;
+        if (comparer.PropertyType == typeof(IEqualityComparer<string>))
+            return StringComparer.Ordinal.Equals(written) && read == EqualityComparer<string>.Default;
         return rules.IsInvariant && written == Comparer<string>.Default && StringComparer.Ordinal.Equals(read);
     }
 

@@ -19,7 +19,8 @@ internal sealed class ZonedDateConverter : JsonConverter<DateTimeOffset>
 
     public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options) => Usual.Write(writer, value, options);
 
-    public override void WriteAsPropertyName(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options) => Usual.WriteAsPropertyName(writer, value, options);
+    public override void WriteAsPropertyName(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options) =>
+        Usual.WriteAsPropertyName(writer, value, options);
 
     private static DateTimeOffset Checked(DateTimeOffset date, string text) => text.AsSpan("yyyy-mm-dd".Length).ContainsAny("Z+-") ? date
         : throw new JsonException($"The date {text} names no zone. Write it with a time and a zone, such as 2030-01-31T12:00:00Z.");

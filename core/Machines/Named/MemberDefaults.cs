@@ -38,7 +38,8 @@ internal sealed class MemberDefaults
         if (service.Unnamed is { } command) Add("command", command.Format.Contract);
         foreach (MessageType message in service.Messages.All.Where(message => message.Role != MessageRole.Query)) Add(message.Name, message.Format.Contract);
         foreach (CallType call in service.Messages.All.OfType<CallType>()) Add(CallType.ResponseNameOf(call.Name), call.ReplyFormat!.Contract);
-        Declared = MachineCode.NoDefaults.AddRange(_members.Where(member => member.Value is not null).Select(member => KeyValuePair.Create(member.Key, member.Value!)));
+        Declared = MachineCode.NoDefaults.AddRange(
+            _members.Where(member => member.Value is not null).Select(member => KeyValuePair.Create(member.Key, member.Value!)));
     }
 
     /// <summary>The text of each default value, by the path of its member.</summary>

@@ -115,7 +115,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal Exception? Failure => _events?.Failure;
 
     /// <summary>The message of the exception that the last command threw, or null if it threw none.</summary>
-    private byte[]? FailureText => _events?.Failure?.Message is { } message ? Encoding.UTF8.GetBytes(message[..Math.Min(message.Length, FailureLengthMax)]) : null;
+    private byte[]? FailureText =>
+        _events?.Failure?.Message is { } message ? Encoding.UTF8.GetBytes(message[..Math.Min(message.Length, FailureLengthMax)]) : null;
 
     /// <summary>
     /// Extracts the state machine's own reply from the reply that a session returns. Returns false if there is no reply, or if it was too long.
@@ -230,7 +231,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     }
 
     /// <summary>Returns whether a failure to save the state would recur. A custom state machine may abandon a snapshot for a transient reason.</summary>
-    internal bool IsPermanent(Exception failure) => failure is not OutOfMemoryException && (failure is not CaptureFailedException || machine is IDescribedStateMachine);
+    internal bool IsPermanent(Exception failure) =>
+        failure is not OutOfMemoryException && (failure is not CaptureFailedException || machine is IDescribedStateMachine);
 
     /// <summary>Returns whether the state machine can apply a command. If the application's check throws, the command is rejected.</summary>
     [SuppressMessage("Design", "CA1031", Justification = "An exception in application code must not stop the node.")]
@@ -305,7 +307,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         ApplyContext context = ContextOf(step, isReplay);
         if (step.Kind == StepKind.Command) machine.Apply(context, step.Bytes.Span, _reply);
         else if (step.IsBatch) _batches.Apply(context, step.Bytes.Span, _reply);
-        else (Service ?? throw new InvalidDataException($"The entry is for a service, and {machine.GetType().Name} is none.")).Apply(context, step.Bytes, _reply);
+        else (Service ?? throw new InvalidDataException($"The entry is for a service, and {machine.GetType().Name} is none."))
+            .Apply(context, step.Bytes, _reply);
         return _reply.WrittenSpan;
     }
 
@@ -431,7 +434,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         }
     }
 
-    private ApplyContext ContextOf(in MachineStep step, bool isReplay) => step.Context with { Events = isReplay ? null : _events, Scope = _scope.Begin(ServiceData.Blank) };
+    private ApplyContext ContextOf(in MachineStep step, bool isReplay) =>
+        step.Context with { Events = isReplay ? null : _events, Scope = _scope.Begin(ServiceData.Blank) };
 
     private static int LengthOfFailure(ReadOnlySpan<byte> kept) => Math.Min(BinaryPrimitives.ReadUInt16LittleEndian(kept[1..]), kept.Length - 3);
 }

@@ -112,7 +112,9 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         if (Find(command.Named)?.Code is not { } code)
         {
             bool mayBeRemote = command is { Kind: CommandKind.Service, Body: [] or [(byte)ServiceCommandKind.RemoteCall, ..] };
-            return mayBeRemote ? Rejection.UnknownService(command.Name) : new(CommandStatus.Malformed, RejectionCause.MachineMissing) { Machine = command.Name };
+            return mayBeRemote
+                ? Rejection.UnknownService(command.Name)
+                : new(CommandStatus.Malformed, RejectionCause.MachineMissing) { Machine = command.Name };
         }
 
         return command.Kind switch

@@ -45,7 +45,8 @@ internal sealed class ArchivedCommands
         if (step.Kind == StepKind.Adopt)
             RecordMismatch(step.Index, $"an operator has adopted a node's state at entry {step.Index}, which the archive's log does not hold");
         else if (step.RunsCode && step.OldestVersion < codeVersion)
-            RecordMismatch(step.Index, $"entry {step.Index} needs the behaviour of version {step.OldestVersion}, which this program of version {codeVersion} may have dropped");
+            RecordMismatch(step.Index,
+                $"entry {step.Index} needs the behaviour of version {step.OldestVersion}, which this program of version {codeVersion} may have dropped");
     }
 
     /// <summary>

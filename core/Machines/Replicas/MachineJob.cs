@@ -25,7 +25,8 @@ internal abstract class MachineJob : IDisposable
         {
             return StepOnce();
         }
-        catch (Exception failure) when (IsInApplicationCode || failure is ImageLostException or DiskFullException or InvalidDataException or OutOfMemoryException)
+        catch (Exception failure)
+            when (IsInApplicationCode || failure is ImageLostException or DiskFullException or InvalidDataException or OutOfMemoryException)
         {
             Failure = failure;
             return false;

@@ -67,7 +67,8 @@ internal sealed class RecentCommands
                 call.Key.Set(TakeField(ref bytes));
                 call.Command.Set(TakeField(ref bytes));
                 break;
-            case StepKind.Service when ServiceCommand.MayRunStoredCommand(bytes) && ServiceCommand.TryRead(step.Bytes) is var entry and not ServiceCommand.Resolve { IsRetry: false }
+            case StepKind.Service when ServiceCommand.MayRunStoredCommand(bytes)
+                && ServiceCommand.TryRead(step.Bytes) is var entry and not ServiceCommand.Resolve { IsRetry: false }
                 && service?.Applied.KeptFor(entry, ServiceTime.Of(step.Context)) is { } kept:
                 Slot slot = Begin(step, kept.IsTimer ? RecentKind.Timer : RecentKind.CallResult);
                 slot.Message.Append(kept.Message);

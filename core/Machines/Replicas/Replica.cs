@@ -383,7 +383,8 @@ internal sealed class Replica
     }
 
     public void HaltMismatched(in RecordedStep next, long index) => Halt(
-        HaltKind.Restore, index, $"{MachineFault.FilesCausePrefix}{index}, because they do not match the log: their next entry is {next.Index} of term {next.Term}");
+        HaltKind.Restore, index,
+        $"{MachineFault.FilesCausePrefix}{index}, because they do not match the log: their next entry is {next.Index} of term {next.Term}");
 
     public void HaltUnsaved(long index, Exception failure) =>
         Halt(HaltKind.Save, index, $"the application's code cannot save the state as of entry {index} ({MachineFault.Quote(failure)})", failure);

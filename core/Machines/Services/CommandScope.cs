@@ -47,7 +47,8 @@ internal sealed class CommandScope(ServiceCore? service)
         // Only a command with a sender is checked. A timer runs 1 ms after its due time, so in a timer's command, a difference of two times often has this
         // value by chance.
         if (delay == Infinite && context.Level >= FeatureLevel.Fifth && context.HasSender)
-            throw new ArgumentOutOfRangeException(nameof(delay), "A timer cannot wait for Timeout.InfiniteTimeSpan. Call CancelTimer, or pass TimeSpan.MaxValue.");
+            throw new ArgumentOutOfRangeException(
+                nameof(delay), "A timer cannot wait for Timeout.InfiniteTimeSpan. Call CancelTimer, or pass TimeSpan.MaxValue.");
         Set(context, key, ServiceTime.After(context.Time, delay), command, isDated: false);
     }
 
@@ -70,8 +71,11 @@ internal sealed class CommandScope(ServiceCore? service)
     {
         CheckKey(key, "call");
         CallType type = ServiceFor(context).Messages.Find(request.GetType()) as CallType
-            ?? throw new ArgumentException($"The service cannot make a {request.GetType().Name}. Add it with AddCall in the constructor of a ReplicatedService.", nameof(request));
-        if (Data.HasCall(key)) throw new InvalidOperationException($"A call with the key \"{key}\" is pending. Ask {nameof(ApplyContext.IsCallPending)} first, or use another key.");
+            ?? throw new ArgumentException(
+                $"The service cannot make a {request.GetType().Name}. Add it with AddCall in the constructor of a ReplicatedService.", nameof(request));
+        if (Data.HasCall(key))
+            throw new InvalidOperationException(
+                $"A call with the key \"{key}\" is pending. Ask {nameof(ApplyContext.IsCallPending)} first, or use another key.");
         byte[] json = Write(type, request, "request", context);
         var call = new PendingCall(new CallId(key, context.Index, context.Origin), ServiceTime.Of(context), type.Name, json);
         Data = Data with { PendingCalls = Data.PendingCalls.With(call), Digest = Chain($"{type.Name}:{key}", json, -3) };
@@ -87,7 +91,8 @@ internal sealed class CommandScope(ServiceCore? service)
 
     private static void CheckKey(string key, string of)
     {
-        if (!ServiceCommand.IsKey(key)) throw new ArgumentException($"The key of a {of} is 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.", nameof(key));
+        if (!ServiceCommand.IsKey(key))
+            throw new ArgumentException($"The key of a {of} is 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.", nameof(key));
     }
 
     private static byte[] Write(MessageType type, object message, string what, in ApplyContext context) =>
@@ -112,7 +117,8 @@ internal sealed class CommandScope(ServiceCore? service)
     /// </summary>
     private ServiceCore ServiceFor(in ApplyContext context) => service is not null && (service.IsAdopted || context.Level == FeatureLevel.None) ? service
         : throw new NotSupportedException(
-            "Timers, calls and stored events need a ReplicatedService or a JsonStateMachine that is itself registered under a name, and not wrapped in another state machine.");
+            "Timers, calls and stored events need a ReplicatedService or a JsonStateMachine that is itself registered under a name, "
+                + "and not wrapped in another state machine.");
 
     private ulong Chain(string name, ReadOnlySpan<byte> json, long number)
     {

@@ -36,7 +36,9 @@ internal readonly record struct DueEntries(ServiceCore Service, ServiceTime Now,
     public IEnumerable<ServiceCommand> Take(int countMax)
     {
         (DueEntries all, ServiceData data) = (this, Service.Applied);
-        IEnumerable<(TimeSpan? Left, ServiceCommand Entry)> due = WithTimers ? Due(data.Timers.InOrderAt(Now).Select(timer => Of(timer.LeftAt(all.Now), new ServiceCommand.Fire()))) : [];
+        IEnumerable<(TimeSpan? Left, ServiceCommand Entry)> due = WithTimers
+            ? Due(data.Timers.InOrderAt(Now).Select(timer => Of(timer.LeftAt(all.Now), new ServiceCommand.Fire())))
+            : [];
         foreach (CallType type in CallTypes.OrderBy(static type => type.Name, StringComparer.Ordinal))
         {
             foreach (IEnumerable<PendingCall> calls in type.ExpiringIn(Service))

@@ -24,7 +24,8 @@ internal sealed class FailedCommands
     private FailedCommands(ImmutableSortedDictionary<string, long> byKey, ImmutableSortedDictionary<long, FailedCommand> byIndex, long bytes) =>
         (_byKey, _byIndex, Bytes) = (byKey, byIndex, bytes);
 
-    public static FailedCommands Empty { get; } = new(ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal), ImmutableSortedDictionary<long, FailedCommand>.Empty, 0);
+    public static FailedCommands Empty { get; } =
+        new(ImmutableSortedDictionary.Create<string, long>(StringComparer.Ordinal), ImmutableSortedDictionary<long, FailedCommand>.Empty, 0);
 
     public int Count => _byIndex.Count;
 
@@ -38,7 +39,8 @@ internal sealed class FailedCommands
     public FailedCommand? Find(long index) => _byIndex.GetValueOrDefault(index);
 
     /// <param name="failed">The command to add. Its key must not be present yet.</param>
-    public FailedCommands With(FailedCommand failed) => new(_byKey.Add(failed.Command.Key, failed.Index), _byIndex.Add(failed.Index, failed), Bytes + failed.Bytes);
+    public FailedCommands With(FailedCommand failed) =>
+        new(_byKey.Add(failed.Command.Key, failed.Index), _byIndex.Add(failed.Index, failed), Bytes + failed.Bytes);
 
     public FailedCommands Without(string key) =>
         _byKey.TryGetValue(key, out long index) ? new(_byKey.Remove(key), _byIndex.Remove(index), Bytes - _byIndex[index].Bytes) : this;

@@ -44,7 +44,8 @@ internal sealed class MessageTable
     /// </summary>
     public string DescribeUnknown(string name, bool isRemote)
     {
-        IEnumerable<string> known = All.Where(type => type.Role is MessageRole.Command or MessageRole.Query && (type.IsExposed || !isRemote)).Select(type => type.Name);
+        IEnumerable<string> known = All.Where(type => type.Role is MessageRole.Command or MessageRole.Query && (type.IsExposed || !isRemote))
+            .Select(type => type.Name);
         return $"The service {(isRemote ? "exposes" : "has")} no such message: \"{name}\". It {(isRemote ? "exposes" : "has")}: [{string.Join(", ", known)}]. "
             + (isRemote ? "To expose a message, call .Expose() on the result of its AddCommand or AddQuery."
                 : "Add it with AddCommand or AddQuery in the service's constructor.")

@@ -87,7 +87,8 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
     /// <summary>Rejects raw bytes, because a service's command must be proposed with a message name.</summary>
     bool IStateMachine.CanApply(ReadOnlySpan<byte> command) => false;
 
-    void IStateMachine.Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _service.Apply(context, command.ToArray(), reply);
+    void IStateMachine.Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) =>
+        _service.Apply(context, command.ToArray(), reply);
 
     void IStateMachine.Publish(long appliedIndex) => _service.Publish();
 
@@ -99,7 +100,8 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
 
     ulong IStateMachine.ComputeDigest() => _service.ComputeDigest();
 
-    void IVersionedStateMachine.OnVersionRaised(int previousVersion, in ApplyContext context) => _service.OnVersionRaised(previousVersion, context, OnVersionRaised);
+    void IVersionedStateMachine.OnVersionRaised(int previousVersion, in ApplyContext context) =>
+        _service.OnVersionRaised(previousVersion, context, OnVersionRaised);
 
     MemberDefaults IDescribedStateMachine.FindDefaults() => new(_service.Format.First, _service);
 
@@ -123,7 +125,8 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
             (TState next, TReply reply) = handler(state, command, context);
             byte[] json = replies.Stored.WriteStored(reply, "reply", context.Level, isStrict: true);
             return json.Length + ServiceReply.HeaderSize <= NamedStateMachine.ReplyBytesMax ? (next, json) : throw new NotSupportedException(
-                $"The reply has {json.Length} bytes as JSON, and must have less than {NamedStateMachine.ReplyBytesMax}. Reply with less, and read the rest by a query.");
+                $"The reply has {json.Length} bytes as JSON, and must have less than {NamedStateMachine.ReplyBytesMax}. "
+                    + "Reply with less, and read the rest by a query.");
         }));
     }
 
@@ -163,7 +166,8 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
         {
             TRequest request = requests.Stored.Read(ended.Json, "The request of a call");
             var result = new CallResult<TAnswer>(
-                ended.Key, ended.Outcome!.Value, ended.Outcome == CallOutcome.Answered ? responseFormat.Stored.Read(ended.Body.Span, "The answer to a call") : default!,
+                ended.Key, ended.Outcome!.Value,
+                ended.Outcome == CallOutcome.Answered ? responseFormat.Stored.Read(ended.Body.Span, "The answer to a call") : default!,
                 ended.Outcome == CallOutcome.Failed ? Encoding.UTF8.GetString(ended.Body.Span) : null);
             return _service.Run(context, request, (state, request, context) => (onResult(state, request, result, context), []));
         }

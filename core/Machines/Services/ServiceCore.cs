@@ -140,7 +140,8 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     public Rejection? RejectionOfName(ServiceCommand.Call call)
     {
         // The name must match exactly here, because the leader uses it to check the words of the command.
-        bool isKnown = Messages.Find(call.Message) is CommandType { Role: MessageRole.Command } type && type.Name == call.Message && (type.IsExposed || !call.IsRemote);
+        bool isKnown = Messages.Find(call.Message) is CommandType { Role: MessageRole.Command } type
+            && type.Name == call.Message && (type.IsExposed || !call.IsRemote);
         return isKnown ? null : new(CommandStatus.Malformed, RejectionCause.UnknownMessage) { Subject = Messages.DescribeUnknown(call.Message, call.IsRemote) };
     }
 
@@ -250,9 +251,11 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <exception cref="ArgumentException">The state machine has no such command.</exception>
     public CommandType TimerTypeOf(object command) => Unnamed is { } only
         ? only.Format.Type.IsInstanceOfType(command) ? only
-            : throw new ArgumentException($"The command of a timer must be a {TypeFacts.NameOf(only.Format.Type)}, not a {command.GetType().Name}.", nameof(command))
+            : throw new ArgumentException(
+                $"The command of a timer must be a {TypeFacts.NameOf(only.Format.Type)}, not a {command.GetType().Name}.", nameof(command))
         : Messages.Find(command.GetType()) as CommandType
-            ?? throw new ArgumentException($"The service has no handler for {command.GetType().Name}. Add one with AddTimer in its constructor.", nameof(command));
+            ?? throw new ArgumentException(
+                $"The service has no handler for {command.GetType().Name}. Add one with AddTimer in its constructor.", nameof(command));
 
     /// <summary>Returns the message type of an event. An event needs no registration unless it is exposed, or is passed as one of its base types.</summary>
     public MessageType EventTypeOf<TEvent>(TEvent emitted)
@@ -260,7 +263,8 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     {
         if ((Messages.Find(emitted.GetType()) ?? Messages.Find(typeof(TEvent))) is { Role: MessageRole.Event } known) return known;
         if (emitted.GetType() != typeof(TEvent))
-            throw new NotSupportedException($"Emit was given a {emitted.GetType().Name} as {typeof(TEvent).Name}. Pass it as its own type, or add it with AddEvent.");
+            throw new NotSupportedException(
+                $"Emit was given a {emitted.GetType().Name} as {typeof(TEvent).Name}. Pass it as its own type, or add it with AddEvent.");
         if (_unlistedEvents.TryGetValue(typeof(TEvent), out MessageType? unlisted)) return unlisted;
         unlisted = DescribeEvent<TEvent>();
         Messages.CheckIsNew(unlisted);
@@ -282,7 +286,8 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     }
 
     private CommandType CommandNamed(string name) => (name.Length == 0 ? Unnamed : Messages.Find(name) as CommandType)
-        ?? throw new InvalidDataException($"The log has the command \"{name}\", for which this program has no handler. Nothing is lost: run a version that has one.");
+        ?? throw new InvalidDataException(
+            $"The log has the command \"{name}\", for which this program has no handler. Nothing is lost: run a version that has one.");
 
     private CallType CallNamed(string name) => Messages.Find(name) as CallType
         ?? throw new InvalidDataException($"The log has a call \"{name}\", which this program has not added. Nothing is lost: run a version that has it.");

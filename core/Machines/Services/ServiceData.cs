@@ -69,7 +69,8 @@ internal sealed record ServiceData(TimerSet Timers, EventLog Events, RememberedK
     public ServiceData With(FailedCommand failed, long timerBytesMax)
     {
         // The body is copied because it is part of a frame of many entries, which must not be kept alive.
-        if (!failed.Command.IsTimer) return this with { FailedResults = FailedResults.With(failed with { Command = failed.Command with { Body = failed.Command.Body.ToArray() } }) };
+        if (!failed.Command.IsTimer)
+            return this with { FailedResults = FailedResults.With(failed with { Command = failed.Command with { Body = failed.Command.Body.ToArray() } }) };
         (FailedCommands timers, long dropped) = (FailedTimers.With(failed), DroppedTimers);
         for (; timers.Bytes > timerBytesMax; dropped++) timers = timers.Without(timers.All.First().Command.Key);
         return this with { FailedTimers = timers, DroppedTimers = dropped };

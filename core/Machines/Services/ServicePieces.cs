@@ -51,7 +51,8 @@ internal sealed class ServiceCapture(IStateCapture state, ServiceData data, int 
             .Concat(Split(ServicePiece.DatedTimers, data.Timers.Dated, Write, pieceBytes))
             .Concat(Split(ServicePiece.PendingCalls, data.PendingCalls.All, Write, pieceBytes))
             .Concat(Split(ServicePiece.Failed, data.FailedTimers.All.Concat(data.FailedResults.All), Write, pieceBytes))
-            .Concat(Split<long>(ServicePiece.DroppedTimers, data.DroppedTimers == 0 ? [] : [data.DroppedTimers], static (writer, count) => writer.Write(count), pieceBytes))
+            .Concat(Split<long>(ServicePiece.DroppedTimers, data.DroppedTimers == 0 ? [] : [data.DroppedTimers],
+                static (writer, count) => writer.Write(count), pieceBytes))
             .Concat(Split<DroppedEvents>(ServicePiece.DroppedEvents, data.Events.Past is { } past ? [past] : [], DroppedEvents.Write, pieceBytes));
 
     private static IEnumerable<byte[]> Split<T>(ServicePiece kind, IEnumerable<T> items, Action<BinaryWriter, T> write, int pieceBytes)
@@ -175,7 +176,8 @@ internal static class ServiceDataReader
         ServicePiece.Timers or ServicePiece.DatedTimers => data with
         {
             Timers = data.Timers.Restored(new(
-                reader.ReadString(), new TimeSpan(reader.ReadInt64()), reader.ReadInt64(), reader.ReadString(), reader.ReadBlock(), kind == ServicePiece.DatedTimers)),
+                reader.ReadString(), new TimeSpan(reader.ReadInt64()), reader.ReadInt64(),
+                reader.ReadString(), reader.ReadBlock(), kind == ServicePiece.DatedTimers)),
         },
         ServicePiece.PendingCalls => data with
         {
@@ -185,13 +187,15 @@ internal static class ServiceDataReader
         },
         ServicePiece.Failed => data.With(
             new FailedCommand(reader.ReadInt64(), reader.ReadInt64(), reader.ReadString(), new KeptCommand(
-                reader.ReadString(), reader.ReadString(), reader.ReadBlock(), reader.ReadBoolean() ? null : reader.ReadEnum<CallOutcome>(), reader.ReadBlock())),
+                reader.ReadString(), reader.ReadString(), reader.ReadBlock(),
+                reader.ReadBoolean() ? null : reader.ReadEnum<CallOutcome>(), reader.ReadBlock())),
             timerBytesMax: long.MaxValue),
         ServicePiece.DroppedTimers => data with { DroppedTimers = reader.ReadInt64() },
         ServicePiece.Events => data with
         {
             Events = data.Events.Restored(new(
-                new EventPosition(data.Events.Newest.Number + 1, reader.ReadUInt64()), reader.ReadInt64(), reader.ReadInt64(), reader.ReadName(), reader.ReadBlock())),
+                new EventPosition(data.Events.Newest.Number + 1, reader.ReadUInt64()),
+                reader.ReadInt64(), reader.ReadInt64(), reader.ReadName(), reader.ReadBlock())),
         },
         ServicePiece.DroppedEvents => data with { Events = data.Events with { Past = DroppedEvents.Read(reader) } },
         ServicePiece.Keys => data with

@@ -11,7 +11,8 @@ internal readonly record struct ServiceTime(TimeSpan Elapsed, long DateMs)
     public static ServiceTime Of(in ApplyContext context) => new(context.Time, context.DateMs);
 
     /// <summary>Returns the elapsed time after a delay. The sum saturates at <see cref="TimeSpan.MaxValue"/>, which is never reached.</summary>
-    public static TimeSpan After(TimeSpan time, TimeSpan delay) => delay > TimeSpan.MaxValue - time ? TimeSpan.MaxValue : delay > TimeSpan.Zero ? time + delay : time;
+    public static TimeSpan After(TimeSpan time, TimeSpan delay) =>
+        delay > TimeSpan.MaxValue - time ? TimeSpan.MaxValue : delay > TimeSpan.Zero ? time + delay : time;
 
     /// <summary>
     /// Returns the time until an entry's elapsed time is certainly past a deadline. The result is zero or negative if it already is. Times are truncated to

@@ -17,7 +17,8 @@ namespace DEngine.Core.Nodes;
 /// </summary>
 internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
 {
-    private (LogPosition Last, AccessState From, AccessState Required, AccessState Newest) _predicted = (LogPosition.Origin, AccessState.Blank, AccessState.Blank, AccessState.Blank);
+    private (LogPosition Last, AccessState From, AccessState Required, AccessState Newest) _predicted =
+        (LogPosition.Origin, AccessState.Blank, AccessState.Blank, AccessState.Blank);
     private (AccessState? From, AccessState? State) _presumed;
     private AccessState? _presumedFrom;
     private LogPosition _proposed;
@@ -50,7 +51,8 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
 
         // A leader has every committed entry of earlier terms, so the missing entry is lost, and not merely delayed.
         bool isLost = isMissing && applier.Applied.Term == raft.Term && raft.AuthRequirement.At.Term < raft.Term;
-        if (isLost && mayPropose && raft.TakesProposals && (_proposed.Term != raft.Term || _proposed.Index <= applier.AppliedIndex)) ReenableAuthentication(now);
+        if (isLost && mayPropose && raft.TakesProposals && (_proposed.Term != raft.Term || _proposed.Index <= applier.AppliedIndex))
+            ReenableAuthentication(now);
     }
 
     /// <summary>

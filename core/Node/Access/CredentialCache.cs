@@ -79,5 +79,6 @@ internal sealed class CredentialCache
     private static bool HasEnded(in CredentialProof proof, AccessState users, long nowMs) =>
         proof.EndMs <= nowMs || (proof.LoginId <= users.Revision && users.FindUserByLoginId(proof.LoginId) is null);
 
-    private long EndOf(in CredentialProof token) => Volatile.Read(ref _ends).TryGetValue((token.LoginId, token.Id), out long endMs) ? Math.Max(endMs, token.EndMs) : token.EndMs;
+    private long EndOf(in CredentialProof token) =>
+        Volatile.Read(ref _ends).TryGetValue((token.LoginId, token.Id), out long endMs) ? Math.Max(endMs, token.EndMs) : token.EndMs;
 }

@@ -49,12 +49,15 @@ internal sealed class RequestLimits(TxnRules rules)
         if (kind == EntryKind.RegisterSession) return payload.IsEmpty ? null : Rejection.Unreadable;
         if (!SessionEnvelope.TryRead(payload, out SessionEnvelope envelope)) return Rejection.Unreadable;
         if (envelope.Closes) return null;
-        if (ServiceCommand.TryFind(envelope.Command, out ReadOnlySpan<byte> named)) return CallerMark.IsIn(envelope.Command) ? Rejection.Unreadable : RejectionOfCall(named);
+        if (ServiceCommand.TryFind(envelope.Command, out ReadOnlySpan<byte> named))
+            return CallerMark.IsIn(envelope.Command) ? Rejection.Unreadable : RejectionOfCall(named);
         if (AccessCommand.IsIn(envelope.Command))
-            return AccessCommand.TryRead(envelope.Command) is not { } change ? Rejection.Unreadable : change.NamesKeys ? Reject(rules.Validate(change.Keys)) : null;
+            return AccessCommand.TryRead(envelope.Command) is not { } change ? Rejection.Unreadable
+                : change.NamesKeys ? Reject(rules.Validate(change.Keys)) : null;
         if (StoreCommand.IsIn(envelope.Command)) return RejectionOfStoreCommand(envelope.Command);
         if (!KeyValueCommand.TryRead(envelope.Command, out KeyValueCommand command)) return Rejection.Unreadable;
-        return Reject((command.Key.IsEmpty ? null : rules.ValidateKey(command.Key.Length)) ?? rules.ValidateValue(Math.Max(command.Value.Length, command.Expected.Length)));
+        return Reject((command.Key.IsEmpty ? null : rules.ValidateKey(command.Key.Length))
+            ?? rules.ValidateValue(Math.Max(command.Value.Length, command.Expected.Length)));
     }
 
     private static Rejection? Reject(RequestError? error) => error is null ? null : Rejection.BeyondLimits(error.Message);

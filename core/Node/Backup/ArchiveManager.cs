@@ -13,7 +13,8 @@ namespace DEngine.Core.Archive;
 /// Manages the archive on every node. It tracks how far the archive reaches, keeps the later entries in the log up to a limit (B3), and reports the age of the
 /// last restorable point. While the node is the leader, its <see cref="ArchiveWriter"/> adds to the archive, and the followers are notified of the progress.
 /// </summary>
-internal sealed class ArchiveManager(RaftNode raft, ArchiveWriter writer, MessageSender sender, ArchiveOptions options, SnapshotPolicy policy, TimeSpan startedAt)
+internal sealed class ArchiveManager(
+    RaftNode raft, ArchiveWriter writer, MessageSender sender, ArchiveOptions options, SnapshotPolicy policy, TimeSpan startedAt)
 {
     private readonly ArchiveProgress _progress = writer.Progress;
 

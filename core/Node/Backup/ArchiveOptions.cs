@@ -60,7 +60,8 @@ internal sealed record ArchiveOptions
     /// Returns the interval until the next listing. A listing that takes more calls is done less often, so that the number of calls per day stays about the
     /// same. By default, the longest interval is one day.
     /// </summary>
-    public TimeSpan SurveyIntervalAfter(int histories, long files) => SurveyInterval * Math.Clamp(histories + (files / FilesPerListingCall), 1, SurveyIntervalsMax);
+    public TimeSpan SurveyIntervalAfter(int histories, long files) =>
+        SurveyInterval * Math.Clamp(histories + (files / FilesPerListingCall), 1, SurveyIntervalsMax);
 
     /// <summary>
     /// Returns the minimum time until a failed write triggers another listing. It is zero after a listing that took one call, and by default ten minutes for

@@ -205,7 +205,11 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         {
             _surveyTriedAt ??= now;
             MonthlyRetention monthly = applier.Level >= FeatureLevel.Fifth ? options.Monthly : default;
-            Submit(new ArchiveJob.Survey(History.Root, Progress.Tip, PresentAt(now), options.Period) { RestorableIndex = Progress.RestorableIndex, Monthly = monthly }, now);
+            Submit(new ArchiveJob.Survey(History.Root, Progress.Tip, PresentAt(now), options.Period)
+            {
+                RestorableIndex = Progress.RestorableIndex,
+                Monthly = monthly,
+            }, now);
         }
         else if (_expired is not null)
         {

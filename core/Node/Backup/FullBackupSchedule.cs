@@ -72,5 +72,6 @@ internal sealed class FullBackupSchedule(RaftNode raft, Applier applier, Machine
     /// </summary>
     private bool IsDue(long lastWriteIndex) => Newest is not { } full || full.Index < _corruptedIndex || IsOwedToMachines
         || (applier.AppliedIndex > full.Index && _bytesSince > BytesBetweenMax)
-        || (lastWriteIndex > full.Index && (applier.Time - full.Time >= options.FullInterval || applier.DateMs - full.DateMs >= options.FullInterval.TotalMilliseconds));
+        || (lastWriteIndex > full.Index
+            && (applier.Time - full.Time >= options.FullInterval || applier.DateMs - full.DateMs >= options.FullInterval.TotalMilliseconds));
 }

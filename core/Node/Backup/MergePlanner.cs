@@ -76,7 +76,8 @@ internal sealed class MergePlanner(ArchiveOptions options)
     /// Creates a merge job. Only files of a lower tier are replaced, so two leaders that merge concurrently never delete each other's last copy.
     /// </summary>
     private ArchiveJob.Merge JobFor(ArchiveHistory history, List<LoggedRun> sources, int tier) =>
-        new(history, sources, tier, _runs.FindAll(run => run.Tier < tier && run.FirstIndex >= sources[0].FirstIndex && run.Last.Index <= sources[^1].Last.Index));
+        new(history, sources, tier,
+            _runs.FindAll(run => run.Tier < tier && run.FirstIndex >= sources[0].FirstIndex && run.Last.Index <= sources[^1].Last.Index));
 
     /// <summary>
     /// Returns the oldest sequence of consecutive files that contains enough files of one tier and none of a higher tier, or null if there is none.

@@ -33,7 +33,9 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     /// </summary>
     public long MismatchIndex { get; private set; }
 
-    /// <summary>Stops this node's reports. A leader then does not count it as <see cref="IsUpToDate"/>, and does not move leadership to it by preference.</summary>
+    /// <summary>
+    /// Stops this node's reports. A leader then does not count it as <see cref="IsUpToDate"/>, and does not move leadership to it by preference.
+    /// </summary>
     public bool WithholdsReports { private get; set; }
 
     /// <summary>Whether the state may differ from the cluster's state at the applied index, so that nothing is served.</summary>

@@ -46,7 +46,8 @@ internal sealed class MachineBackpressure(StateMachineSet set, Replica replica, 
         get
         {
             if (_shortages.Changes != set.Changes)
-                _shortages = (set.Changes, set.Registry.Announcements.Values.Any(static program => program.Machines.Values.Any(static code => code.Shortage.HeapBytes > 0)));
+                _shortages = (set.Changes,
+                    set.Registry.Announcements.Values.Any(static program => program.Machines.Values.Any(static code => code.Shortage.HeapBytes > 0)));
             return _shortages.IsAny;
         }
     }
@@ -55,16 +56,24 @@ internal sealed class MachineBackpressure(StateMachineSet set, Replica replica, 
     public Rejection? RejectionOfGrowth(TimeSpan now)
     {
         if (EventsOf(replica) is { Blocker: { } handler } events)
-            return new(CommandStatus.StorageFull, RejectionCause.EventBound) { Machine = replica.Name, Subject = $"{handler.Id}", Amount = handler.Pending, Limit = events.BytesMax };
+            return new(CommandStatus.StorageFull, RejectionCause.EventBound)
+            {
+                Machine = replica.Name,
+                Subject = $"{handler.Id}",
+                Amount = handler.Pending,
+                Limit = events.BytesMax,
+            };
         if (FindShortage(replica, now) is var (voter, shortage))
         {
-            return shortage.IsCertain ? new(CommandStatus.StorageFull, RejectionCause.HeapFull) { Machine = replica.Name, Node = voter, Limit = shortage.HeapBytes }
+            return shortage.IsCertain
+                ? new(CommandStatus.StorageFull, RejectionCause.HeapFull) { Machine = replica.Name, Node = voter, Limit = shortage.HeapBytes }
                 : new Rejection(CommandStatus.NoLeader, RejectionCause.HeapBeingMeasured) { Machine = replica.Name }.At(voter);
         }
 
         foreach (Replica fed in feeds.FedBy(replica))
         {
-            if (IsQueueLong(fed) || FillsHeap(fed, now)) return new(CommandStatus.StorageFull, RejectionCause.FedMachineFull) { Machine = replica.Name, Subject = fed.Name };
+            if (IsQueueLong(fed) || FillsHeap(fed, now))
+                return new(CommandStatus.StorageFull, RejectionCause.FedMachineFull) { Machine = replica.Name, Subject = fed.Name };
         }
 
         return null;
@@ -98,10 +107,12 @@ internal sealed class MachineBackpressure(StateMachineSet set, Replica replica, 
     /// Returns true if the event queue of <paramref name="machine"/> exceeds the sum of its own limit and this state machine's limit. What this state machine's
     /// handlers have passed on counts as if it were still queued here.
     /// </summary>
-    private bool IsQueueLong(Replica machine) => EventsOf(machine) is { Blocker: not null } events && events.Bytes - events.BytesMax > EventsOf(replica)?.BytesMax;
+    private bool IsQueueLong(Replica machine) =>
+        EventsOf(machine) is { Blocker: not null } events && events.Bytes - events.BytesMax > EventsOf(replica)?.BytesMax;
 
     private bool HasLargeBacklog(Replica machine, TimeSpan now) =>
-        machine.IsRunning && FindShortage(machine, now) is var (_, shortage) && machine.Code?.Service?.Applied.BacklogBytes >= shortage.HeapBytes / LargeStateShare;
+        machine.IsRunning && FindShortage(machine, now) is var (_, shortage)
+            && machine.Code?.Service?.Applied.BacklogBytes >= shortage.HeapBytes / LargeStateShare;
 
     private bool FillsHeap(Replica machine, TimeSpan now) => machine.IsRunning && FindShortage(machine, now) is (_, { IsCertain: true });
 
@@ -114,7 +125,8 @@ internal sealed class MachineBackpressure(StateMachineSet set, Replica replica, 
         if (!IsAnyHeapShort) return null;
         foreach (NodeId voter in set.Registry.Voters)
         {
-            if (set.Registry.CodeOf(voter, machine.Name) is { Shortage: { HeapBytes: > 0 } shortage } && (voter == raft.Id || IsReachable(voter, now))) return (voter, shortage);
+            if (set.Registry.CodeOf(voter, machine.Name) is { Shortage: { HeapBytes: > 0 } shortage } && (voter == raft.Id || IsReachable(voter, now)))
+                return (voter, shortage);
         }
 
         return null;

@@ -41,13 +41,15 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
         // Capacity is freed by a handler's progress, which needs the handler's commands. So only callers' commands are held back (U14).
         bool isOfNode = command.IsServiceBookkeeping;
-        if (!isOfNode && raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth && code.Service is { } service && !service.Applied.Events.Has(service.Setup))
+        if (!isOfNode && raft.IsLeader && raft.Membership.Level >= FeatureLevel.Fourth
+            && code.Service is { } service && !service.Applied.Events.Has(service.Setup))
             return Reject(RejectionCause.HandlersUnregistered, mayBeTransient: true);
         bool isOfCaller = !isOfNode && !isOfHandler && !(command.Kind == CommandKind.Service && ServiceCommand.IsCallOfHandler(command.Body));
         if (isOfCaller && _backpressure.RejectionOfGrowth(now) is { } ofGrowth && !code.Shrinks(command)) return ofGrowth;
         if (isOfCaller && command.Kind == CommandKind.Service && RejectionForKeys(code.Service, command, user, now) is { } ofKeys) return ofKeys;
         if (_changes != set.Changes) Refresh(code);
-        if (raft.IsLeader && !replica.Record.IsUsed && FindOlderMemberInLog() is { } older) return Reject(RejectionCause.MachinesUnannounced, mayBeTransient: true).At(older);
+        if (raft.IsLeader && !replica.Record.IsUsed && FindOlderMemberInLog() is { } older)
+            return Reject(RejectionCause.MachinesUnannounced, mayBeTransient: true).At(older);
         if (command.Kind == CommandKind.Batch) return RejectionOfBatch(code, command.Body);
         if (_unknown.Count > 0 && UnknownWordIn(code.Commands!, command) is { } word) return _unknown[word];
         if (code.Commands is null && command.Kind == CommandKind.Custom && code.Version > _version && code.CanApply(command.Body, out int needed))
@@ -70,7 +72,8 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
     /// <param name="cause">The cause of the rejection.</param>
     /// <param name="mayBeTransient">Whether the condition may clear without an operator, so that the command is worth retrying.</param>
-    private Rejection Reject(RejectionCause cause, bool mayBeTransient = false) => new(mayBeTransient ? CommandStatus.NoLeader : CommandStatus.Malformed, cause) { Machine = Name };
+    private Rejection Reject(RejectionCause cause, bool mayBeTransient = false) =>
+        new(mayBeTransient ? CommandStatus.NoLeader : CommandStatus.Malformed, cause) { Machine = Name };
 
     private Rejection Halted(string reason, bool mayBeTransient) => Reject(RejectionCause.Halted, mayBeTransient) with { Subject = reason };
 
@@ -84,7 +87,8 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         return command.ReadServiceCommand() switch
         {
             ServiceCommand.Call call => words.FindIn(call, _unknown.ContainsKey),
-            ServiceCommand.EndCall { Outcome: CallOutcome.Answered } end => words.FindIn(end.Body.Span, CallType.ResponseNameOf(end.Message), _unknown.ContainsKey),
+            ServiceCommand.EndCall { Outcome: CallOutcome.Answered } end =>
+                words.FindIn(end.Body.Span, CallType.ResponseNameOf(end.Message), _unknown.ContainsKey),
             _ => null,
         };
     }
@@ -130,7 +134,8 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         {
             var member = new NodeId(node);
             if (member != raft.Id && replica.Record.Bytes - halt.SinceBytes > bytesMax && _backpressure.IsReachable(member, now))
-                return Halted($"{halt.Fault.Describe(Name, member)} New commands are rejected: that node's backlog exceeds {bytesMax} bytes.", mayBeTransient: false);
+                return Halted(
+                    $"{halt.Fault.Describe(Name, member)} New commands are rejected: that node's backlog exceeds {bytesMax} bytes.", mayBeTransient: false);
         }
 
         return null;
@@ -157,7 +162,9 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         // halts.
         if (silent.IsNone) return null;
         _waitsUntil ??= now + (2 * options.Raft.ElectionTimeoutMax);
-        return now < _waitsUntil || !set.Registry.Announcements.ContainsKey(raft.Id.Value) ? Reject(RejectionCause.MachinesUnannounced, mayBeTransient: true).At(silent) : null;
+        return now < _waitsUntil || !set.Registry.Announcements.ContainsKey(raft.Id.Value)
+            ? Reject(RejectionCause.MachinesUnannounced, mayBeTransient: true).At(silent)
+            : null;
     }
 
     /// <summary>

@@ -301,7 +301,9 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
     /// <summary>Whether a replica that serves no reads may do so again without an operator.</summary>
     public bool MayRecover(Replica replica, TimeSpan now) =>
-        replica.IsRunning ? replica.Outage is null || ContextOf(replica).Gate.MayBeDecided : replica.IsRecovering || ContextOf(replica).Transfer.HasAvailableSource(now);
+        replica.IsRunning
+            ? replica.Outage is null || ContextOf(replica).Gate.MayBeDecided
+            : replica.IsRecovering || ContextOf(replica).Transfer.HasAvailableSource(now);
 
     /// <summary>
     /// Describes the recovery progress of a replica that is not running. Returns null if the replica is running or no recovery is in progress.
@@ -418,7 +420,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
     private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
 
-    private ReplicaContext ContextOf(Replica replica) => _contexts.TryGetValue(replica, out ReplicaContext? context) ? context : _contexts[replica] = new ReplicaContext(
+    private ReplicaContext ContextOf(Replica replica) =>
+        _contexts.TryGetValue(replica, out ReplicaContext? context) ? context : _contexts[replica] = new ReplicaContext(
         new MachineGate(set, replica, Feeds, raft, ports.Network, options),
         new StateSource(replica, raft, sender, ports.Snapshots, options),
         new StateTransfer(replica, set.Images, raft, sender, ports, options),
@@ -522,7 +525,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     {
         Comparison comparison = replica.Record.Comparison;
         MachineFault? reported = replica.Record.Halts.GetValueOrDefault(raft.Id.Value)?.Fault;
-        if (replica.Fault != reported && (replica.IsRunning || replica.Fault is not null)) return new MachineControl.Report(replica.Name, raft.Id, replica.Fault);
+        if (replica.Fault != reported && (replica.IsRunning || replica.Fault is not null))
+            return new MachineControl.Report(replica.Name, raft.Id, replica.Fault);
         if (_edits.CommandFor(replica) is { } accept) return accept;
         if (replica.LatestCheckResult is { } checkResult && comparison.Awaits(raft.Id) && set.Registry.Voters.Contains(raft.Id))
             return new MachineControl.Result(replica.Name, raft.Id, comparison.CheckIndex, checkResult);

@@ -18,7 +18,8 @@ internal static class NewerCode
     /// <param name="leader">This node.</param>
     public static Rejection Explain(Rejection rejection, ClassifiedCommand command, MachineRegistry registry, NodeId leader)
     {
-        if (rejection.Cause is not (RejectionCause.UnknownService or RejectionCause.UnknownMessage or RejectionCause.UnfitJson or RejectionCause.Unreadable)) return rejection;
+        if (rejection.Cause is not (RejectionCause.UnknownService or RejectionCause.UnknownMessage or RejectionCause.UnfitJson or RejectionCause.Unreadable))
+            return rejection;
         if (command.Kind == CommandKind.Store || !registry.Announcements.ContainsKey(leader.Value)) return rejection;
         string name = command.Name;
         MachineCode? own = registry.CodeOf(leader, name);

@@ -60,7 +60,8 @@ internal sealed class ServiceScheduler(MachineManager machines, RaftNode raft, M
 
             // Timers wait until the handlers are registered, because the handlers would otherwise miss their events.
             if (!isSetUp) Propose(PayloadOf(replica, service.Setup), now);
-            else if (time is { } next && !gate.Backpressure.HasLongQueue) ProposeDue(replica, new DueEntries(service, next, WithTimers: !gate.Backpressure.HoldsTimers(now)), now);
+            else if (time is { } next && !gate.Backpressure.HasLongQueue)
+                ProposeDue(replica, new DueEntries(service, next, WithTimers: !gate.Backpressure.HoldsTimers(now)), now);
         }
     }
 

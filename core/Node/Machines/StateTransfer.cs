@@ -124,7 +124,8 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     {
         if (replica.Record.Comparison.DisputedIndex > 0) return NodeId.None;
         NodeId[] sources = [.. raft.Membership.Members.ToArray()
-            .Where(member => member.Id != raft.Id && !member.IsWitness && !replica.Record.Halts.ContainsKey(member.Id.Value) && ports.Network.IsConnected(member.Id))
+            .Where(member =>
+                member.Id != raft.Id && !member.IsWitness && !replica.Record.Halts.ContainsKey(member.Id.Value) && ports.Network.IsConnected(member.Id))
             .Select(member => member.Id)];
         return sources.FirstOrDefault(source => source.Value > _lastAsked.Value, sources.FirstOrDefault());
     }

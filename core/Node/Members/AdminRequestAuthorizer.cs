@@ -8,8 +8,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Orders;
 
 /// <summary>
-/// Authorizes admin requests before they reach the <see cref="AdminRequestServer"/>, so that a leader executes a request only for a caller who has the permission
-/// (A1).
+/// Authorizes admin requests before they reach the <see cref="AdminRequestServer"/>, so that a leader executes a request only for a
+/// caller who has the permission (A1).
 /// </summary>
 internal sealed class AdminRequestAuthorizer(RaftNode raft, Applier applier, AdminRequestServer server)
 {
@@ -19,7 +19,9 @@ internal sealed class AdminRequestAuthorizer(RaftNode raft, Applier applier, Adm
 
         // A witness, or a node that has not caught up, knows no users and has accepted any caller.
         bool isUnchecked = applier.Access.Published.IsEnabled && (!request.IsChecked || raft.Membership.Find(from) is null);
-        return isUnchecked ? new OrderResponse(request.Id, 0, new OrderAnswer(OrderStatus.Unchecked, from)) : server.Serve(request, now, RejectionOf(from, request));
+        return isUnchecked
+            ? new OrderResponse(request.Id, 0, new OrderAnswer(OrderStatus.Unchecked, from))
+            : server.Serve(request, now, RejectionOf(from, request));
     }
 
     /// <summary>

@@ -11,7 +11,8 @@ namespace DEngine.Core.Orders;
 /// Sends admin requests from this node to the leader, and to any later leader, until they complete. Each admin request has one message outstanding at a time. A
 /// node that its configuration file lists as a learner issues its own join request whenever it is not a voter and hears from no leader.
 /// </summary>
-internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, AddressBook addresses, Func<NodeId, OrderRequest, TimeSpan, OrderResponse> serve, MessageSender sender, ulong firstId)
+internal sealed class AdminRequestClient(
+    RaftNode raft, RaftOptions options, AddressBook addresses, Func<NodeId, OrderRequest, TimeSpan, OrderResponse> serve, MessageSender sender, ulong firstId)
 {
     private const int RequestsMax = 16;
 
@@ -59,7 +60,8 @@ internal sealed class AdminRequestClient(RaftNode raft, RaftOptions options, Add
 
         // A response that was sent without checking the token says nothing about another copy of the request.
         adminRequest.MayHaveActed |= adminRequest.Token != 0 && answer.Status is OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
-        (adminRequest.RequestId, adminRequest.Token, adminRequest.Response, adminRequest.NextAt) = (null, response.Token, answer, now + (options.HeartbeatInterval / 2));
+        (adminRequest.RequestId, adminRequest.Token, adminRequest.Response, adminRequest.NextAt) =
+            (null, response.Token, answer, now + (options.HeartbeatInterval / 2));
 
         // A response that was delayed while this process was paused does not keep the request alive beyond its deadline.
         if (now >= adminRequest.Deadline) adminRequest.NextAt = now;

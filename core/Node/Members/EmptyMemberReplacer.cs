@@ -58,7 +58,8 @@ internal sealed class EmptyMemberReplacer(RaftNode raft, RaftOptions options, IN
         }
     }
 
-    private bool IsAtItsAddress(NodeId node) => network.ConnectedAt(node) == (raft.Membership.FindOrDefault(node).Address ?? raft.Listed.FindOrDefault(node).Address);
+    private bool IsAtItsAddress(NodeId node) =>
+        network.ConnectedAt(node) == (raft.Membership.FindOrDefault(node).Address ?? raft.Listed.FindOrDefault(node).Address);
 
     /// <summary>
     /// Returns true if a sighting is still valid. It ends when the node falls silent, the leadership changes, or a response comes from the member's own

@@ -79,7 +79,8 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
         // The response may have come through a different address. A leader cannot test its own address, so it leaves that to the next leader.
         if (node == raft.Id && !IsOnlyServer) return StepDown(now);
         if (node != raft.Id && !addresses.Try(node, address)) return new OrderAnswer(OrderStatus.NotHeard, node, address);
-        if (known is { IsVoter: var isVoter }) return Propose(adminRequest, [new(node, isVoter ? MembershipTarget.Voter : MembershipTarget.Learner, address)], now);
+        if (known is { IsVoter: var isVoter })
+            return Propose(adminRequest, [new(node, isVoter ? MembershipTarget.Voter : MembershipTarget.Learner, address)], now);
         MemberAttributes attributes = _reached.IsReadOnly ? MemberAttributes.ReadOnly : _reached.IsPromotable ? MemberAttributes.Promotable : default;
         if (_reached.IsWitness) attributes |= MemberAttributes.Witness;
         return Propose(adminRequest, [new MembershipChange(node, MembershipTarget.Learner, address, attributes)], now);

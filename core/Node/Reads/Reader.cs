@@ -11,7 +11,8 @@ namespace DEngine.Core.Reads;
 /// Decides when a read may be served; the caller then reads the value from the state machine. The reads of one pass form a batch, which waits twice: for the
 /// leader to confirm an index, and for this node to apply that index (R5).
 /// </summary>
-internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition condition, MessageSender sender, IReplySink replies, NodeOptions options, ulong firstId)
+internal sealed class Reader(
+    RaftNode raft, Applier applier, ServingCondition condition, MessageSender sender, IReplySink replies, NodeOptions options, ulong firstId)
 {
     /// <summary>Takes the place of a read index if the batch cannot be served.</summary>
     private const long Failed = -1;
@@ -33,7 +34,8 @@ internal sealed class Reader(RaftNode raft, Applier applier, ServingCondition co
     /// <inheritdoc cref="Node.SubmitRead"/>
     public void Submit(ulong token, ReadConsistency consistency)
     {
-        Invariant.Holds(consistency is ReadConsistency.Eventual or ReadConsistency.Linearizable or ReadConsistency.Lease, "a read has a valid consistency level", consistency, token);
+        Invariant.Holds(consistency is ReadConsistency.Eventual or ReadConsistency.Linearizable or ReadConsistency.Lease,
+            "a read has a valid consistency level", consistency, token);
         if (ImmediateStatus(consistency) is { } status)
         {
             replies.OnReadResult(token, status, applier.AppliedIndex);

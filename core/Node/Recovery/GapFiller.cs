@@ -168,7 +168,8 @@ internal sealed class GapFiller
             if (progress == FillProgress.Some) AskForFill(from, fill);
             if (progress is FillProgress.None or FillProgress.Some) continue;
             _earlierFills.RemoveAt(i);
-            if (progress == FillProgress.Complete && !(_joined?[^1].Position >= fill.EntriesAfterGap[^1].Position)) _joined = [.. fill.GetEntriesToRestore(_raft.Log), .. fill.EntriesAfterGap];
+            if (progress == FillProgress.Complete && !(_joined?[^1].Position >= fill.EntriesAfterGap[^1].Position))
+                _joined = [.. fill.GetEntriesToRestore(_raft.Log), .. fill.EntriesAfterGap];
         }
     }
 }

@@ -41,7 +41,8 @@ internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageManager
     private SnapshotCapture Capture()
     {
         Membership members = raft.MembershipAt(applier.AppliedIndex);
-        if (!members.IsInitial || raft.History.Backup == 0 || applier.Level < FeatureLevel.Fifth) return applier.CaptureFor(new CapturePurpose.Offer(), members);
+        if (!members.IsInitial || raft.History.Backup == 0 || applier.Level < FeatureLevel.Fifth)
+            return applier.CaptureFor(new CapturePurpose.Offer(), members);
 
         // The state is still that of a backup, which was restored into pages. A peer that restarts with it has to find the same lineage (Z6).
         SnapshotCapture capture = applier.CaptureFor(new CapturePurpose.Offer(), level: applier.Level);

@@ -183,7 +183,8 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         long applied = applier.AppliedIndex, saved = raft.Snapshot.Last.Index;
         if (applied >= _corruptedSnapshotIndex) return SaveReason.CorruptedSnapshot;
         if (raft.DropDue > saved && applied >= raft.DropDue) return SaveReason.CorruptedLog;
-        if (WritesCheckpoints) return !applier.LacksData && applied >= saved && (_isCleaningOwed || Pages!.Store.WantsSave(CheckpointBytes)) ? SaveReason.PageCleaning : null;
+        if (WritesCheckpoints)
+            return !applier.LacksData && applied >= saved && (_isCleaningOwed || Pages!.Store.WantsSave(CheckpointBytes)) ? SaveReason.PageCleaning : null;
         if (raft.HasCheckpoint) return SaveReason.LeftoverCheckpoint;
         return raft.Offers.WantedIndex > saved && applied >= raft.Offers.WantedIndex ? SaveReason.PeerNeedsState : null;
     }

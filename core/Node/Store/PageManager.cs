@@ -232,7 +232,8 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
     private void OnCorruptionChanged(string? corruption, TimeSpan now)
     {
         // Corruption that reappears immediately was not repaired.
-        if (corruption is not null && now >= _corruptionEndedAt + (options.ElectionTimeoutMax * RepairTimeouts)) _nextStateRequestAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
+        if (corruption is not null && now >= _corruptionEndedAt + (options.ElectionTimeoutMax * RepairTimeouts))
+            _nextStateRequestAt = now + (options.ElectionTimeoutMax * RepairTimeouts);
         if (corruption is null) _corruptionEndedAt = now;
         else _corruptedSince = now;
         _repair.End();

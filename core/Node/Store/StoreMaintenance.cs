@@ -127,7 +127,8 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
     {
         (int changes, int leases) = (engine.Keys.Changes.Count, engine.Leases.Count);
         bool isLate = engine.HasLeftExpiredLeases && engine.Header.Clock.NowMs - engine.Leases.Earliest?.DeadlineMs > LatenessMsMax;
-        if ((isLate && leases >= _leasesAtRound) || (engine.HasChangesToDrop && changes > _changesAtRound)) _roundEntries = Math.Min(2 * _roundEntries, RoundEntriesMax);
+        if ((isLate && leases >= _leasesAtRound) || (engine.HasChangesToDrop && changes > _changesAtRound))
+            _roundEntries = Math.Min(2 * _roundEntries, RoundEntriesMax);
         else if (!isLate && !engine.HasChangesToDrop) _roundEntries = Math.Max(_roundEntries / 2, 1);
         (_changesAtRound, _leasesAtRound, _proposedAt) = (changes, leases, now);
 
@@ -215,5 +216,6 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
     }
 
     /// <returns>The amount to drop, and the part of that amount that goes beyond what the limit requires.</returns>
-    private static (long Excess, long Slack) ExcessOf(long amount, long bound) => bound > 0 && amount > bound ? (amount - bound + (bound / SlackShare), bound / SlackShare) : default;
+    private static (long Excess, long Slack) ExcessOf(long amount, long bound) =>
+        bound > 0 && amount > bound ? (amount - bound + (bound / SlackShare), bound / SlackShare) : default;
 }

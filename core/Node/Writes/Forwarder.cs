@@ -12,7 +12,8 @@ namespace DEngine.Core.Writes;
 /// while its outcome is still certain.
 /// </summary>
 internal sealed class Forwarder(
-    RaftNode raft, ServingCondition condition, PendingWriteTracker pendingWrites, WriteResponder responder, MessageSender sender, INetwork network, TimeSpan timeout, ulong firstId)
+    RaftNode raft, ServingCondition condition, PendingWriteTracker pendingWrites,
+    WriteResponder responder, MessageSender sender, INetwork network, TimeSpan timeout, ulong firstId)
 {
     private readonly WaitingTable<Forwarded> _waiting = new(firstId);
 

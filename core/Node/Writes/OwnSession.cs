@@ -31,7 +31,8 @@ internal sealed class OwnSession : ISessionPort
     private TimeSpan _now;
 
     public OwnSession(
-        RaftNode raft, ServingCondition condition, AccessControl access, MachineTimer timer, IReplySink replies, RejectionCounter rejections, SubmitWrite submit,
+        RaftNode raft, ServingCondition condition, AccessControl access, MachineTimer timer,
+        IReplySink replies, RejectionCounter rejections, SubmitWrite submit,
         NodeOptions options, ulong seed)
     {
         (_raft, _condition, _access, _timer, _replies, _rejections, _submit) = (raft, condition, access, timer, replies, rejections, submit);

@@ -13,7 +13,8 @@ namespace DEngine.Core.Writes;
 /// Tracks the writes that this leader has appended to its log, until their entries are applied or its term ends. It then releases their costs and responds to
 /// them.
 /// </summary>
-internal sealed class ProposedWrites(RaftNode raft, ServingCondition condition, AccessControl access, PendingWriteTracker pendingWrites, WriteResponder responder, ForwardedCopies copies)
+internal sealed class ProposedWrites(
+    RaftNode raft, ServingCondition condition, AccessControl access, PendingWriteTracker pendingWrites, WriteResponder responder, ForwardedCopies copies)
 {
     /// <summary>The proposals, in log order.</summary>
     private readonly Queue<Proposal> _proposals = new();

@@ -9,7 +9,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Writes;
 
 /// <summary>
-/// The only path for a caller's write into a leader's log. The write is counted in the <see cref="PendingWriteTracker"/>, and each <see cref="IWriteCheck"/> checks it.
+/// The only path for a caller's write into a leader's log. The write is counted in the <see cref="PendingWriteTracker"/>, and each
+/// <see cref="IWriteCheck"/> checks it.
 /// It is then rejected, proposed, or queued. Writes never overtake each other, so all later writes wait behind a queued one.
 /// <para>
 /// <see cref="RaftNode.Propose"/> appends a proposed write to the log in memory, and <see cref="Persister"/> submits it to the disk at the end of the pass.
@@ -17,7 +18,8 @@ namespace DEngine.Core.Writes;
 /// </para>
 /// </summary>
 internal sealed class Proposer(
-    RaftNode raft, ServingCondition condition, PendingWriteTracker pendingWrites, WriteResponder responder, ProposedWrites proposed, ForwardedCopies copies, NodeOptions options)
+    RaftNode raft, ServingCondition condition, PendingWriteTracker pendingWrites,
+    WriteResponder responder, ProposedWrites proposed, ForwardedCopies copies, NodeOptions options)
 {
     /// <summary>
     /// Parsed commands take many times their encoded size, so they are kept only while the pending writes use at most their byte limit divided by this number.

@@ -87,7 +87,8 @@ internal sealed record AccessCommand(AccessAction Action, string User = "", stri
         command is [Kind, (byte)AccessAction.GrantServicePermission or (byte)AccessAction.RevokeServicePermission, ..];
 
     /// <summary>
-    /// Parses a command. For any input, it returns either a command without a <see cref="ValidationError"/> or null, and never throws. The result owns its bytes.
+    /// Parses a command. For any input, it returns either a command without a <see cref="ValidationError"/> or null, and never throws.
+    /// The result owns its bytes.
     /// </summary>
     public static AccessCommand? TryRead(ReadOnlySpan<byte> bytes)
     {

@@ -66,7 +66,8 @@ internal static class AccessFields
     public static void ServicePermission(this FieldWriter fields, ServicePermission permission) =>
         fields.Name(permission.Service).Byte((byte)permission.Access).Name(permission.Message);
 
-    public static ServicePermission ServicePermission(this FieldReader fields) => new(fields.Name(), (ServiceAccess)fields.Byte((byte)ServiceAccess.All), fields.Name());
+    public static ServicePermission ServicePermission(this FieldReader fields) =>
+        new(fields.Name(), (ServiceAccess)fields.Byte((byte)ServiceAccess.All), fields.Name());
 
     private static StoreRole Role(FieldReader fields)
     {

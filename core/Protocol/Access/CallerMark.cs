@@ -59,5 +59,6 @@ internal readonly record struct CallerMark(CallerKind Kind, long LoginId = 0)
     public byte[] ToArray() => Before([]).Span.ToArray();
 
     /// <summary>Returns a new payload with the envelope's session, this mark and the envelope's command.</summary>
-    public ReadOnlyMemory<byte> Into(in SessionEnvelope envelope) => Before(envelope.Command).Fill(envelope.SessionId, envelope.Sequence, envelope.AcknowledgedBelow);
+    public ReadOnlyMemory<byte> Into(in SessionEnvelope envelope) =>
+        Before(envelope.Command).Fill(envelope.SessionId, envelope.Sequence, envelope.AcknowledgedBelow);
 }

@@ -15,7 +15,8 @@ internal readonly record struct CredentialProof(long LoginId, UInt128 Id, long E
     public const long NoEnd = long.MaxValue;
 
     public static CredentialProof Read(ReadOnlySpan<byte> bytes) => new(
-        BinaryPrimitives.ReadInt64LittleEndian(bytes), BinaryPrimitives.ReadUInt128LittleEndian(bytes[8..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]));
+        BinaryPrimitives.ReadInt64LittleEndian(bytes), BinaryPrimitives.ReadUInt128LittleEndian(bytes[8..]),
+        BinaryPrimitives.ReadInt64LittleEndian(bytes[24..]));
 
     public void Write(Span<byte> bytes)
     {

@@ -50,7 +50,8 @@ internal sealed class PasswordHash(int iterations, ReadOnlyMemory<byte> salt, Re
     }
 
     /// <summary>
-    /// Returns the <see cref="CredentialProof.Id"/> of a password. Guesses could be tested quickly against it, so it is never written to disk or sent to a client.
+    /// Returns the <see cref="CredentialProof.Id"/> of a password. Guesses could be tested quickly against it, so it is never written to
+    /// disk or sent to a client.
     /// </summary>
     public UInt128 QuickHashOf(ReadOnlySpan<byte> password) =>
         BinaryPrimitives.ReadUInt128LittleEndian(CryptographicOperations.HmacData(HashAlgorithmName.SHA512, hash.Span, password));

@@ -46,7 +46,9 @@ public sealed record ServicePermission(string Service, ServiceAccess Access, str
     /// Orders permissions by service and then by message. A role has one permission for each service and message, so the access is not compared.
     /// </summary>
     internal static Comparer<ServicePermission> Order { get; } = Comparer<ServicePermission>.Create(static (left, right) =>
-        string.CompareOrdinal(left.Service, right.Service) is not 0 and var byService ? byService : StringComparer.OrdinalIgnoreCase.Compare(left.Message, right.Message));
+        string.CompareOrdinal(left.Service, right.Service) is not 0 and var byService
+            ? byService
+            : StringComparer.OrdinalIgnoreCase.Compare(left.Message, right.Message));
 
     /// <summary>The reason why the service name or message name is invalid, or null if both are valid.</summary>
     internal string? NameValidationError => NamePrefix.IsValid(Service) && (Message.Length == 0 || NamePrefix.IsValid(Message)) ? null
@@ -68,7 +70,8 @@ public sealed record ServicePermission(string Service, ServiceAccess Access, str
     internal static ServicePermission? NeededBy(ReadOnlySpan<byte> command)
     {
         if (CallerMark.IsIn(command) || !ServiceCommand.TryFind(command, out ReadOnlySpan<byte> named)) return null;
-        if (NamePrefix.After(named) is not [(byte)ServiceCommandKind.RemoteCall, > 0 and <= NamePrefix.NameLengthMax and var length, .. var rest] || rest.Length < length)
+        if (NamePrefix.After(named) is not [(byte)ServiceCommandKind.RemoteCall, > 0 and <= NamePrefix.NameLengthMax and var length, .. var rest]
+            || rest.Length < length)
             return null;
         var needed = new ServicePermission(NamePrefix.NameIn(named), ServiceAccess.Commands, Encoding.ASCII.GetString(rest[..length]));
         return needed.NameValidationError is null ? needed : null;

@@ -310,12 +310,14 @@ public sealed partial class ClientRouter
 
     private void Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
-        if (_connection != 0 && payload.Length > _payloadBytesMax) _session.OnResult(attempt, CommandStatus.Malformed, RejectionOfLength(payload.Length).Encode(), now);
+        if (_connection != 0 && payload.Length > _payloadBytesMax)
+            _session.OnResult(attempt, CommandStatus.Malformed, RejectionOfLength(payload.Length).Encode(), now);
         else if (_connection != 0 && _port.TrySend(_connection, attempt, kind, payload)) _pendingAttempts.Add(attempt, now);
         else _session.OnResult(attempt, CommandStatus.NoLeader, default, now);
     }
 
-    private Rejection RejectionOfLength(int bytes) => Rejection.BeyondLimits($"The request has {bytes} bytes; the node's limits allow {_payloadBytesMax} (raft.limits).");
+    private Rejection RejectionOfLength(int bytes) =>
+        Rejection.BeyondLimits($"The request has {bytes} bytes; the node's limits allow {_payloadBytesMax} (raft.limits).");
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;
 

@@ -359,7 +359,8 @@ public sealed partial class SessionClient
         operation.Attempt = 0;
 
         // An operation that lacks memory, disk space or quota must not block the window, because renewals and deletions can still succeed.
-        bool waitsForCapacity = RejectionCodec.CauseIn(status, reply) is RejectionCause.MemoryInUse or RejectionCause.RateQuota or RejectionCause.QuotaUndecided;
+        bool waitsForCapacity =
+            RejectionCodec.CauseIn(status, reply) is RejectionCause.MemoryInUse or RejectionCause.RateQuota or RejectionCause.QuotaUndecided;
         bool isInTheWay = (waitsForCapacity || status == CommandStatus.StorageFull) && (long)(_bySequence.Next - operation.Sequence) > _options.WindowMax / 2;
         operation.IsDeferred = status == CommandStatus.Overloaded && waitsForCapacity && !isInTheWay;
         operation.LastRejection = status == CommandStatus.NoLeader || operation.IsDeferred ? reply.ToArray() : null;

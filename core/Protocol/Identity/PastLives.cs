@@ -53,7 +53,8 @@ public readonly struct PastLives : IEquatable<PastLives>
     public override int GetHashCode() => (int)NonceBefore(1);
 
     /// <inheritdoc/>
-    public override string ToString() => string.Join(' ', _nonces?.Select(nonce => nonce.ToString("x8", System.Globalization.CultureInfo.InvariantCulture)) ?? []);
+    public override string ToString() =>
+        string.Join(' ', _nonces?.Select(nonce => nonce.ToString("x8", System.Globalization.CultureInfo.InvariantCulture)) ?? []);
 
     /// <summary>
     /// Writes the list's nonces (the random values that a node chose at its earlier startups) in little-endian order, and fills the unused slots with zeros.

@@ -30,13 +30,15 @@ public readonly record struct EventPosition(long Number, ulong History = 0)
         ulong history = 0;
         string[] parts = text?.Split('-', 2) ?? [""];
         if (!long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out long number)) return false;
-        if (parts is [_, var name] && (name.Length != 16 || !ulong.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out history))) return false;
+        if (parts is [_, var name] && (name.Length != 16 || !ulong.TryParse(name, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out history)))
+            return false;
         position = new EventPosition(number, history);
         return true;
     }
 
     /// <summary>Returns the position as a string that <see cref="Parse"/> accepts, such as <c>12-9f3a6c01d2e47b58</c>.</summary>
-    public override string ToString() => History == 0 ? Number.ToString(CultureInfo.InvariantCulture) : string.Create(CultureInfo.InvariantCulture, $"{Number}-{History:x16}");
+    public override string ToString() =>
+        History == 0 ? Number.ToString(CultureInfo.InvariantCulture) : string.Create(CultureInfo.InvariantCulture, $"{Number}-{History:x16}");
 }
 
 /// <summary>Writes an <see cref="EventPosition"/> as its text. It is public so that source-generated JSON contexts can use it.</summary>

@@ -34,7 +34,8 @@ internal static class NamePrefix
 
     public static int LengthOf(string name) => Mark.Length + 1 + name.Length;
 
-    public static bool IsIn(ReadOnlySpan<byte> bytes) => bytes.Length > Mark.Length && bytes.StartsWith(Mark) && bytes.Length > Mark.Length + bytes[Mark.Length];
+    public static bool IsIn(ReadOnlySpan<byte> bytes) =>
+        bytes.Length > Mark.Length && bytes.StartsWith(Mark) && bytes.Length > Mark.Length + bytes[Mark.Length];
 
     /// <summary>Returns whether the name in the prefix is empty. The bytes must begin with a prefix.</summary>
     public static bool IsEmptyIn(ReadOnlySpan<byte> bytes) => bytes[Mark.Length] == 0;
@@ -50,6 +51,8 @@ internal static class NamePrefix
     public static string OfMessage(Type type)
     {
         string name = type.GetCustomAttribute<MessageNameAttribute>()?.Name ?? type.Name;
-        return IsValid(name) ? name : throw new NotSupportedException($"The name of a message is {Rule}, not \"{name}\". Put [MessageName(\"Name\")] on {type.Name}.");
+        return IsValid(name)
+            ? name
+            : throw new NotSupportedException($"The name of a message is {Rule}, not \"{name}\". Put [MessageName(\"Name\")] on {type.Name}.");
     }
 }

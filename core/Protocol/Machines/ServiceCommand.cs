@@ -77,7 +77,8 @@ internal abstract record ServiceCommand
     public static bool IsCallOfHandler(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.HandlerCall, ..];
 
     /// <summary>Returns whether a body may run a command that the service has stored: a timer's command, or the result of a call.</summary>
-    public static bool MayRunStoredCommand(ReadOnlySpan<byte> body) => body is [(byte)ServiceCommandKind.Fire or (byte)ServiceCommandKind.EndCall or (byte)ServiceCommandKind.Resolve, ..];
+    public static bool MayRunStoredCommand(ReadOnlySpan<byte> body) =>
+        body is [(byte)ServiceCommandKind.Fire or (byte)ServiceCommandKind.EndCall or (byte)ServiceCommandKind.Resolve, ..];
 
     /// <summary>Returns whether a string is a valid key: it is not empty, is not too long, and round-trips through UTF-8.</summary>
     public static bool IsKey(string key) =>
@@ -98,11 +99,13 @@ internal abstract record ServiceCommand
                     IsFromHandler = kind == ServiceCommandKind.HandlerCall,
                 },
             ServiceCommandKind.Fire => new Fire(),
-            ServiceCommandKind.Configure => new Configure(fields.Number(min: 1), fields.List(HandlersMax, static fields => new HandlerId(ReadText(fields), ReadText(fields)))),
+            ServiceCommandKind.Configure =>
+                new Configure(fields.Number(min: 1), fields.List(HandlersMax, static fields => new HandlerId(ReadText(fields), ReadText(fields)))),
             ServiceCommandKind.Handled => new Handled(ReadText(fields), fields.Number(min: 0)),
             ServiceCommandKind.RemoveHandler => new RemoveHandler(ReadText(fields)),
             ServiceCommandKind.EndCall => new EndCall(
-                ReadText(fields), new CallId(ReadText(fields), fields.Number(min: 0), (ulong)fields.Number()), (CallOutcome)fields.Byte((byte)CallOutcome.Unknown), fields.Bytes()),
+                ReadText(fields), new CallId(ReadText(fields), fields.Number(min: 0), (ulong)fields.Number()),
+                (CallOutcome)fields.Byte((byte)CallOutcome.Unknown), fields.Bytes()),
             ServiceCommandKind.Resolve => new Resolve(fields.Number(min: 0), fields.Flags(1)[0]),
             _ => null,
         };
@@ -152,7 +155,8 @@ internal abstract record ServiceCommand
         /// </summary>
         public bool IsFromHandler { get; init; }
 
-        protected override ServiceCommandKind Kind => IsRemote ? ServiceCommandKind.RemoteCall : IsFromHandler ? ServiceCommandKind.HandlerCall : ServiceCommandKind.LocalCall;
+        protected override ServiceCommandKind Kind =>
+            IsRemote ? ServiceCommandKind.RemoteCall : IsFromHandler ? ServiceCommandKind.HandlerCall : ServiceCommandKind.LocalCall;
 
         protected override void Write(FieldWriter fields) => WriteText(WriteText(fields, Message), IdempotencyKey).Bytes(Json.Span);
     }
@@ -176,7 +180,8 @@ internal abstract record ServiceCommand
     {
         protected override ServiceCommandKind Kind => ServiceCommandKind.EndCall;
 
-        protected override void Write(FieldWriter fields) => WriteText(WriteText(fields, Message), Id.Key).Numbers(Id.Index, (long)Id.Origin).Byte((byte)Outcome).Bytes(Body.Span);
+        protected override void Write(FieldWriter fields) =>
+            WriteText(WriteText(fields, Message), Id.Key).Numbers(Id.Index, (long)Id.Origin).Byte((byte)Outcome).Bytes(Body.Span);
     }
 
     /// <summary>An admin request to retry or drop a timer or a call result whose command threw an exception.</summary>

@@ -16,7 +16,8 @@ internal static class ServiceJson
 
     /// <summary>Creates the default options, for an application that provides none.</summary>
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = CheckedAtStart)]
-    public static JsonSerializerOptions ByReflection() => new() { IncludeFields = true, Converters = { new JsonStringEnumConverter(allowIntegerValues: false) } };
+    public static JsonSerializerOptions ByReflection() =>
+        new() { IncludeFields = true, Converters = { new JsonStringEnumConverter(allowIntegerValues: false) } };
 
     /// <summary>
     /// Creates the options for a caller. They write names as the state machine does, and read names case-insensitively. They ignore unknown members, so a
@@ -33,8 +34,10 @@ internal static class ServiceJson
         options.MaxDepth = Math.Max(options.MaxDepth, DepthMax);
         options.NumberHandling |= JsonNumberHandling.AllowNamedFloatingPointLiterals;
         options.TypeInfoResolver ??= JsonSerializer.IsReflectionEnabledByDefault ? new DefaultJsonTypeInfoResolver()
-            : throw new NotSupportedException("A service's messages cannot be written as JSON, because reflection is off. Pass the options of a JsonSerializerContext.");
-        if (!isPlain) options.TypeInfoResolver = options.TypeInfoResolver.WithAddedModifier(static type => LeaveOutDefaults(type, isIdentical: null)).WithAddedModifier(RejectDerived);
+            : throw new NotSupportedException(
+                "A service's messages cannot be written as JSON, because reflection is off. Pass the options of a JsonSerializerContext.");
+        if (!isPlain) options.TypeInfoResolver = options.TypeInfoResolver.WithAddedModifier(static type => LeaveOutDefaults(type, isIdentical: null))
+            .WithAddedModifier(RejectDerived);
         options.MakeReadOnly();
         return options;
     }
@@ -52,7 +55,8 @@ internal static class ServiceJson
             if (property.ShouldSerialize is not { } own)
             {
                 property.ShouldSerialize = (_, value) =>
-                    property.IsRequired || property.AssociatedParameter is not { HasDefaultValue: true } optional || !IsDefault(value, optional.DefaultValue ?? zero);
+                    property.IsRequired || property.AssociatedParameter is not { HasDefaultValue: true } optional
+                        || !IsDefault(value, optional.DefaultValue ?? zero);
             }
             else if (isIdentical is not null && isStruct && property.Get is not null)
             {
@@ -75,7 +79,8 @@ internal static class ServiceJson
         type.OnSerializing = value =>
         {
             if (value.GetType() != type.Type)
-                throw new NotSupportedException($"A {value.GetType().Name} would arrive as a {type.Type.Name}. Put [JsonDerivedType(typeof({value.GetType().Name}), \"a-name\")] on {type.Type.Name}.");
+                throw new NotSupportedException($"A {value.GetType().Name} would arrive as a {type.Type.Name}. "
+                    + $"Put [JsonDerivedType(typeof({value.GetType().Name}), \"a-name\")] on {type.Type.Name}.");
             own?.Invoke(value);
         };
     }

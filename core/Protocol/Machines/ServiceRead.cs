@@ -7,7 +7,8 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Protocol.Services;
 
 /// <summary>
-/// A read request for a service, to which one node responds with a <see cref="ServiceResponse"/>. From wire version 4 on, it may be attached to a query's frame:
+/// A read request for a service, to which one node responds with a <see cref="ServiceResponse"/>.
+/// From wire version 4 on, it may be attached to a query's frame:
 /// <c>[20][name of the service][u8 kind][fields]</c>. No store query begins with that byte.
 /// </summary>
 /// <param name="Service">The name of the state machine.</param>
@@ -106,7 +107,8 @@ internal abstract record ServiceRead(string Service)
         /// request would only add to the load.
         /// </summary>
         public bool MayHaveCause =>
-            Outcome is OperationOutcome.Malformed or OperationOutcome.NoLeader or OperationOutcome.StorageFull || (Outcome == OperationOutcome.Overloaded && HasKey);
+            Outcome is OperationOutcome.Malformed or OperationOutcome.NoLeader or OperationOutcome.StorageFull
+                || (Outcome == OperationOutcome.Overloaded && HasKey);
 
         protected override void Write(FieldWriter fields) => WriteName(fields.Byte(RejectionKind), Message).Flags(HasKey).Bytes(Json.Span).Byte((byte)Outcome);
     }

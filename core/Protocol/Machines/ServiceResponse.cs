@@ -60,7 +60,8 @@ internal abstract record ServiceResponse
         {
             fields.Byte(EventsKind).Byte((byte)Page.Status).Number(Page.Events.Count);
             foreach (StoredEvent stored in Page.Events)
-                ServiceRead.WriteName(ServiceRead.WritePosition(fields, stored.Position).Numbers(stored.Index, stored.DateMs), stored.Name).Bytes(stored.Json.Span);
+                ServiceRead.WriteName(ServiceRead.WritePosition(fields, stored.Position).Numbers(stored.Index, stored.DateMs), stored.Name)
+                    .Bytes(stored.Json.Span);
             ServiceRead.WritePosition(ServiceRead.WritePosition(fields, Page.Next), Page.Newest);
         }
     }

@@ -21,7 +21,8 @@ internal readonly record struct ClientQuery(ulong Id, ReadConsistency Consistenc
 }
 
 /// <summary>
-/// The response to a <see cref="ClientQuery"/>, or one page of the response to a <see cref="ClientScan"/>. If the read was served, a <see cref="StoreResponse"/>
+/// The response to a <see cref="ClientQuery"/>, or one page of the response to a <see cref="ClientScan"/>.
+/// If the read was served, a <see cref="StoreResponse"/>
 /// is attached. From wire version 5 on, it is also the response to any read that a quota rejected, with the <see cref="Rejection"/> attached.
 /// </summary>
 internal readonly record struct ClientAnswer(ulong Id, ReadStatus Status) : IMessage<ClientAnswer>

@@ -5,8 +5,8 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// Sent by one member that stores data to another, to share the attached <see cref="CredentialProof"/>s. Used from feature level 0.3 on. It belongs to no term, and
-/// has no response.
+/// Sent by one member that stores data to another, to share the attached <see cref="CredentialProof"/>s. Used from feature level 0.3 on.
+/// It belongs to no term, and has no response.
 /// </summary>
 internal readonly record struct LoginNotice : IPeerMessage<LoginNotice>
 {

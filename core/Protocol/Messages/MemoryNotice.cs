@@ -14,7 +14,8 @@ namespace DEngine.Protocol.Messages;
 /// <param name="CountsValues">Whether the member keeps its values in memory.</param>
 /// <param name="IsOutgrown">Whether writes have outpaced the member's snapshot, so that it will soon stop accepting entries.</param>
 /// <param name="HasPages">Whether the member's snapshots are checkpoints, which do not grow with the history.</param>
-internal readonly record struct MemoryNotice(long Term, long Bytes, long DataBytes, bool CountsValues, bool IsOutgrown, bool HasPages) : IPeerMessage<MemoryNotice>
+internal readonly record struct MemoryNotice(long Term, long Bytes, long DataBytes, bool CountsValues, bool IsOutgrown, bool HasPages)
+    : IPeerMessage<MemoryNotice>
 {
     private const byte DiskFullTag = 1;
 
@@ -50,5 +51,7 @@ internal readonly record struct MemoryNotice(long Term, long Bytes, long DataByt
         if (IsDiskFull) TaggedFields.Write(ref body, DiskFullTag, default);
     }
 
-    public string Describe() => $"term {Term}, {DataBytes} of {Bytes} bytes for {(CountsValues ? "data" : "keys")}{(IsOutgrown ? ", outgrown" : "")}{(IsDiskFull ? ", disk full" : "")}";
+    public string Describe() =>
+        $"term {Term}, {DataBytes} of {Bytes} bytes for "
+        + $"{(CountsValues ? "data" : "keys")}{(IsOutgrown ? ", outgrown" : "")}{(IsDiskFull ? ", disk full" : "")}";
 }

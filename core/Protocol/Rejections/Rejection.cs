@@ -71,7 +71,8 @@ internal sealed record Rejection(CommandStatus Status, RejectionCause Cause)
 
     /// <param name="features">The name of the feature, in the plural.</param>
     /// <param name="level">The feature level that it requires.</param>
-    public static Rejection NeedsLevel(string features, FeatureLevel level) => new(CommandStatus.Malformed, RejectionCause.LevelTooLow) { Subject = features, Amount = level.Value };
+    public static Rejection NeedsLevel(string features, FeatureLevel level) =>
+        new(CommandStatus.Malformed, RejectionCause.LevelTooLow) { Subject = features, Amount = level.Value };
 
     /// <summary>Returns the rejection with <paramref name="node"/> as the node on which the problem is, unless it already names one.</summary>
     public Rejection At(NodeId node) => Node.IsNone ? this with { Node = node } : this;

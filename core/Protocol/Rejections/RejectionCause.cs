@@ -1,8 +1,8 @@
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// The reason why a command is not appended to the log. Each member's comment says which properties of <see cref="Rejection"/> go with it. The values are sent on
-/// the wire, and must never change.
+/// The reason why a command is not appended to the log. Each member's comment says which properties of <see cref="Rejection"/> go with it.
+/// The values are sent on the wire, and must never change.
 /// </summary>
 internal enum RejectionCause : byte
 {
@@ -98,7 +98,9 @@ internal enum RejectionCause : byte
     /// <summary>The JSON does not match the command's type. The subject gives the reason.</summary>
     UnfitJson = 28,
 
-    /// <summary>The leader cannot read the command, and the node runs newer code that may. The subject says what the leader could not read, if that is known.</summary>
+    /// <summary>
+    /// The leader cannot read the command, and the node runs newer code that may. The subject says what the leader could not read, if that is known.
+    /// </summary>
     LeaderOutdated = 29,
 
     /// <summary>

@@ -65,9 +65,11 @@ internal static class RejectionCodec
     /// Converts a reply for a node or a client of a release before 0.5. Only a rejection with an explicit cause is converted, and any other reply is returned
     /// unchanged.
     /// </summary>
-    public static ReadOnlySpan<byte> ForLegacyRelease(CommandStatus status, ReadOnlySpan<byte> reply) => !IsStated(status, reply) ? reply : (RejectionCause)reply[1] switch
+    public static ReadOnlySpan<byte> ForLegacyRelease(CommandStatus status, ReadOnlySpan<byte> reply) =>
+        !IsStated(status, reply) ? reply : (RejectionCause)reply[1] switch
     {
-        RejectionCause.MemoryInUse or RejectionCause.MemoryBudget or RejectionCause.HeapFull or RejectionCause.EventBound or RejectionCause.FedMachineFull => MemoryWord,
+        RejectionCause.MemoryInUse or RejectionCause.MemoryBudget or RejectionCause.HeapFull or RejectionCause.EventBound or RejectionCause.FedMachineFull =>
+            MemoryWord,
         RejectionCause.LargeDeletion => DeletionWord,
 
         // This word makes an earlier release's session back off after "overloaded", and keeps it from blaming the disk after "storage full".

@@ -54,6 +54,7 @@ internal readonly struct FieldWriter(IBufferWriter<byte> output)
     public FieldWriter Range(in KeyRange keys) => keys.IsSingleKey ? Byte(0).Bytes(keys.Start.Span) : Byte(1).Bytes(keys.Start.Span).Bytes(keys.End.Span);
 
     public FieldWriter Options(RangeOptions options) =>
-        Flags(options.Descending, options.KeysOnly, options.WithCount, options.CountOnly).Byte((byte)options.OrderBy).Number(options.Limit).Number(options.Revision)
+        Flags(options.Descending, options.KeysOnly, options.WithCount, options.CountOnly)
+            .Byte((byte)options.OrderBy).Number(options.Limit).Number(options.Revision)
             .Number(options.MinRevision).Number(options.MaxRevision).Number(options.MinCreateRevision).Number(options.MaxCreateRevision);
 }

@@ -76,13 +76,15 @@ internal sealed class AccessControl(IStore? store)
     }
 
     /// <summary>Returns the name of the user in a command's caller mark, according to the applied state, or null if there is no such user.</summary>
-    public string? UserOf(ReadOnlySpan<byte> command) => CallerMark.Take(ref command).LoginId is not 0 and var loginId ? State.FindUserByLoginId(loginId)?.Name : null;
+    public string? UserOf(ReadOnlySpan<byte> command) =>
+        CallerMark.Take(ref command).LoginId is not 0 and var loginId ? State.FindUserByLoginId(loginId)?.Name : null;
 
     /// <summary>Returns true if the applied permissions allow a caller to run a command.</summary>
     public bool Allows(CallerMark caller, ReadOnlySpan<byte> command) => !State.IsEnabled || Authorize(caller, command) == AccessCheckResult.Allowed;
 
     /// <summary>Returns true if the command came through a node that did not know that authentication is on.</summary>
-    public bool IsUnchecked(CallerMark caller, ReadOnlySpan<byte> command) => State.IsEnabled && caller.Kind == CallerKind.Anonymous && !IsNodeOnlyCommand(command);
+    public bool IsUnchecked(CallerMark caller, ReadOnlySpan<byte> command) =>
+        State.IsEnabled && caller.Kind == CallerKind.Anonymous && !IsNodeOnlyCommand(command);
 
     /// <summary>
     /// Returns true for a command that only a node or the application that embeds it can propose. No request from the network may contain such a command.
@@ -99,7 +101,8 @@ internal sealed class AccessControl(IStore? store)
         if (Level >= FeatureLevel.Fourth && caller.Kind != CallerKind.Trusted && ServiceCommand.IsLocalOnly(command)) return AccessCheckResult.Denied;
 
         // Release 0.4 cannot parse such a transaction, but accepts it as a leader. All replicas must give the same reply as that release.
-        if (Level < FeatureLevel.Fifth && !permissions.IsRoot && StoreCommand.IsTransaction(command) && TxnRules.NeedsFifthLevel(store?.Engine.Parser.Read(command)))
+        if (Level < FeatureLevel.Fifth && !permissions.IsRoot && StoreCommand.IsTransaction(command)
+            && TxnRules.NeedsFifthLevel(store?.Engine.Parser.Read(command)))
             return AccessCheckResult.Denied;
         return permissions.MayRun(command, store?.Engine.Leases, store?.Engine.Parser) ? AccessCheckResult.Allowed : AccessCheckResult.Denied;
     }

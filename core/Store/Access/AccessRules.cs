@@ -14,20 +14,23 @@ internal static class AccessRules
             AccessAction.Enable => ValidateEnable(tables),
             AccessAction.AddUser => user is null ? AccessStatus.Ok : AccessStatus.UserExists,
             AccessAction.AddRole => role is null ? AccessStatus.Ok : AccessStatus.RoleExists,
-            _ when isEnabled && command is { Action: AccessAction.DeleteUser, User: AccessFields.Root } or { Action: AccessAction.DeleteRole, Role: AccessFields.Root }
+            _ when isEnabled
+                && command is { Action: AccessAction.DeleteUser, User: AccessFields.Root } or { Action: AccessAction.DeleteRole, Role: AccessFields.Root }
                 or { Action: AccessAction.RevokeRole, User: AccessFields.Root, Role: AccessFields.Root } => AccessStatus.RootRequired,
             _ when command.NamesUser && user is null => AccessStatus.UserNotFound,
             AccessAction.RevokeRole => user!.Has(command.Role) ? AccessStatus.Ok : AccessStatus.RoleNotGranted,
             AccessAction.GrantRole when tables.MayGrant(command.Role) => AccessStatus.Ok,
             _ when command.NamesRole && role is null => AccessStatus.RoleNotFound,
             AccessAction.RevokePermission when PermissionsExcept(role!, command.Keys).Count() == role!.Permissions.Count => AccessStatus.PermissionNotGranted,
-            AccessAction.RevokeServicePermission when PermissionsExcept(role!, command.Service!).Count() == role!.ServicePermissions.Count => AccessStatus.PermissionNotGranted,
+            AccessAction.RevokeServicePermission when PermissionsExcept(role!, command.Service!).Count() == role!.ServicePermissions.Count =>
+                AccessStatus.PermissionNotGranted,
             _ => AccessStatus.Ok,
         };
     }
 
     public static AccessStatus ValidateEnable(AccessTables tables) =>
-        tables.FindUser(AccessFields.Root) is not { } root ? AccessStatus.RootUserMissing : root.Has(AccessFields.Root) ? AccessStatus.Ok : AccessStatus.RootRoleMissing;
+        tables.FindUser(AccessFields.Root) is not { } root ? AccessStatus.RootUserMissing
+            : root.Has(AccessFields.Root) ? AccessStatus.Ok : AccessStatus.RootRoleMissing;
 
     /// <summary>Returns the tables after a command. The command must name a user or a role, and must not have been rejected.</summary>
     public static AccessTables Apply(AccessCommand command, AccessTables tables, long index)
@@ -38,7 +41,8 @@ internal static class AccessRules
             AccessAction.AddUser => tables.With(new Account(command.User, index, command.Password, [])),
             AccessAction.DeleteUser => tables.Without(user),
             AccessAction.ChangePassword => tables.With(user with { LoginId = index, Password = command.Password }),
-            AccessAction.GrantRole => tables.With(user with { Roles = [.. user.Without(command.Role).Roles.Append(command.Role).Order(StringComparer.Ordinal)] }),
+            AccessAction.GrantRole =>
+                tables.With(user with { Roles = [.. user.Without(command.Role).Roles.Append(command.Role).Order(StringComparer.Ordinal)] }),
             AccessAction.RevokeRole => tables.With(user.Without(command.Role)),
             AccessAction.AddRole => tables.With(new StoreRole(command.Role, [])),
             AccessAction.DeleteRole => tables.Without(role),
@@ -56,7 +60,8 @@ internal static class AccessRules
             tables.With(role with { ServicePermissions = [.. permissions.Order(ServicePermission.Order)] });
     }
 
-    private static IEnumerable<KeyPermission> PermissionsExcept(StoreRole role, KeyRange keys) => role.Permissions.Where(given => KeySet.Order.Compare(given.Keys, keys) != 0);
+    private static IEnumerable<KeyPermission> PermissionsExcept(StoreRole role, KeyRange keys) =>
+        role.Permissions.Where(given => KeySet.Order.Compare(given.Keys, keys) != 0);
 
     private static IEnumerable<ServicePermission> PermissionsExcept(StoreRole role, ServicePermission named) =>
         role.ServicePermissions.Where(given => ServicePermission.Order.Compare(given, named) != 0);

@@ -18,7 +18,8 @@ internal sealed class AccessState
     private AccessState(long revision, long enabledAt, AccessTables tables)
     {
         Invariant.Holds(enabledAt <= revision, "authentication was enabled at or before the current revision", enabledAt, revision);
-        Invariant.Holds(enabledAt == 0 || AccessRules.ValidateEnable(tables) == AccessStatus.Ok, "root has its role while authentication is on", enabledAt, revision);
+        Invariant.Holds(enabledAt == 0 || AccessRules.ValidateEnable(tables) == AccessStatus.Ok,
+            "root has its role while authentication is on", enabledAt, revision);
         (Revision, EnabledAt, _tables) = (revision, enabledAt, tables);
         if (revision == 0)
         {
@@ -101,7 +102,8 @@ internal sealed class AccessState
 
     /// <summary>Returns a caller's permissions, or null if authentication is required and the caller has no valid credentials.</summary>
     public UserPermissions? PermissionsOf(CallerMark caller) =>
-        !IsEnabled || caller.Kind == CallerKind.Trusted ? UserPermissions.Root : caller.Kind == CallerKind.Anonymous ? null : _tables.PermissionsOf(caller.LoginId);
+        !IsEnabled || caller.Kind == CallerKind.Trusted ? UserPermissions.Root
+            : caller.Kind == CallerKind.Anonymous ? null : _tables.PermissionsOf(caller.LoginId);
 
     /// <param name="caller">The caller that requests the view.</param>
     /// <param name="query">The query that limits root's view to the users and roles that it asks about, or null to include all of them.</param>
@@ -121,7 +123,8 @@ internal sealed class AccessState
         {
             AccessQueryKind.AuthStatus => View([], [], AccessCheckResult.Allowed),
             AccessQueryKind.GetUser => View(FindUser(query.Name) is { } user ? [user] : [], [], AccessCheckResult.Allowed),
-            AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices => View([], _tables.FindRole(query.Name) is { } role ? [role] : [], AccessCheckResult.Allowed),
+            AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices =>
+                View([], _tables.FindRole(query.Name) is { } role ? [role] : [], AccessCheckResult.Allowed),
             _ => View(_tables.Users.Values, _tables.Roles.Values, AccessCheckResult.Allowed),
         };
     }

@@ -23,7 +23,8 @@ internal sealed record AccessTables
 
     public ImmutableSortedDictionary<string, Account> Users { get; private init; } = ImmutableSortedDictionary.Create<string, Account>(StringComparer.Ordinal);
 
-    public ImmutableSortedDictionary<string, StoreRole> Roles { get; private init; } = ImmutableSortedDictionary.Create<string, StoreRole>(StringComparer.Ordinal);
+    public ImmutableSortedDictionary<string, StoreRole> Roles { get; private init; } =
+        ImmutableSortedDictionary.Create<string, StoreRole>(StringComparer.Ordinal);
 
     /// <summary>The encoded size of all users and roles, excluding the two counts.</summary>
     public long ItemBytes { get; private init; }
@@ -100,7 +101,13 @@ internal sealed record AccessTables
     {
         (int oldBytes, ulong oldDigest) = FindRole(role.Name) is { } old ? Measure(old) : default;
         (int bytes, ulong digest) = Measure(role);
-        return this with { Roles = Roles.SetItem(role.Name, role), RolesVersion = new(), ItemBytes = ItemBytes - oldBytes + bytes, Digest = Digest - oldDigest + digest };
+        return this with
+        {
+            Roles = Roles.SetItem(role.Name, role),
+            RolesVersion = new(),
+            ItemBytes = ItemBytes - oldBytes + bytes,
+            Digest = Digest - oldDigest + digest,
+        };
     }
 
     /// <summary>Removes a role, and revokes it from all its users.</summary>

@@ -14,7 +14,8 @@ internal sealed class KeySet
         foreach (KeyRange range in ranges.Order(Order))
         {
             byte[] end = range.IsSingleKey ? [.. range.Start.Span, 0] : range.End.ToArray();
-            if (_intervals is not [.., var last] || (last.End.Length > 0 && last.End.AsSpan().SequenceCompareTo(range.Start.Span) < 0)) _intervals.Add((range.Start, end));
+            if (_intervals is not [.., var last] || (last.End.Length > 0 && last.End.AsSpan().SequenceCompareTo(range.Start.Span) < 0))
+                _intervals.Add((range.Start, end));
             else if (!EndsWithin(end, last.End)) _intervals[^1] = (last.Start, end);
         }
     }

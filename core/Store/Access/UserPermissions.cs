@@ -20,7 +20,8 @@ internal sealed class UserPermissions
         _services = roles.SelectMany(static role => role.ServicePermissions).ToLookup(static given => given.Service, StringComparer.Ordinal);
         (_read, _write) = (With(KeyAccess.Read), With(KeyAccess.Write));
 
-        KeySet With(KeyAccess access) => new(isRoot ? [KeyRange.All] : permissions.Where(given => given.Access.HasFlag(access)).Select(static given => given.Keys));
+        KeySet With(KeyAccess access) =>
+            new(isRoot ? [KeyRange.All] : permissions.Where(given => given.Access.HasFlag(access)).Select(static given => given.Keys));
     }
 
     public static UserPermissions Root { get; } = new(isRoot: true, []);

@@ -69,7 +69,8 @@ internal sealed class VersionedKeys
     public StoreSize HistorySize => new(HistoryBytes - _historyValueBytes, _historyValueBytes);
 
     public IndexChurn Churn =>
-        new(Rows.RetiredBytes, (Live.RetiredNodes + Deleted.RetiredNodes) * TreeNode.Bytes, (Live.Count + Deleted.Count) * TreeNode.Bytes / (_fill.CountMax / 2));
+        new(Rows.RetiredBytes, (Live.RetiredNodes + Deleted.RetiredNodes) * TreeNode.Bytes,
+            (Live.Count + Deleted.Count) * TreeNode.Bytes / (_fill.CountMax / 2));
 
     public static long BytesOf(Row row) => (long)row.KeyLength + row.ValueLength;
 
@@ -93,7 +94,8 @@ internal sealed class VersionedKeys
     }
 
     /// <returns>The deleted version, or null if the key did not exist.</returns>
-    public Row? Delete(ReadOnlySpan<byte> key, long revision, int step) => Delete(new NewRow(key, [], RecordMetadata.OfTombstone(revision), step), isInPage: false);
+    public Row? Delete(ReadOnlySpan<byte> key, long revision, int step) =>
+        Delete(new NewRow(key, [], RecordMetadata.OfTombstone(revision), step), isInPage: false);
 
     /// <summary>Restores a put from a snapshot's history.</summary>
     public void RestorePut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordMetadata facts, int step)
@@ -104,7 +106,8 @@ internal sealed class VersionedKeys
     }
 
     /// <summary>Restores a version that is older than the snapshot's history.</summary>
-    public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordMetadata facts) => SetBase(new NewRow(key, value, facts, step: 0), isInPage: false);
+    public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordMetadata facts) =>
+        SetBase(new NewRow(key, value, facts, step: 0), isInPage: false);
 
     /// <summary>Adds the next version from a checkpoint's pages. The value store already has its value.</summary>
     /// <param name="paged">A row from a page's summary. It keeps its address.</param>
@@ -141,8 +144,10 @@ internal sealed class VersionedKeys
         }
 
         _changes.DropFirst(count);
-        Invariant.Holds(HistoryRevisions <= _changes.Count && (HistoryRevisions > 0 || _changes.Count == 0), "only complete revisions are dropped (V4)", HistoryRevisions, _changes.Count);
-        Invariant.Holds(_changes.Count == 0 ? HistoryBytes == 0 : HistoryBytes > 0, "the history's byte count matches its changes (V4)", HistoryBytes, _changes.Count);
+        Invariant.Holds(HistoryRevisions <= _changes.Count && (HistoryRevisions > 0 || _changes.Count == 0),
+            "only complete revisions are dropped (V4)", HistoryRevisions, _changes.Count);
+        Invariant.Holds(_changes.Count == 0 ? HistoryBytes == 0 : HistoryBytes > 0,
+            "the history's byte count matches its changes (V4)", HistoryBytes, _changes.Count);
         return count;
     }
 

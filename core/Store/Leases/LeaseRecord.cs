@@ -38,5 +38,9 @@ internal sealed record LeaseRecord(long Id, long TimeToLiveMs, long DeadlineMs, 
     }
 
     public LeaseInfo ToInfo(LeaseClock clock) =>
-        new(Id, TimeSpan.FromMilliseconds(TimeToLiveMs), TimeSpan.FromMilliseconds(Math.Max(0, DeadlineMs - clock.NowMs))) { KeyCount = Keys.Count, Owner = Owner };
+        new(Id, TimeSpan.FromMilliseconds(TimeToLiveMs), TimeSpan.FromMilliseconds(Math.Max(0, DeadlineMs - clock.NowMs)))
+        {
+            KeyCount = Keys.Count,
+            Owner = Owner,
+        };
 }

@@ -128,7 +128,8 @@ internal sealed class HeldValues(IValueStore values, CommandParser? parser = nul
     {
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple))
         {
-            if (simple is { Operation: KeyValueOperation.CompareAndSwap, ExpectsAbsent: false } && TreeReader.Find(live(), simple.Key) is { } current) _ = Load(current);
+            if (simple is { Operation: KeyValueOperation.CompareAndSwap, ExpectsAbsent: false } && TreeReader.Find(live(), simple.Key) is { } current)
+                _ = Load(current);
         }
         else if (TransactionIn(command, parser) is { } transaction && ReadsValues(transaction))
         {

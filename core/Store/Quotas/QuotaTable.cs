@@ -9,7 +9,8 @@ namespace DEngine.Core.StateMachine.Quotas;
 /// <summary>The quota of a prefix, and its current usage.</summary>
 internal sealed record PrefixQuota(Quota Quota, PrefixUsage Use)
 {
-    public static Comparer<PrefixQuota> Order { get; } = Comparer<PrefixQuota>.Create(static (left, right) => left.Use.Prefix.AsSpan().SequenceCompareTo(right.Use.Prefix));
+    public static Comparer<PrefixQuota> Order { get; } =
+        Comparer<PrefixQuota>.Create(static (left, right) => left.Use.Prefix.AsSpan().SequenceCompareTo(right.Use.Prefix));
 }
 
 /// <summary>All quotas as of one entry. Immutable, so any thread and any snapshot may keep it.</summary>
@@ -72,7 +73,11 @@ internal sealed record QuotaTable
         if (quota.Kind == QuotaKind.User) return this with { Users = Users.SetItem(quota.Name, quota), Digest = digest };
         var use = new PrefixUsage(quota.Name);
         int place = PlaceOf(use.Prefix);
-        return this with { Prefixes = place >= 0 ? Prefixes.SetItem(place, Prefixes[place] with { Quota = quota }) : Prefixes.Insert(~place, new(quota, use)), Digest = digest };
+        return this with
+        {
+            Prefixes = place >= 0 ? Prefixes.SetItem(place, Prefixes[place] with { Quota = quota }) : Prefixes.Insert(~place, new(quota, use)),
+            Digest = digest,
+        };
     }
 
     /// <param name="quota">A quota in this table.</param>

@@ -86,7 +86,8 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
         for (int i = first; i < changes.Count; i++)
         {
             Row record = changes[i].Record;
-            if (record.IsTombstone && keys.Contains(record.KeyBytes) && TreeReader.Find(root.Deleted, record.KeyBytes)?.Address == record.Address) tombstones.Add(record);
+            if (record.IsTombstone && keys.Contains(record.KeyBytes) && TreeReader.Find(root.Deleted, record.KeyBytes)?.Address == record.Address)
+                tombstones.Add(record);
         }
 
         tombstones.Sort(Compare);

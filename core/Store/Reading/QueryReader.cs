@@ -30,7 +30,8 @@ internal static class QueryReader
     {
         KeyRange keys = KeyRange.Prefix(scan.Prefix);
         if (!scan.After.IsEmpty && scan.After.Span.SequenceCompareTo(scan.Prefix.Span) >= 0) keys = keys.After(scan.After, descending: false);
-        return ScanResponse(RangeReader.Read(root, new RangeQuery(keys, new RangeOptions { Limit = scan.Limit }), out _, scan.Memory, scan.BytesMax, entryBytes: 0));
+        return ScanResponse(
+            RangeReader.Read(root, new RangeQuery(keys, new RangeOptions { Limit = scan.Limit }), out _, scan.Memory, scan.BytesMax, entryBytes: 0));
     }
 
     private static StoreResponse ScanResponse(RangeResult page) => new(StoreStatus.Ok, page.Revision, StoreRevision: 0, CompactRevision: 0) { Pages = [page] };

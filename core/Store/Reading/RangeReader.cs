@@ -17,7 +17,8 @@ internal static class RangeReader
     /// <param name="bytesMax">The size limit of the page. Only a page with a single entry may exceed it.</param>
     /// <param name="entryBytes">The overhead of each entry that counts toward that limit, in addition to its key and value.</param>
     public static RangeResult Read(
-        PublishedRoot root, RangeQuery query, out long bytes, IResponseMemory? memory = null, int bytesMax = StoreLimits.PageBytesMax, int entryBytes = EntryBytes)
+        PublishedRoot root, RangeQuery query, out long bytes, IResponseMemory? memory = null,
+        int bytesMax = StoreLimits.PageBytesMax, int entryBytes = EntryBytes)
     {
         RangeOptions options = query.Options;
         long revision = options.Revision == 0 ? root.AppliedIndex : options.Revision;
@@ -44,7 +45,9 @@ internal static class RangeReader
         return new RangeResult(isRead ? Load(root, addresses, options.KeysOnly) : [], more, count, revision)
         {
             StoreRevision = root.StoreRevision,
-            Unread = isRead ? null : new(new RangeQuery(query.Keys.Copy(), options with { Revision = revision }) { BeforeStep = beforeStep }, addresses.Count, bytes),
+            Unread = isRead
+                ? null
+                : new(new RangeQuery(query.Keys.Copy(), options with { Revision = revision }) { BeforeStep = beforeStep }, addresses.Count, bytes),
         };
     }
 

@@ -14,7 +14,8 @@ internal sealed class RecentCounts
     {
         foreach (Rest? rest in _rests)
         {
-            if (rest?.Revision == revision && rest.Keys.Start.Span.SequenceEqual(keys.Start.Span) && rest.Keys.End.Span.SequenceEqual(keys.End.Span)) return rest.Count;
+            if (rest?.Revision == revision && rest.Keys.Start.Span.SequenceEqual(keys.Start.Span) && rest.Keys.End.Span.SequenceEqual(keys.End.Span))
+                return rest.Count;
         }
 
         return null;

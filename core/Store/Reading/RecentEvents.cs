@@ -23,8 +23,10 @@ internal sealed class RecentEvents
         if (slot is { } known && known.Address == change.Address && known.WithPrevious == withPrevious) return known.Batch;
         (Row record, Row? replaced) = (change.Record, withPrevious ? change.Replaced : null);
         KeyValueEntry? previous = replaced is { } old ? LoadedRow.ToEntry(old, values.Load(old)) : null;
-        WatchBatch batch = new(change.Revision, [new(record.IsTombstone ? KeyEventType.Delete : KeyEventType.Put, LoadedRow.ToEntry(record, values.Load(record)), previous)]);
-        if (VersionedKeys.BytesOf(record) + VersionedKeys.BytesOf(replaced.GetValueOrDefault()) <= EventBytesMax) slot = new Made(change.Address, withPrevious, batch);
+        WatchBatch batch =
+            new(change.Revision, [new(record.IsTombstone ? KeyEventType.Delete : KeyEventType.Put, LoadedRow.ToEntry(record, values.Load(record)), previous)]);
+        if (VersionedKeys.BytesOf(record) + VersionedKeys.BytesOf(replaced.GetValueOrDefault()) <= EventBytesMax)
+            slot = new Made(change.Address, withPrevious, batch);
         return batch;
     }
 

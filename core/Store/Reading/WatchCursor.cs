@@ -76,7 +76,8 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
         int position = changes.PositionOf(NextRevision);
         if (_offset > 0) position += Math.Min(_offset, changes.PositionOf(NextRevision + 1) - position);
         if (searches && position < changes.Count) _search.Run(root, position);
-        (long workEnd, long bytesMax, long bytes) = (Work + root.Limits.Of(StepLimit.WatchWork, ReadWorkMax), root.Limits.Of(StepLimit.WatchBytes, ReadBytesMax), 0);
+        (long workEnd, long bytesMax, long bytes) =
+            (Work + root.Limits.Of(StepLimit.WatchWork, ReadWorkMax), root.Limits.Of(StepLimit.WatchBytes, ReadBytesMax), 0);
 
         while (position < changes.Count && Work < workEnd && bytes < bytesMax && !NeedsTrees)
         {
@@ -94,7 +95,9 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
                 int offset = revision == NextRevision ? _offset : 0, weight = WatchWindow.WeightOf(found.Count, found.Bytes);
                 bool isRead = Memory is null || (offset == 0 && found.NextOffset == 0 && Memory.TryHold(BatchBytes + weight));
                 if (!isRead && bytes > 0) break;
-                output.Add(isRead ? Load(root, found) : new WatchBatch(revision, []) { Offset = found.NextOffset, Unread = new(request, offset, found.Count, weight) });
+                output.Add(isRead
+                    ? Load(root, found)
+                    : new WatchBatch(revision, []) { Offset = found.NextOffset, Unread = new(request, offset, found.Count, weight) });
                 bytes = isRead ? bytes + found.PageBytes : bytesMax;
             }
 
@@ -148,7 +151,8 @@ internal sealed class WatchCursor(WatchRequest request, int missesMax = 1024)
         return new WatchBatch(first.Revision, events) { Offset = found.NextOffset };
     }
 
-    private WatchBatch BatchAt(PublishedRoot root, int position) => root.Shared!.Events.BatchOf(root.Changes[position], request.Options.WithPrevious, root.Values);
+    private WatchBatch BatchAt(PublishedRoot root, int position) =>
+        root.Shared!.Events.BatchOf(root.Changes[position], request.Options.WithPrevious, root.Values);
 
     /// <summary>The changes of one batch.</summary>
     /// <param name="Count">The number of changes.</param>

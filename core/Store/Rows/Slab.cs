@@ -72,7 +72,8 @@ internal sealed class Slab(long firstAddress, SlabSize expected)
 
     /// <returns>The slot of the version, or a negative number if the slab does not contain it.</returns>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    public int SlotOf(long address) => _distances is { } distances ? Search(distances, address) : (ulong)(address - firstAddress) < (ulong)Count ? (int)(address - firstAddress) : -1;
+    public int SlotOf(long address) =>
+        _distances is { } distances ? Search(distances, address) : (ulong)(address - firstAddress) < (ulong)Count ? (int)(address - firstAddress) : -1;
 
     public long AddressOf(int slot) => firstAddress + (_distances is { } distances ? distances[slot] : slot);
 

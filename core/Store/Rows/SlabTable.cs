@@ -32,7 +32,8 @@ internal sealed class SlabTable
     }
 
     /// <returns>The version, or null if it has been dropped and then removed by cleaning. A version that has only been dropped is still found.</returns>
-    public Row? Find(long address) => IndexOf(address) is >= 0 and var index && _slabs[index].SlotOf(address) is >= 0 and var slot ? _slabs[index].RowAt(slot, address) : null;
+    public Row? Find(long address) =>
+        IndexOf(address) is >= 0 and var index && _slabs[index].SlotOf(address) is >= 0 and var slot ? _slabs[index].RowAt(slot, address) : null;
 
     public ReadOnlySpan<byte> KeyOf(long address) => Locate(address, out int slot).KeyAt(slot);
 

@@ -56,7 +56,8 @@ internal sealed class SlabValues(int slots)
         }
 
         SmallBytes += value.Length;
-        if (MemoryMarshal.TryGetArray(value, out ArraySegment<byte> part) && part.Array != _lastArray) (_lastArray, _arrayBytes) = (part.Array, _arrayBytes + part.Array!.Length);
+        if (MemoryMarshal.TryGetArray(value, out ArraySegment<byte> part) && part.Array != _lastArray)
+            (_lastArray, _arrayBytes) = (part.Array, _arrayBytes + part.Array!.Length);
     }
 
     /// <summary>Copies the small values into one array of their own.</summary>

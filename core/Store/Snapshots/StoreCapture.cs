@@ -98,7 +98,9 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
             _isMarkDue = item.Kind == StoreItem.Pages;
             if (_isMarkDue) break;
             if (bytes == 0 && root.Header.HasHistory) output.Write(Mark);
-            bytes += root.Header.HasHistory ? ItemBytes + Write(new FieldWriter(output), item) : RecordCodec.Write(output, item.Row.KeyBytes, Load(item), item.Row.Facts);
+            bytes += root.Header.HasHistory
+                ? ItemBytes + Write(new FieldWriter(output), item)
+                : RecordCodec.Write(output, item.Row.KeyBytes, Load(item), item.Row.Facts);
         }
 
         if (bytes == 0 && !isCheckpoint && _written != root.Digest) throw StateDivergedException.InMemory(root.Digest, _written);
@@ -110,7 +112,8 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
     private IEnumerable<Item> Items()
     {
         if (root.Header.HasHistory) yield return new Item(StoreItem.Header);
-        foreach (Item version in isCheckpoint ? [new Item(StoreItem.Pages)] : ReadAhead is { } ahead ? VersionsWithValues(ahead) : Versions()) yield return version;
+        foreach (Item version in isCheckpoint ? [new Item(StoreItem.Pages)] : ReadAhead is { } ahead ? VersionsWithValues(ahead) : Versions())
+            yield return version;
         foreach (LeaseRecord lease in root.Leases)
         {
             yield return new Item(lease.Owner.Length == 0 ? StoreItem.Lease : StoreItem.OwnedLease, Lease: lease);
@@ -200,5 +203,6 @@ internal class StoreCapture(PublishedRoot root, int pieceBytes, bool isCheckpoin
     }
 
     private readonly record struct Item(
-        StoreItem Kind, Row Row = default, ReadOnlyMemory<byte> Value = default, LeaseRecord? Lease = null, byte[]? Key = null, Quota? Quota = null, bool IsPause = false);
+        StoreItem Kind, Row Row = default, ReadOnlyMemory<byte> Value = default,
+        LeaseRecord? Lease = null, byte[]? Key = null, Quota? Quota = null, bool IsPause = false);
 }

@@ -40,7 +40,8 @@ internal sealed class TimeSearch
     {
         TimeResponse found = Lookup(dateMs);
         return found.Kind == TimeResultKind.Exact ? found
-            : found with { EarlierMs = Nearest(found, static rejection => rejection.EarlierMs), LaterMs = Nearest(found, static rejection => rejection.LaterMs) };
+            : found with { EarlierMs = Nearest(found, static rejection => rejection.EarlierMs), LaterMs =
+                Nearest(found, static rejection => rejection.LaterMs) };
     }
 
     private long Nearest(TimeResponse rejection, Func<TimeResponse, long> beyond)
@@ -72,7 +73,9 @@ internal sealed class TimeSearch
     private TimeResponse LookupIn(Run run, long dateMs)
     {
         TimeMark mark = _timeline[_timeline.LastWhere(run.Start + 1, run.End, mark => mark.FirstMs <= dateMs)];
-        return mark.LastMs <= dateMs ? new(TimeResultKind.Exact, mark.Revision) : new(TimeResultKind.Inexact, EarlierMs: mark.FirstMs - 1, LaterMs: mark.LastMs);
+        return mark.LastMs <= dateMs
+            ? new(TimeResultKind.Exact, mark.Revision)
+            : new(TimeResultKind.Inexact, EarlierMs: mark.FirstMs - 1, LaterMs: mark.LastMs);
     }
 
     private TimeResponse LookupBetweenRuns(long dateMs)

@@ -61,7 +61,9 @@ internal sealed class Timeline(TimeMarks closed, TimeMark newest)
         void Write(TimeMark mark)
         {
             fields.Flags(mark.IsStep)
-                .Numbers(mark.Index - before.Index, mark.Revision - before.Revision, mark.FirstMs - before.LastMs, mark.IsStep ? mark.LastMs : mark.LastMs - mark.FirstMs);
+                .Numbers(mark.Index - before.Index, mark.Revision - before.Revision, mark.FirstMs - before.LastMs, mark.IsStep
+                    ? mark.LastMs
+                    : mark.LastMs - mark.FirstMs);
             before = mark;
         }
     }

@@ -55,7 +55,9 @@ internal sealed class TimelineRecorder
         Timeline? timeline = Volatile.Read(ref _published);
         var response = new StoreResponse(StoreStatus.Ok, root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
         if (query is StoreQuery.TimeOf { Revision: var revision })
-            return revision > root.AppliedIndex ? response with { Status = StoreStatus.FutureRevision } : response with { Time = timeline?.TimeOf(revision) ?? new(TimeResultKind.Span) };
+            return revision > root.AppliedIndex
+                ? response with { Status = StoreStatus.FutureRevision }
+                : response with { Time = timeline?.TimeOf(revision) ?? new(TimeResultKind.Span) };
         if (timeline is null) return response with { Status = StoreStatus.UpgradeRequired };
         long nowMs = new RecordedDate(Volatile.Read(ref _dateOffsetMs)).DateMsAt(now + new TimeSpan(Volatile.Read(ref _clockOffsetTicks)));
         return response with { Time = new TimeSearch(timeline, nowMs).RevisionAt(((StoreQuery.RevisionAt)query).DateMs) };

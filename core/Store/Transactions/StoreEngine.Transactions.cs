@@ -47,7 +47,8 @@ internal sealed partial class StoreEngine
             if ((options.KeepValue || options.KeepLease) && Keys.Live.Find(put.Key.Span) is null) return Rejected(StoreStatus.KeyNotFound);
             if (options.Lease == 0) continue;
             if (Leases.Find(options.Lease) is not { } lease) return Rejected(StoreStatus.LeaseNotFound, options.Lease);
-            if (Keys.Live.Find(put.Key.Span)?.Lease != lease.Id && lease.Keys.Count + ++attached > StoreLimits.KeysPerRevisionMax) return Rejected(StoreStatus.TooManyKeys);
+            if (Keys.Live.Find(put.Key.Span)?.Lease != lease.Id && lease.Keys.Count + ++attached > StoreLimits.KeysPerRevisionMax)
+                return Rejected(StoreStatus.TooManyKeys);
         }
 
         return null;
@@ -76,7 +77,8 @@ internal sealed partial class StoreEngine
 
         // A large value that is kept is shared, because otherwise a command of a few bytes could cost a megabyte of memory. A small value is copied, because
         // sharing it would keep its old slab alive.
-        if (options.KeepValue && Held.Load(kept) is var value) Put(put.Key.Span, value.Span, lease, step, value.Length < SlabValues.LargeBytesMin ? default : value);
+        if (options.KeepValue && Held.Load(kept) is var value)
+            Put(put.Key.Span, value.Span, lease, step, value.Length < SlabValues.LargeBytesMin ? default : value);
         else Put(put.Key.Span, put.Value.Span, lease, step, _payload);
         if (options.KeepValue) KeptBytes += kept.ValueLength;
         return made;

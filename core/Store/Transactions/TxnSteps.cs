@@ -42,7 +42,8 @@ internal sealed class TxnSteps
         List<Row> kept = [];
         foreach (TxnOperation operation in Operations)
         {
-            if (operation is PutOperation { Options.KeepValue: true } put && TreeReader.Find(_live, put.Key.Span) is { } record && MayLoad(record)) kept.Add(record);
+            if (operation is PutOperation { Options.KeepValue: true } put && TreeReader.Find(_live, put.Key.Span) is { } record && MayLoad(record))
+                kept.Add(record);
         }
 
         return kept;

@@ -49,7 +49,9 @@ internal static class PathPrefetch
         if (payload.Length <= SessionEnvelope.HeaderSize) return default;
         ReadOnlySpan<byte> whole = payload.Span, command = whole[SessionEnvelope.HeaderSize..];
         CallerMark.Take(ref command);
-        return KeyValueCommand.TryRead(command, out KeyValueCommand read) && whole.Overlaps(read.Key, out int start) ? payload.Slice(start, read.Key.Length) : default;
+        return KeyValueCommand.TryRead(command, out KeyValueCommand read) && whole.Overlaps(read.Key, out int start)
+            ? payload.Slice(start, read.Key.Length)
+            : default;
     }
 
     [InlineArray(EntriesMax)]

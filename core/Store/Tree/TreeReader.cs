@@ -75,7 +75,8 @@ internal static class TreeReader
         return count;
     }
 
-    private static int KeysBelow(TreeView view, LeafNode leaf, ReadOnlySpan<byte> key) => leaf.Find(key, view.Rows, view) is var found && found < 0 ? ~found : found;
+    private static int KeysBelow(TreeView view, LeafNode leaf, ReadOnlySpan<byte> key) =>
+        leaf.Find(key, view.Rows, view) is var found && found < 0 ? ~found : found;
 
     private static IEnumerable<Row> Interval(TreeView view, KeyRange keys, bool descending)
     {
@@ -83,7 +84,8 @@ internal static class TreeReader
         while (cursor.Next() is > 0 and var address && view.Rows[address] is var row && keys.Contains(row.KeyBytes)) yield return row;
     }
 
-    private static WalkState Walk<TVisitor>(TreeView view, TreeNode node, ReadOnlySpan<byte> start, bool startIsExclusive, ReadOnlySpan<byte> prefix, ref TVisitor visitor)
+    private static WalkState Walk<TVisitor>(
+        TreeView view, TreeNode node, ReadOnlySpan<byte> start, bool startIsExclusive, ReadOnlySpan<byte> prefix, ref TVisitor visitor)
         where TVisitor : struct, IRowVisitor
     {
         if (node is BranchNode branch)

@@ -24,7 +24,8 @@ internal sealed class OpenViews
 
     /// <summary>Returns the revocable views that have not been revoked yet, oldest first.</summary>
     public List<StoreView> ListRevocable() =>
-        [.. _views.Select(static pair => pair.Value).Where(static view => (view.Options & ViewOptions.Revocable) != 0 && !view.IsReleased).OrderBy(static view => view.Number)];
+        [.. _views.Select(static pair => pair.Value)
+            .Where(static view => (view.Options & ViewOptions.Revocable) != 0 && !view.IsReleased).OrderBy(static view => view.Number)];
 
 #pragma warning disable RS0030 // These are the memory fences that the class remarks describe.
     /// <summary>Creates and registers a view. This is the first step of <see cref="PublishedRootCell{TSteps}.Open"/>.</summary>
@@ -47,7 +48,8 @@ internal sealed class OpenViews
     public long Retire(long diskBytes, long oldestRevision = 0)
     {
         Interlocked.MemoryBarrier();
-        if (HasRevocable && _views.Any(pair => (pair.Value.Options & ViewOptions.Revocable) != 0 && MayShow(pair.Value, oldestRevision))) Interlocked.Add(ref _retiredDiskBytes, diskBytes);
+        if (HasRevocable && _views.Any(pair => (pair.Value.Options & ViewOptions.Revocable) != 0 && MayShow(pair.Value, oldestRevision)))
+            Interlocked.Add(ref _retiredDiskBytes, diskBytes);
         return Volatile.Read(ref _lastNumber);
     }
 #pragma warning restore RS0030

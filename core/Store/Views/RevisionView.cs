@@ -32,5 +32,6 @@ internal sealed class RevisionView(Func<StoreView> open, long revision)
     public void Close() => _view?.Dispose();
 
     /// <summary>Checks whether a state has the revision. A state can always be read at its own applied index, even without history.</summary>
-    private StoreStatus CheckRevision(PublishedRoot root) => revision == root.AppliedIndex ? StoreStatus.Ok : root.Header.CheckRevision(revision, root.AppliedIndex);
+    private StoreStatus CheckRevision(PublishedRoot root) =>
+        revision == root.AppliedIndex ? StoreStatus.Ok : root.Header.CheckRevision(revision, root.AppliedIndex);
 }

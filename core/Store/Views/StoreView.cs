@@ -34,7 +34,8 @@ internal sealed class StoreView : IDisposable
     private int _isGivenUp;
     private volatile bool _hasBeenRead = true;
 
-    internal StoreView(OpenViews views, long number, ViewOptions options) => (_views, Number, Options, RetiredDiskBytes) = (views, number, options, views.RetiredDiskBytes);
+    internal StoreView(OpenViews views, long number, ViewOptions options) =>
+        (_views, Number, Options, RetiredDiskBytes) = (views, number, options, views.RetiredDiskBytes);
 
     /// <summary>Views are numbered in the order in which they are opened.</summary>
     public long Number { get; }

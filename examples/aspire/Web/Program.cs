@@ -14,7 +14,9 @@ app.MapHealthChecks("/ready");
 
 var forAnHour = new DistributedCacheEntryOptions { AbsoluteExpirationRelativeToNow = TimeSpan.FromHours(1) };
 app.MapPut("/cart/{id}/{item}", (string id, string item, IDistributedCache cache) => cache.SetStringAsync($"cart/{id}", item, forAnHour));
-app.MapGet("/cart/{id}", async (string id, IDistributedCache cache) => await cache.GetStringAsync($"cart/{id}") is { } item ? Results.Text(item) : Results.NotFound());
+app.MapGet("/cart/{id}", async (string id, IDistributedCache cache) => await cache.GetStringAsync($"cart/{id}") is { } item
+    ? Results.Text(item)
+    : Results.NotFound());
 
 // Each vote is a write to the cluster. The tally is read from an in-memory view on this instance.
 app.MapPost("/votes/{choice}", async (string choice, IKeyValueClient store) => await store.UpdateJsonAsync<int>($"votes/{choice}", votes => votes + 1));

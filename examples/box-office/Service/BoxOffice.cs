@@ -99,7 +99,8 @@ public sealed record Receipt(string Number);
 
 public sealed record Hall(ImmutableSortedDictionary<int, Booking> Bookings)
 {
-    public Booking? Find(int seat, Guid reservationId) => Bookings.TryGetValue(seat, out Booking? booking) && booking.ReservationId == reservationId ? booking : null;
+    public Booking? Find(int seat, Guid reservationId) =>
+        Bookings.TryGetValue(seat, out Booking? booking) && booking.ReservationId == reservationId ? booking : null;
 }
 
 /// <summary>A held seat. If it has an order ID, payment is in progress. If it also has a receipt, the seat is sold.</summary>

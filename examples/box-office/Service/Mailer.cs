@@ -9,5 +9,6 @@ public sealed class Mailer(IConfiguration configuration) : IEventHandler<Sold>
 
     // A new leader may redeliver an event with the same idempotency key. A real provider discards the duplicate. Here it overwrites the same file.
     public Task HandleAsync(Sold sold, EventContext context, CancellationToken cancellationToken) => File.WriteAllTextAsync(
-        Path.Combine(_mailbox.FullName, $"{Uri.EscapeDataString(context.IdempotencyKey)}.txt"), $"Dear {sold.Guest}, seat {sold.Seat} is yours.\n", cancellationToken);
+        Path.Combine(_mailbox.FullName, $"{Uri.EscapeDataString(context.IdempotencyKey)}.txt"),
+        $"Dear {sold.Guest}, seat {sold.Seat} is yours.\n", cancellationToken);
 }

@@ -27,7 +27,8 @@ public sealed class BoxOfficeTests
         var order = new Guid(dice.Next(int.MaxValue), 0, 0, new byte[8]);
         return guest.Replies switch
         {
-            [.., (Hold hold, Reservation held)] => dice.Pick<object>(new Confirm(hold.Seat, held.Id, order, $"card {order}"), new Release(hold.Seat, held.Id), next),
+            [.., (Hold hold, Reservation held)] =>
+                dice.Pick<object>(new Confirm(hold.Seat, held.Id, order, $"card {order}"), new Release(hold.Seat, held.Id), next),
             [.., (Confirm confirm, true)] => dice.Pick<object>(confirm, new Release(confirm.Seat, confirm.ReservationId), next, next),
             _ => next,
         };
@@ -46,7 +47,8 @@ public sealed class BoxOfficeTests
             {
                 case (Hold hold, Reservation reservation):
                     Assert.DoesNotContain(hold.Seat, _ordered.Keys);
-                    Assert.True(_held.TryAdd(hold.Seat, (hold.Guest, reservation.Id, step.Context.Time + TimeSpan.FromSeconds(hold.Seconds))), "The seat is held twice.");
+                    Assert.True(_held.TryAdd(hold.Seat, (hold.Guest, reservation.Id, step.Context.Time + TimeSpan.FromSeconds(hold.Seconds))),
+                        "The seat is held twice.");
                     break;
                 case (Hold hold, null):
                     Assert.True(_held.ContainsKey(hold.Seat) || _ordered.ContainsKey(hold.Seat), "A hold on a free seat was rejected.");

@@ -26,7 +26,8 @@ public sealed class ReplayTests : IDisposable
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         var services = new EngineServices { StateMachines = { ["seats"] = () => new BoxOffice() } };
-        await using var cluster = await EmbeddedTestCluster.StartAsync(1, services, options => (options.Backup.To, options.Backup.IntervalSecs) = (_directory.FullName, 1));
+        await using var cluster =
+            await EmbeddedTestCluster.StartAsync(1, services, options => (options.Backup.To, options.Backup.IntervalSecs) = (_directory.FullName, 1));
         EmbeddedEngine node = await cluster.WaitForLeaderAsync();
         await UntilArchivedAsync(revision: 1);
         Reservation? held = await node.Service("seats").SendAsync(new Hold(7, "ada"));

@@ -52,7 +52,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     public void OnStarted(SimulatedNode node)
     {
         RaftNode raft = node.Node!.Raft;
-        if (!node.IsWitness && (node.IsMissingAcknowledgedData || raft.IsRecovering || raft.Log.Base == raft.Snapshot.Last) && raft.Log.Base.Index > 0) Forfeit(raft.Log.Base.Index);
+        if (!node.IsWitness && (node.IsMissingAcknowledgedData || raft.IsRecovering || raft.Log.Base == raft.Snapshot.Last) && raft.Log.Base.Index > 0)
+            Forfeit(raft.Log.Base.Index);
     }
 
     public void OnSubmitted(SimulatedNode node, ArchiveJob job)
@@ -66,7 +67,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
 
         // A log file may have reached the archive without this leader's knowledge. So the entries after the leader's own tip count, unless a listing has shown
         // it more.
-        if (job is ArchiveJob.Gap { Previous.Index: var tip } && seen.LastListing.Term == job.Begun.Term && tip >= seen.LastListing.LastListed && tip < _lastForfeited)
+        if (job is ArchiveJob.Gap { Previous.Index: var tip } && seen.LastListing.Term == job.Begun.Term
+            && tip >= seen.LastListing.LastListed && tip < _lastForfeited)
             _forfeited.Add(tip + 1);
         if (job is not ArchiveJob.Full full || !_histories.Add(full.History)) return;
         world.Contents.Add(Quantity.ArchiveHistories);
@@ -118,7 +120,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         RaftNode raft = running.Raft;
         long bytesBeforeDrop = raft.Log.Bytes;
         for (long index = seen.BaseIndex + 1; index <= raft.Log.Base.Index; index++) bytesBeforeDrop += node.Branch.EntryAt(index).Size;
-        if ((bytesBeforeDrop > plan.Node.Snapshots.LogBytesMax || raft.IsRoomShort) && raft.Log.Base.Index > seen.BaseIndex && !node.IsWitness) Forfeit(raft.Log.Base.Index);
+        if ((bytesBeforeDrop > plan.Node.Snapshots.LogBytesMax || raft.IsRoomShort) && raft.Log.Base.Index > seen.BaseIndex && !node.IsWitness)
+            Forfeit(raft.Log.Base.Index);
         bool isExcess = raft.Log.Bytes > Math.Max(plan.Node.Snapshots.LogBytesMax, raft.LogBytesMax) && !raft.IsRecovering
             && raft.Log.Base.Index < Math.Min(raft.Snapshot.Last.Index, running.AppliedIndex);
         seen.ExcessPasses = isExcess ? seen.ExcessPasses + 1 : 0;
@@ -141,7 +144,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     public void CheckHoles()
     {
         (long reach, ArchiveHistory reached) = (0, default);
-        foreach (RestorableRange stretch in _ever.Where(stretch => stretch.LastIndexOn(world.States, world.Branches) > 0).OrderBy(static stretch => stretch.FirstIndex))
+        foreach (RestorableRange stretch in _ever.Where(stretch => stretch.LastIndexOn(world.States, world.Branches) > 0)
+            .OrderBy(static stretch => stretch.FirstIndex))
         {
             long missing = reach + 1;
             bool isHole = reach > 0 && missing > _owedAfter && stretch.FirstIndex > missing;
@@ -151,10 +155,13 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             while (isHole && unlogged > 1 && !_forfeited.Contains(unlogged) && !HasRunWith(unlogged - 1, reached)) unlogged--;
 
             // A log file that the leader did not know about may have filled the beginning of a gap, or of the range that a new history skipped.
-            ArchiveFile[] gaps = [.. archive.Copy!.Files.Where(file => file.Kind == ArchiveFileKind.Gap && file.FirstIndex <= missing && missing <= file.Last.Index)];
+            ArchiveFile[] gaps =
+                [.. archive.Copy!.Files.Where(file => file.Kind == ArchiveFileKind.Gap && file.FirstIndex <= missing && missing <= file.Last.Index)];
             bool isSkipped = _skipped.Exists(skipped => skipped.FirstIndex <= missing && missing <= skipped.LastIndex);
-            if (isHole && !isSkipped && !_forfeited.Contains(unlogged) && !gaps.Any(gap => _forfeited.Any(index => index >= gap.FirstIndex && index <= missing)))
-                throw new ViolationException($"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, although no node had a reason to drop them");
+            if (isHole && !isSkipped && !_forfeited.Contains(unlogged)
+                && !gaps.Any(gap => _forfeited.Any(index => index >= gap.FirstIndex && index <= missing)))
+                throw new ViolationException(
+                    $"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, although no node had a reason to drop them");
             bool hasLaterRun = archive.Copy.Files.Any(file => file.Kind == ArchiveFileKind.Run && file.History == reached && file.FirstIndex > missing);
             bool isNewHistory = stretch.History != reached && (stretch.History.Root, stretch.History.Branch) == (reached.Root, reached.Branch);
             bool hasOpeningGap = archive.Copy.Files.Any(file => file.Kind == ArchiveFileKind.Gap && file.History == stretch.History);
@@ -171,7 +178,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     private bool HasRunWith(long index, ArchiveHistory history) =>
         archive.Copy!.Files.Any(file => file.Kind == ArchiveFileKind.Run && file.History == history && file.FirstIndex <= index && index <= file.Last.Index);
 
-    private long LastIndexOn(CommittedStates branch, List<RestorableRange> stretches) => stretches.Select(stretch => stretch.LastIndexOn(branch, world.Branches)).Append(0).Max();
+    private long LastIndexOn(CommittedStates branch, List<RestorableRange> stretches) =>
+        stretches.Select(stretch => stretch.LastIndexOn(branch, world.Branches)).Append(0).Max();
 
     /// <summary>
     /// Checks that any restore points deleted from a stretch had expired. A point covers all the time until the next point of its history, so that next point
@@ -180,15 +188,19 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     private void CheckDeletion(RestorableRange before)
     {
         long lost = before.Last.Index;
-        while (lost >= before.FirstIndex && _present.Find(kept => kept.History == before.History && kept.Contains(lost)) is { FirstIndex: > 0 } kept) lost = kept.FirstIndex - 1;
+        while (lost >= before.FirstIndex && _present.Find(kept => kept.History == before.History && kept.Contains(lost)) is { FirstIndex: > 0 } kept)
+            lost = kept.FirstIndex - 1;
         if (lost < before.FirstIndex) return;
         world.Contents.Add(Quantity.ExpiredBackups);
 
-        RestorableRange next = _present.Where(kept => kept.History == before.History && kept.FirstIndex > lost).OrderBy(static kept => kept.FirstIndex).FirstOrDefault();
+        RestorableRange next = _present.Where(kept => kept.History == before.History && kept.FirstIndex > lost)
+            .OrderBy(static kept => kept.FirstIndex).FirstOrDefault();
         if (lost == before.Last.Index) _owedAfter = Math.Max(_owedAfter, next.FirstIndex);
 
         // Elapsed time is never ahead of the fastest sound clock.
-        TimeSpan stamp = (next.FirstIndex > 0 ? world.Branches.Of(next.Last.Position).EntryAt(next.FirstIndex) : world.Branches.Of(before.Last.Position).EntryAt(lost)).Stamp.Time;
+        TimeSpan stamp = (next.FirstIndex > 0
+            ? world.Branches.Of(next.Last.Position).EntryAt(next.FirstIndex)
+            : world.Branches.Of(before.Last.Position).EntryAt(lost)).Stamp.Time;
         TimeSpan age = (world.Queue.Now * (1 + plan.Clocks.Drift)) - stamp, period = plan.Node.Archive.Period;
         if (period == TimeSpan.Zero || (age < period && !world.HasClockFault))
         {
@@ -210,7 +222,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         long oldest = LastIndexOn(branch, _ever) + 1;
 
         // Entries that only record elapsed time do not count as writes.
-        while (oldest > 1 && oldest <= applied && branch.EntryAt(oldest).Kind == EntryKind.Noop && branch.EntryAt(oldest).Term == branch.EntryAt(oldest - 1).Term) oldest++;
+        while (oldest > 1 && oldest <= applied && branch.EntryAt(oldest).Kind == EntryKind.Noop
+            && branch.EntryAt(oldest).Term == branch.EntryAt(oldest - 1).Term) oldest++;
         if (oldest > applied || world.HasClockFault) return;
         TimeSpan least = branch.EntryAt(applied).Stamp.Time - branch.EntryAt(oldest).Stamp.Time;
         if (least > seen.PassAt - seen.AppliedAt[(int)oldest - 1]) least = seen.PassAt - seen.AppliedAt[(int)oldest - 1];
@@ -223,7 +236,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         }
     }
 
-    private Seen SeenOf(SimulatedNode node) => _seen[node.Position] is { } seen && seen.IncarnationNumber == node.IncarnationNumber ? seen : _seen[node.Position] = new Seen(node.IncarnationNumber);
+    private Seen SeenOf(SimulatedNode node) =>
+        _seen[node.Position] is { } seen && seen.IncarnationNumber == node.IncarnationNumber ? seen : _seen[node.Position] = new Seen(node.IncarnationNumber);
 
     /// <summary>What the checker has observed about one incarnation of a node.</summary>
     private sealed record Seen(int IncarnationNumber)

@@ -140,7 +140,8 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         {
             if (!world.TakesPart(node) || node.IsWitness || world.Network.IsCut(leader, node.Position) || node.Node?.Archive is not { } manager) continue;
             if (archive.HasJobOf(node) || manager.Age > TimeSpan.Zero || manager.RestorableIndex < last)
-                return $"the archive has all {last} revisions, but {node.Id} reports revision {manager.RestorableIndex} and the age {manager.Age.TotalSeconds:F3} s";
+                return $"the archive has all {last} revisions, but {node.Id} reports revision {manager.RestorableIndex} and the age "
+                    + $"{manager.Age.TotalSeconds:F3} s";
         }
 
         return null;
@@ -168,7 +169,8 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
     /// </summary>
     private void CheckLastCommands()
     {
-        if (world.Machine is not { } machineChecker || world.Nodes[world.LeaderOr(-1)].Node!.Machines?.Set.Find(MachineDefinition.Name) is not { IsRunning: true }) return;
+        if (world.Machine is not { } machineChecker
+            || world.Nodes[world.LeaderOr(-1)].Node!.Machines?.Set.Find(MachineDefinition.Name) is not { IsRunning: true }) return;
         ArchiveSpan span = ArchiveCatalog.Read(archive.Files).Spans.Where(span => world.States.Contains(span.Last.Position))
             .MaxBy(static span => (span.Last.Index, span.Fulls[^1].Last.Index))!;
         IStateMachine machine = WatchedMachine.WithoutCode(new OnceOnlyStore(Tool, plan.TreeFill), machineChecker);
@@ -253,9 +255,11 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
             long[] meant =
             [
                 .. Enumerable.Range(1, dates.Length - 2)
-                    .Where(index => dates[index] <= atMs && atMs < dates[index + 1] && Array.Exists(spans, other => other.Contains(index) && other.Contains(index + 1))),
+                    .Where(index =>
+                        dates[index] <= atMs && atMs < dates[index + 1] && Array.Exists(spans, other => other.Contains(index) && other.Contains(index + 1))),
             ];
-            long[] lived = Array.FindAll(meant, index => atMs - dates[index] < (branch.EntryAt(index + 1).Stamp.Time - branch.EntryAt(index).Stamp.Time).TotalMilliseconds);
+            long[] lived = Array.FindAll(
+                meant, index => atMs - dates[index] < (branch.EntryAt(index + 1).Stamp.Time - branch.EntryAt(index).Stamp.Time).TotalMilliseconds);
             if (lived.Length > 0 || dates[last.Index] <= atMs) meant = lived;
 #pragma warning disable RS0030 // The date comes from the log.
             var point = new RestorePoint { At = DateTimeOffset.FromUnixTimeMilliseconds(atMs), History = span.History.Folder };

@@ -44,7 +44,8 @@ internal sealed class MemoryArchive : IArchive
     /// <summary>Removes corrupted files, as an operator does when a failed restore names one.</summary>
     /// <param name="rejection">The restore's error message, to remove only the files that it names, or null to remove all corrupted files.</param>
     /// <returns>True if any file was removed.</returns>
-    public bool RemoveCorruptedFiles(string? rejection = null) => _corrupted.RemoveWhere(name => rejection?.Contains(name, StringComparison.Ordinal) != false && _files.Remove(name)) > 0;
+    public bool RemoveCorruptedFiles(string? rejection = null) =>
+        _corrupted.RemoveWhere(name => rejection?.Contains(name, StringComparison.Ordinal) != false && _files.Remove(name)) > 0;
 
     public IEnumerable<ArchiveItem> List(string prefix) =>
     [
@@ -54,7 +55,9 @@ internal sealed class MemoryArchive : IArchive
     ];
 
     public Stream Open(string name) =>
-        _files.TryGetValue(name, out (ArchiveFile, byte[] Bytes) stored) ? new MemoryStream(OnRead?.Invoke(stored.Bytes) ?? stored.Bytes) : throw new FileNotFoundException(name);
+        _files.TryGetValue(name, out (ArchiveFile, byte[] Bytes) stored)
+            ? new MemoryStream(OnRead?.Invoke(stored.Bytes) ?? stored.Bytes)
+            : throw new FileNotFoundException(name);
 
     public IArchiveUpload Create(string name) => IsFull ? throw new IOException("The archive is full.") : new Upload(this, name);
 

@@ -12,9 +12,12 @@ internal readonly record struct RestorableRange(ArchiveHistory History, long Fir
     public static List<RestorableRange> In(MemoryArchive archive)
     {
         ArchiveFile[] files = [.. archive.Files];
-        return [.. files.Where(static file => file.Kind == ArchiveFileKind.Full).Select(full => new RestorableRange(full.History, full.Last.Index, files.Aggregate(
+        return [.. files.Where(static file => file.Kind == ArchiveFileKind.Full)
+            .Select(full => new RestorableRange(full.History, full.Last.Index, files.Aggregate(
             full.Last,
-            (last, run) => run.Kind == ArchiveFileKind.Run && run.History == full.History && run.FirstIndex <= last.Index + 1 && run.Last.Index > last.Index ? run.Last : last)))];
+            (last, run) => run.Kind == ArchiveFileKind.Run && run.History == full.History && run.FirstIndex <= last.Index + 1 && run.Last.Index > last.Index
+                ? run.Last
+                : last)))];
     }
 
     public bool Contains(long index) => index >= FirstIndex && index <= Last.Index;

@@ -50,7 +50,8 @@ internal sealed class SimulatedArchive
 
     private double Faults => _world.IsSettled ? 0 : _plan.Archive.Faults;
 
-    private ServiceState Present => _streams.Of(Concern.Archive, 1, _world.Queue.Now.Ticks / (Timeout * StateDurationTimeouts).Ticks) is var random && random.Chance(Faults)
+    private ServiceState Present =>
+        _streams.Of(Concern.Archive, 1, _world.Queue.Now.Ticks / (Timeout * StateDurationTimeouts).Ticks) is var random && random.Chance(Faults)
         ? (ServiceState)random.Between((long)ServiceState.Slow, (long)ServiceState.Full)
         : ServiceState.Healthy;
 
@@ -74,7 +75,8 @@ internal sealed class SimulatedArchive
     }
 
     /// <summary>Removes and returns a job whose result has arrived back at its node.</summary>
-    public SimulatedArchiveTask Take(long number) => _tasks.Remove(number, out SimulatedArchiveTask? task) ? task : throw new InvalidOperationException($"job {number} has completed twice");
+    public SimulatedArchiveTask Take(long number) =>
+        _tasks.Remove(number, out SimulatedArchiveTask? task) ? task : throw new InvalidOperationException($"job {number} has completed twice");
 
     private static Quantity? QuantityOf(ArchiveJob job) => job switch
     {

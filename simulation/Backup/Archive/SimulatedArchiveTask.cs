@@ -21,7 +21,8 @@ internal sealed class SimulatedArchiveTask
 
     public SimulatedArchiveTask(ArchiveJob job, SimulatedNode node, ResourceLeakChecker holdings)
     {
-        (Job, Position, IncarnationNumber, _pages, _resources, _uncaptured) = (job, node.Position, node.IncarnationNumber, node.Pages, holdings, job as ArchiveJob.Full);
+        (Job, Position, IncarnationNumber, _pages, _resources, _uncaptured) =
+            (job, node.Position, node.IncarnationNumber, node.Pages, holdings, job as ArchiveJob.Full);
         if (_uncaptured is null) return;
 
         // The archive is now responsible for disposing of the capture, which pins the node's pages for as long as possible.

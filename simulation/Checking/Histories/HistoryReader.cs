@@ -41,7 +41,8 @@ public static class HistoryReader
                 Fields fields = Parse(buffer.AsSpan(0, size));
                 HistoryEvent happened = Complete(fields);
                 if ((haveKeys ??= fields.Key is not null) != (fields.Key is not null))
-                    throw new LineException($"field \"key\" is missing {(fields.Key is null ? "here, and earlier lines have it" : "in earlier lines, and this one has it")}");
+                    throw new LineException(
+                        $"field \"key\" is missing {(fields.Key is null ? "here, and earlier lines have it" : "in earlier lines, and this one has it")}");
                 if (recorder.TryAdd(happened) is { } reason)
                     throw new LineException(reason);
             }
@@ -152,7 +153,8 @@ public static class HistoryReader
         HistoryFunction function = fields.Function ?? throw Missing("f");
         long time = fields.Time ?? throw Missing("time");
         HistoryValue[]? values = fields.Values;
-        if (fields.Key is null && values is [{ Kind: HistoryValueKind.Text or HistoryValueKind.Number } key, _, ..] && fields.IsNested == (function is HistoryFunction.Cas))
+        if (fields.Key is null && values is [{ Kind: HistoryValueKind.Text or HistoryValueKind.Number } key, _, ..]
+            && fields.IsNested == (function is HistoryFunction.Cas))
             (fields.Key, values) = (key.Text, values[1..]);
         else if (fields.IsNested)
             throw new LineException("an array value must be [old,new] for a cas or, on a line without \"key\", [key,value] or [key,[old,new]]");

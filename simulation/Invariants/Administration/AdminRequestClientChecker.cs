@@ -47,9 +47,11 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
         open.Response = adminResponse;
 
         // The node may have abandoned the request, in which case it ignores a late response.
-        if (open.AdminRequest is { Result: { Answer.IsFinal: true } result } adminRequest && adminRequest.RequestId == response.Id && adminResponse.IsFinal && result.Answer != adminResponse)
+        if (open.AdminRequest is { Result: { Answer.IsFinal: true } result } adminRequest
+            && adminRequest.RequestId == response.Id && adminResponse.IsFinal && result.Answer != adminResponse)
             throw Violation(open.Request, $"receives the response {adminResponse.Status}, but has the result '{result}'");
-        if (reported.Exists(happened => happened is JoinFailed) && (open.AdminRequest is not null || !adminResponse.IsFinal || adminResponse.Status == OrderStatus.Done))
+        if (reported.Exists(happened => happened is JoinFailed)
+            && (open.AdminRequest is not null || !adminResponse.IsFinal || adminResponse.Status == OrderStatus.Done))
             throw Violation(open.Request, $"receives the response {adminResponse.Status}, and wrongly reports that its join has failed");
     }
 
@@ -62,12 +64,15 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
     {
         if (adminRequest.Result is not { } result)
         {
-            if (now > adminRequest.Deadline + Bounds.ForTimeout(options)) throw new ViolationException($"OPR {raft.Id} has not ended {adminRequest.Request} long after its deadline");
+            if (now > adminRequest.Deadline + Bounds.ForTimeout(options))
+                throw new ViolationException($"OPR {raft.Id} has not ended {adminRequest.Request} long after its deadline");
             return;
         }
 
-        if (!result.Answer.IsFinal && now < adminRequest.Deadline) throw new ViolationException($"OPR {raft.Id} gives up {adminRequest.Request} before its deadline");
-        if (!result.Answer.IsFinal && !adminRequest.MayHaveActed && _asked.Find(asked => asked.AdminRequest == adminRequest && asked.MayHaveActed) is { } unsure)
+        if (!result.Answer.IsFinal && now < adminRequest.Deadline)
+            throw new ViolationException($"OPR {raft.Id} gives up {adminRequest.Request} before its deadline");
+        if (!result.Answer.IsFinal && !adminRequest.MayHaveActed
+            && _asked.Find(asked => asked.AdminRequest == adminRequest && asked.MayHaveActed) is { } unsure)
             throw Violation(unsure.Request, "forgets that a leader may have acted");
         _asked.RemoveAll(asked => asked.AdminRequest == adminRequest);
         _adminRequests.Remove(adminRequest);

@@ -65,10 +65,13 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
         if (hasActed != (adminResponse.Status == OrderStatus.Begun)) return hasActed ? "although it has acted" : "although it has not acted";
         if (response.Id != request.Id || (response.Token == 0) != (adminResponse.IsFinal || !raft.IsLeader)) return "with a wrong request ID or token";
         if (!raft.IsLeader)
-            return adminResponse.Status == OrderStatus.NoLeader && adminResponse.Node == (raft.ProtectsLeader() ? raft.Leader : NodeId.None) ? null : "although it is not the leader";
+            return adminResponse.Status == OrderStatus.NoLeader && adminResponse.Node == (raft.ProtectsLeader() ? raft.Leader : NodeId.None)
+                ? null
+                : "although it is not the leader";
 
         // With authentication enabled, an admin request from a node that did not yet know this is rejected before it is examined.
-        if (adminResponse.Status == OrderStatus.Unchecked) return request.IsChecked && _members.Find(adminResponse.Node) is not null ? "although a member has checked it" : null;
+        if (adminResponse.Status == OrderStatus.Unchecked)
+            return request.IsChecked && _members.Find(adminResponse.Node) is not null ? "although a member has checked it" : null;
 
         bool isKnown = _served.Remove(request.Token, out Served? served) && served.Term == raft.Term
             && (adminResponse.Status != OrderStatus.Expired || response.Token - request.Token < TokensKept);
@@ -84,7 +87,8 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
         if (_isBusy || membersIndex != _membersIndex) return adminResponse.Status == OrderStatus.Busy ? null : "during or after another change";
 
         // AdministratorChecker checks whether the caller is correctly rejected.
-        if (adminResponse.Status is OrderStatus.Unauthenticated or OrderStatus.Denied) return request.Caller == default ? "although the request has no caller" : null;
+        if (adminResponse.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)
+            return request.Caller == default ? "although the request has no caller" : null;
         if (adminResponse.Status == OrderStatus.Busy && (IsBehind() || (request.IsChecked && request.Caller == default))) return null;
 
         // An admin request that takes leadership away waits for the leader services.
@@ -102,7 +106,8 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
         bool isOfOther = adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id;
         bool isRejected = isOfOther && adminRequest.Kind == OrderKind.JoinSelf && adminResponse.IsFinal && adminResponse.Status != OrderStatus.Done;
         if (reported.Exists(happened => happened is JoinFailed) != isRejected) return "and does not report correctly whether a join has failed";
-        if (_probe.Target != (isOfOther && adminResponse.Status == OrderStatus.NotHeard ? adminRequest.Node : NodeId.None)) return $"and probes {_probe.Target}";
+        if (_probe.Target != (isOfOther && adminResponse.Status == OrderStatus.NotHeard ? adminRequest.Node : NodeId.None))
+            return $"and probes {_probe.Target}";
         if (!_probe.Target.IsNone) served.ProbeId = _probe.Id;
         return IsTrue(adminRequest, adminResponse, served, now) ? null : "which is incorrect";
     }
@@ -116,15 +121,19 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
             (OrderStatus.Begun, _) => IsBegun(adminRequest, served),
             (OrderStatus.Done, OrderKind.Transfer) => adminRequest.Node == raft.Id,
             (OrderStatus.Done, OrderKind.StepDown) => adminRequest.Node != raft.Id,
-            (OrderStatus.Done, OrderKind.Change) => adminRequest.Promoted.ToArray().All(_members.IsVoter) && adminRequest.Removed.ToArray().All(_members.WasRemoved),
+            (OrderStatus.Done, OrderKind.Change) =>
+                adminRequest.Promoted.ToArray().All(_members.IsVoter) && adminRequest.Removed.ToArray().All(_members.WasRemoved),
             (OrderStatus.Done, _) =>
-                _members.Find(adminRequest.Node) is { } member && (adminRequest.Address is null ? IsInContact(member.Id, served) : member.Address == adminRequest.Address),
-            (OrderStatus.Busy, not OrderKind.Change) => adminRequest.Node == raft.Id && OtherServers().Any() && !OtherServers().Any(other => IsInContact(other, served)),
+                _members.Find(adminRequest.Node) is { } member
+                    && (adminRequest.Address is null ? IsInContact(member.Id, served) : member.Address == adminRequest.Address),
+            (OrderStatus.Busy, not OrderKind.Change) =>
+                adminRequest.Node == raft.Id && OtherServers().Any() && !OtherServers().Any(other => IsInContact(other, served)),
             (OrderStatus.NotHeard, OrderKind.Change or OrderKind.Transfer) => _members.IsMember(node) && !IsInContact(node, served),
             (OrderStatus.NotHeard, _) => adminRequest.Address is null || served.Reached.Address is null || served.Reached.Address == adminRequest.Address,
             (OrderStatus.NotCaughtUp, OrderKind.Transfer) => raft.ProgressOf(node) is { Counts: false },
             (OrderStatus.NotCaughtUp, _) => !_members.IsVoter(node) && ChangeChecker.Lags(raft, options, node),
-            (OrderStatus.NoQuorum, _) => !ChangeChecker.IsMajority(VotersAfter(adminRequest), IsThere) || !Majorities.Agree(_members, voter => IsThere(voter.Id)),
+            (OrderStatus.NoQuorum, _) =>
+                !ChangeChecker.IsMajority(VotersAfter(adminRequest), IsThere) || !Majorities.Agree(_members, voter => IsThere(voter.Id)),
             (OrderStatus.NotJoined, _) => adminRequest.Promoted.Contains(node) && !_members.IsMember(node),
             (OrderStatus.NotMember, _) => !_members.IsMember(node) && (adminRequest.Kind == OrderKind.Transfer || !_members.WasRemoved(node)),
             (OrderStatus.NotVoter, _) => _members.IsMember(node) && !_members.IsVoter(node),
@@ -138,7 +147,8 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
             (OrderStatus.NumberTaken, _) => _members.Find(node) is { } taken && taken.Address != adminRequest.Address
                 && (adminRequest.Kind == OrderKind.JoinSelf || served.Reached != (adminRequest.Address, taken.Identity)),
             (OrderStatus.AddressTaken, _) => _members.FindOrDefault(node).Address is { } address && address == adminResponse.Address,
-            (OrderStatus.OtherAddress, _) => !_members.IsMember(node) && adminResponse.Address == served.Reached.Address && adminResponse.Address != adminRequest.Address,
+            (OrderStatus.OtherAddress, _) =>
+                !_members.IsMember(node) && adminResponse.Address == served.Reached.Address && adminResponse.Address != adminRequest.Address,
             _ => false,
         };
     }
@@ -162,7 +172,8 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
                 && (handsOver || raft.Membership.Voters.SequenceEqual(VotersAfter(adminRequest)));
         }
 
-        if (adminRequest.Kind == OrderKind.StepDown || (adminRequest.Node == raft.Id && OtherServers().Any())) return adminRequest.Node == raft.Id && !target.IsNone;
+        if (adminRequest.Kind == OrderKind.StepDown || (adminRequest.Node == raft.Id && OtherServers().Any()))
+            return adminRequest.Node == raft.Id && !target.IsNone;
         Member? known = _members.Find(adminRequest.Node);
         if (raft.Membership.Find(adminRequest.Node) is not { } joined || joined.IsVoter != _members.IsVoter(adminRequest.Node)) return false;
         if (adminRequest.Kind == OrderKind.JoinSelf && (known is not null || _members.WasRemoved(adminRequest.Node))) return false;
@@ -179,11 +190,13 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
 
     private IEnumerable<NodeId> OtherServers() => _members.Voters.ToArray().Where(voter => voter != raft.Id && !_members.IsWitness(voter));
 
-    private NodeId[] VotersAfter(MemberOrder adminRequest) => [.. _members.Voters.ToArray().Union(adminRequest.Promoted.ToArray()).Except(adminRequest.Removed.ToArray()).Order()];
+    private NodeId[] VotersAfter(MemberOrder adminRequest) =>
+        [.. _members.Voters.ToArray().Union(adminRequest.Promoted.ToArray()).Except(adminRequest.Removed.ToArray()).Order()];
 
     private bool HasConfirmed(NodeId member, Served served) => (member == raft.Id ? raft.Round : raft.ProgressOf(member)?.ConfirmedRound) > served.RoundBefore;
 
-    private bool IsInContact(NodeId member, Served served) => member == raft.Id || (raft.ProgressOf(member) is { Counts: true } && HasConfirmed(member, served));
+    private bool IsInContact(NodeId member, Served served) =>
+        member == raft.Id || (raft.ProgressOf(member) is { Counts: true } && HasConfirmed(member, served));
 
     /// <param name="Term">The term in which the admin request arrived.</param>
     /// <param name="RoundBefore">The last round that had been started when the request arrived.</param>

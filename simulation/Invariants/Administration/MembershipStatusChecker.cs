@@ -134,7 +134,8 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
         return stamp.Directory == sender.Directory && stamp.Incarnation == sender.Incarnation;
     }
 
-    private static bool ReportsStage(List<NodeEvent> reported, MembershipStage stage) => reported.Exists(happened => (happened as MembershipEvent)?.Stage == stage);
+    private static bool ReportsStage(List<NodeEvent> reported, MembershipStage stage) =>
+        reported.Exists(happened => (happened as MembershipEvent)?.Stage == stage);
 
     /// <summary>
     /// What the node knew before a frame. <c>IsOlder</c> means that the sender's incarnation is older than a known one. <c>IsNew</c> means that it is heard for

@@ -67,7 +67,8 @@ internal sealed class PromotionChecker(RaftNode raft, RaftOptions options)
         _learners.RemoveAll(learner => raft.ProgressOf(learner.Peer.Id) != learner.Peer || !raft.Membership.FindOrDefault(learner.Peer.Id).IsPromotable);
         foreach (PeerProgress peer in raft.Peers)
         {
-            if (raft.Membership.FindOrDefault(peer.Id).IsPromotable && Find(peer.Id) is null) _learners.Add(new Learner(peer) { ProgressAt = now, PossibleProgressAt = now });
+            if (raft.Membership.FindOrDefault(peer.Id).IsPromotable && Find(peer.Id) is null)
+                _learners.Add(new Learner(peer) { ProgressAt = now, PossibleProgressAt = now });
         }
     }
 

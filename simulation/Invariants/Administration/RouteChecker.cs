@@ -92,7 +92,8 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
             IReadOnlyList<string> actual = RouteTo(peer)?.Addresses ?? [];
             string?[] addresses = [raft.Membership.FindOrDefault(peer).Address, raft.StampOf(peer).Address, raft.Listed.FindOrDefault(peer).Address];
             string[] due = peer != raft.Id && named.Any(member => member.Id == peer) ? [.. addresses.OfType<string>().Distinct()] : [];
-            bool isNonMember = peer != raft.Id && (now - _adminRequestAt < _nonMemberTime || (_usedAt.TryGetValue(peer, out TimeSpan at) && now - at < _nonMemberTime));
+            bool isNonMember = peer != raft.Id
+                && (now - _adminRequestAt < _nonMemberTime || (_usedAt.TryGetValue(peer, out TimeSpan at) && now - at < _nonMemberTime));
             if (isNonMember ? due.Except(actual).Any() : !actual.SequenceEqual(due))
                 throw Violation(peer, $"uses the addresses '{string.Join(' ', actual)}' instead of '{string.Join(' ', due)}' for");
         }

@@ -42,7 +42,8 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
     /// Returns true if the node may believe that it has to protect a leader. Unlike <see cref="MustProtect"/>, this also counts its first startup and invalid
     /// frames.
     /// </summary>
-    public bool MayProtect(in RoleState roleState, TimeSpan now) => roleState.Role == Role.Leader || now - _possibleLeaderContactAt < options.ElectionTimeoutMin;
+    public bool MayProtect(in RoleState roleState, TimeSpan now) =>
+        roleState.Role == Role.Leader || now - _possibleLeaderContactAt < options.ElectionTimeoutMin;
 
     public void OnFrame(in ReceivedFrame received, in RoleState before, TimeSpan now)
     {
@@ -52,7 +53,8 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         else if (received.Kind == MessageKind.PreVoteRequest && !_hasYielded && !MustProtect(before, now)) (_mayWaitSince, _hasYielded) = (now, true);
         if (raft.Term == before.Term) return;
         if (raft.Role == Role.Candidate) OnElection(isInvited: received.Kind == MessageKind.TimeoutNow && received.Term == before.Term);
-        else if (!JustifiesTerm(received, before, now)) throw TermViolation($"goes from term {before.Term} to {raft.Term} on a {received.Kind} from {received.From}, which does not justify that");
+        else if (!JustifiesTerm(received, before, now))
+            throw TermViolation($"goes from term {before.Term} to {raft.Term} on a {received.Kind} from {received.From}, which does not justify that");
         _granted.Clear();
     }
 

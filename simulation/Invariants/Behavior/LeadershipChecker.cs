@@ -48,7 +48,8 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
         long first = Math.Min(raft.CommitIndex + 1, raft.Log.LastIndex);
         if ((_waiting.Term, _waiting.Index) != (raft.Term, first)) _waiting = (now, raft.Term, first);
         TimeSpan bound = Bounds.ForTimeout(options);
-        if (!raft.IsAlone && !HasQuorumContact(now - bound, surely: false)) throw WaitViolation("has not heard from a quorum for a long time, but continues to lead");
+        if (!raft.IsAlone && !HasQuorumContact(now - bound, surely: false))
+            throw WaitViolation("has not heard from a quorum for a long time, but continues to lead");
         if (!raft.IsAlone && disk.HasHung(bound, now)) throw WaitViolation("leads on a disk that hangs");
         if (HasAdminRequest || hasDiskTrouble) _mayTransferAt = now;
         if (!raft.TransferTarget.IsNone && !(now - _mayTransferAt <= bound))

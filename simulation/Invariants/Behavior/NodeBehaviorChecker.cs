@@ -50,7 +50,8 @@ internal sealed class NodeBehaviorChecker
     /// <summary>The time of the current input or pass. The node reads its clock only once, and a pass may be paused.</summary>
     private TimeSpan _now;
 
-    public NodeBehaviorChecker(Node node, NodeOptions options, INetwork network, ReadIndexChecker reads, Func<LogPosition, bool> maySnapshotBeWrong, TimeSpan now)
+    public NodeBehaviorChecker(
+        Node node, NodeOptions options, INetwork network, ReadIndexChecker reads, Func<LogPosition, bool> maySnapshotBeWrong, TimeSpan now)
     {
         (_node, _raft, _network, _reads, _now) = (node, node.Raft, network, reads, now);
         (_roleState, _lastIndex) = (RoleState.Of(_raft), _raft.Log.LastIndex);
@@ -225,7 +226,8 @@ internal sealed class NodeBehaviorChecker
         _now = now;
         _saving.OnResult(result, now);
         _intake.OnResult(result);
-        if (result is SnapshotResult.BytesRead or SnapshotResult.Damaged or SnapshotResult.ForStore { Job: ValueFetch or BacklogRead or StateOffer }) _disk.OnRead();
+        if (result is SnapshotResult.BytesRead or SnapshotResult.Damaged or SnapshotResult.ForStore { Job: ValueFetch or BacklogRead or StateOffer })
+            _disk.OnRead();
         if (result is SnapshotResult.ReadGoesOn) _disk.OnReadProgress(now);
     }
 
@@ -248,7 +250,8 @@ internal sealed class NodeBehaviorChecker
         bool isAhead = notice.Step == RecoveryStep.Witnessed && _raft.Leader.IsNone && notice.Last > _raft.Log.Last;
         bool isReported = FindEvent<WitnessEvent>() is { Stage: WitnessStage.Ahead };
         if (isReported != isAhead && (isReported || received.IsValid))
-            throw new ViolationException($"TOLD {_raft.Id} {(isReported ? "reports" : "does not report")} that {received.From} is ahead with {notice.Last}; it has {_raft.Log.Last}");
+            throw new ViolationException(
+                $"TOLD {_raft.Id} {(isReported ? "reports" : "does not report")} that {received.From} is ahead with {notice.Last}; it has {_raft.Log.Last}");
     }
 
     /// <summary>Returns the first event of type <c>TEvent</c> that the current frame caused, or null if there is none.</summary>

@@ -40,8 +40,10 @@ internal sealed class PreferenceChecker(Node node, NodeOptions options)
         if (options.PreferredLeaders.Count == 0 || !_raft.IsLeader) return;
         ForgetEarlierTerm();
         if (now - _logEnd.At > options.Raft.ElectionTimeoutMax * 2) _logEnd = (now, _raft.Log.LastIndex, _logEnd.Index);
-        bool wasSilent = !_peers.TryGetValue(received.From, out (TimeSpan HeardAt, TimeSpan TroubleAt) peer) || now - peer.HeardAt > options.Raft.ElectionTimeoutMax * 2;
-        bool isFull = received is { IsValid: true, Kind: MessageKind.MemoryNotice } && received.As<MemoryNotice>() is { ReportsFullDisk: true } notice && notice.Term == _term;
+        bool wasSilent = !_peers.TryGetValue(received.From, out (TimeSpan HeardAt, TimeSpan TroubleAt) peer)
+            || now - peer.HeardAt > options.Raft.ElectionTimeoutMax * 2;
+        bool isFull = received is { IsValid: true, Kind: MessageKind.MemoryNotice }
+            && received.As<MemoryNotice>() is { ReportsFullDisk: true } notice && notice.Term == _term;
         _peers[received.From] = (now, wasSilent || isFull ? now : peer.TroubleAt);
     }
 

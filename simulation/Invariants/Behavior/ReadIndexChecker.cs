@@ -76,7 +76,8 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         {
             OnResponse(received.From, received.As<ReadIndexResponse>());
         }
-        else if (_confirmed < _arrivals && received.IsOfFollower && received.Term == _raft.Term && _rounds.TryGetValue(Math.Abs(received.Round), out long before))
+        else if (_confirmed < _arrivals && received.IsOfFollower && received.Term == _raft.Term
+            && _rounds.TryGetValue(Math.Abs(received.Round), out long before))
         {
             _respondedRounds[received.From] = Math.Max(_respondedRounds.GetValueOrDefault(received.From), before);
         }
@@ -124,7 +125,8 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         if (!isServed) return;
         CheckIndex("serves a read from its state", node.AppliedIndex, read.Arrival);
         if (IsConfirmedHere(read.Arrival)) return;
-        if (read.GivenIndex < 0) throw Violation("serves a read, but neither a leader nor a quorum has responded to anything that was sent after the read arrived");
+        if (read.GivenIndex < 0)
+            throw Violation("serves a read, but neither a leader nor a quorum has responded to anything that was sent after the read arrived");
         CheckIndex("serves a read under the index of its leader", read.GivenIndex, read.Arrival);
     }
 

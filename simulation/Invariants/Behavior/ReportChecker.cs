@@ -88,7 +88,8 @@ internal sealed class ReportChecker(Node node)
                 _isLossAccepted = false;
                 return TrySet(ref _isRecovering, false) || recovery.Reason == RecoveryReason.None;
             case RecoveryStage.LossAccepted or RecoveryStage.LossOrdered:
-                return (TrySet(ref _isLossAccepted, true) || recovery.Stage == RecoveryStage.LossOrdered) && _isRecovering && recovery.Required >= recovery.Last;
+                return (TrySet(ref _isLossAccepted, true) || recovery.Stage == RecoveryStage.LossOrdered)
+                    && _isRecovering && recovery.Required >= recovery.Last;
             case RecoveryStage.Abandoned:
                 return TrySet(ref _isAbandoned, true);
             default:

@@ -35,17 +35,20 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
         {
             bool disturbs = isPreVote ? before.Role == Role.Leader : !isInvited && !isRepeated && campaigns.MustProtect(before, now);
             if (disturbs || received.Term < before.Term || last < raft.Log.Last || !raft.Counts)
-                throw new ViolationException($"TERM {raft.Id} grants the {received.Kind} of {received.From} for term {received.Term}, which cannot win or disturbs a leader");
+                throw new ViolationException(
+                    $"TERM {raft.Id} grants the {received.Kind} of {received.From} for term {received.Term}, which cannot win or disturbs a leader");
             return;
         }
 
         bool isTaken = received.Term == before.Term && (before.VotedFor.IsNone ? !before.Leader.IsNone : before.VotedFor != received.From);
-        bool hasReason = received.Term < before.Term || !raft.Counts || mayProtect || last < raft.Log.Last || raft.IsRecovering || isTaken || voter != raft.Identity;
+        bool hasReason = received.Term < before.Term || !raft.Counts || mayProtect
+            || last < raft.Log.Last || raft.IsRecovering || isTaken || voter != raft.Identity;
 
         // A node that is waiting for its disk could not yet vote in a later term.
         hasReason |= isPreVote && received.Term > before.Term && (raft.DurableTicket < raft.LastTicket || !raft.Effects.Persist.IsEmpty);
         if (!hasReason)
-            throw new ViolationException($"WAIT {raft.Id} rejects the {received.Kind} of {received.From} for term {received.Term} without a valid reason: '{rejection}'");
+            throw new ViolationException(
+                $"WAIT {raft.Id} rejects the {received.Kind} of {received.From} for term {received.Term} without a valid reason: '{rejection}'");
     }
 
     private static (LogPosition Last, NodeIdentity Voter, bool IsInvited) Read(in ReceivedFrame received)

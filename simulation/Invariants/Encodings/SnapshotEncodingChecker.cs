@@ -55,7 +55,8 @@ internal sealed class SnapshotEncodingChecker(RunPlan plan, LogPosition last)
             PieceForm form = Read(new PieceModel(changed), section);
             if (form == PieceForm.Unusual || changed.AsSpan().SequenceEqual(piece)) continue;
             Applier? other = Restore(section, changed, out _);
-            if (other is null != (form == PieceForm.Malformed)) throw Violation(section, changed, $"is {form}, but is {(other is null ? "rejected" : "accepted")}");
+            if (other is null != (form == PieceForm.Malformed))
+                throw Violation(section, changed, $"is {form}, but is {(other is null ? "rejected" : "accepted")}");
             if (other is null) continue;
             Digests digests = DigestsOf(other, default);
             if (digests.Whole == truth.Whole || (section == SnapshotSection.State && digests.Chain == truth.Chain))

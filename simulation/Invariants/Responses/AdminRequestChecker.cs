@@ -99,7 +99,8 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
         (OrderStatus.Done, { Kind: OrderKind.Transfer } transfer) => given.Leaders.Contains(transfer.Node),
         (OrderStatus.Done, _) => given.Leaders.Count > 1,
         (OrderStatus.Outdated, _) => response.Level == members.Level && world.Levels.HasRunBelow(response.Node, response.Level),
-        (OrderStatus.Unchecked or OrderStatus.Unauthenticated or OrderStatus.Denied, _) => world.Branches.All.Any(static branch => branch.Access.WasEverEnabled),
+        (OrderStatus.Unchecked or OrderStatus.Unauthenticated or OrderStatus.Denied, _) =>
+            world.Branches.All.Any(static branch => branch.Access.WasEverEnabled),
         (OrderStatus.Witness, _) => members.IsWitness(response.Node),
         (OrderStatus.NotMember, _) => !members.IsMember(response.Node),
         (OrderStatus.NotVoter or OrderStatus.ReadOnly, _) => members.IsMember(response.Node) && !members.IsVoter(response.Node),

@@ -39,7 +39,8 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!node.IsResponsiveAt(world.Queue.Now) || node.IsInPass || node.IsStopping || node.HasForeignDirectory) continue;
-            if (node.Node!.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isReauthorizedByLeader: true) is not { IsEnabled: true } permissions) continue;
+            if (node.Node!.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isReauthorizedByLeader: true) is not { IsEnabled: true } permissions)
+                continue;
             foreach (string user in branch.Access.EverAdministrators)
             {
                 if (Admission.Of(permissions, new NamedCaller(user), StoreRequest.OfRoot("transfer")) is not { IsAllowed: true, Mark: var mark }) continue;
@@ -64,7 +65,8 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
         if (!isPass || node.Node is not { Raft: var raft } running || (raft.AuthRequirement == default && _remembered.Count == 0)) return;
         AuthRequirement before = RememberedBy(raft.Identity);
         _remembered[raft.Identity] = raft.AuthRequirement;
-        if (before.IsRequired && before.Root == raft.History.Root && !raft.LacksData && !running.Access.Published.IsEnabled && !node.HasForeignDirectory && !WasAuthenticationDisabled)
+        if (before.IsRequired && before.Root == raft.History.Root && !raft.LacksData
+            && !running.Access.Published.IsEnabled && !node.HasForeignDirectory && !WasAuthenticationDisabled)
             throw new ViolationException($"AUTH {node.Id} required authentication, but now lets anyone in");
     }
 
@@ -72,7 +74,8 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
     /// Returns a description of the failure if authentication should be enabled again but is not, or an empty string. Call it after the faults have ended.
     /// </summary>
     public string FindOpen() =>
-        !world.States.Access.IsEnabled && !WasAuthenticationDisabled && world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft.AuthRequirement.IsRequired
+        !world.States.Access.IsEnabled && !WasAuthenticationDisabled && world.LeaderOr(
+            -1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft.AuthRequirement.IsRequired
             ? "AUTH the leader knows that authentication was enabled, but its log leaves it disabled"
             : "";
 

@@ -30,7 +30,8 @@ internal static class AdmissionChecker
                 Compare(StoreRequest.Command(delete), model.May(user, keys, KeyAccess.Write));
             }
 
-            foreach ((string service, string message) in AccessGenerator.Services.SelectMany(static _ => AccessGenerator.Messages, static (service, message) => (service, message)))
+            foreach ((string service, string message) in AccessGenerator.Services.SelectMany(
+                static _ => AccessGenerator.Messages, static (service, message) => (service, message)))
             {
                 foreach (ServiceAccess kind in Kinds) Compare(StoreRequest.OfService(service, kind, message), model.May(user, service, kind, message));
                 if (message.Length == 0) continue;

@@ -172,7 +172,8 @@ internal sealed class CommittedStates
         (StoreEngine engine, ModelState state) = (((IStore)_store.Store).Engine, _records.State);
         (long, long, long, long) shown = (engine.Header.CompactRevision, engine.Header.Clock.NowMs, engine.Leases.Count, engine.Keys.Live.Count);
         (long, long, long, long) expected = (state.CompactRevision, state.ClockMs, state.Leases.Count, state.Records.Count);
-        if (shown != expected) throw new ViolationException($"STORE at index {LastIndex} oldest revision, clock, leases and keys are {shown}; the model says {expected}");
+        if (shown != expected)
+            throw new ViolationException($"STORE at index {LastIndex} oldest revision, clock, leases and keys are {shown}; the model says {expected}");
     }
 
     private void CheckTree()
@@ -208,7 +209,8 @@ internal sealed class CommittedStates
                 .TakeWhile((record, place) => (bytes += record.Key.Length + record.Value.Length) <= bytesMax || place == 0).Count();
             (long index, hasMore) = ((IKeyValueReader)_store.Store).Scan(default, found.Count == 0 ? default : found[^1].Key.Span, limit, bytesMax, found);
             if (found.Count != end || hasMore != end < expected.Length || index != LastIndex)
-                throw new ViolationException($"SCAN a page at index {index} ends at key {found.Count} (more: {hasMore}); the model says {end} of {expected.Length}");
+                throw new ViolationException(
+                    $"SCAN a page at index {index} ends at key {found.Count} (more: {hasMore}); the model says {end} of {expected.Length}");
         }
 
         if (_states[^1].FindDifference("", found) is { } difference) throw new ViolationException($"STORE at index {LastIndex} there is {difference}");

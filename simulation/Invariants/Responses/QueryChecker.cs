@@ -73,9 +73,11 @@ internal sealed class QueryChecker(CommittedStates states, string clientName)
     {
         _ when actual.Status != StoreStatus.Ok => $"{actual.Status}",
         StoreQuery.Ranges => Join(actual.Pages.Select(page => ModelState.Page(page.Entries.Select(RecordOf), page.More, page.Count))),
-        StoreQuery.Evaluate evaluate => $"{actual.Reply!.Succeeded} {Join(Responses(new TxnOutcome(evaluate.Transaction, actual.Reply).ToResult(actual.Pages)))}",
+        StoreQuery.Evaluate evaluate =>
+            $"{actual.Reply!.Succeeded} {Join(Responses(new TxnOutcome(evaluate.Transaction, actual.Reply).ToResult(actual.Pages)))}",
         _ => Join(actual.Leases.Select(lease =>
-            TextOf(lease.Id, lease.TimeToLive.TotalMilliseconds, lease.Remaining.TotalMilliseconds, lease.KeyCount, lease.Keys.Select(ModelState.Text), lease.Owner))),
+            TextOf(lease.Id, lease.TimeToLive.TotalMilliseconds, lease.Remaining.TotalMilliseconds,
+                lease.KeyCount, lease.Keys.Select(ModelState.Text), lease.Owner))),
     };
 
     private string Expected(StoreQuery query, ModelState state)
@@ -85,7 +87,8 @@ internal sealed class QueryChecker(CommittedStates states, string clientName)
             if (!state.HasHistory) return $"{StoreStatus.UpgradeRequired}";
             var one = query as StoreQuery.Lease;
             return Join(state.Leases.Values.Where(lease => one is null || one.Id == lease.Id).Select(lease => TextOf(
-                lease.Id, lease.TimeToLiveMs, Math.Max(0, lease.DeadlineMs - state.ClockMs), state.KeysOf(lease.Id).Length, one is null ? [] : state.KeysOf(lease.Id),
+                lease.Id, lease.TimeToLiveMs, Math.Max(0, lease.DeadlineMs - state.ClockMs),
+                state.KeysOf(lease.Id).Length, one is null ? [] : state.KeysOf(lease.Id),
                 lease.Owner)));
         }
 

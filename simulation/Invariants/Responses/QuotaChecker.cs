@@ -35,7 +35,8 @@ internal static class QuotaChecker
         {
             var bytes = new ModelLimit(quota.Kind, quota.Name, ModelLimit.Bytes, 0, 0);
             if ((bytes.UseIn(state), (bytes with { Resource = ModelLimit.Keys }).UseIn(state)) is var expected && expected != (use.Bytes, use.Keys))
-                throw new ViolationException($"QUOTA at index {state.Index} bytes and keys of '{quota.Name}' are {(use.Bytes, use.Keys)}; the model says {expected}");
+                throw new ViolationException(
+                    $"QUOTA at index {state.Index} bytes and keys of '{quota.Name}' are {(use.Bytes, use.Keys)}; the model says {expected}");
         }
     }
 

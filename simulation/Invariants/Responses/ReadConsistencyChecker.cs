@@ -42,7 +42,8 @@ internal sealed class ReadConsistencyChecker(int nodeCount)
     {
         CommittedState state = states.At(view.AppliedIndex);
         if (sessions != state.Sessions || view.Count != state.Records.Count)
-            throw new ViolationException($"STORE {node} has {sessions} sessions and {view.Count} keys; the model has {state.Sessions} and {state.Records.Count}");
+            throw new ViolationException(
+                $"STORE {node} has {sessions} sessions and {view.Count} keys; the model has {state.Sessions} and {state.Records.Count}");
     }
 
     /// <summary>Records that a client has received a response.</summary>

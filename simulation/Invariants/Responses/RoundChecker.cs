@@ -28,7 +28,8 @@ internal sealed class RoundChecker(int nodeCount)
     /// <summary>Records the leader's confirmed round after it has processed an event.</summary>
     public void Observe(int position, Node node)
     {
-        if (LeadershipTermOf(position, node) is { } leadership && leadership.Confirmed < node.Raft.Round) leadership.Confirmed = Math.Max(leadership.Confirmed, node.Raft.ConfirmedRound);
+        if (LeadershipTermOf(position, node) is { } leadership && leadership.Confirmed < node.Raft.Round)
+            leadership.Confirmed = Math.Max(leadership.Confirmed, node.Raft.ConfirmedRound);
     }
 
     /// <summary>

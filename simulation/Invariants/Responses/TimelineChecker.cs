@@ -38,7 +38,8 @@ internal sealed class TimelineChecker
         {
             Dated entry = _entries[i];
             long secondMs = entry.DateMs / 1000 * 1000;
-            foreach (long dateMs in (ReadOnlySpan<long>)[secondMs, secondMs + 1000, entry.DateMs - 1, entry.DateMs, entry.ReachedMs + 1]) CheckTime(search, dateMs);
+            foreach (long dateMs in (ReadOnlySpan<long>)[secondMs, secondMs + 1000, entry.DateMs - 1, entry.DateMs, entry.ReachedMs + 1])
+                CheckTime(search, dateMs);
             if (entry.Revision == entry.Index && timeline.TimeOf(entry.Index) is var span
                 && (span.EarlierMs > entry.DateMs || span.LaterMs < entry.DateMs || span.LaterMs - span.EarlierMs >= 1000))
                 throw new ViolationException($"TIME revision {entry.Index} was created at {entry.DateMs}, but the timeline says {span}");
@@ -53,7 +54,8 @@ internal sealed class TimelineChecker
             throw new ViolationException($"TIME at {dateMs} the store had revision {truth?.ToString() ?? "none or several"}, but the timeline says {response}");
         foreach (long nearestMs in (ReadOnlySpan<long>)[response.EarlierMs, response.LaterMs])
         {
-            if (nearestMs != 0 && search.RevisionAt(nearestMs) is var nearest && (nearest.Kind != TimeResultKind.Exact || nearest.Revision != RevisionAt(nearestMs)))
+            if (nearestMs != 0 && search.RevisionAt(nearestMs) is var nearest
+                && (nearest.Kind != TimeResultKind.Exact || nearest.Revision != RevisionAt(nearestMs)))
                 throw new ViolationException($"TIME the rejection of {dateMs} suggests {nearestMs}, for which the timeline says {nearest}");
         }
     }

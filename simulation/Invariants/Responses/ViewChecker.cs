@@ -21,7 +21,8 @@ internal sealed class ViewChecker(string clientName, long revision, IReadOnlyLis
     {
         foreach (ModelEvent item in items)
         {
-            if (item != expected.ElementAtOrDefault(Count)) throw Violation($"gets {item}; the model has {expected.ElementAtOrDefault(Count)?.ToString() ?? "the end"}");
+            if (item != expected.ElementAtOrDefault(Count))
+                throw Violation($"gets {item}; the model has {expected.ElementAtOrDefault(Count)?.ToString() ?? "the end"}");
             Count++;
         }
 

@@ -50,7 +50,9 @@ internal sealed class WatchChecker(string clientName, WatchRequest asked)
         }
         while (_cursor.IsBehind(root));
 
-        return Expected(states, root.AppliedIndex).FirstOrDefault() is { } missed ? throw Violation($"has read all of index {root.AppliedIndex}, but lacks {missed}") : true;
+        return Expected(states, root.AppliedIndex).FirstOrDefault() is { } missed
+            ? throw Violation($"has read all of index {root.AppliedIndex}, but lacks {missed}")
+            : true;
     }
 
     public void Check(CommittedStates states, long appliedIndex, WatchBatch batch)
@@ -59,9 +61,12 @@ internal sealed class WatchChecker(string clientName, WatchRequest asked)
             throw Violation($"gets revision {batch.Revision} from a node at index {appliedIndex}");
         ModelEvent[] expected = [.. Expected(states, batch.Revision)];
         ModelEvent[] shown =
-            [.. batch.Events.Select(change => new ModelEvent(QueryChecker.RecordOf(change.Entry), change.Previous is { } old ? QueryChecker.RecordOf(old) : null))];
-        if (!shown.SequenceEqual(expected) || batch.Events.Any(change => change.Entry.Revision != batch.Revision || change.Type == KeyEventType.Put == (change.Entry.Version == 0)))
-            throw Violation($"gets [{string.Join(", ", shown.AsEnumerable())}] as revision {batch.Revision}; the model has [{string.Join(", ", expected.AsEnumerable())}]");
+            [.. batch.Events.Select(
+                change => new ModelEvent(QueryChecker.RecordOf(change.Entry), change.Previous is { } old ? QueryChecker.RecordOf(old) : null))];
+        if (!shown.SequenceEqual(expected)
+            || batch.Events.Any(change => change.Entry.Revision != batch.Revision || change.Type == KeyEventType.Put == (change.Entry.Version == 0)))
+            throw Violation(
+                $"gets [{string.Join(", ", shown.AsEnumerable())}] as revision {batch.Revision}; the model has [{string.Join(", ", expected.AsEnumerable())}]");
         (_next, _rest) = (batch.Revision + 1, _rest.After(batch));
         Events += shown.Length;
     }

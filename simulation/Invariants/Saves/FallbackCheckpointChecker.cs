@@ -65,7 +65,8 @@ internal sealed class FallbackCheckpointChecker(NodeId node, SimulatedDisk disk,
     {
         IReadOnlyList<string> names = disk.Shown();
         long newest = names.Where(CheckpointFile.IsSnapshot).Select(CheckpointFile.IndexOf).Append(0).Max();
-        foreach (string name in names.Where(name => CheckpointFile.IsSnapshot(name) || (CheckpointFile.IsSetAside(name) && CheckpointFile.IndexOf(name) > newest)))
+        foreach (string name in names.Where(
+            name => CheckpointFile.IsSnapshot(name) || (CheckpointFile.IsSetAside(name) && CheckpointFile.IndexOf(name) > newest)))
         {
             // The node cannot know which pages a corrupted file refers to.
             if (disk.FlipsOf(name).Count > 0) continue;

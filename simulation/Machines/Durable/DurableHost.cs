@@ -43,7 +43,8 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     /// <summary>Returns the durable form of a state machine with its directories, or the state machine itself if its release is not durable.</summary>
     public (IStateMachine Machine, IStateDirectories? Directories) Wrap(StateMachineChecker machineChecker, IStateMachine machine)
     {
-        if (machineChecker.DurableFrom == 0 || machine is not (CustomMachine custom and IVersionedStateMachine code) || code.Version < machineChecker.DurableFrom)
+        if (machineChecker.DurableFrom == 0 || machine is not (CustomMachine custom and IVersionedStateMachine code)
+            || code.Version < machineChecker.DurableFrom)
             return (machine, null);
         var durable = new DurableMachine(custom, Disk, machineChecker.DurableFrom)
         {

@@ -29,7 +29,9 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
 
     /// <summary>Returns a node's main service and its partner, or null unless both are running.</summary>
     public static Replica[]? PairOf(SimulatedNode node) =>
-        node.OwnReplica is { Outage: null } own && node.Node!.Machines!.Set.Find(MachineDefinition.PartnerName) is { Outage: null } partner ? [own, partner] : null;
+        node.OwnReplica is { Outage: null } own && node.Node!.Machines!.Set.Find(MachineDefinition.PartnerName) is { Outage: null } partner
+            ? [own, partner]
+            : null;
 
     public static RelayService.Tally TallyOf(Replica replica) => ((RelayService)replica.Code!.Machine).State;
 

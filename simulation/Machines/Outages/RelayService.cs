@@ -22,7 +22,8 @@ internal sealed class RelayService : ReplicatedService<RelayService.Tally>
     private RelayService()
         : base(new Tally(0, 0, 0))
     {
-        AddCommand<Order, long>((tally, _, context) => (tally.Sent == 0 ? Tick(tally, context) : Send(tally, wantsResponse: true, context), tally.Sent)).Expose();
+        AddCommand<Order, long>(
+            (tally, _, context) => (tally.Sent == 0 ? Tick(tally, context) : Send(tally, wantsResponse: true, context), tally.Sent)).Expose();
         AddCommand<Deliver, long>((tally, deliver, context) => (Take(tally, deliver.Parcel, context), tally.Taken));
         AddEvent<Parcel>();
         AddTimer<Ticked>((tally, _, context) => Tick(tally, context));

@@ -19,7 +19,8 @@ internal sealed class AlarmModel(ServiceCodec codec)
             throw new InvalidOperationException($"a command of version 2 has entered the log under version {context.Version}");
         if (applied.AdminRequest is { } adminRequest) _failures.OnResolved(adminRequest.Index, step.Command!);
         else if (applied.Kept is { IsTimer: false } result) _calls.OnResult(context.Time, context.Term, result, step.Command!, applied.ExternalSystem!);
-        if (applied.Kept is { } kept && step.Failure is not null && !(kept.IsTimer && step.Failure == ReferenceReplica.Halted) && context.Level >= FeatureLevel.Fifth)
+        if (applied.Kept is { } kept && step.Failure is not null
+            && !(kept.IsTimer && step.Failure == ReferenceReplica.Halted) && context.Level >= FeatureLevel.Fifth)
             _failures.OnThrown(context.Index, kept, step.Command!);
 
         if (applied.AdminRequest is { IsRetry: false }) step = default;
@@ -29,6 +30,7 @@ internal sealed class AlarmModel(ServiceCodec codec)
         _calls.OnApplied(context, done, data.PendingCalls.All.Select(call => call.Id));
         _failures.OnApplied(done, data);
         if (CallText.Read(applied.Command).IdempotencyKey is [_, ..] key)
-            _keys.OnApplied(key, step, hasEmitted: applied.StoredEvents.Count > 0, context.Time, ((IServiceHolder)applied.State).Service.KeyBounds, context.Caller);
+            _keys.OnApplied(key, step, hasEmitted: applied.StoredEvents.Count > 0, context.Time,
+                ((IServiceHolder)applied.State).Service.KeyBounds, context.Caller);
     }
 }

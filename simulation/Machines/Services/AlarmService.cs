@@ -68,13 +68,22 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         IsService = true,
         MayRequireAuthentication = true,
         TimeSkipMax = TimeSpan.FromMinutes(1),
-        Responders = new[] { nameof(Question), nameof(Errand) }.ToImmutableDictionary(name => name, _ => new CallResponder(static (dice, _) => CreateResponse(dice), KnowsKeys: false)),
+        Responders = new[]
+        {
+            nameof(Question),
+            nameof(Errand),
+        }.ToImmutableDictionary(name => name, _ => new CallResponder(static (dice, _) => CreateResponse(dice), KnowsKeys: false)),
     };
 
     /// <summary>
     /// The variant in which nodes are upgraded and rolled back, commands and timers halt all nodes, and individual nodes halt because of a local fault.
     /// </summary>
-    public static MachineDefinition Faults { get; } = Plain with { MakeCommand = dice => Generate(dice, mayHalt: true), CreateOld = () => new AlarmService(1), MayFail = true };
+    public static MachineDefinition Faults { get; } = Plain with
+    {
+        MakeCommand = dice => Generate(dice, mayHalt: true),
+        CreateOld = () => new AlarmService(1),
+        MayFail = true,
+    };
 
     public IStateMachine With(MachineForms forms) => new AlarmService(((IVersionedStateMachine)this).Version, forms);
 
@@ -139,7 +148,8 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
             4 => Codec.Encode(new Snooze(alarm)),
             5 => Codec.Encode(new Cancel(key)),
             6 => NoteOf(token),
-            < 11 => Codec.Encode(new Ask(new Matter($"c{dice.Next(8)}", alarm.Token, alarm.Repeats, alarm.Trouble), HasDeadline: dice.Next(2) == 0, GenerateTrouble())),
+            < 11 => Codec.Encode(
+                new Ask(new Matter($"c{dice.Next(8)}", alarm.Token, alarm.Repeats, alarm.Trouble), HasDeadline: dice.Next(2) == 0, GenerateTrouble())),
 
             // A caller reuses its idempotency key with the same note, and occasionally by mistake with a different one.
             _ => Codec.Encode(new Note(dice.Next(10) == 0 ? -1 : token), idempotencyKey: $"k{token}"),

@@ -71,7 +71,8 @@ internal sealed class AttemptChecker(long term)
             throw Violation($"the call {call.Id.Key} is retried at {now}, before its pause ends at {dueAt}");
         (string, bool) group = GroupOf(call);
         PendingCall longest = _waiting.Where(waiting => GroupOf(waiting.Call) == group && (waiting.Call.Id == call.Id || !isOverdue(waiting.Call)))
-            .OrderBy(static waiting => (waiting.DueAt, waiting.Call.Id.Index)).ThenBy(static waiting => waiting.Call.Id.Key, StringComparer.Ordinal).First().Call;
+            .OrderBy(static waiting => (waiting.DueAt, waiting.Call.Id.Index))
+            .ThenBy(static waiting => waiting.Call.Id.Key, StringComparer.Ordinal).First().Call;
         if (longest.Id == call.Id) _passedOver.Remove(group);
         else if (!_passedOver.Add(group)) throw Violation($"two retries in a row skip the call {longest.Id.Key}, which has been due longest");
         _waiting.RemoveAll(waiting => waiting.Call.Id == call.Id);

@@ -31,7 +31,8 @@ internal sealed class CallAgeChecker(SimulatedWorld world, RunPlan plan, Simulat
     public void OnAttempt(PendingCall call, TimeSpan allowed)
     {
         if (_passAt - MadeAt(call) is { } age && age - ToleranceOf(age) > allowed)
-            throw Violation($"the call {call.Id.Key} is attempted {age.TotalMilliseconds:0} ms after it was made; its time limit was {allowed.TotalMilliseconds:0} ms");
+            throw Violation(
+                $"the call {call.Id.Key} is attempted {age.TotalMilliseconds:0} ms after it was made; its time limit was {allowed.TotalMilliseconds:0} ms");
     }
 
     /// <param name="call">The call that the leader proposes to time out.</param>
@@ -39,7 +40,8 @@ internal sealed class CallAgeChecker(SimulatedWorld world, RunPlan plan, Simulat
     public void OnGivenUp(PendingCall call, TimeSpan allowed)
     {
         if (world.Queue.Now + Skipped - MadeAt(call) is { } age && age + ToleranceOf(age) < allowed)
-            throw Violation($"the call {call.Id.Key} is given up {age.TotalMilliseconds:0} ms after it was made; its time limit was {allowed.TotalMilliseconds:0} ms");
+            throw Violation(
+                $"the call {call.Id.Key} is given up {age.TotalMilliseconds:0} ms after it was made; its time limit was {allowed.TotalMilliseconds:0} ms");
     }
 
     private static ViolationException Violation(string what) => new($"OWN {what} (U12)");

@@ -39,7 +39,8 @@ internal sealed class CallChecker
         }
 
         if (!shown.OrderBy(id => id.Key, StringComparer.Ordinal).SequenceEqual(_pending.Values.Select(call => call.Id)))
-            throw Violation($"the pending calls are [{string.Join(", ", shown)}], but should be [{string.Join(", ", _pending.Values.Select(call => call.Id))}]");
+            throw Violation(
+                $"the pending calls are [{string.Join(", ", shown)}], but should be [{string.Join(", ", _pending.Values.Select(call => call.Id))}]");
     }
 
     private static ViolationException Violation(string what) => new($"{what} (U12)");

@@ -15,7 +15,10 @@ internal static class CallText
     private static ReadOnlySpan<byte> Blanks => " \t\n\r"u8;
 
     public static byte[] Write(ServiceCommand.Call call) =>
-        [.. Encoding.UTF8.GetBytes(call.IdempotencyKey.Length == 0 ? $"{call.Message}:" : $"{call.Message}/{call.IdempotencyKey}:"), .. call.Json.Span.TrimEnd(Blanks)];
+    [
+        .. Encoding.UTF8.GetBytes(call.IdempotencyKey.Length == 0 ? $"{call.Message}:" : $"{call.Message}/{call.IdempotencyKey}:"),
+        .. call.Json.Span.TrimEnd(Blanks),
+    ];
 
     /// <summary>
     /// Encodes a timer's command or an external call's request in the form in which callers send commands to its state machine. A JSON state machine's command

@@ -15,7 +15,8 @@ internal sealed class EventKeyChecker
 
     public void OnEmitted(StoredEvent stored, in ApplyContext context)
     {
-        string key = stored.KeyFor(MachineDefinition.Name, "handler"), what = $"{stored.Name} {Encoding.UTF8.GetString(stored.Json.Span)} of entry {context.Index} in term {context.Term}";
+        string key = stored.KeyFor(MachineDefinition.Name, "handler"), what =
+            $"{stored.Name} {Encoding.UTF8.GetString(stored.Json.Span)} of entry {context.Index} in term {context.Term}";
         if (!_events.TryAdd(key, what) && _events[key] != what)
             throw new ViolationException($"OWN the key {key} identifies two events (U11): {_events[key]}, and {what}");
     }

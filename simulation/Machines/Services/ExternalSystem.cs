@@ -11,7 +11,8 @@ namespace DEngine.Simulation.Machines.Services;
 /// <summary>Simulates the external systems that a service calls. They remember their effects and responses, whatever the cluster loses.</summary>
 internal sealed class ExternalSystem(MachineDefinition own)
 {
-    private ImmutableDictionary<(string Message, string Key), ServiceCommand.EndCall> _first = ImmutableDictionary<(string, string), ServiceCommand.EndCall>.Empty;
+    private ImmutableDictionary<(string Message, string Key), ServiceCommand.EndCall> _first =
+        ImmutableDictionary<(string, string), ServiceCommand.EndCall>.Empty;
     private ImmutableHashSet<(CallId Id, CallOutcome Outcome, string Body)> _given = [];
 
     /// <summary>The effects so far, oldest first.</summary>

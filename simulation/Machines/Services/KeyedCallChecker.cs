@@ -32,7 +32,8 @@ internal sealed class KeyedCallChecker
         if (hasEmitted)
         {
             TimeSpan age = time - first.Time;
-            bool mayBeForgotten = age > bounds.AgeMax || (age >= bounds.AgeMin && (_applied - (_owners.Count > 1 ? 0 : first.Number)) * KeyBytesMax > bounds.BytesMax);
+            bool mayBeForgotten = age > bounds.AgeMax
+                || (age >= bounds.AgeMin && (_applied - (_owners.Count > 1 ? 0 : first.Number)) * KeyBytesMax > bounds.BytesMax);
             if (isKnown && !mayBeForgotten) throw new ViolationException($"a second command with the key {key} is applied");
             _first[key] = (step, time, _applied++);
             return;

@@ -20,7 +20,8 @@ internal sealed class ServiceCodec(IServiceHolder holder)
     }
 
     /// <summary>Returns the response to an external call, or null for a timer or for a call that has no response.</summary>
-    public object? ResponseIn(KeptCommand? kept) => kept is { Outcome: CallOutcome.Answered } ? _messages.Find(kept.Message)!.ReplyFormat!.Read(kept.Body.Span) : null;
+    public object? ResponseIn(KeptCommand? kept) =>
+        kept is { Outcome: CallOutcome.Answered } ? _messages.Find(kept.Message)!.ReplyFormat!.Read(kept.Body.Span) : null;
 
     /// <param name="command">See <see cref="CallText"/>.</param>
     /// <param name="reply">A <see cref="ServiceReply"/>.</param>

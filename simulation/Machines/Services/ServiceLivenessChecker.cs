@@ -98,7 +98,8 @@ internal static class ServiceLivenessChecker
         while (machineChecker.Data.Timers.NextAt(time) is { } timer && timer.IsDueAt(time))
         {
             int handled = machineChecker.Deliveries.HandledCount;
-            bool HasMoved() => !ReferenceEquals(machineChecker.Data.Timers.Find(timer.Key), timer) || machineChecker.Deliveries.HandledCount > handled || !timer.IsDueAt(TimeOf(world));
+            bool HasMoved() => !ReferenceEquals(machineChecker.Data.Timers.Find(timer.Key), timer)
+                || machineChecker.Deliveries.HandledCount > handled || !timer.IsDueAt(TimeOf(world));
             if (!world.RunUntil(world.Queue.Now + timeout + HandlerPause, HasMoved))
                 return $"LIVE a timer does not fire (U10): {timer.Key} was due at {timer.Due}, and it is {time}: {Phases.Describe(world)}";
             time = time with { DateMs = Math.Min(time.DateMs, TimeOf(world).DateMs) };
@@ -115,7 +116,10 @@ internal static class ServiceLivenessChecker
         StateMachineChecker machineChecker = world.Machine!;
         if (machineChecker.Data.Timers.Dated.Count == 0 || world.LeaderOr(-1) is not (>= 0 and var position)) return new(machineChecker.Time, DateMs: 0);
         SimulatedNode leader = world.Nodes[position];
-        return leader.Node!.ServiceTimeAt(leader.Now).Add(machineChecker.Clock.SkippedBefore(leader.Node.AppliedIndex + 1)) with { Elapsed = machineChecker.Time };
+        return leader.Node!.ServiceTimeAt(leader.Now).Add(machineChecker.Clock.SkippedBefore(leader.Node.AppliedIndex + 1)) with
+        {
+            Elapsed = machineChecker.Time,
+        };
     }
 
     /// <summary>
@@ -125,7 +129,8 @@ internal static class ServiceLivenessChecker
     {
         StateMachineChecker machineChecker = world.Machine!;
         ServiceTime now = TimeOf(world);
-        TimeSpan skip = machineChecker.Data.Timers.InOrderAt(now).Select(timer => timer.LeftAt(now)).LastOrDefault(left => left <= machineChecker.Own.TimeSkipMax);
+        TimeSpan skip = machineChecker.Data.Timers.InOrderAt(now).Select(timer => timer.LeftAt(now))
+            .LastOrDefault(left => left <= machineChecker.Own.TimeSkipMax);
         if (world.Clients is not [var client, ..] || skip <= TimeSpan.Zero) return;
         client.Begin(new OperationStep(client.Index, FirstOperation + turn, ClientFunction.Add, WorkloadPlan.CounterOf(0)) { TimeSkip = skip });
         world.RunUntil(world.Queue.Now + timeout, () => !client.IsBusy);

@@ -153,7 +153,12 @@ internal sealed class SimulatedCaller
         Ages.OnAttempt(tried.Call, times.AllowedTimeOf(tried.Call));
         _checker.OnAttempt(tried.Call, _service.Published.PendingCalls, times.IsOverdue, Now);
         TimeSpan endsAt = Now + _random.Between(TimeSpan.Zero, ShouldInject(SlowChance) ? _timeout * 8 : _timeout / 4);
-        var attempt = new Attempt(type, type.Queue!, _checker, tried) { EndsAt = endsAt, Arrives = !_outage.IsOn(_world) && !ShouldInject(LossChance), Returns = !ShouldInject(LossChance) };
+        var attempt = new Attempt(type, type.Queue!, _checker, tried)
+        {
+            EndsAt = endsAt,
+            Arrives = !_outage.IsOn(_world) && !ShouldInject(LossChance),
+            Returns = !ShouldInject(LossChance),
+        };
         _attempts.Add(attempt);
         if (attempt.Arrives && _random.Chance(0.7)) Ask(attempt);
     }

@@ -38,8 +38,10 @@ internal sealed class TimerChecker
         if (done is Cancel ? !Equals(step.Reply, cancelled > 0) : done is Several && !Equals(step.Reply, cancelled))
             throw Violation($"cancelling the timers of {done} returns {step.Reply}, but {cancelled} were pending");
 
-        if (shown.Count != _pending.Count || shown.Any(timer => (timer.DateMs == 0 ? timer : timer with { Due = default }) != _pending.GetValueOrDefault(timer.Key)))
-            throw Violation($"the pending timers are [{string.Join(", ", shown)}], but should be [{string.Join(", ", _pending.Values.OrderBy(timer => timer.Due))}]");
+        if (shown.Count != _pending.Count
+            || shown.Any(timer => (timer.DateMs == 0 ? timer : timer with { Due = default }) != _pending.GetValueOrDefault(timer.Key)))
+            throw Violation(
+                $"the pending timers are [{string.Join(", ", shown)}], but should be [{string.Join(", ", _pending.Values.OrderBy(timer => timer.Due))}]");
     }
 
     private static ViolationException Violation(string what) => new($"{what} (U10)");

@@ -21,6 +21,8 @@ internal sealed class TimerList(TimerSet timers, ServiceCore service, ServiceTim
     private ScheduledTimer Decode(PendingTimer timer)
     {
         object command = (service.Unnamed ?? service.Messages.Find(timer.Message))!.Format.Read(timer.Json)!;
-        return timer.IsDated ? new(timer.Key, now.Elapsed + timer.LeftAt(now), command) { DateMs = (long)timer.Due.TotalMilliseconds } : new(timer.Key, timer.Due, command);
+        return timer.IsDated
+            ? new(timer.Key, now.Elapsed + timer.LeftAt(now), command) { DateMs = (long)timer.Due.TotalMilliseconds }
+            : new(timer.Key, timer.Due, command);
     }
 }

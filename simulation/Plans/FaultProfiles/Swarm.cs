@@ -33,13 +33,16 @@ internal static class Swarm
 
         // Several of a profile's features require processes to be terminated.
         plan = withProfile.Faults.SparesProcesses && !profile.IsNone ? OvertakingGenerator.Generate(plan, scale) : withProfile;
-        plan = PartsGenerator.Generate(CorruptionGenerator.Generate(MembershipGenerator.Generate(WrongEffectGenerator.Generate(PersistenceGenerator.Generate(ScrubGenerator.Generate(plan), scale)))));
+        plan = PartsGenerator.Generate(CorruptionGenerator.Generate(
+            MembershipGenerator.Generate(WrongEffectGenerator.Generate(PersistenceGenerator.Generate(ScrubGenerator.Generate(plan), scale)))));
         plan = PreferenceGenerator.Generate(LostVolumeGenerator.Generate(plan));
-        plan = ForgeGenerator.Generate(DirectoriesGenerator.Generate(NativeClientPlan.Generate(DiskSpaceGenerator.Generate(StopGenerator.Generate(plan), scale))));
+        plan =
+            ForgeGenerator.Generate(DirectoriesGenerator.Generate(NativeClientPlan.Generate(DiskSpaceGenerator.Generate(StopGenerator.Generate(plan), scale))));
         plan = ClientFaultProfiles.Generate(OutrunGenerator.Generate(plan));
         plan = plan with { Network = plan.Network with { ResetsPeers = new RandomStreams(plan.Seed).Of(Concern.Suspicion, 1).Chance(0.7) } };
         plan = ProfileGenerator.Prepare(LossFaultProfiles.Generate(CombinedFaultProfiles.Generate(plan)));
-        plan = PagesGenerator.Generate(StorePlanGenerator.Generate(FeatureLevelGenerator.Generate(ThresholdGenerator.Generate(DeploymentGenerator.Generate(plan)))));
+        plan = PagesGenerator.Generate(
+            StorePlanGenerator.Generate(FeatureLevelGenerator.Generate(ThresholdGenerator.Generate(DeploymentGenerator.Generate(plan)))));
         return ViewsGenerator.Generate(ServiceGenerator.Generate(plan));
     }
 

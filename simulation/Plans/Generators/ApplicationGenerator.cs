@@ -37,8 +37,8 @@ internal static class ApplicationGenerator
     }
 
     /// <summary>
-    /// A service's calls and handlers run only during a tenure. <see cref="ThresholdGenerator"/> may have lowered the number of remembered rounds so far that every
-    /// confirmation comes too late to renew one.
+    /// A service's calls and handlers run only during a tenure. <see cref="ThresholdGenerator"/> may have lowered the number of
+    /// remembered rounds so far that every confirmation comes too late to renew one.
     /// </summary>
     private static RunPlan WithEnoughRounds(RunPlan plan)
     {

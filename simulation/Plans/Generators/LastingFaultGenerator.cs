@@ -10,8 +10,8 @@ using DEngine.Simulation.Plans.FaultProfiles;
 namespace DEngine.Simulation.Plans.Generators;
 
 /// <summary>
-/// Generates the plans that have a <see cref="LastingFault"/>. They use the timeouts of a real node. Their stores are small, so disks and links are proportionally
-/// slower than real ones.
+/// Generates the plans that have a <see cref="LastingFault"/>. They use the timeouts of a real node.
+/// Their stores are small, so disks and links are proportionally slower than real ones.
 /// </summary>
 internal static class LastingFaultGenerator
 {
@@ -39,7 +39,8 @@ internal static class LastingFaultGenerator
         RunPlan plan = GenerateCluster(seed, ref random);
 
         // The first rotation through the kinds, and every third one after it, has no other faults. The cost of a transfer is checked only in those runs.
-        if ((seed - FirstSeed) / Spacing / Kinds % 3 != 0) plan = plan with { BackgroundFaultCount = (int)new RandomStreams(seed).Of(Concern.Hardship, 4).Between(2, 12) };
+        if ((seed - FirstSeed) / Spacing / Kinds % 3 != 0)
+            plan = plan with { BackgroundFaultCount = (int)new RandomStreams(seed).Of(Concern.Hardship, 4).Between(2, 12) };
         return WithKind(plan, (seed - FirstSeed) / Spacing % Kinds, ref random);
     }
 

@@ -56,7 +56,11 @@ internal static class ProfileGenerator
                 DurationMax = Shorter(plan.Faults.DurationMax, timeout * random.Between(2, 5)),
                 MishapOfNewLeader = plan.Faults.MishapOfNewLeader / 3,
             },
-            Network = plan.Network with { Loss = plan.Network.Loss / 5, DelayMax = Longer(plan.Network.DelayMin, Shorter(plan.Network.DelayMax, timeout / 15)) },
+            Network = plan.Network with
+            {
+                Loss = plan.Network.Loss / 5,
+                DelayMax = Longer(plan.Network.DelayMin, Shorter(plan.Network.DelayMax, timeout / 15)),
+            },
             Disk = plan.Disk with { LatencyMin = Shorter(plan.Disk.LatencyMin, timeout / 50), LatencyMax = Shorter(plan.Disk.LatencyMax, timeout / 25) },
             Workload = plan.Workload with { ClientCount = Math.Max(4, plan.Workload.ClientCount), ThinkTimeMax = Shorter(plan.Workload.ThinkTimeMax, timeout) },
         };

@@ -16,7 +16,8 @@ internal static class ServiceGenerator
     public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Deployment, -1);
-        if (plan is not { Machine: null, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } } || !plan.Profile.Picks(Feature.Service, Share, ref random)) return plan;
+        if (plan is not { Machine: null, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } } || !plan.Profile.Picks(Feature.Service, Share, ref random))
+            return plan;
 
         // The idempotency keys of two services that respond to each other would outgrow a small disk.
         MachineDefinition machine = random.Chance(0.5) ? AlarmService.Plain : AlarmService.Faults;

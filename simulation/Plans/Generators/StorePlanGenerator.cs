@@ -23,7 +23,8 @@ internal static class StorePlanGenerator
         bool hasTransactions = plan.Profile.Picks(Feature.Transactions, Share, ref random);
 
         // A small disk was sized for the live data only.
-        if (plan.Disk.CapacityBytes != long.MaxValue) bounds = new StoreBounds { HistoryAgeMin = timeout / 100, HistoryBytesMax = hasTransactions ? HistoryBytesOnSmallDisk : 1 };
+        if (plan.Disk.CapacityBytes != long.MaxValue)
+            bounds = new StoreBounds { HistoryAgeMin = timeout / 100, HistoryBytesMax = hasTransactions ? HistoryBytesOnSmallDisk : 1 };
         bounds = bounds with { YieldsToBudget = new RandomStreams(plan.Seed).Of(Concern.StorePlan, 4).Chance(0.5) };
         if (!hasTransactions) return plan.Profile.Has(Feature.MemoryBudget) ? WithMemory(With(plan, bounds)) : With(plan, bounds);
         plan = WithQuotas(DiskSpaceGenerator.WithSpaceFor(plan, StateBytes));

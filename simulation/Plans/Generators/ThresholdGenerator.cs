@@ -94,7 +94,8 @@ internal static class ThresholdGenerator
     private static RunPlan DeepTree(RunPlan plan, ref DeterministicRandom random)
     {
         plan = plan with { TreeFill = new NodeFill(random.Chance(0.7) ? 4 : 8) };
-        if (plan is not { Disk.CapacityBytes: long.MaxValue, Workload: { ValueLengthMax: 2000, Ebbs: false } } || plan.Profile.Has(Feature.Service) || !random.Chance(0.3))
+        if (plan is not { Disk.CapacityBytes: long.MaxValue, Workload: { ValueLengthMax: 2000, Ebbs: false } }
+            || plan.Profile.Has(Feature.Service) || !random.Chance(0.3))
             return plan;
         WorkloadPlan load = plan.Workload.With(ClientFunction.Write, 3 * plan.Workload.TotalWeight);
         return plan with { Workload = load with { KeyCount = (int)random.Between(12, 40), Ebbs = true } };

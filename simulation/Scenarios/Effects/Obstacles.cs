@@ -53,10 +53,12 @@ internal static class Obstacles
     private static string? ToProcess(NodeStep step, SimulatedNode node, SimulatedWorld world) => step switch
     {
         not (StopStep or CrashInPassStep or PauseStep or ResumeStep or SlowStep or ProposeStep or ReadStormStep or ThreadReadStep or WrongEffectStep
-            or ForgeStep or SendStep or AcceptLossStep or SaveSnapshotStep or MembershipStep or AdminRequestStep or TransferStep or UpgradeStep or SuspectStep) => null,
+            or ForgeStep or SendStep or AcceptLossStep or SaveSnapshotStep or MembershipStep
+            or AdminRequestStep or TransferStep or UpgradeStep or SuspectStep) => null,
         _ when node.Node is null => IfDown(node),
         _ when node.HasLeftLoop || (step is StopStep && node.IsStopping) => $"{node.Id} is stopping",
-        MembershipStep or AdminRequestStep or TransferStep or UpgradeStep or ForgeStep or SuspectStep when node.PausedUntil > world.Queue.Now => $"{node.Id} is paused",
+        MembershipStep or AdminRequestStep or TransferStep or UpgradeStep or ForgeStep or SuspectStep when node.PausedUntil > world.Queue.Now =>
+            $"{node.Id} is paused",
         ResumeStep when node.PausedUntil <= world.Queue.Now => $"{node.Id} is not paused",
         MembershipStep or TransferStep or UpgradeStep or ReadStormStep when !node.IsLeader => $"{node.Id} is not the leader",
         SuspectStep when node.IsLeader => $"{node.Id} is the leader",

@@ -27,8 +27,10 @@ internal sealed class OngoingFault(Func<long> count, Func<bool> lasts, string re
                 () => links.Sum(link => network.CountHindered(link).Lost), () => links.All(link => network.IsCut(link.From, link.To)),
                 "the cut dropped no frame"),
             (ClogStep { Links: var links }, _) => new(
-                () => links.Sum(link => network.CountHindered(link).Held), () => !links.Any(link => network.IsOpen(link.From, link.To)), "the clog held no frame"),
-            (PauseStep, { } node) => new(() => node.EventsPaused, () => node.PausedUntil > world.Queue.Now, $"nothing was due at {node.Id} while it was paused"),
+                () => links.Sum(link => network.CountHindered(link).Held),
+                () => !links.Any(link => network.IsOpen(link.From, link.To)), "the clog held no frame"),
+            (PauseStep, { } node) =>
+                new(() => node.EventsPaused, () => node.PausedUntil > world.Queue.Now, $"nothing was due at {node.Id} while it was paused"),
             (DiskHangStep, { } node) => new(() => node.JobsHung, () => node.DiskHangsUntil > world.Queue.Now, "the disk had no job while it hung"),
             (SlowStep, { } node) => new(() => node.SlowPasses, () => node.IsSlow, $"{node.Id} made no pass while it was slow"),
             _ => null,

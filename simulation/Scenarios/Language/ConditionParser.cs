@@ -67,7 +67,8 @@ internal sealed class ConditionParser(RunPlan plan)
     {
         string word = words.Next("the outcome of the client's operation");
         if (word == "done") return new DoneCondition($"{name} done", client);
-        if (!Outcomes.TryRead(word, out HistoryEventType type)) throw words.SyntaxError($"'{word}' is not an outcome; expected ok, failed, unknown, busy or done");
+        if (!Outcomes.TryRead(word, out HistoryEventType type))
+            throw words.SyntaxError($"'{word}' is not an outcome; expected ok, failed, unknown, busy or done");
         string? value = type != HistoryEventType.Ok || IsOver(words) ? null : words.Next("a value");
         return new OutcomeCondition($"{name} {word}{(value is null ? "" : $" {value}")}", client, type, value);
     }
@@ -131,7 +132,8 @@ internal sealed class ConditionParser(RunPlan plan)
         bool reads = TermRuns.TryRead(runs, out List<long> terms) && runs.Count > 0;
         return reads
             ? node => new LogCondition($"{Name(node)} log {string.Join(' ', runs)}", node, terms)
-            : throw words.SyntaxError($"a log is written as terms and runs of terms, such as 1x3 4 4 5, or 'empty'; it has at most {TermRuns.EntriesMax} entries");
+            : throw words.SyntaxError(
+                $"a log is written as terms and runs of terms, such as 1x3 4 4 5, or 'empty'; it has at most {TermRuns.EntriesMax} entries");
     }
 
     /// <summary>Parses a membership, which is written like a configuration: n1 n2 (n3), with + or - in front of nodes that are joining or leaving.</summary>
@@ -147,7 +149,8 @@ internal sealed class ConditionParser(RunPlan plan)
 
     private static Bound ReadBound(Words words)
     {
-        ConditionComparison comparison = words.Skip(">=") ? ConditionComparison.AtLeast : words.Skip("<=") ? ConditionComparison.AtMost : ConditionComparison.Equal;
+        ConditionComparison comparison = words.Skip(">=") ? ConditionComparison.AtLeast
+            : words.Skip("<=") ? ConditionComparison.AtMost : ConditionComparison.Equal;
         return new Bound(comparison, words.Number("number", 0, long.MaxValue));
     }
 

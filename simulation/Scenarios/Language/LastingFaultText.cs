@@ -21,7 +21,9 @@ internal static class LastingFaultText
         LastingFault first = ReadOne(words);
         if (!words.Skip("and")) return first;
         LastingFault both = first | ReadOne(words);
-        return both.HasFlag(LastingFault.SlowCommands) ? throw words.SyntaxError("slow-commands cannot be combined with another lasting fault in 'hardship'") : both;
+        return both.HasFlag(LastingFault.SlowCommands)
+            ? throw words.SyntaxError("slow-commands cannot be combined with another lasting fault in 'hardship'")
+            : both;
     }
 
     private static LastingFault ReadOne(Words words) => Array.FindIndex(Faults, known => words.Skip(known.Word)) is >= 0 and var found

@@ -67,7 +67,8 @@ internal sealed class OperationParser(RunPlan plan)
         if (function == ClientFunction.Add && !WorkloadPlan.IsCounter(key))
             throw words.SyntaxError($"'{key}' is not a counter; counter names begin with '{WorkloadPlan.CounterPrefix}'");
         if (function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append or ClientFunction.Delete && WorkloadPlan.IsCounter(key))
-            throw words.SyntaxError($"'{key}' is a counter because it begins with '{WorkloadPlan.CounterPrefix}', and only 'add' can change it; use another name");
+            throw words.SyntaxError(
+                $"'{key}' is a counter because it begins with '{WorkloadPlan.CounterPrefix}', and only 'add' can change it; use another name");
         string? expected = null;
         if (function == ClientFunction.Cas && !words.Skip("last")) expected = words.Next("the expected value, or 'last',");
         string value = function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append ? words.Next("a value") : "";
@@ -76,7 +77,14 @@ internal sealed class OperationParser(RunPlan plan)
         DeadlineAim aim = function == ClientFunction.Add ? ProposalText.ReadAim(words) : DeadlineAim.None;
         if (words.Skip("length")) value = value.PadRight((int)words.Number("length", 1, 1 << 20), '.');
         if (function is ClientFunction.Write or ClientFunction.Cas or ClientFunction.Append) CheckUnique(words, value, (client, number));
-        var step = new OperationStep(client, number, function, key) { Value = value, TimeSkip = timeSkip, Aim = aim, Expected = expected, Consistency = consistency };
+        var step = new OperationStep(client, number, function, key)
+        {
+            Value = value,
+            TimeSkip = timeSkip,
+            Aim = aim,
+            Expected = expected,
+            Consistency = consistency,
+        };
         return ReadRoute(words, step);
     }
 
@@ -108,7 +116,8 @@ internal sealed class OperationParser(RunPlan plan)
     private void CheckUnique(Words words, string value, (int Client, long Number) writer)
     {
         if (!_writers.TryAdd(value, writer) && _writers[value] != writer)
-            throw words.SyntaxError($"'{value.TrimEnd('.')}' is written a second time; give each write a value of its own, or use 'c{writer.Client} works x10'");
+            throw words.SyntaxError(
+                $"'{value.TrimEnd('.')}' is written a second time; give each write a value of its own, or use 'c{writer.Client} works x10'");
     }
 
     private static (ClientFunction Function, ReadConsistency Consistency) ReadVerb(Words words)

@@ -121,7 +121,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("inflight", p => p.Node.Raft.InflightMessagesMax, (p, n) => WithRaft(p, p.Node.Raft with { InflightMessagesMax = n }), 1, 1 << 16),
         Count("inflight-bytes", p => (int)p.Node.Raft.InflightBytesMax, (p, n) => WithRaft(p, p.Node.Raft with { InflightBytesMax = n })),
         Count("sessions", p => p.Node.Sessions.SessionsMax, (p, n) => WithSessions(p, p.Node.Sessions with { SessionsMax = n })),
-        Count("session-window", p => p.Node.Sessions.RememberedRepliesMax, (p, n) => WithSessions(p, p.Node.Sessions with { RememberedRepliesMax = n }), 1, 1 << 20),
+        Count("session-window", p => p.Node.Sessions.RememberedRepliesMax,
+            (p, n) => WithSessions(p, p.Node.Sessions with { RememberedRepliesMax = n }), 1, 1 << 20),
         Count("session-piece", p => p.Node.Sessions.PieceBytes, (p, n) => WithSessions(p, p.Node.Sessions with { PieceBytes = n })),
         PowerOfTwo("tree-capacity", p => p.TreeFill.CountMax, (p, n) => p with { TreeFill = new NodeFill(n) }, 4, TreeNode.Capacity),
         new("step-limits", p => StepLimitsText.Write(p.Node.Limits), (p, w) => WithNode(p, p.Node with { Limits = StepLimitsText.Read(w) })),
@@ -143,7 +144,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("apply", p => p.Node.ApplyEntriesMax, (p, n) => WithNode(p, p.Node with { ApplyEntriesMax = n })),
         new("snapshots", p => p.Node.Snapshots.IsEnabled ? "yes" : "no", (p, w) => WithSnapshots(p, p.Node.Snapshots with { IsEnabled = YesNo(w) })),
         Count("snapshot-entries", p => (int)p.Node.Snapshots.EntriesMax, (p, n) => WithSnapshots(p, p.Node.Snapshots with { EntriesMax = n })),
-        new("snapshot-scaling", p => p.Node.Snapshots.ScalesWithState ? "yes" : "no", (p, w) => WithSnapshots(p, p.Node.Snapshots with { ScalesWithState = YesNo(w) })),
+        new("snapshot-scaling", p => p.Node.Snapshots.ScalesWithState ? "yes" : "no",
+            (p, w) => WithSnapshots(p, p.Node.Snapshots with { ScalesWithState = YesNo(w) })),
         Count("log-bytes", p => (int)p.Node.Snapshots.LogBytesMax, (p, n) => WithSnapshots(p, p.Node.Snapshots with { LogBytesMax = n }), 1, int.MaxValue),
         Count("retained-entries", p => (int)p.Node.Snapshots.RetainedEntries, (p, n) => WithSnapshots(p, p.Node.Snapshots with { RetainedEntries = n }), 0),
         Count("snapshot-chunk", p => p.Node.Snapshots.ChunkBytes, (p, n) => WithSnapshots(p, p.Node.Snapshots with { ChunkBytes = n })),
@@ -156,19 +158,25 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Time("latest", p => p.Network.LateMax, (p, t) => p with { Network = p.Network with { LateMax = t } }),
         Count("bandwidth", p => (int)p.Network.BytesPerSecond, (p, n) => p with { Network = p.Network with { BytesPerSecond = n } }, 0),
         new("resets", p => p.Network.ResetsPeers ? "yes" : "no", (p, w) => p with { Network = p.Network with { ResetsPeers = YesNo(w) } }),
-        new("heartbeats-overtake", p => p.Network.HeartbeatsOvertake ? "yes" : "no", (p, w) => p with { Network = p.Network with { HeartbeatsOvertake = YesNo(w) } }),
+        new("heartbeats-overtake", p => p.Network.HeartbeatsOvertake ? "yes" : "no",
+            (p, w) => p with { Network = p.Network with { HeartbeatsOvertake = YesNo(w) } }),
         new("keeps-order", p => p.Network.KeepsOrder ? "yes" : "no", (p, w) => p with { Network = p.Network with { KeepsOrder = YesNo(w) } }),
-        Range("disk-latency", p => (p.Disk.LatencyMin, p.Disk.LatencyMax), (p, min, max) => p with { Disk = p.Disk with { LatencyMin = min, LatencyMax = max } }),
+        Range("disk-latency", p => (p.Disk.LatencyMin, p.Disk.LatencyMax),
+            (p, min, max) => p with { Disk = p.Disk with { LatencyMin = min, LatencyMax = max } }),
         Time("read-latency", p => p.Disk.ReadLatency, (p, t) => p with { Disk = p.Disk with { ReadLatency = t } }),
         new("disk-stalls", p => Text(p.Disk.Stall), (p, w) => p with { Disk = p.Disk with { Stall = w.Fraction("share", 1) } }),
         Count("segment", p => p.Disk.SegmentBytes, (p, n) => p with { Disk = p.Disk with { SegmentBytes = n } }, 4096, 1 << 26),
         new("disk-bytes", p => p.Disk.CapacityBytes == long.MaxValue ? "0" : $"{p.Disk.CapacityBytes}",
-            (p, w) => p with { Disk = p.Disk with { CapacityBytes = w.Number("disk-bytes", 0, long.MaxValue / 4) is > 0 and var bytes ? bytes : long.MaxValue } }),
+            (p, w) => p with
+            {
+                Disk = p.Disk with { CapacityBytes = w.Number("disk-bytes", 0, long.MaxValue / 4) is > 0 and var bytes ? bytes : long.MaxValue },
+            }),
         Count("write-bytes", p => (int)p.Disk.WriteBytesMax, (p, n) => p with { Disk = p.Disk with { WriteBytesMax = n } }),
         Count("log-margin", p => (int)p.Disk.MarginBytes, (p, n) => p with { Disk = p.Disk with { MarginBytes = n } }, 0),
         Count("log-reserve", p => (int)p.Disk.ReserveBytes, (p, n) => WithReserve(p, n, p.Disk.PortionBytes), 0),
         Count("snapshot-portion", p => (int)p.Disk.PortionBytes, (p, n) => WithReserve(p, p.Disk.ReserveBytes, n)),
-        Count("mend-bytes", p => p.Disk.MendBytesMax, (p, n) => p with { Disk = p.Disk with { MendBytesMax = n } }, 0, WriteAheadLogOptions.MendBytesMaxDefault),
+        Count("mend-bytes", p => p.Disk.MendBytesMax, (p, n) => p with { Disk = p.Disk with { MendBytesMax = n } },
+            0, WriteAheadLogOptions.MendBytesMaxDefault),
         new("mem-first", p => p.Disk.Flush is null ? "no" : "yes", (p, w) => WithFlush(p, YesNo(w) ? p.Disk.Flush ?? DefaultFlush : null)),
         Count("flush-entries", p => (p.Disk.Flush ?? DefaultFlush).Threshold, (p, n) => WithFlush(p, (p.Disk.Flush ?? DefaultFlush) with { Threshold = n })),
         Period("flush-interval", p => (p.Disk.Flush ?? DefaultFlush).Interval, (p, t) => WithFlush(p, (p.Disk.Flush ?? DefaultFlush) with { Interval = t })),
@@ -222,7 +230,9 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         new(name, p => get(p).ToString(CultureInfo.InvariantCulture), (p, w) => set(p, (int)w.Number(name, min, max)));
 
     private static PlanSetting PowerOfTwo(string name, Func<RunPlan, int> get, Func<RunPlan, int, RunPlan> set, int min, int max) =>
-        new(name, p => $"{get(p)}", (p, w) => (int)w.Number(name, min, max) is var n && int.IsPow2(n) ? set(p, n) : throw w.SyntaxError($"{n} is not a power of 2"));
+        new(name, p => $"{get(p)}", (p, w) => (int)w.Number(name, min, max) is var n && int.IsPow2(n)
+            ? set(p, n)
+            : throw w.SyntaxError($"{n} is not a power of 2"));
 
     private static PlanSetting Range(string name, Func<RunPlan, (TimeSpan Min, TimeSpan Max)> get, Func<RunPlan, TimeSpan, TimeSpan, RunPlan> set) =>
         new(name, p => WriteRange(get(p)), (p, w) => ReadRange(name, p, w, set));
@@ -280,11 +290,13 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static SecondMachine ReadSecondMachine(Words words) =>
         words.Skip("durable") ? SecondMachine.Durable : YesNo(words) ? SecondMachine.Yes : SecondMachine.No;
 
-    private static MachineDefinition? ReadMachine(MachineDefinition? given, Words words) => words.Skip("json") ? Warehouse.Own : words.Skip("releases") ? Meter.Releases
+    private static MachineDefinition? ReadMachine(MachineDefinition? given, Words words) =>
+        words.Skip("json") ? Warehouse.Own : words.Skip("releases") ? Meter.Releases
         : words.Skip("service") ? AlarmService.Plain : words.Skip("service-faults") ? AlarmService.Faults : words.Skip("two-services") ? RelayService.Pair
         : words.Skip("faults") ? Meter.Faults : words.Skip("application") ? given ?? ApplicationMachine.Missing : YesNo(words) ? given ?? Ledger.Own : null;
 
-    private static bool YesNo(Words words) => words.Skip("yes") || (words.Skip("no") ? false : throw words.SyntaxError($"'{words.Peek}' is neither yes nor no"));
+    private static bool YesNo(Words words) =>
+        words.Skip("yes") || (words.Skip("no") ? false : throw words.SyntaxError($"'{words.Peek}' is neither yes nor no"));
 
     private static string Text(double number) => number.ToString("R", CultureInfo.InvariantCulture);
 

@@ -20,7 +20,8 @@ internal static class ProposalText
     public static string Show(ReadOnlySpan<byte> command) => MachineDefinition.Escape([.. HasChecksum(command) ? command[..^sizeof(uint)] : command]);
 
     /// <param name="escaped">The complete command, escaped with <see cref="MachineDefinition.Escape"/>.</param>
-    public static string WriteCommand(string escaped) => MachineDefinition.Unescape(escaped) is var command && HasChecksum(command) ? $"{Json} {Show(command)}" : escaped;
+    public static string WriteCommand(string escaped) =>
+        MachineDefinition.Unescape(escaped) is var command && HasChecksum(command) ? $"{Json} {Show(command)}" : escaped;
 
     /// <param name="timeSkip">How far the state machine's clock skips ahead before the <c>add</c> operation.</param>
     public static string WriteSkip(TimeSpan timeSkip) => timeSkip > TimeSpan.Zero ? $" {Skipping} {Times.Write(timeSkip)}" : "";
@@ -33,7 +34,9 @@ internal static class ProposalText
     {
         if (!words.Skip(Aiming)) return DeadlineAim.None;
         string word = words.Next($"'before', 'at' or 'after' following '{Aiming}'");
-        return Array.IndexOf(Aims, word) is > 0 and var aim ? (DeadlineAim)aim : throw words.SyntaxError($"'{word}' is not an aim; use 'before', 'at' or 'after'");
+        return Array.IndexOf(Aims, word) is > 0 and var aim
+            ? (DeadlineAim)aim
+            : throw words.SyntaxError($"'{word}' is not an aim; use 'before', 'at' or 'after'");
     }
 
     /// <returns>The complete command, escaped with <see cref="MachineDefinition.Escape"/>.</returns>

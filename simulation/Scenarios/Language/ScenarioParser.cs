@@ -86,7 +86,8 @@ internal sealed class ScenarioParser
             int before = scenario.Statements.Count;
             end = ReadBlock(scenario, parser, next + 1, repeat);
             if (scenario.Statements.Count == before) throw repeat.SyntaxError("nothing happens between this 'repeat' and its 'end'; add a step, or remove it");
-            if (scenario.Statements.Count > StatementsMax) throw repeat.SyntaxError($"this 'repeat' produces more than {StatementsMax} steps; reduce the count");
+            if (scenario.Statements.Count > StatementsMax)
+                throw repeat.SyntaxError($"this 'repeat' produces more than {StatementsMax} steps; reduce the count");
         }
 
         return end;

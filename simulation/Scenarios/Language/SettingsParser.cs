@@ -46,7 +46,8 @@ internal sealed class SettingsParser
     public void CheckWitnesses()
     {
         int last = (2 * Plan.Witnesses) + 1;
-        if (last > Plan.NodeCount) throw SyntaxError($"'witnesses {Plan.Witnesses}' makes n{last} a witness; set 'nodes' to {last} or more", "witnesses", "nodes");
+        if (last > Plan.NodeCount)
+            throw SyntaxError($"'witnesses {Plan.Witnesses}' makes n{last} a witness; set 'nodes' to {last} or more", "witnesses", "nodes");
     }
 
     private ScenarioSyntaxException TooLong(string name, TimeSpan time, TimeSpan bound, string what) =>

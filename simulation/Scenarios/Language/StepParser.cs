@@ -287,9 +287,11 @@ internal sealed class StepParser(RunPlan plan)
     private AdminRequestStep ReadAdminRequest(Words words)
     {
         int asked = words.Node(plan);
-        AdminRequestVerb verb = words.Skip("join") ? AdminRequestVerb.Join : words.Skip("misjoin") ? AdminRequestVerb.Misjoin : words.Skip("transfer") ? AdminRequestVerb.Transfer : AdminRequestVerb.Change;
+        AdminRequestVerb verb = words.Skip("join") ? AdminRequestVerb.Join : words.Skip("misjoin") ? AdminRequestVerb.Misjoin
+            : words.Skip("transfer") ? AdminRequestVerb.Transfer : AdminRequestVerb.Change;
         var changes = new List<MemberChange>();
-        if (verb is AdminRequestVerb.Join or AdminRequestVerb.Misjoin || (verb == AdminRequestVerb.Transfer && words.Skip("to"))) changes.Add(new(words.Node(plan), default));
+        if (verb is AdminRequestVerb.Join or AdminRequestVerb.Misjoin || (verb == AdminRequestVerb.Transfer && words.Skip("to")))
+            changes.Add(new(words.Node(plan), default));
         while (verb == AdminRequestVerb.Change && words.Peek is "promote" or "remove")
         {
             MembershipTarget target = words.Next("a verb") == "promote" ? MembershipTarget.Voter : MembershipTarget.Removed;
@@ -347,7 +349,8 @@ internal sealed class StepParser(RunPlan plan)
         string kindName = words.Next("the kind of forgery");
         bool isKnown = Enum.TryParse(kindName.Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out Forgery what) && Enum.IsDefined(what);
         if (!isKnown)
-            throw words.SyntaxError($"'{kindName}' is not a kind of forgery; expected one of {string.Join(", ", Enum.GetValues<Forgery>().Select(StepWriter.Write))}");
+            throw words.SyntaxError(
+                $"'{kindName}' is not a kind of forgery; expected one of {string.Join(", ", Enum.GetValues<Forgery>().Select(StepWriter.Write))}");
         return new ForgeStep(link.To, link.From, what, words.Skip("by") ? words.Number("number", 1, 1L << 40) : 1);
     }
 

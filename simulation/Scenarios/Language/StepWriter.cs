@@ -55,7 +55,8 @@ internal static class StepWriter
         EchoStep echo => $"echo n{echo.Node + 1} {echo.Count} from {echo.Back} back{(echo.Kind is { } kind ? $" {kind}" : "")}",
         HealStep => "heal",
         WireStep wire => $"{(wire.IsReset ? "reset" : "hang")} c{wire.Client}",
-        MembershipStep members => $"members n{members.Node + 1}{string.Concat(members.Changes.Select(c => $" n{c.Node + 1} {c.Target.ToString().ToLowerInvariant()}"))}",
+        MembershipStep members =>
+            $"members n{members.Node + 1}{string.Concat(members.Changes.Select(c => $" n{c.Node + 1} {c.Target.ToString().ToLowerInvariant()}"))}",
         AdminRequestStep adminRequest => $"order n{adminRequest.Node + 1} {WriteAdminRequest(adminRequest)}{For(adminRequest.Timeout)}",
         ReplaceStep replace => $"replace n{replace.Node + 1}{For(replace.Timeout)}",
         WipeStep wipe => $"wipe n{wipe.Node + 1}{For(wipe.Down)}",
@@ -145,7 +146,8 @@ internal static class StepWriter
     {
         string count = read.Count == 1 ? "" : $" {read.Count}";
         string stall = read.Stall == TimeSpan.Zero ? "" : $" after {Times.Write(read.Stall)}";
-        return $"thread n{read.Node + 1} {(read.Consistency == ReadConsistency.Lease ? "lease" : "eventual")}-get {read.Key} at {read.Point.ToString().ToLowerInvariant()}{count}{stall}";
+        return $"thread n{read.Node + 1} {(read.Consistency == ReadConsistency.Lease ? "lease" : "eventual")}-get {read.Key} at "
+            + $"{read.Point.ToString().ToLowerInvariant()}{count}{stall}";
     }
 
     private static string WriteOperation(OperationStep step)
@@ -223,7 +225,8 @@ internal static class StepWriter
 
     private static string WriteAdminRequest(AdminRequestStep adminRequest) => adminRequest.Verb switch
     {
-        AdminRequestVerb.Change => string.Join(' ', adminRequest.Changes.Select(c => $"{(c.Target == MembershipTarget.Voter ? "promote" : "remove")} n{c.Node + 1}")),
+        AdminRequestVerb.Change =>
+            string.Join(' ', adminRequest.Changes.Select(c => $"{(c.Target == MembershipTarget.Voter ? "promote" : "remove")} n{c.Node + 1}")),
         AdminRequestVerb.Transfer => adminRequest.Changes.Count == 0 ? "transfer" : $"transfer to n{adminRequest.Changes[0].Node + 1}",
         _ => $"{adminRequest.Verb.ToString().ToLowerInvariant()} n{adminRequest.Changes[0].Node + 1}",
     };

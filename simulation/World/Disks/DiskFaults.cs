@@ -200,7 +200,8 @@ internal sealed class DiskFaults : IDiskFaults
     {
         long total = 0;
         foreach (Extent extent in _settled) total += disk.Exists(extent.File) ? extent.Length : 0;
-        string[] snapshots = [.. disk.Shown().Where(name => name.EndsWith(".snap", StringComparison.Ordinal) || name.EndsWith(".page", StringComparison.Ordinal))];
+        string[] snapshots =
+            [.. disk.Shown().Where(name => name.EndsWith(".snap", StringComparison.Ordinal) || name.EndsWith(".page", StringComparison.Ordinal))];
         foreach (string snapshot in snapshots) total += disk.Peek(snapshot).Length;
         if (total == 0) return null;
         long pick = (long)Math.BigMul((ulong)where << 1, (ulong)total, out _);

@@ -17,7 +17,8 @@ internal sealed class PageCopies(SimulatedDisk disk) : IValueStore, IPageReads
     private readonly Dictionary<ulong, ReadOnlyMemory<byte>> _values = [];
 
     /// <summary>Returns the numbers of the pages in a data directory.</summary>
-    public static IEnumerable<long> In(SimulatedDisk disk) => disk.Shown().Select(name => PageName.TryParse(name, out long page) ? page : 0).Where(page => page > 0);
+    public static IEnumerable<long> In(SimulatedDisk disk) =>
+        disk.Shown().Select(name => PageName.TryParse(name, out long page) ? page : 0).Where(page => page > 0);
 
     /// <summary>Copies a page. It is called when a state starts to use the page.</summary>
     public void Copy(Page page)

@@ -166,7 +166,8 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         if (step.Synced) UnsyncedSince = null;
         UnsyncedSince = _log.IsDirty ? UnsyncedSince ?? world.Queue.Now : null;
         if (step.Ticket > 0 && plan.Disk.Flush is { } limits && _log.UnsyncedEntries >= limits.BufferedEntriesMax)
-            throw new ViolationException($"LIM {node.Id} has acknowledged {_log.UnsyncedEntries} entries that are not synced; fewer than {limits.BufferedEntriesMax} are allowed");
+            throw new ViolationException(
+                $"LIM {node.Id} has acknowledged {_log.UnsyncedEntries} entries that are not synced; fewer than {limits.BufferedEntriesMax} are allowed");
         if (step.Ticket > 0 && (plan.Disk.Flush is null || _log.HasUnsyncedPromise) && _log.IsDirty)
             throw new ViolationException($"DUR {node.Id} may acknowledge ticket {step.Ticket}, but not everything that was written is synced");
         if (step.Ticket > 0 && _log.IsDirty) world.Contents.Add(Quantity.UnsyncedWrites);

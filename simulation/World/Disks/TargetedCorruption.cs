@@ -47,7 +47,9 @@ internal static class TargetedCorruption
         byte[] content = disk.Peek(place.File);
 
         // Half of the time, start within the leading header fields.
-        int from = corruptionKind is CorruptionKind.Bit or CorruptionKind.Garbage ? (int)random.Next(random.Chance(0.5) ? Math.Min(place.Length, 56) : place.Length) : 0;
+        int from = corruptionKind is CorruptionKind.Bit or CorruptionKind.Garbage
+            ? (int)random.Next(random.Chance(0.5) ? Math.Min(place.Length, 56) : place.Length)
+            : 0;
         int count = corruptionKind switch { CorruptionKind.Bit => 1, CorruptionKind.Garbage => (int)random.Between(1, 40), _ => place.Length };
         int shift = place.Offset >= place.Length ? -place.Length : place.Length;
         for (int at = place.Offset + from; at < place.Offset + Math.Min(place.Length, from + count); at++)

@@ -63,7 +63,8 @@ internal sealed class HandMadeFrame(SendStep step, SimulatedNode sender, Simulat
 
     private ulong IdOf(MessageKind question) => Has("id") ? Id : world.Network.LastRequestId(receiver.Position, question) ?? 0;
 
-    private SnapshotId SnapshotOf(SimulatedNode leader) => Has("size") ? new SnapshotId(step.Position, Number("size"), Checksum: 0) : leader.Node!.Raft.Snapshot;
+    private SnapshotId SnapshotOf(SimulatedNode leader) =>
+        Has("size") ? new SnapshotId(step.Position, Number("size"), Checksum: 0) : leader.Node!.Raft.Snapshot;
 
     private MemberOrder CreateAdminRequest() => (OrderKind)Number("order") switch
     {

@@ -129,7 +129,8 @@ internal sealed class SimulatedWires(SimulatedWorld world, RunPlan plan, bool br
     {
         foreach (SimulatedWire wire in _wires)
         {
-            if (wire.Endpoint != node.Position || wire.IncarnationNumber != node.IncarnationNumber || wire.State is WireState.HungUp or WireState.Closed) continue;
+            if (wire.Endpoint != node.Position || wire.IncarnationNumber != node.IncarnationNumber || wire.State is WireState.HungUp or WireState.Closed)
+                continue;
             if (hasPower && wire.State != WireState.Silent) NotifyClosed(wire);
             wire.State = WireState.Silent;
         }

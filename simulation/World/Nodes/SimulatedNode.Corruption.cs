@@ -100,7 +100,8 @@ internal sealed partial class SimulatedNode
     public void Misdirect(MisdirectStep step) => Faults.Misdirected = new MisdirectedWrite(Disk, step, _plan.Disk.MendBytesMax);
 
     /// <summary>Whether, according to the oracle, the node is missing acknowledged data, or would be if it restarted now.</summary>
-    public bool IsMissingAcknowledgedData => IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Corruption != PastCorruption.None) || HasLostValue;
+    public bool IsMissingAcknowledgedData =>
+        IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Corruption != PastCorruption.None) || HasLostValue;
 
     /// <summary>Whether a page is so corrupted that one of its values can be recovered only from a peer.</summary>
     public bool HasLostValue => _hitPages.Count > 0 && (Node is null ? HasCorruptedPage : Pages?.HasLostValue() == true);

@@ -18,7 +18,8 @@ internal sealed partial class SimulatedNode
     {
         bool isRecovering = recovery.Storage.Recovery != RecoveryReason.None;
         VoteCopyChecker? copy = VoteCopy.Read(Disk) is { } stored && !Faults.HasRejected
-            ? new VoteCopyChecker(Id, stored with { Owner = incarnation.Directory.Value, IncarnationNumber = incarnation.Incarnation.Starts }, isRecovering, _plan.Disk.Flush is not null)
+            ? new VoteCopyChecker(Id, stored with { Owner = incarnation.Directory.Value, IncarnationNumber = incarnation.Incarnation.Starts },
+                isRecovering, _plan.Disk.Flush is not null)
             : null;
         Faults.Files = new LogFileChecker(Id, Disk, _plan.Disk, copy);
         var groups = new GroupCommitChecker(Id, _plan.Disk, _worker.CountWaiting);

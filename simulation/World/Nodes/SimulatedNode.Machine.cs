@@ -57,7 +57,8 @@ internal sealed partial class SimulatedNode
     public Replica? OwnReplica => Node?.Machines?.Set.Find(MachineDefinition.Name);
 
     /// <summary>The replicas that are compared with a reference: <see cref="OwnReplica"/>, and that of a second custom state machine.</summary>
-    public IEnumerable<Replica> CheckedReplicas => (Home.Machine?.All ?? []).Select(machineChecker => Node?.Machines?.Set.Find(machineChecker.Name)).OfType<Replica>();
+    public IEnumerable<Replica> CheckedReplicas =>
+        (Home.Machine?.All ?? []).Select(machineChecker => Node?.Machines?.Set.Find(machineChecker.Name)).OfType<Replica>();
 
     public bool HasLostMachineFiles => Durability is not null && CheckedReplicas.Any(Durability.HasLostFiles);
 
@@ -138,7 +139,9 @@ internal sealed partial class SimulatedNode
 
         durability?.OnStarting();
         WatchedReplica first = Watch(machineChecker, own, RunsOldCode, durability);
-        return new WatchedMachine(Id, store, machineChecker, machineChecker.Second is { } second ? [first, Watch(second, second.Create(), false, durability)] : [first]);
+        return new WatchedMachine(Id, store, machineChecker, machineChecker.Second is { } second
+            ? [first, Watch(second, second.Create(), false, durability)]
+            : [first]);
     }
 
     private WatchedReplica Watch(StateMachineChecker machineChecker, IStateMachine machine, bool isOldCode, DurableHost? durability)
@@ -184,7 +187,8 @@ internal sealed partial class SimulatedNode
     private void NoticeDeadlines(long logged)
     {
         if (_plan.Machine is not { IsService: true } || !IsLeader || OwnReplica is not { Code.Service: { } service } replica) return;
-        if (IsHeld && service.Applied.Timers.NextAt(Running.ServiceTimeAt(Now))?.IsDueAt(Running.ServiceTimeAt(Now)) == true) _world.Contents.Add(Quantity.HeldTimers);
+        if (IsHeld && service.Applied.Timers.NextAt(Running.ServiceTimeAt(Now))?.IsDueAt(Running.ServiceTimeAt(Now)) == true)
+            _world.Contents.Add(Quantity.HeldTimers);
         RaftLog log = Running.Raft.Log;
         bool hasFired = false;
         for (long index = Math.Max(logged, log.Base.Index) + 1; index <= log.LastIndex; index++)

@@ -54,7 +54,9 @@ internal sealed partial class SimulatedNode : IPassPort
         if (!Running.Gate.TryGet(store, read.Consistency, Now, key, out KeyValueRecord? given)) return false;
         if (!Running.Gate.Admits(read.Consistency, Now)) throw new ViolationException($"READ {Id} serves a {read.Consistency} read that its gate rejects");
         store.View().TryGet(key, out KeyValueRecord? shown);
-        return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"READ the gate of {Id} returns a record for {read.Key} that differs from its store");
+        return given?.Digest() == shown?.Digest()
+            ? true
+            : throw new ViolationException($"READ the gate of {Id} returns a record for {read.Key} that differs from its store");
     }
 
     /// <summary>Returns whether a caller's thread can read a key's value. If it can, the value must be the one that the checkers see.</summary>
@@ -63,7 +65,9 @@ internal sealed partial class SimulatedNode : IPassPort
         if (Running.IsStoreReleased) return ServesWhileReleased(key) ? throw new ViolationException($"READ {Id} serves a read from a released store") : false;
         if (Pages is not { } pages) return true;
         if (!pages.TryRead(key, out KeyValueRecord? given))
-            return MayEncounterCorruption ? false : throw new ViolationException($"PAGE {Id} cannot read a value, although nothing is corrupted: {pages.Store.Corruption}");
+            return MayEncounterCorruption
+                ? false
+                : throw new ViolationException($"PAGE {Id} cannot read a value, although nothing is corrupted: {pages.Store.Corruption}");
         _ = _store!.Inner.NewestView().TryGet(key, out KeyValueRecord? shown);
         return given?.Digest() == shown?.Digest() ? true : throw new ViolationException($"PAGE {Id} serves a value that differs from the one it wrote");
     }
@@ -179,7 +183,8 @@ internal sealed partial class SimulatedNode : IPassPort
     {
         _checks[++_checkCount] = job;
         TimeSpan time = _checkCount % LateCheckSpacing == 0 ? 2 * (job.DueAt - Now) : PassTime * (_checkCount % 4);
-        _world.Queue.After(time < TimeSpan.Zero ? TimeSpan.Zero : time, new SimulationEvent(EventKind.Checked, Position, IncarnationNumber, Number: _checkCount));
+        _world.Queue.After(time < TimeSpan.Zero ? TimeSpan.Zero : time,
+            new SimulationEvent(EventKind.Checked, Position, IncarnationNumber, Number: _checkCount));
     }
 
     private void BeginPasses()

@@ -92,12 +92,14 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _behavior!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         _administration!.BeforeFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now);
         int eventsBefore = Running.Raft.Effects.Events.Count;
-        if (sent.Sender.Stamp.AuthenticationRule != default && _handshakes.Add((from, sent.Sender.Stamp.Incarnation))) Running.Authentication.OnHandshake(sent.Sender.Stamp);
+        if (sent.Sender.Stamp.AuthenticationRule != default && _handshakes.Add((from, sent.Sender.Stamp.Incarnation)))
+            Running.Authentication.OnHandshake(sent.Sender.Stamp);
         Running.Deliver(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, Now, _world.Dials.IncarnationAt(this, from));
         if (Running.Raft.HardState != before && Running.Raft.HardState.VotedFor == _world.IdOf(from) && !sent.IsForged)
             Home.Promises.OnVoted(Running.Raft, sent.Sender.Stamp.Directory);
         if (Running.Raft.CommitIndex > committed) ReplicationProgressChecker.OnCommitted(Running.Raft);
-        if (Running.Raft.Leader != leader && Running.Raft.Leader == _world.IdOf(from) && sent.Sender.Incarnation is { } incarnation && incarnation.IsFromOtherCluster != HasForeignDirectory)
+        if (Running.Raft.Leader != leader && Running.Raft.Leader == _world.IdOf(from)
+            && sent.Sender.Incarnation is { } incarnation && incarnation.IsFromOtherCluster != HasForeignDirectory)
             throw new ViolationException($"IDN {Id} follows {_world.IdOf(from)}, a leader of another history");
         _world.Contents.OnTaken(Running, _plan.Node, compared, confirmed);
         _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
@@ -106,7 +108,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         // Like a forged frame, a frame that is rejected because of an outdated release does not require the node to do anything.
         bool isOutdated = Running.Raft.Effects.Events.FindIndex(eventsBefore, happened => happened is OutdatedProgram) >= 0;
         _behavior.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes, sent.IsForged || isOutdated);
-        if (FrameFormat.KindOf(sent.Bytes) == MessageKind.Heartbeat && _behavior.WasFrameValid) Home.Times.OnHeartbeat(this, ReceivedFrame.Read<Heartbeat>(sent.Bytes));
+        if (FrameFormat.KindOf(sent.Bytes) == MessageKind.Heartbeat && _behavior.WasFrameValid)
+            Home.Times.OnHeartbeat(this, ReceivedFrame.Read<Heartbeat>(sent.Bytes));
         OnInput();
     }
 
@@ -133,7 +136,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         {
             case RequestKind.Command or RequestKind.Repetition:
                 // Mark the caller as a connection does for an authenticated client, once the node knows that authentication is required.
-                ReadOnlyMemory<byte> payload = request.EntryKind == EntryKind.RegisterSession && Running.Access.Published.IsEnabled ? CallerMark.Trusted.ToArray() : request.Payload;
+                ReadOnlyMemory<byte> payload = request.EntryKind == EntryKind.RegisterSession && Running.Access.Published.IsEnabled
+                    ? CallerMark.Trusted.ToArray()
+                    : request.Payload;
                 _behavior.Deadlines.OnWrite((ulong)number, payload.Length, Now);
                 Running.SubmitCommand((ulong)number, request.EntryKind, payload, Now);
                 break;
@@ -260,7 +265,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _world.Contents.OnSaved(Disk, saved.Snapshot);
         bool hasOlder = !Running.Raft.Snapshot.IsNone && Running.Raft.Snapshot.Last != saved.Snapshot.Last;
         if (saved.IsCheckpoint) _world.Contents.OnCheckpoint(Pages!.Store.Engine.Keys.Rows);
-        if (IsDiskHealthy && hasOlder && !saved.IsCheckpoint && _plan.Disk.SnapshotsRetained > 1 && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
+        if (IsDiskHealthy && hasOlder && !saved.IsCheckpoint && _plan.Disk.SnapshotsRetained > 1
+            && Disk.Shown().Count(name => name.EndsWith(".snap", StringComparison.Ordinal)) < 2)
             throw new ViolationException($"SNAP {Id} has free space, but keeps no older snapshot to fall back on");
         _world.OnMoment(this, Moment.Saved);
         if (saved.Snapshot.Last.Index > Running.Raft.DurableIndex) _world.OnMoment(this, Moment.Outrun);
@@ -288,7 +294,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (_snapshots.IsIdle && Running.Raft.Effects.Snapshots.Count == 0) Resources.OnIdle();
 
         // The node has promised nothing about a snapshot that it does not install.
-        if (result is SnapshotResult.Received received && Running.Raft.Snapshot == (received.Restore.KeptAs.IsNone ? received.Snapshot : received.Restore.KeptAs))
+        if (result is SnapshotResult.Received received
+            && Running.Raft.Snapshot == (received.Restore.KeptAs.IsNone ? received.Snapshot : received.Restore.KeptAs))
             Home.Checker.OnSnapshot(Position, Id, received.Snapshot, isOwn: false);
         if (result is SnapshotResult.Received { Restore.KeptAs.IsNone: false }) _world.Contents.Add(Quantity.StatesKeptAsPages);
         bool wasRepaired = wasCorrupted && Pages!.Store.Corruption is null && result is SnapshotResult.Received;
@@ -415,7 +422,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _pendingHostTokens.Remove(token);
 
         // A single node rejects a write that needs a value which it has just failed to read.
-        bool mayReject = status == CommandStatus.NoLeader && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Corruption is not null);
+        bool mayReject = status == CommandStatus.NoLeader
+            && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Corruption is not null);
         _behavior!.Requests.OnResponded(token, isFailed: !mayReject && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
         bool areKeysFull = OwnReplica?.Code?.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
         bool isOfQuota = RejectionCodec.CauseIn(status, reply) == RejectionCause.QuotaUndecided;
@@ -488,7 +496,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 _world.OnRoleChange(this, change);
                 break;
             case RecoveryEvent recovery:
-                if (recovery.Stage != RecoveryStage.MembersMissing) _isMajorityLost = recovery.Stage is RecoveryStage.MajorityLost or RecoveryStage.HeldByLearner;
+                if (recovery.Stage != RecoveryStage.MembersMissing)
+                    _isMajorityLost = recovery.Stage is RecoveryStage.MajorityLost or RecoveryStage.HeldByLearner;
                 if (recovery.Stage is RecoveryStage.LossAccepted or RecoveryStage.LossOrdered) _world.Contents.Add(Quantity.AcceptedLosses);
                 if (recovery.Stage == RecoveryStage.Abandoned) _world.Contents.Add(Quantity.Abandonments);
                 Home.Recoveries.OnRecovery(Position, Id, _truth.IsStaleCopy ? null : Running.Raft.Identity, Running.Raft.Log, recovery);

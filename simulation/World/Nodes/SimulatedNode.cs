@@ -210,7 +210,8 @@ internal sealed partial class SimulatedNode
         _effectsUntilCrash = long.MaxValue;
         _passes.AsSpan().Clear();
         (_wasLogCorrupted, _readsReported, Faults.FailedReads) = (false, 0, 0);
-        bool hasPages = _plan.Pages.PageBytes > 0 && Release.Level >= FeatureLevel.Third && !_streams.Of(Concern.Pages, Position, IncarnationNumber).Chance(_plan.Pages.InMemory);
+        bool hasPages = _plan.Pages.PageBytes > 0 && Release.Level >= FeatureLevel.Third
+            && !_streams.Of(Concern.Pages, Position, IncarnationNumber).Chance(_plan.Pages.InMemory);
         _hitPages.IntersectWith(PageCopies.In(Disk).Concat(new NamedPages(Disk).All));
 
         // Use pages if any are corrupted. A store without pages reads every value at startup, and the oracle models only what a store with pages reads.
@@ -253,7 +254,8 @@ internal sealed partial class SimulatedNode
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
         _world.Levels.OnStarted(Id, incarnation.Incarnation, Release.Level);
-        NodeStart start = recovery.Begin(Id, membership, OptionsOfRelease(incarnation.Incarnation.Starts), machine, incarnation.Stamp with { AuthenticationRule = _world.Administrators.RememberedBy(incarnation.Directory) }) with { Listed = _world.FileOf(this) };
+        NodeStart start = recovery.Begin(Id, membership, OptionsOfRelease(incarnation.Incarnation.Starts), machine,
+            incarnation.Stamp with { AuthenticationRule = _world.Administrators.RememberedBy(incarnation.Directory) }) with { Listed = _world.FileOf(this) };
         _worker.Start(watched);
         var ports = new NodePorts(this, this, this, this, this)
         {
@@ -268,7 +270,8 @@ internal sealed partial class SimulatedNode
         // The replay at startup is part of the node's downtime. Charged to the first pass, it could block the node until long after the faults have ended.
         _applicationClock?.TakeSlowTime();
         Pages?.HasStarted = true;
-        WatchSaves(hasLostSnapshot: startupChecker?.Corruption.HasFlag(PastCorruption.Snapshot) == true && recovery.Storage is { Recovery: RecoveryReason.Damaged, MayBeFilled: false });
+        WatchSaves(hasLostSnapshot: startupChecker?.Corruption.HasFlag(PastCorruption.Snapshot) == true
+            && recovery.Storage is { Recovery: RecoveryReason.Damaged, MayBeFilled: false });
         if (Node.Archive is not null) _world.Archive!.Checker.OnStarted(this);
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _behavior = new NodeBehaviorChecker(

@@ -98,7 +98,8 @@ internal sealed class SimulatedPages : IPageReads
     /// <summary>Returns the start of one of the live values that are stored in pages, or null if there is none.</summary>
     public (string File, long Offset)? LocateValue(long which)
     {
-        (string File, long Offset)[] places = [.. Store.Volume.Pages.SelectMany(page => StoredIn(page).Select(value => (PageName.Of(page.Number), value.Offset)))];
+        (string File, long Offset)[] places =
+            [.. Store.Volume.Pages.SelectMany(page => StoredIn(page).Select(value => (PageName.Of(page.Number), value.Offset)))];
         return places.Length > 0 ? places[which % places.Length] : null;
     }
 
@@ -120,7 +121,8 @@ internal sealed class SimulatedPages : IPageReads
     }
 
     private static IEnumerable<(long Offset, long Length)> StoredIn(Page page) => Enumerable.Range(0, page.Slots).Where(page.IsAlive)
-        .Select(slot => (Offset: (long)page.OffsetOf(slot) + sizeof(uint), Length: (long)page.OffsetOf(slot + 1) - page.OffsetOf(slot) - sizeof(uint))).Where(value => value.Length > 0);
+        .Select(slot => (Offset: (long)page.OffsetOf(slot) + sizeof(uint), Length: (long)page.OffsetOf(slot + 1) - page.OffsetOf(slot) - sizeof(uint)))
+        .Where(value => value.Length > 0);
 
     /// <summary>Returns the highest number of flipped bits in any live value of the page. A corrupted summary counts as one bit.</summary>
     private int WrongBitsIn(Page page)
@@ -129,7 +131,8 @@ internal sealed class SimulatedPages : IPageReads
         if (!_disk.Shown().Contains(name)) return int.MaxValue;
         if (!Sectors.IsEmpty && StoredIn(page).Any(value => Sectors.AreIn(name, value.Offset - sizeof(uint), value.Length + sizeof(uint)))) return int.MaxValue;
         IReadOnlyDictionary<long, byte> flips = _disk.FlipsOf(name);
-        int Count(long from, long length) => flips.Where(flip => flip.Key >= from && flip.Key < from + length).Sum(flip => System.Numerics.BitOperations.PopCount(flip.Value));
+        int Count(long from, long length) =>
+            flips.Where(flip => flip.Key >= from && flip.Key < from + length).Sum(flip => System.Numerics.BitOperations.PopCount(flip.Value));
         return StoredIn(page)
             .Select(value => Count(value.Offset, value.Length) is > 0 and var bits ? bits + Count(value.Offset - sizeof(uint), sizeof(uint)) : 0)
             .Append(Math.Min(1, Count(page.Head.SummaryOffset, page.Head.SummaryLength))).Max();

@@ -64,7 +64,8 @@ internal sealed class ArchiveCatalog
         long NextFullIndex() => (Spans.FirstOrDefault(later => later.History == span.History && later.First.Index >= first)?.First ?? next!.Last).Index;
 
         // A backup may be written before the runs that lead to it. Those runs count as missing only if later ones exist.
-        ArchiveHole? HoleBefore(ArchiveFile full) => Files.Any(file => file.History == span.History && file.Kind != ArchiveFileKind.Full && file.Last.Index >= first)
+        ArchiveHole? HoleBefore(ArchiveFile full) =>
+            Files.Any(file => file.History == span.History && file.Kind != ArchiveFileKind.Full && file.Last.Index >= first)
             ? new ArchiveHole(span.History, first, full.Last.Index, IsRecorded: false)
             : null;
     }
@@ -81,9 +82,12 @@ internal sealed class ArchiveCatalog
 
         return new(
         [
-            .. files.Select(file => file.Kind == ArchiveFileKind.Full && marks.Contains(file.Name + ArchiveFile.MonthlyMark) ? file with { IsMonthly = true } : file)
+            .. files.Select(file => file.Kind == ArchiveFileKind.Full && marks.Contains(file.Name + ArchiveFile.MonthlyMark)
+                ? file with { IsMonthly = true }
+                : file)
                 .OrderBy(static file =>
-                    (file.History.Root, file.History.Branch, file.History.Number, file.FirstIndex, -file.Last.Index, file.Last.Position.Term, file.Last.Digest)),
+                    (file.History.Root, file.History.Branch, file.History.Number, file.FirstIndex,
+                        -file.Last.Index, file.Last.Position.Term, file.Last.Digest)),
         ]);
     }
 

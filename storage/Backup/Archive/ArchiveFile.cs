@@ -64,14 +64,16 @@ internal sealed record ArchiveFile(ArchiveHistory History, ArchiveFileKind Kind,
 
     private string Ending => Tier > 0 ? string.Create(CultureInfo.InvariantCulture, $"-{MergedBytes}-{Tier}.{MergedExtension}") : $".{Extensions[(int)Kind]}";
 
-    public static ArchiveFile Of(ArchiveHistory history, LoggedRun run) => new(history, ArchiveFileKind.Run, run.FirstIndex, run.Last, run.DateMsMin, run.DateMsMax)
+    public static ArchiveFile Of(ArchiveHistory history, LoggedRun run) =>
+        new(history, ArchiveFileKind.Run, run.FirstIndex, run.Last, run.DateMsMin, run.DateMsMax)
     {
         Bytes = run.Tier > 0 ? 0 : run.Bytes,
         Tier = run.Tier,
         MergedBytes = run.Tier > 0 ? run.Bytes : 0,
     };
 
-    public static ArchiveFile Full(ArchiveHistory history, ArchivePoint point) => new(history, ArchiveFileKind.Full, point.Index, point, point.DateMs, point.DateMs);
+    public static ArchiveFile Full(ArchiveHistory history, ArchivePoint point) =>
+        new(history, ArchiveFileKind.Full, point.Index, point, point.DateMs, point.DateMs);
 
     public static ArchiveFile Gap(ArchiveHistory history, ArchivePoint previous, ArchivePoint last) =>
         new(history, ArchiveFileKind.Gap, previous.Index + 1, last, last.DateMs, last.DateMs);
@@ -89,16 +91,21 @@ internal sealed record ArchiveFile(ArchiveHistory History, ArchiveFileKind Kind,
         var point = new ArchivePoint(new LogPosition(Number(term), Number(last)), TimeSpan.FromMilliseconds(Number(time)), dateMs, Hexadecimal(digest));
         var history = new ArchiveHistory(Hexadecimal(root), Hexadecimal(branch), (uint)Hexadecimal(number));
         var file = new ArchiveFile(history, (ArchiveFileKind)kind, Number(first), point, dateMs - Number(back), dateMs + Number(ahead)) { Bytes = bytes };
-        if (rest is [var mergedBytes, var tier, _]) file = file with { MergedBytes = Number(mergedBytes), Tier = (int)Math.Min(Number(tier), LoggedRun.TierMax) };
+        if (rest is [var mergedBytes, var tier, _])
+            file = file with { MergedBytes = Number(mergedBytes), Tier = (int)Math.Min(Number(tier), LoggedRun.TierMax) };
 
         // A part that cannot be parsed becomes 0, which changes the name.
-        return file.Name == name && file.FirstIndex > 0 && file.FirstIndex <= point.Index && file.DateMsMin > 0 && file.DateMsMax <= EntryDate.MsMax ? file : null;
+        return file.Name == name && file.FirstIndex > 0 && file.FirstIndex <= point.Index && file.DateMsMin > 0 && file.DateMsMax <= EntryDate.MsMax
+            ? file
+            : null;
     }
 
     /// <summary>Whether this is a merged file that covers the given run, which may therefore have been deleted.</summary>
     public bool Replaces(ArchiveFile run) => History == run.History && Tier > run.Tier && FirstIndex <= run.FirstIndex && Last.Index >= run.Last.Index;
 
-    private static long Number(string text) => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number <= 1L << 48 ? number : 0;
+    private static long Number(string text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) && number <= 1L << 48 ? number : 0;
 
-    private static ulong Hexadecimal(string text) => ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong number) ? number : 0;
+    private static ulong Hexadecimal(string text) =>
+        ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong number) ? number : 0;
 }

@@ -65,7 +65,8 @@ internal sealed class ArchiveReplay : IDisposable
 
     /// <summary>Returns the number of bytes that must be read to get from one of a span's backups to a point.</summary>
     public static long BytesToRead(ArchiveSpan span, ArchiveFile full, long index) =>
-        full.Bytes + (index == full.Last.Index ? 0 : span.Runs.Where(run => run.Last.Index > full.Last.Index && run.FirstIndex <= index).Sum(static run => run.Bytes));
+        full.Bytes
+            + (index == full.Last.Index ? 0 : span.Runs.Where(run => run.Last.Index > full.Last.Index && run.FirstIndex <= index).Sum(static run => run.Bytes));
 
     /// <summary>Loads one of the span's backups as the starting state. Call it once, before any other method.</summary>
     public void Load(ArchiveFile full)

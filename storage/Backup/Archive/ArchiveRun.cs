@@ -148,7 +148,8 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
         var fields = new FieldReader(content);
         long timeMsMax = EntryStamp.TimeMax.Ticks / TimeSpan.TicksPerMillisecond;
         var previous = new ArchivePoint(
-            new LogPosition(fields.Number(min: 1), file.FirstIndex - 1), TimeSpan.FromMilliseconds(fields.Number(0, timeMsMax)), fields.Number(1, EntryDate.MsMax), (ulong)fields.Number());
+            new LogPosition(fields.Number(min: 1), file.FirstIndex - 1),
+            TimeSpan.FromMilliseconds(fields.Number(0, timeMsMax)), fields.Number(1, EntryDate.MsMax), (ulong)fields.Number());
         var entries = new RaftLog((int)Math.Min(file.Last.Index - previous.Index, content.Length), previous.Position);
 
         // The store copies a value immediately if it would keep a large array alive, which makes a replay several times slower.

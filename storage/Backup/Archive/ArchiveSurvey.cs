@@ -30,7 +30,8 @@ internal static class ArchiveSurvey
             {
                 unfinished.Add((name, meant));
             }
-            else if (name.EndsWith(ArchiveFile.MonthlyMark, StringComparison.Ordinal) && ArchiveFile.TryParse(name[..^ArchiveFile.MonthlyMark.Length]) is not null)
+            else if (name.EndsWith(ArchiveFile.MonthlyMark, StringComparison.Ordinal)
+                && ArchiveFile.TryParse(name[..^ArchiveFile.MonthlyMark.Length]) is not null)
             {
                 marks.Add(name);
             }
@@ -70,7 +71,8 @@ internal static class ArchiveSurvey
     {
         // Only a lineage with a backup of its own can replace the older lineages.
         if (histories.FirstOrDefault(listed => listed.History == job.Tip?.History) is not { NewestFull: { } newest } own) return null;
-        List<string> names = [.. unfinished.Where(upload => IsOwn(upload.Meant.History) && upload.Meant.Last.Time < newest.Last.Time).Select(static upload => upload.Name)];
+        List<string> names =
+            [.. unfinished.Where(upload => IsOwn(upload.Meant.History) && upload.Meant.Last.Time < newest.Last.Time).Select(static upload => upload.Name)];
         List<(ArchiveHistory, long)> logs = [];
         List<string> newMarks = [];
         HashSet<ArchiveFile> monthly = FindMonthly(histories.Where(listed => IsOwn(listed.History)).SelectMany(static listed => listed.Fulls), job.Monthly);
@@ -99,7 +101,8 @@ internal static class ArchiveSurvey
         bool IsOwn(ArchiveHistory history) => history == own.History || history.Root != Applier.MigratedBranch;
 
         // The elapsed time must also exceed the period, so that a clock that jumps ahead deletes nothing.
-        bool IsOld(ArchivePoint point) => job.Period != TimeSpan.Zero && job.Now.DateMs - point.DateMs > job.Period.TotalMilliseconds && job.Now.Time - point.Time > job.Period;
+        bool IsOld(ArchivePoint point) =>
+            job.Period != TimeSpan.Zero && job.Now.DateMs - point.DateMs > job.Period.TotalMilliseconds && job.Now.Time - point.Time > job.Period;
     }
 
     /// <summary>
@@ -165,7 +168,8 @@ internal static class ArchiveSurvey
 
             // A backup may be ahead of the runs, and the entries in between must still be archived. Only the entries before the first backup that has its log
             // need not be.
-            ArchivePoint firstFull = Fulls.Where(file => !marks.Contains(file.Name + ArchiveFile.MonthlyMark)).MinBy(static file => file.Last.Index)?.Last ?? full;
+            ArchivePoint firstFull = Fulls.Where(file => !marks.Contains(file.Name + ArchiveFile.MonthlyMark))
+                .MinBy(static file => file.Last.Index)?.Last ?? full;
             var tip = new ArchiveTip(History, firstFull.Index > _lastLogged.Index ? firstFull : _lastLogged);
             return new SurveyedHistory(tip, reach, full, bytes, _runsSinceFull) { Samples = samples };
         }

@@ -23,7 +23,8 @@ internal sealed record LineageOverlap(long SinceMs, IReadOnlyList<(ArchiveHistor
         {
             long sinceMs = periods[i].FirstMs;
             if (sinceMs >= periods[i - 1].LastMs) continue;
-            return new(sinceMs, [.. periods.Skip(i - 1).OrderByDescending(static period => period.LastMs).Select(static period => (period.History, period.LastMs))]);
+            return new(
+                sinceMs, [.. periods.Skip(i - 1).OrderByDescending(static period => period.LastMs).Select(static period => (period.History, period.LastMs))]);
         }
 
         return null;

@@ -62,8 +62,10 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     private void RejectSeveralClusters()
     {
         // All clusters that were migrated from release 0.1.0-preview have the same root.
-        if (catalog.Files.Select(static file => (file.History.Root, file.History.Root == Applier.MigratedBranch ? file.History.Number : 0)).Distinct().Count() == 1) return;
-        IEnumerable<string> choices = catalog.Spans.GroupBy(static span => span.History).Select(static history => (history.Key.Id, history.Max(static span => span.Last.DateMs)))
+        if (catalog.Files.Select(static file => (file.History.Root, file.History.Root == Applier.MigratedBranch ? file.History.Number : 0))
+            .Distinct().Count() == 1) return;
+        IEnumerable<string> choices = catalog.Spans.GroupBy(static span => span.History)
+            .Select(static history => (history.Key.Id, history.Max(static span => span.Last.DateMs)))
             .OrderByDescending(static history => history.Item2).Take(ChoicesShownMax)
             .Select(static history => $"--lineage {history.Id} (last written at {Show(DateTimeOffset.FromUnixTimeMilliseconds(history.Item2))})");
         throw new RestorePointException(
@@ -77,7 +79,8 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         if (LineageOverlap.In(catalog) is not { } overlap) return;
 
         // The first file that reaches the point is no older than the point.
-        if (found.Span.Fulls.Concat(found.Span.Runs).Where(file => file.Last.Index >= found.Index).Min(static file => file.Last.DateMs) < overlap.SinceMs) return;
+        if (found.Span.Fulls.Concat(found.Span.Runs).Where(file => file.Last.Index >= found.Index).Min(static file => file.Last.DateMs) < overlap.SinceMs)
+            return;
         IEnumerable<string> choices = overlap.Histories.Take(ChoicesShownMax)
             .Select(static history => $"--lineage {history.History.Id} (last written at {Show(DateTimeOffset.FromUnixTimeMilliseconds(history.LastMs))})");
         throw new RestorePointException(
@@ -95,7 +98,8 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         // A wrong clock makes the date step back, and a stale copy of a disk makes the term step back. If date and term disagree, only the operator knows which
         // of these happened.
         FoundPoint found = Only(
-            [.. lasts.Where(span => span == last || ((span.History.Root, span.History.Branch) == (last.History.Root, last.History.Branch) && span.Last.DateMs > last.Last.DateMs))
+            [.. lasts.Where(span => span == last
+                || ((span.History.Root, span.History.Branch) == (last.History.Root, last.History.Branch) && span.Last.DateMs > last.Last.DateMs))
                 .Select(static span => new FoundPoint(span, span.Last.Index))],
             "One lineage of the cluster has the highest term, but another has the latest timestamp");
 
@@ -108,7 +112,8 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     }
 
     private static FoundPoint Only(List<FoundPoint> found, string ambiguity) => found is [var only] ? only : throw new RestorePointException(
-        $"{ambiguity}. Choose one: {string.Join(", or ", found.Take(ChoicesShownMax))}{(found.Count > ChoicesShownMax ? ", or another" : "")}. 'dengine backup list' shows the lineages.");
+        $"{ambiguity}. Choose one: {string.Join(", or ", found.Take(ChoicesShownMax))}{(found.Count > ChoicesShownMax ? ", or another" : "")}. "
+            + "'dengine backup list' shows the lineages.");
 
     private FoundPoint FindRevision(IReadOnlyList<ArchiveSpan> spans, long revision)
     {
@@ -131,7 +136,8 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
             // If the date jumps over the requested time, that counts as a period without a leader, unless the date has moved back since, or has also passed
             // through that time normally.
             (FoundPoint Point, bool IsStep)[] crossings = [.. history.SelectMany(span => CrossingsOf(span, atMs)).Distinct()];
-            bool countsSteps = Array.TrueForAll(crossings, static crossing => crossing.IsStep) && history.MaxBy(static span => span.Last.Index)!.Last.DateMs > atMs;
+            bool countsSteps = Array.TrueForAll(crossings, static crossing => crossing.IsStep)
+                && history.MaxBy(static span => span.Last.Index)!.Last.DateMs > atMs;
             found.AddRange(crossings.Where(crossing => countsSteps || !crossing.IsStep).Select(static crossing => crossing.Point));
         }
 

@@ -36,11 +36,14 @@ internal sealed class CommandKeys
     public static bool EndsLeases(in Entry entry) => StoreCommand.TryRead(CommandIn(entry)) is StoreCommand.Revoke or StoreCommand.Maintain;
 
     /// <summary>Returns the same entry with a command that changes nothing. Its session still counts it, so the client's later commands are applied.</summary>
-    public Entry WithoutEffect(in Entry entry) => entry with { Payload = (byte[])[.. entry.Payload.Span[..^_commandLength], .. new StoreCommand.Renew([]).Encode().Span] };
+    public Entry WithoutEffect(in Entry entry) =>
+        entry with { Payload = (byte[])[.. entry.Payload.Span[..^_commandLength], .. new StoreCommand.Renew([]).Encode().Span] };
 
     private static ReadOnlySpan<byte> CommandIn(Entry entry)
     {
-        ReadOnlySpan<byte> command = entry.Kind == EntryKind.Command && entry.Payload.Length > SessionEnvelope.HeaderSize ? entry.Payload.Span[SessionEnvelope.HeaderSize..] : default;
+        ReadOnlySpan<byte> command = entry.Kind == EntryKind.Command && entry.Payload.Length > SessionEnvelope.HeaderSize
+            ? entry.Payload.Span[SessionEnvelope.HeaderSize..]
+            : default;
         _ = CallerMark.Take(ref command);
         return command;
     }

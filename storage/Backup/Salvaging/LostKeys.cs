@@ -48,7 +48,8 @@ internal sealed class LostKeys
     {
         CommandKeys? command = _keys.Count > 0 || UnnamedVersions > 0 ? CommandKeys.Of(entry) : null;
         KeyLoss[] read = [.. (command?.Read ?? []).SelectMany(LossesIn)];
-        bool isUncertain = read.Length > 0 || (UnnamedVersions > 0 && command?.Read.Exists(keys => !keys.IsSingleKey || store.Keys.Live.Find(keys.Start.Span) is null) == true);
+        bool isUncertain = read.Length > 0
+            || (UnnamedVersions > 0 && command?.Read.Exists(keys => !keys.IsSingleKey || store.Keys.Live.Find(keys.Start.Span) is null) == true);
         byte[][] uncertainKeys = isUncertain ? [.. command!.Written.SelectMany(keys => KeysIn(keys, store))] : [];
         _ = applier.Apply(read.Contains(KeyLoss.Lost) ? command!.WithoutEffect(entry) : entry, out _);
         if (_keys.Count > 0) ForgetChanged(store.Keys.Changes, entry);

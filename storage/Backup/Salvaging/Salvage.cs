@@ -73,7 +73,8 @@ internal sealed class Salvage
     public void OnWriting() => _isWriting = true;
 
     private static bool IsLogFile(string name) =>
-        name.StartsWith("wal-", StringComparison.Ordinal) || name.StartsWith("faster-log.", StringComparison.Ordinal) || name.StartsWith(HardStateFile.Name, StringComparison.Ordinal);
+        name.StartsWith("wal-", StringComparison.Ordinal) || name.StartsWith("faster-log.", StringComparison.Ordinal)
+            || name.StartsWith(HardStateFile.Name, StringComparison.Ordinal);
 
     /// <summary>Reinstates the newest snapshot if it was set aside. Without a log, nothing else would show that this snapshot is missing.</summary>
     private static void ReinstateNewest(IDisk copy)

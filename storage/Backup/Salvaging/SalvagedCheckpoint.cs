@@ -41,7 +41,8 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
     {
         if (section == SnapshotSection.Pages) _manifest.Add(piece);
         else if (section == SnapshotSection.State && piece.SequenceEqual(StoreCapture.PagesMark)) ReadPages();
-        else if (section == SnapshotSection.State && piece.StartsWith(StoreCapture.Mark)) ReadItems(new FieldReader(piece[StoreCapture.Mark.Length..].ToArray()));
+        else if (section == SnapshotSection.State && piece.StartsWith(StoreCapture.Mark))
+            ReadItems(new FieldReader(piece[StoreCapture.Mark.Length..].ToArray()));
         else if (section == SnapshotSection.Digest && SnapshotDigest.TryRead(piece, out SnapshotDigest digest)) ReadDigest(digest);
         else if (section != SnapshotSection.Ages) restore.Read(section, piece);
     }

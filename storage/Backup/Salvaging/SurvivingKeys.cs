@@ -39,7 +39,8 @@ internal sealed class SurvivingKeys
     public IEnumerable<LoadedRow> TakeUnleased()
     {
         // Read the values in file order.
-        foreach (Version version in _newest.Values.Where(static version => version.Record.Lease == 0 || !version.Exists).OrderBy(static version => (version.Position, version.Slot)).ToArray())
+        foreach (Version version in _newest.Values.Where(static version => version.Record.Lease == 0 || !version.Exists)
+            .OrderBy(static version => (version.Position, version.Slot)).ToArray())
         {
             _newest.Remove(version.Record.Key.ToArray());
             if (!version.Exists && version.Position < _lastGap) _lost.Add(version.Record.KeyBytes, KeyLoss.MayBeLost);

@@ -163,7 +163,8 @@ internal sealed class DirectoryChange : IDisposable
         if (disk.Exists(MarkOf(ChangeKind.Recover))) return;
         foreach (string name in disk.List())
         {
-            if (name == StagedMark || (name.StartsWith(StagedPrefix, StringComparison.Ordinal) && NodeFiles.Includes(name[StagedPrefix.Length..]))) disk.Delete(name);
+            if (name == StagedMark || (name.StartsWith(StagedPrefix, StringComparison.Ordinal) && NodeFiles.Includes(name[StagedPrefix.Length..])))
+                disk.Delete(name);
         }
     }
 

@@ -14,7 +14,8 @@ internal static class NodeFiles
     /// unfinished restore or recovery are not included.
     /// </summary>
     public static bool Includes(string name) =>
-        name is "identity" or "identity.new" or "identity.again" or "identity.own-log" or "identity.own-log-used" or "log-was-taken-away" or UnsyncedLossMarker.Name
+        name is "identity" or "identity.new" or "identity.again" or "identity.own-log"
+            or "identity.own-log-used" or "log-was-taken-away" or UnsyncedLossMarker.Name
         || IsRestoreLeftover(name) || IsNumbered(name, "wal-") || IsNumbered(name, "snapshot-") || Pages.PageName.IsScratch(name)
         || name.StartsWith(HardStateFile.Name, StringComparison.Ordinal) || name.StartsWith("faster-log.", StringComparison.Ordinal)
         || name.StartsWith(StagedFiles.Prefix, StringComparison.Ordinal);

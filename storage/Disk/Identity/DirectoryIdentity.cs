@@ -74,7 +74,10 @@ public static class DirectoryIdentity
 
         disk.SyncDirectory();
         bool isRepaired = found is { IsCorrupted: true, Record: not null };
-        return new DirectoryLife(next.Identity, next.Incarnation, next.Past, next.InLog, isRepaired, next.ProtectsMs) { AuthRequirement = next.AuthRequirement };
+        return new DirectoryLife(next.Identity, next.Incarnation, next.Past, next.InLog, isRepaired, next.ProtectsMs)
+        {
+            AuthRequirement = next.AuthRequirement,
+        };
     }
 
     /// <summary>
@@ -99,7 +102,8 @@ public static class DirectoryIdentity
     internal static void Remember(IDisk disk, AuthRequirement authRequirement)
     {
         Found found = Read(disk, FileName, hasLog: true);
-        if (found.Record is { } record && record.AuthRequirement != authRequirement) Overwrite(disk, record with { AuthRequirement = authRequirement }, found.Copy);
+        if (found.Record is { } record && record.AuthRequirement != authRequirement)
+            Overwrite(disk, record with { AuthRequirement = authRequirement }, found.Copy);
     }
 
     /// <summary>

@@ -23,7 +23,10 @@ public readonly record struct DirectoryLife(
     /// Gets the description of the data directory that the node sends to its peers, as it is at startup. It includes <see cref="ProtectedMs"/> from the
     /// previous run, but not yet the log's lineage (the history of one cluster, from its creation or last restore).
     /// </summary>
-    public DirectoryStamp Stamp => new(Directory, Incarnation with { Level = FeatureLevel.Newest }, HistoryId.None, Past, ProtectsMs: ProtectedMs) { AuthenticationRule = AuthRequirement };
+    public DirectoryStamp Stamp => new(Directory, Incarnation with { Level = FeatureLevel.Newest }, HistoryId.None, Past, ProtectsMs: ProtectedMs)
+    {
+        AuthenticationRule = AuthRequirement,
+    };
 
     /// <summary>What earlier incarnations knew about authentication.</summary>
     internal AuthRequirement AuthRequirement { get; init; }

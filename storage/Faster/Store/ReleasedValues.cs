@@ -25,7 +25,8 @@ internal sealed class ReleasedValues(OpenViews views) : IDisposable
 
     public void RemoveUnneeded()
     {
-        for (int removals = 0; _waiting.TryPeek(out (long LastView, ValueVolume Volume, List<StoredValue>? Values) oldest) && !views.IsNeeded(oldest.LastView); _waiting.Dequeue())
+        for (int removals = 0; _waiting.TryPeek(out (long LastView, ValueVolume Volume, List<StoredValue>? Values) oldest)
+            && !views.IsNeeded(oldest.LastView); _waiting.Dequeue())
         {
             if (oldest.Values is null) oldest.Volume.Dispose();
             for (; oldest.Values is [.., var value]; oldest.Values.RemoveAt(oldest.Values.Count - 1))

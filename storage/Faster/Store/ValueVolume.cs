@@ -15,8 +15,8 @@ namespace DEngine.Storage.Faster.KeyValue;
 
 /// <summary>
 /// Stores the long values of one state in their own FasterKV, keyed by address. Disposing of the volume also deletes its files. One thread puts and removes
-/// values. Any thread may read, and each read uses a session exclusively. The <see cref="CompactionThread"/> rewrites the files when most of their bytes have been
-/// removed.
+/// values. Any thread may read, and each read uses a session exclusively.
+/// The <see cref="CompactionThread"/> rewrites the files when most of their bytes have been removed.
 /// </summary>
 /// <remarks>
 /// Each part of a value consists of a CRC-32C (u32) over its bytes and its key, followed by the bytes. Scratch files have no other protection.

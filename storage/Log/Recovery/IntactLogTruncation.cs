@@ -25,7 +25,8 @@ internal sealed class IntactLogTruncation
 
         // The truncation of an empty log names the snapshot on which the log is based. The truncation that marks a lost end names none. A log also looks empty
         // once the segments with its entries are dropped, but it still knows where it ended.
-        if (_hasRecoveryJustBegun && record is { Kind: RecordKind.Truncate, Index: 1 }) LastIndex = extent.IsEmpty ? Math.Max(record.Term, extent.Last) : extent.Last;
+        if (_hasRecoveryJustBegun && record is { Kind: RecordKind.Truncate, Index: 1 })
+            LastIndex = extent.IsEmpty ? Math.Max(record.Term, extent.Last) : extent.Last;
         else if (!marksCorruption && record.Kind is not (RecordKind.HardState or RecordKind.Drop)) LastIndex = 0;
         _hasRecoveryJustBegun = marksCorruption && recovery == RecoveryReason.None;
     }

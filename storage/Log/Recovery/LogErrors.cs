@@ -19,12 +19,14 @@ internal static class LogErrors
 
     /// <summary>Describes everything that a replay could not read, in one line, or returns an empty string if it read everything.</summary>
     public static string Of(LogReplay replay) => string.Join("; ", replay.IsReachUncertain
-        ? [.. replay.Corruptions, $"{HardStateFile.Name} is corrupted, so the node cannot verify that the log has lost no entries after index {replay.Extent.Last}"]
+        ? [.. replay.Corruptions, $"{HardStateFile.Name} is corrupted, so the node cannot verify that the log has lost no entries after "
+            + $"index {replay.Extent.Last}"]
         : replay.Corruptions);
 
     /// <summary>Reports that the term and vote may be in the unreadable data, and that their copy cannot be read either.</summary>
     public static StorageDamagedException HardState(string corruption) =>
-        new($"{corruption}. The unreadable data may include the term and vote, and their copy in {HardStateFile.Name} cannot be read either, so this node does not "
+        new($"{corruption}. The unreadable data may include the term and vote, and their copy in {HardStateFile.Name} cannot be read either, "
+            + "so this node does not "
             + $"know which node it voted for. {Advice}");
 
     public static StorageDamagedException Header(string file, long firstIndex) =>

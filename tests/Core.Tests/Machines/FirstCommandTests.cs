@@ -37,7 +37,8 @@ public sealed class FirstCommandTests
         Assert.Equal(cause, RejectionOfCommand()?.Cause.ToString());
 
         void Announce(uint member, uint starts, StateMachineSet program) => node.Node.SubmitCommand(
-            (10 * member) + starts, EntryKind.Command, CommandBuffer.Copy(new MachineControl.Announce(new NodeId(member), new(starts, program.LocalMachines)).ToBytes()).Fill(0, 0, 0), node.Now);
+            (10 * member) + starts, EntryKind.Command,
+            CommandBuffer.Copy(new MachineControl.Announce(new NodeId(member), new(starts, program.LocalMachines)).ToBytes()).Fill(0, 0, 0), node.Now);
 
         Rejection? RejectionOfCommand() => node.Node.Machines!.RejectionOf(ClassifiedCommand.Of([.. set.Find("sum")!.Prefix, .. "1"u8]), node.Now);
     }

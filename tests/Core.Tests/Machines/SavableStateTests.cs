@@ -25,7 +25,8 @@ public sealed class SavableStateTests
         AssertRejected<DateTime?>(Local, "state[].Value is a DateTime of kind Local");
         AssertRejected((Colour)7, "does not survive JSON");
         AssertRejected(default(JsonElement), "does not survive JSON");
-        AssertRejected(JsonElement.Parse(new string('[', 255) + new string(']', 255), new JsonDocumentOptions { MaxDepth = 300 }), "is nested more than 256 deep");
+        AssertRejected(JsonElement.Parse(new string('[', 255) + new string(']', 255), new JsonDocumentOptions { MaxDepth = 300 }),
+            "is nested more than 256 deep");
         AssertRejected(default(ImmutableArray<int>), "state[].Value is an ImmutableArray that was never set");
         AssertRejected<Payment>(new Cash(1), "state[].Value is a Cash");
         AssertRejected(ImmutableList.Create<Payment>(new Cash(1)), "state[].Value[] is a Cash. Put [JsonDerivedType(typeof(Cash), \"a-name\")] on Payment");

@@ -115,7 +115,8 @@ public sealed class ServiceTests : IDisposable
     [Fact]
     public void A_caller_does_not_send_a_derived_object_as_its_base()
     {
-        var rejected = Assert.Throws<NotSupportedException>(() => System.Text.Json.JsonSerializer.Serialize<Payment[]>([new Card(1, "42")], ServiceJson.CreateCallerOptions(null)));
+        var rejected = Assert.Throws<NotSupportedException>(
+            () => System.Text.Json.JsonSerializer.Serialize<Payment[]>([new Card(1, "42")], ServiceJson.CreateCallerOptions(null)));
         Assert.Contains("[JsonDerivedType(typeof(Card)", rejected.Message, StringComparison.Ordinal);
     }
 
@@ -292,7 +293,8 @@ public sealed class ServiceTests : IDisposable
             });
             AddCommand<Forget, bool>((notes, forget, context) => (notes, context.CancelTimer(forget.Key)));
             AddCommand<TakeNote, string>((notes, note, context) => (Add(notes, note.Text, context), note.Text)).Expose();
-            AddCommand<Draw, string>((notes, draw, context) => (notes.Add("drawn"), $"{context.NewGuid()} {context.NewGuid()} {context.NextRandom(draw.Sides)}"));
+            AddCommand<Draw, string>(
+                (notes, draw, context) => (notes.Add("drawn"), $"{context.NewGuid()} {context.NewGuid()} {context.NextRandom(draw.Sides)}"));
             AddTimer<Ring>((notes, ring, context) => Add(notes, ring.Key, context));
         }
 

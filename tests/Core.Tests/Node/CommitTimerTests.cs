@@ -5,7 +5,8 @@ namespace DEngine.Core.Tests.Nodes;
 public sealed class CommitTimerTests
 {
     [Fact]
-    public void An_entry_is_timed_until_it_is_applied_whatever_follows_it() => Assert.Equal((1, 21), Time((0, 0, 0), (10, 1, 0), (20, 5, 0), (30, 9, 1), (40, 9, 9)));
+    public void An_entry_is_timed_until_it_is_applied_whatever_follows_it() =>
+        Assert.Equal((1, 21), Time((0, 0, 0), (10, 1, 0), (20, 5, 0), (30, 9, 1), (40, 9, 9)));
 
     [Fact]
     public void An_entry_that_is_applied_immediately_takes_the_duration_of_its_pass() => Assert.Equal((2, 2), Time((0, 0, 0), (10, 1, 1), (500, 2, 2)));

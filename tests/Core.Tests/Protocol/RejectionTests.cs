@@ -19,7 +19,8 @@ public sealed class RejectionTests
     [Fact]
     public void The_encoding_of_a_rejection_never_changes()
     {
-        byte[] bytes = Convert.FromHexString("FE18" + "0108000200000000000000" + "02040073686F70" + "030B004D61696C65723A536F6C64" + "0408000700000000000000" + "0508000000000000010000");
+        byte[] bytes = Convert.FromHexString(
+            "FE18" + "0108000200000000000000" + "02040073686F70" + "030B004D61696C65723A536F6C64" + "0408000700000000000000" + "0508000000000000010000");
         Assert.Equal(bytes, Bound.Encode());
         Assert.Equal(Bound, RejectionCodec.Read(OperationOutcome.StorageFull, bytes));
     }
@@ -47,5 +48,6 @@ public sealed class RejectionTests
     }
 
     [Fact]
-    public void A_long_error_message_does_not_produce_a_long_rejection() => Assert.InRange(Rejection.BeyondLimits(new string('ä', 1 << 20)).Encode().Length, 1, 16 << 10);
+    public void A_long_error_message_does_not_produce_a_long_rejection() =>
+        Assert.InRange(Rejection.BeyondLimits(new string('ä', 1 << 20)).Encode().Length, 1, 16 << 10);
 }

@@ -24,7 +24,8 @@ internal sealed class Adversary(BareCluster cluster)
             StepKind.Campaign => PickNode((node, index) => !node.Raft.IsLeader && IsOnSide(index) && node.Raft.Membership.IsVoter(node.Raft.Id)),
             _ => PickNode((_, index) => IsOnSide(index) || kind != StepKind.TimeOut),
         };
-        var step = new Step(kind, node, NextRandom(cluster.Nodes.Count), _random.Chance(0.8) ? _side : PickGroup(), NextRandom(16), EndsPass: _random.Chance(0.85));
+        var step =
+            new Step(kind, node, NextRandom(cluster.Nodes.Count), _random.Chance(0.8) ? _side : PickGroup(), NextRandom(16), EndsPass: _random.Chance(0.85));
         if (kind == StepKind.Exchange) return step with { Choice = NextRandom(_random.Chance(0.5) ? 2 : 6) };
         if (kind == StepKind.Campaign) return step with { Choice = 1 + NextRandom(7) };
         if (kind == StepKind.ChangeMembers) return step with { Group = NextRandom(1 << cluster.Nodes.Count) };
@@ -46,7 +47,8 @@ internal sealed class Adversary(BareCluster cluster)
     private int NextRandom(int count) => (int)_random.Next(count);
 
     /// <summary>Picks a group of all nodes except at most two.</summary>
-    private int PickGroup() => _random.Chance(0.2) ? -1 : ~(1 << NextRandom(cluster.Nodes.Count)) & ~(cluster.Nodes.Count > 3 ? 1 << NextRandom(cluster.Nodes.Count) : 0);
+    private int PickGroup() =>
+        _random.Chance(0.2) ? -1 : ~(1 << NextRandom(cluster.Nodes.Count)) & ~(cluster.Nodes.Count > 3 ? 1 << NextRandom(cluster.Nodes.Count) : 0);
 
     /// <summary>Picks a node that matches, or any node if none does.</summary>
     private int PickNode(Func<BareNode, int, bool> fits)

@@ -353,7 +353,8 @@ internal sealed class BareCluster
             where TMessage : struct, IPeerMessage<TMessage>
         {
             cluster._mail.Add(new InFlightMessage(
-                (int)from.Raft.Id.Value - 1, (int)to.Value - 1, TMessage.Kind, message, attachment.Entries.ToArray(), attachment.Bytes.Length, from.Raft.Stamp));
+                (int)from.Raft.Id.Value - 1, (int)to.Value - 1, TMessage.Kind, message,
+                attachment.Entries.ToArray(), attachment.Bytes.Length, from.Raft.Stamp));
             DiskProperties.OnSent(from, to, cluster._mail[^1].Message);
         }
     }

@@ -95,7 +95,8 @@ internal sealed class BareNode : INetwork
     /// <summary>Simulates a power failure. Pending writes reach the disk in order, up to this many entries. An empty write counts as one.</summary>
     public void CutPower(int entries)
     {
-        for (; entries > 0 && _writes.TryDequeue(out PersistBatch? batch); entries -= Math.Max(1, batch.EntryCount)) Disk.Write(batch, Math.Min(entries, batch.EntryCount));
+        for (; entries > 0 && _writes.TryDequeue(out PersistBatch? batch); entries -= Math.Max(1, batch.EntryCount))
+            Disk.Write(batch, Math.Min(entries, batch.EntryCount));
     }
 
     /// <returns>False if nothing new has been applied.</returns>
@@ -127,7 +128,8 @@ internal sealed class BareNode : INetwork
             effects.Outbox.Clear();
             _held.Add(Raft.LastTicket, effects.AfterPersist);
             for (; _held.Due(Raft.DurableTicket) is { } due; _held.OnSent()) _sender.Send(due);
-            if (effects.Events.Find(static happened => happened is RefusedWord) is { } rejected) throw new PropertyException($"false accusation: {Raft} reports {rejected}");
+            if (effects.Events.Find(static happened => happened is RefusedWord) is { } rejected)
+                throw new PropertyException($"false accusation: {Raft} reports {rejected}");
             effects.Events.Clear();
             Apply();
             Raft.Compact(_applied.Index);
@@ -183,7 +185,8 @@ internal sealed class BareNode : INetwork
     private void Read(SnapshotRequest.Read read)
     {
         int count = !read.InMemory.IsEmpty || Disk.Snapshots.Exists(image => image.Id == read.Snapshot) ? read.Length : 0;
-        if (Raft.MaySendSnapshot(read, count, Now)) _sender.Send(read.Peer, new SnapshotChunk(read.Term, read.Snapshot, read.Offset), new(new byte[count].AsSpan()));
+        if (Raft.MaySendSnapshot(read, count, Now))
+            _sender.Send(read.Peer, new SnapshotChunk(read.Term, read.Snapshot, read.Offset), new(new byte[count].AsSpan()));
     }
 
     private void Store(SnapshotRequest.Store store)

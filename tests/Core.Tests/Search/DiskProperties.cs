@@ -16,7 +16,8 @@ internal static class DiskProperties
     {
         bool isKept = message switch
         {
-            VoteResponse { Granted: true } vote => node.Disk.HardState.Term > vote.Term || (node.Disk.HardState.Term == vote.Term && node.Disk.HardState.VotedFor == to),
+            VoteResponse { Granted: true } vote =>
+                node.Disk.HardState.Term > vote.Term || (node.Disk.HardState.Term == vote.Term && node.Disk.HardState.VotedFor == to),
             AppendAccepted accepted => node.Disk.HardState.Term > accepted.Term || node.Disk.Holds(accepted.Match),
             _ => true,
         };

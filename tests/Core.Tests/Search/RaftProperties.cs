@@ -40,7 +40,8 @@ internal sealed class RaftProperties
     /// <summary>Checks the index at which a leader allows a read to be served.</summary>
     public static void OnRead(RaftNode node, long index, long committedBefore)
     {
-        if (index < committedBefore) throw new PropertyException($"stale read: {node} serves it at {index}, and {committedBefore} was applied before it arrived");
+        if (index < committedBefore)
+            throw new PropertyException($"stale read: {node} serves it at {index}, and {committedBefore} was applied before it arrived");
     }
 
     public void OnApplied(RaftNode node, in Entry entry, ulong digest)

@@ -43,7 +43,8 @@ internal static class RaftSearch
         Liveness.Check(cluster);
     });
 
-    private static string KindOf(Exception failure) => failure is PropertyException ? failure.Message.Split(':')[0] : $"{failure.GetType()} {failure.TargetSite}";
+    private static string KindOf(Exception failure) =>
+        failure is PropertyException ? failure.Message.Split(':')[0] : $"{failure.GetType()} {failure.TargetSite}";
 
     /// <summary>Removes ever shorter ranges of steps and simplifies the rest, as long as the run fails in the same way.</summary>
     private static List<Step> Shrink(SearchPlan plan, List<Step> steps, string kind)
@@ -60,7 +61,8 @@ internal static class RaftSearch
             before = steps.Count;
             for (int length = 32; length > 0; length /= 2)
             {
-                for (int first = steps.Count - length; first >= 0; first = Math.Min(first - 1, steps.Count - length)) Takes([.. steps[..first], .. steps[(first + length)..]]);
+                for (int first = steps.Count - length; first >= 0; first = Math.Min(first - 1, steps.Count - length))
+                    Takes([.. steps[..first], .. steps[(first + length)..]]);
             }
 
             for (int i = 0; i < steps.Count; i++)

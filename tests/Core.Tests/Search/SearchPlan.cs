@@ -20,7 +20,12 @@ internal sealed class SearchPlan
         Member Founder(NodeId id) => new(id, id.Value <= voters ? MembershipRole.Voter : MembershipRole.Learner, Attributes: AttributesOf(id));
         Founders = new Membership(Enumerable.Range(1, Nodes).Select(id => Founder(new NodeId((uint)id))), isInitial: true);
         Options = new RaftOptions { AppendEntriesMax = Pick(1, 1, 2, 100), InflightMessagesMax = Pick(1, 2, 16), LearnerLagMax = Pick(0, 100) };
-        Snapshots = new SnapshotPolicy { RetainedEntries = Pick(0, 0, 2), ChunkBytes = BareNode.SnapshotBytes / Pick(1, 1, 2), WindowBytes = BareNode.SnapshotBytes };
+        Snapshots = new SnapshotPolicy
+        {
+            RetainedEntries = Pick(0, 0, 2),
+            ChunkBytes = BareNode.SnapshotBytes / Pick(1, 1, 2),
+            WindowBytes = BareNode.SnapshotBytes,
+        };
         (IsFormed, HasOneClock) = (random.Chance(0.9), random.Chance(0.3));
         _weights = [.. Enum.GetValues<StepKind>().Select(kind => kind switch
         {
@@ -75,5 +80,6 @@ internal sealed class SearchPlan
     }
 
     public override string ToString() =>
-        $"members {Founders}, {(IsFormed ? "formed by n1" : "not formed")}, {(HasOneClock ? "one clock" : "a clock each")}, {Options.AppendEntriesMax} entries in an append";
+        $"members {Founders}, {(IsFormed ? "formed by n1" : "not formed")}, {(HasOneClock ? "one clock" : "a clock each")}, "
+        + $"{Options.AppendEntriesMax} entries in an append";
 }

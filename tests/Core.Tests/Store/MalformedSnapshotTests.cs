@@ -17,7 +17,8 @@ public sealed class MalformedSnapshotTests
     [InlineData(false, 1, 2, 0L, 1L, 1L)]
     [InlineData(false, 1, 2, 2L, 1L, 1L)]
     [InlineData(false, 1, 2, 1L, 1L, 0L)]
-    public void A_record_is_read_only_if_it_is_complete_and_each_field_is_in_its_range(bool isRead, int key, int value, long created, long modified, long version)
+    public void A_record_is_read_only_if_it_is_complete_and_each_field_is_in_its_range(
+        bool isRead, int key, int value, long created, long modified, long version)
     {
         byte[] bytes = [.. Of(key), .. Of(value), .. Of(created), .. Of(modified), .. Of(version), 1, 2, 3];
         for (int length = 0; length <= bytes.Length; length++)

@@ -90,7 +90,13 @@ public sealed class ResponseCostTests
             _ = isPut ? keys.Add(key) : keys.Remove(key);
             _store.Do(isPut ? Put(key, "") : Delete(key));
             while (lists.Count < 4)
-                lists.Add(("", random.Next(2) == 0 ? "" : "4", new() { Limit = 5, WithCount = true, Revision = _store.Index, MinRevision = random.Next(2) * Math.Max(0, step - 50) }, [.. keys]));
+                lists.Add(("", random.Next(2) == 0 ? "" : "4", new()
+                {
+                    Limit = 5,
+                    WithCount = true,
+                    Revision = _store.Index,
+                    MinRevision = random.Next(2) * Math.Max(0, step - 50),
+                }, [.. keys]));
 
             (string start, string end, RangeOptions options, string[] state) = lists[0];
             RangeResult page = _store.Ask(KeyRange.Between(start, end), options).Pages[0];

@@ -28,7 +28,8 @@ public sealed class SlabTests
             // By turns all keys are written, then a hot tenth, then most are deleted.
             (int range, double deletions) = (round / 4 % 3) switch { 0 => (keys, 0), 1 => (keys / 10, 0.1), _ => (keys, 0.95) };
             foreach (long[] batch in Enumerable.Range(0, keys / 3).Select(_ => random.Next(range)).Chunk(50))
-                store.Do([.. batch.Distinct().Select(key => random.Chance(deletions) ? Delete($"k{key}") : (TxnOperation)Put($"k{key}", new byte[valueBytes]))]);
+                store.Do(
+                    [.. batch.Distinct().Select(key => random.Chance(deletions) ? Delete($"k{key}") : (TxnOperation)Put($"k{key}", new byte[valueBytes]))]);
             CompactAndAssertBounds(store, nodeSlots);
         }
     }
@@ -43,7 +44,8 @@ public sealed class SlabTests
         var store = new StoreDriver(nodeSlots);
         for (int round = 0; round < Survivors; round++)
         {
-            foreach (int[] batch in Enumerable.Range(0, 1000).Chunk(100)) store.Do(batch.Select(key => Put(key == 500 ? $"kept/{round}" : $"queue/{key}", new byte[valueBytes])));
+            foreach (int[] batch in Enumerable.Range(0, 1000).Chunk(100))
+                store.Do(batch.Select(key => Put(key == 500 ? $"kept/{round}" : $"queue/{key}", new byte[valueBytes])));
             store.Do(Delete(KeyRange.Prefix("queue/")));
             CompactAndAssertBounds(store, nodeSlots);
         }
@@ -128,7 +130,8 @@ public sealed class SlabTests
         Assert.Equal(isShared, ValueArrayOf(store, "large"u8) == array);
     }
 
-    private static byte[] ValueArrayOf(KeyValueStore store, ReadOnlySpan<byte> key) => store.TryGet(key, out KeyValueRecord? record) ? ArrayOf(record.Value) : throw new KeyNotFoundException();
+    private static byte[] ValueArrayOf(KeyValueStore store, ReadOnlySpan<byte> key) =>
+        store.TryGet(key, out KeyValueRecord? record) ? ArrayOf(record.Value) : throw new KeyNotFoundException();
 
     private static byte[] ArrayOf(ReadOnlyMemory<byte> bytes) => MemoryMarshal.TryGetArray(bytes, out ArraySegment<byte> segment) ? segment.Array! : [];
 

@@ -108,14 +108,18 @@ public sealed class TransactionTests
         var random = new Random(1);
         StoreCommand[] commands =
         [
-            new StoreCommand.Transact(If(Lease("a").IsNot(1), Value(KeyRange.All).IsNot("x")).Then(Put("a", "1", new() { Lease = 1 }), Do(Delete(KeyRange.From("b"))))
-                .Else(Put("b", "2", new() { TimeToLive = TimeSpan.FromSeconds(1) }), Put("a", "", new() { KeepValue = true }), Get("a", new() { Revision = 3 }))),
-            new StoreCommand.Grant(1, 500), new StoreCommand.Renew([1, 2]), new StoreCommand.Revoke(1), new StoreCommand.Compact(90), new StoreCommand.Maintain(9, 0),
+            new StoreCommand.Transact(If(Lease("a").IsNot(1), Value(KeyRange.All).IsNot("x"))
+                .Then(Put("a", "1", new() { Lease = 1 }), Do(Delete(KeyRange.From("b"))))
+                .Else(Put("b", "2", new() { TimeToLive = TimeSpan.FromSeconds(1) }),
+                    Put("a", "", new() { KeepValue = true }), Get("a", new() { Revision = 3 }))),
+            new StoreCommand.Grant(1, 500), new StoreCommand.Renew([1, 2]),
+            new StoreCommand.Revoke(1), new StoreCommand.Compact(90), new StoreCommand.Maintain(9, 0),
         ];
         for (int i = 0; i < 5000; i++)
         {
             byte[] bytes = commands[random.Next(2) * random.Next(commands.Length)].Encode().Span.ToArray();
-            for (int corruption = random.Next(3); corruption > 0; corruption--) bytes[random.Next(bytes.Length)] = (byte)random.Next(random.Next(2) == 0 ? 10 : 256);
+            for (int corruption = random.Next(3); corruption > 0; corruption--)
+                bytes[random.Next(bytes.Length)] = (byte)random.Next(random.Next(2) == 0 ? 10 : 256);
             _store.Time += TimeSpan.FromMilliseconds(random.Next(100));
             byte[] reply = _store.Apply(bytes.AsSpan(0, random.Next(10) == 0 ? random.Next(bytes.Length) : bytes.Length));
             Assert.True(StoreReply.TryRead(reply) is not null || KeyValueReply.TryRead(reply, out _));

@@ -144,7 +144,8 @@ public sealed class ViewBudgetTests
 
         (StoreStatus, string?) Read() => (reader.TryRead(ValueIn, out string value), value);
 
-        string ValueIn(PublishedRoot root) => QueryReader.Execute(root, new StoreQuery.Ranges([new("key", new() { Revision = revision })])).Pages[0].Entries[0].ValueText;
+        string ValueIn(PublishedRoot root) =>
+            QueryReader.Execute(root, new StoreQuery.Ranges([new("key", new() { Revision = revision })])).Pages[0].Entries[0].ValueText;
     }
 
     private static bool CanRead(StoreView view) => view.TryRead(root => root.Count, out _);

@@ -107,7 +107,8 @@ public sealed class WatchCostTests
             KeyRange keys = i % 3 == 0 ? Key() : Range(random.Next(1500), i % 3 == 1 ? 20 : 800);
             var options = new KeyWatchOptions { FromRevision = random.NextInt64(2, store.Index), SkipPuts = i % 5 == 0 };
             IEnumerable<string> expected = all
-                .Where(one => one.Revision >= options.FromRevision && keys.Contains(one.Event.Entry.Key.Span) && !(options.SkipPuts && one.Event.Type == KeyEventType.Put))
+                .Where(one => one.Revision >= options.FromRevision && keys.Contains(one.Event.Entry.Key.Span)
+                    && !(options.SkipPuts && one.Event.Type == KeyEventType.Put))
                 .Select(one => Describe(one.Event));
             Assert.Equal(expected, Follow(store.Root, new(keys, options), missesMax: random.Next(300)).Events);
         }

@@ -20,7 +20,8 @@ public sealed class AuthenticationTests
         await cluster.Any.Client.Auth.ChangePasswordAsync("app", "another");
 
         Assert.Contains("password is incorrect", (await Assert.ThrowsAsync<UnauthenticatedException>(idle.NextChangeAsync)).Message, StringComparison.Ordinal);
-        foreach (EmbeddedEngine engine in cluster.Running) await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(token).GetAsync("own/k").AsTask());
+        foreach (EmbeddedEngine engine in cluster.Running)
+            await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(token).GetAsync("own/k").AsTask());
     }
 
     [Fact]
@@ -99,9 +100,12 @@ public sealed class AuthenticationTests
         await engine.Client.Auth.GrantRoleAsync("service", "narrow");
         Caller service = Caller.From(SecuredCluster.Origin, certificateName: "service");
         await engine.Parts.Store.ClientFor(service).PutAsync("own/k", "v");
-        await Assert.ThrowsAsync<PermissionDeniedException>(() => engine.Parts.Authentication.Access.DemandRootAsync(service, "backup", isAuthorizedAgainByLeader: false, CancellationToken.None));
-        await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "backup", isAuthorizedAgainByLeader: false, CancellationToken.None);
-        await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.Parts.Store.ClientFor(Caller.From(SecuredCluster.Origin, certificateName: "other")).GetAsync("own/k").AsTask());
+        await Assert.ThrowsAsync<PermissionDeniedException>(
+            () => engine.Parts.Authentication.Access.DemandRootAsync(service, "backup", isAuthorizedAgainByLeader: false, CancellationToken.None));
+        await engine.Parts.Authentication.Access.DemandRootAsync(
+            Caller.From(SecuredCluster.Origin, certificateName: "root"), "backup", isAuthorizedAgainByLeader: false, CancellationToken.None);
+        await Assert.ThrowsAsync<UnauthenticatedException>(
+            () => engine.Parts.Store.ClientFor(Caller.From(SecuredCluster.Origin, certificateName: "other")).GetAsync("own/k").AsTask());
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.TokenOfAsync("service", password: ""));
     }
 
@@ -109,7 +113,8 @@ public sealed class AuthenticationTests
     public async Task Guesses_are_limited_and_do_not_lock_out_other_addresses()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
-        string[] outcomes = await Task.WhenAll(Enumerable.Range(0, 100).Select(i => SecuredCluster.OutcomeOfAsync(() => cluster.Any.TokenOfAsync("root", $"guess {i}"))));
+        string[] outcomes =
+            await Task.WhenAll(Enumerable.Range(0, 100).Select(i => SecuredCluster.OutcomeOfAsync(() => cluster.Any.TokenOfAsync("root", $"guess {i}"))));
         Assert.InRange(outcomes.Count(outcome => outcome == ErrorCodes.Unauthenticated), LoginThrottle.FailuresOfUserMax, 20);
         Assert.Contains(ErrorCodes.Overloaded, outcomes);
         await cluster.Any.TokenOfAsync("root", origin: "192.0.2.2");
@@ -125,17 +130,20 @@ public sealed class AuthenticationTests
         string token = await engine.TokenOfAsync("root");
         await engine.ClientWith(token).Auth.AddRoleAsync("a \"quoted\" role");
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.TokenOfAsync(user: "secret in the wrong field"));
-        await using (DEngineClient app = cluster.Connect("app")) await Assert.ThrowsAsync<PermissionDeniedException>(() => app.PutAsync("other/k", "secret value").AsTask());
+        await using (DEngineClient app = cluster.Connect("app"))
+            await Assert.ThrowsAsync<PermissionDeniedException>(() => app.PutAsync("other/k", "secret value").AsTask());
         await using (DEngineClient app = cluster.Connect("app")) await Assert.ThrowsAsync<PermissionDeniedException>(() => app.Auth.ListUsersAsync());
         await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(null).Auth.GetRoleAsync("narrow"));
-        for (int i = 0; i < 100_000; i++) engine.Parts.Authentication.Access.Audit.OnRejection(SecuredCluster.Origin, user: null, "flood", ErrorCodes.Unauthenticated);
+        for (int i = 0; i < 100_000; i++)
+            engine.Parts.Authentication.Access.Audit.OnRejection(SecuredCluster.Origin, user: null, "flood", ErrorCodes.Unauthenticated);
         await engine.ClientWith(token).Auth.DisableAsync();
         await cluster.StopNodeAsync(1);
 
         string text = await File.ReadAllTextAsync(path);
         JsonElement[] lines = [.. text.TrimEnd().Split('\n').Select(line => JsonSerializer.Deserialize<JsonElement>(line))];
         string[] fields = ["event", "user", "from", "operation", "role", "outcome"];
-        string[] reported = [.. lines.Select(line => string.Join(' ', fields.Select(name => line.TryGetProperty(name, out JsonElement value) ? value.GetString() : null).OfType<string>()))];
+        string[] reported = [.. lines.Select(
+            line => string.Join(' ', fields.Select(name => line.TryGetProperty(name, out JsonElement value) ? value.GetString() : null).OfType<string>()))];
         Assert.Contains("change enable ok", reported);
         Assert.Contains("login root 192.0.2.1 ok", reported);
         Assert.Contains("change root add_role a \"quoted\" role ok", reported);
@@ -163,11 +171,14 @@ public sealed class AuthenticationTests
             await AssertErrorContainsAsync("scan on the prefix \"c/\".", async () => await app.ScanAsync("c/"));
             await AssertErrorContainsAsync("range on the keys from \"d\" to \"f\".", async () => await app.GetRangeAsync(KeyRange.Between("d", "f")));
             await AssertErrorContainsAsync("watch on all keys.", async () => await app.WatchAsync(KeyRange.All).FirstAsync());
-            await AssertErrorContainsAsync("txn on the key \"g\", the key \"h\".", async () => await app.CommitAsync(Txn.If(Txn.Absent("g")).Then(Txn.Put("g", "v"), Txn.Delete("h"))));
-            await AssertErrorContainsAsync("get_user. Nothing was done. This operation requires the root role.", () => app.Auth.GetUserAsync(new string('x', 300)));
+            await AssertErrorContainsAsync("txn on the key \"g\", the key \"h\".",
+                async () => await app.CommitAsync(Txn.If(Txn.Absent("g")).Then(Txn.Put("g", "v"), Txn.Delete("h"))));
+            await AssertErrorContainsAsync("get_user. Nothing was done. This operation requires the root role.",
+                () => app.Auth.GetUserAsync(new string('x', 300)));
         }
 
         static async Task AssertErrorContainsAsync(string text, Func<Task> request) =>
-            Assert.Contains($"the user \"app\" do not allow {text}", (await Assert.ThrowsAsync<PermissionDeniedException>(request)).Message, StringComparison.Ordinal);
+            Assert.Contains($"the user \"app\" do not allow {text}",
+                (await Assert.ThrowsAsync<PermissionDeniedException>(request)).Message, StringComparison.Ordinal);
     }
 }

@@ -17,8 +17,10 @@ public sealed class LateAuthenticationTests
         Administrator anonymous = await AdmitAsync(engine, user: null);
         await SecuredCluster.SecureAsync(engine);
 
-        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Backups.WriteSnapshotAsync(anonymous, backup, ReadConsistency.Linearizable, default)));
-        Assert.Equal(ErrorCodes.Unauthenticated, await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Members.ExecuteAsync(anonymous, MembershipAdmin.CreateTransferRequest(1), default)));
+        Assert.Equal(ErrorCodes.Unauthenticated,
+            await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Backups.WriteSnapshotAsync(anonymous, backup, ReadConsistency.Linearizable, default)));
+        Assert.Equal(ErrorCodes.Unauthenticated,
+            await SecuredCluster.OutcomeOfAsync(() => engine.Parts.Members.ExecuteAsync(anonymous, MembershipAdmin.CreateTransferRequest(1), default)));
         Assert.Equal(0, backup.Length);
     }
 
@@ -60,7 +62,8 @@ public sealed class LateAuthenticationTests
         await cluster.StopNodeAsync(2);
         Caller browser = Caller.From(SecuredCluster.Origin, certificateName: "browser");
 
-        await Assert.ThrowsAsync<UnauthenticatedException>(() => cluster.Any.Parts.Authentication.Access.DemandAuthenticationAsync(browser, "/ui/state", default));
+        await Assert.ThrowsAsync<UnauthenticatedException>(
+            () => cluster.Any.Parts.Authentication.Access.DemandAuthenticationAsync(browser, "/ui/state", default));
     }
 
     [Fact]
@@ -102,13 +105,16 @@ public sealed class LateAuthenticationTests
         foreach (EmbeddedEngine engine in cluster.Running)
         {
             Assert.Equal(ErrorCodes.Unauthenticated, await OutcomeAsync(engine, null));
-            Administrator root = await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, certificateName: "root"), "/accept-loss", isAuthorizedAgainByLeader: false, default);
+            Administrator root = await engine.Parts.Authentication.Access.DemandRootAsync(
+                Caller.From(SecuredCluster.Origin, certificateName: "root"), "/accept-loss", isAuthorizedAgainByLeader: false, default);
             await engine.Parts.Losses.AcceptAsync(root, new PendingLossAcceptance([1]), default);
         }
 
         await cluster.UntilLoggedAsync("is enabling authentication again");
-        await EngineCluster.UntilAsync(async () => (await cluster.Any.Client.Auth.ListUsersAsync()).Any(user => user is { Name: "root", HasPassword: false, Roles.Count: 1 }));
-        foreach (EmbeddedEngine engine in cluster.Running) await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(token: null).PutAsync("k", "v").AsTask());
+        await EngineCluster.UntilAsync(
+            async () => (await cluster.Any.Client.Auth.ListUsersAsync()).Any(user => user is { Name: "root", HasPassword: false, Roles.Count: 1 }));
+        foreach (EmbeddedEngine engine in cluster.Running)
+            await Assert.ThrowsAsync<UnauthenticatedException>(() => engine.ClientWith(token: null).PutAsync("k", "v").AsTask());
 
         await cluster.Any.Client.Auth.DisableAsync();
         for (int node = 2; node <= 3; node++) await cluster.StopNodeAsync(node);
@@ -152,7 +158,8 @@ public sealed class LateAuthenticationTests
     }
 
     private static async Task<Administrator> AdmitAsync(EmbeddedEngine engine, string? user) =>
-        await engine.Parts.Authentication.Access.DemandRootAsync(Caller.From(SecuredCluster.Origin, user is null ? null : await engine.TokenOfAsync(user)), "/snapshot", isAuthorizedAgainByLeader: false, default);
+        await engine.Parts.Authentication.Access.DemandRootAsync(
+            Caller.From(SecuredCluster.Origin, user is null ? null : await engine.TokenOfAsync(user)), "/snapshot", isAuthorizedAgainByLeader: false, default);
 
     private static Task<string> OutcomeAsync(EmbeddedEngine engine, string? user) => SecuredCluster.OutcomeOfAsync(() => AdmitAsync(engine, user));
 }

@@ -18,7 +18,8 @@ public sealed class OlderClientTests
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         long revision = await cluster.Any.Client.PutAsync("own/k", "kept");
         var responses = new ResponseReceiver();
-        await using NativeConnection connection = await NativeConnection.ConnectAsync("127.0.0.1", cluster.PortOf(1), "", responses, new(), CancellationToken.None);
+        await using NativeConnection connection =
+            await NativeConnection.ConnectAsync("127.0.0.1", cluster.PortOf(1), "", responses, new(), CancellationToken.None);
         CommandBuffer put = new KeyValueRequests(100, 100).Put("own/k"u8, "changed"u8);
 
         connection.TrySendCommand(1, EntryKind.RegisterSession, []);

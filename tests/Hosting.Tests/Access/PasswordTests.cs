@@ -59,7 +59,8 @@ public sealed class PasswordTests
         await cluster.Any.Client.Auth.ChangePasswordAsync("app", "second");
 
         for (int round = 0; round < 10; round++)
-            await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => Assert.ThrowsAsync<UnauthenticatedException>(() => cluster.Any.TokenOfAsync("app", origin: Loopback))));
+            await Task.WhenAll(
+                Enumerable.Range(0, 10).Select(_ => Assert.ThrowsAsync<UnauthenticatedException>(() => cluster.Any.TokenOfAsync("app", origin: Loopback))));
 
         await using DEngineClient renewed = cluster.Connect("app", password: "second");
         await renewed.PutAsync("own/k", "v");
@@ -86,9 +87,11 @@ public sealed class PasswordTests
 
         // Call the verifier directly to fix the order. Through an engine, the correct password could overtake the guesses.
         var logins = new PasswordAuthenticator(cluster.Any.Parts.Store.Service.Loop);
-        foreach (int guess in Enumerable.Range(0, 100)) _ = logins.VerifyAsync(root, "root", $"guess {guess}", SecuredCluster.Origin, new CancellationToken(canceled: true));
+        foreach (int guess in Enumerable.Range(0, 100))
+            _ = logins.VerifyAsync(root, "root", $"guess {guess}", SecuredCluster.Origin, new CancellationToken(canceled: true));
 
-        await Assert.ThrowsAsync<OverloadedException>(() => logins.VerifyAsync(root, "root", SecuredCluster.PasswordOf("root"), SecuredCluster.Origin, CancellationToken.None));
+        await Assert.ThrowsAsync<OverloadedException>(
+            () => logins.VerifyAsync(root, "root", SecuredCluster.PasswordOf("root"), SecuredCluster.Origin, CancellationToken.None));
     }
 
     [Fact]
@@ -100,7 +103,8 @@ public sealed class PasswordTests
         // The limit lifts every few seconds, so on a slow machine a client may get in.
         await EngineCluster.UntilAsync(async () =>
         {
-            while (await SecuredCluster.OutcomeOfAsync(() => cluster.Any.TokenOfAsync("app", $"guess {guess++}", Loopback)) != ErrorCodes.Overloaded) await Task.Yield();
+            while (await SecuredCluster.OutcomeOfAsync(() => cluster.Any.TokenOfAsync("app", $"guess {guess++}", Loopback)) != ErrorCodes.Overloaded)
+                await Task.Yield();
             await using DEngineClient client = cluster.Connect("app");
             Func<Task>[] requests = [() => client.GetAsync("own/k").AsTask(), () => client.PutAsync("own/k", "v").AsTask(), () => WatchAsync(client)];
             string[] outcomes = await Task.WhenAll(requests.Select(SecuredCluster.OutcomeOfAsync));
@@ -123,7 +127,8 @@ public sealed class PasswordTests
         }
 
         Assert.Throws<ArgumentException>(() => cluster.Connect("app", password: "p\uD800ss"));
-        Assert.Contains("UTF-8", (await Assert.ThrowsAsync<UnauthenticatedException>(() => cluster.Any.TokenOfAsync("app", "p\uFFFDss"))).Message, StringComparison.Ordinal);
+        Assert.Contains("UTF-8", (await Assert.ThrowsAsync<UnauthenticatedException>(() => cluster.Any.TokenOfAsync("app", "p\uFFFDss"))).Message,
+            StringComparison.Ordinal);
     }
 
     [Theory]

@@ -14,7 +14,10 @@ public sealed class ServicePermissionLevelTests
         await using DEngineClient root = cluster.Connect("root");
         foreach (StoreAuth auth in (StoreAuth[])[root.Auth, engine.Client.Auth])
         {
-            Func<Task>[] changes = [() => auth.GrantServicePermissionAsync("narrow", "seats", ServiceAccess.All), () => auth.RevokeServicePermissionAsync("narrow", "seats")];
+            Func<Task>[] changes =
+            [
+                () => auth.GrantServicePermissionAsync("narrow", "seats", ServiceAccess.All), () => auth.RevokeServicePermissionAsync("narrow", "seats"),
+            ];
             foreach (Func<Task> change in changes)
             {
                 InvalidRequestException rejection = await Assert.ThrowsAsync<InvalidRequestException>(change);

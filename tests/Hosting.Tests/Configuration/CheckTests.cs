@@ -55,9 +55,11 @@ public sealed class CheckTests : IDisposable
             "options: ReadConsistency.DefaultPolicy: found 9, allowed: \"LinearizableRead\", \"LeaseRead\", \"EventualConsistency\"",
             "options: Persistence.FlushPolicy.Batch.Threshold: found 0, allowed: 1 to 1000000 entries",
             "options: Replication.HeartbeatIntervalMs: found 100, allowed: less than half of Election.ElectionTimeoutMinMs (150 ms): at most 74 ms",
-            "options: ReadConsistency.LeaseDurationMs: found 500, allowed: less than Election.ElectionTimeoutMinMs (150 ms), allowing for 5% clock drift on each node: at most 135 ms",
+            "options: ReadConsistency.LeaseDurationMs: found 500, allowed: "
+                + "less than Election.ElectionTimeoutMinMs (150 ms), allowing for 5% clock drift on each node: at most 135 ms",
             "options: Cluster.InitialCluster[1].Id: found 1, allowed: a unique ID; Cluster.InitialCluster[0] already has this ID",
-            "options: Tls.EnableTls: found true, allowed: true only with Tls.ServerCertificatePath and Tls.CertificateAuthorityRootPath; run `dengine certs init DIRECTORY HOST…` to create the files",
+            "options: Tls.EnableTls: found true, allowed: true only with Tls.ServerCertificatePath and Tls.CertificateAuthorityRootPath; "
+                + "run `dengine certs init DIRECTORY HOST…` to create the files",
         ], result.Mistakes.Select(m => m.ToString()));
     }
 

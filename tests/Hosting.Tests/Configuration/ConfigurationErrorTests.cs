@@ -47,9 +47,12 @@ public sealed class ConfigurationErrorTests : IDisposable
             """));
 
     [Theory]
-    [InlineData("election_timeout_min = 100", "n1.toml:8: raft.replication.rpc_append_entries_clock_in_ms: found 100 (the default), allowed: less than half of raft.election.election_timeout_min (100 ms): at most 49 ms")]
-    [InlineData("election_timeout_min = 100", "n1.toml:8: raft.read_consistency.lease_duration_ms: found 500 (the default), allowed: less than raft.election.election_timeout_min (100 ms), allowing for 5% clock drift on each node: at most 90 ms")]
-    [InlineData("election_timeout_max = 1000", "n1.toml:8: raft.election.election_timeout_min: found 1000 (the default), allowed: less than raft.election.election_timeout_max (1000 ms)")]
+    [InlineData("election_timeout_min = 100", "n1.toml:8: raft.replication.rpc_append_entries_clock_in_ms: found 100 (the default), allowed: "
+        + "less than half of raft.election.election_timeout_min (100 ms): at most 49 ms")]
+    [InlineData("election_timeout_min = 100", "n1.toml:8: raft.read_consistency.lease_duration_ms: found 500 (the default), allowed: "
+        + "less than raft.election.election_timeout_min (100 ms), allowing for 5% clock drift on each node: at most 90 ms")]
+    [InlineData("election_timeout_max = 1000", "n1.toml:8: raft.election.election_timeout_min: found 1000 (the default), allowed: "
+        + "less than raft.election.election_timeout_max (1000 ms)")]
     public void Conflicting_timeouts_are_reported_at_the_line_of_the_one_that_was_set(string line, string expected) =>
         Assert.Contains(expected, _place.Errors(_place.Cluster($"[raft.election]\n{line}")));
 
@@ -66,32 +69,51 @@ public sealed class ConfigurationErrorTests : IDisposable
     }
 
     [Theory]
-    [InlineData("[cluster]\nnode_id = 9\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'a:1' }]", "n1.toml:2: cluster.node_id: found 9, allowed: one of the IDs in cluster.initial_cluster: 1")]
-    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'a:1', role = 3 }]", "n1.toml:4: cluster.initial_cluster: found learners only, allowed: at least one voter (role \"voter\")")]
-    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = []", "n1.toml:4: cluster.initial_cluster: found [], allowed: 1 to 101 members such as { id = 1, address = \"127.0.0.1:9081\" }")]
-    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [7]", "n1.toml:4: cluster.initial_cluster[0]: found 7, allowed: { id = 1, address = \"127.0.0.1:9081\" }")]
-    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'LOCALHOST:1' }, { id = 2, address = 'localhost:1' }]", "n1.toml:4: cluster.initial_cluster[1].address: found \"localhost:1\", allowed: a unique address; cluster.initial_cluster[0] already has this address")]
-    public void An_inconsistent_member_list_gives_one_mistake(string cluster, string expected) => Assert.Equal([expected], _place.Errors(WithDirectories(cluster)));
+    [InlineData("[cluster]\nnode_id = 9\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'a:1' }]",
+        "n1.toml:2: cluster.node_id: found 9, allowed: one of the IDs in cluster.initial_cluster: 1")]
+    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'a:1', role = 3 }]",
+        "n1.toml:4: cluster.initial_cluster: found learners only, allowed: at least one voter (role \"voter\")")]
+    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = []", "n1.toml:4: cluster.initial_cluster: found [], allowed: "
+        + "1 to 101 members such as { id = 1, address = \"127.0.0.1:9081\" }")]
+    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [7]",
+        "n1.toml:4: cluster.initial_cluster[0]: found 7, allowed: { id = 1, address = \"127.0.0.1:9081\" }")]
+    [InlineData("[cluster]\nnode_id = 1\nlisten_address = 'a:1'\ninitial_cluster = [{ id = 1, address = 'LOCALHOST:1' }, { id = 2, "
+        + "address = 'localhost:1' }]",
+            "n1.toml:4: cluster.initial_cluster[1].address: found \"localhost:1\", allowed: a unique address; "
+                + "cluster.initial_cluster[0] already has this address")]
+    public void An_inconsistent_member_list_gives_one_mistake(string cluster, string expected) =>
+        Assert.Equal([expected], _place.Errors(WithDirectories(cluster)));
 
     [Theory]
-    [InlineData("[raft.persistence]\nflush_policy = \"Sometimes\"", "n1.toml:8: raft.persistence.flush_policy: found \"Sometimes\", allowed: \"Immediate\" or { Batch = { threshold = 100, interval_ms = 20 } }")]
-    [InlineData("[raft.persistence]\nflush_policy = { Batch = { threshold = 0 } }", "n1.toml:8: raft.persistence.flush_policy.Batch.threshold: found 0, allowed: 1 to 1000000 entries")]
-    [InlineData("[raft.persistence]\nflush_policy = { batch = { threshold = 5 } }", "n1.toml:8: raft.persistence.flush_policy.batch: found an unknown name, allowed: the nearest known name is raft.persistence.flush_policy.Batch")]
-    [InlineData("[raft.persistence]\nflush_policy = { Batch = 5 }", "n1.toml:8: raft.persistence.flush_policy.Batch: found 5, allowed: a table, [raft.persistence.flush_policy.Batch]")]
-    [InlineData("[tls]\nenable_tls = true", "n1.toml:8: tls.enable_tls: found true, allowed: true only with tls.server_certificate_path and tls.certificate_authority_root_path; run `dengine certs init DIRECTORY HOST…` to create the files")]
+    [InlineData("[raft.persistence]\nflush_policy = \"Sometimes\"", "n1.toml:8: raft.persistence.flush_policy: found \"Sometimes\", allowed: "
+        + "\"Immediate\" or { Batch = { threshold = 100, interval_ms = 20 } }")]
+    [InlineData("[raft.persistence]\nflush_policy = { Batch = { threshold = 0 } }",
+        "n1.toml:8: raft.persistence.flush_policy.Batch.threshold: found 0, allowed: 1 to 1000000 entries")]
+    [InlineData("[raft.persistence]\nflush_policy = { batch = { threshold = 5 } }", "n1.toml:8: raft.persistence.flush_policy.batch: "
+        + "found an unknown name, allowed: the nearest known name is raft.persistence.flush_policy.Batch")]
+    [InlineData("[raft.persistence]\nflush_policy = { Batch = 5 }", "n1.toml:8: raft.persistence.flush_policy.Batch: found 5, allowed: "
+        + "a table, [raft.persistence.flush_policy.Batch]")]
+    [InlineData("[tls]\nenable_tls = true", "n1.toml:8: tls.enable_tls: found true, allowed: true only with tls.server_certificate_path and "
+        + "tls.certificate_authority_root_path; run `dengine certs init DIRECTORY HOST…` to create the files")]
     [InlineData("[tls]\nenable_mtls = true", "n1.toml:8: tls.enable_mtls: found true, allowed: true only with tls.enable_tls = true")]
     [InlineData("[storage]\nstate_machine = 'wal'", "n1.toml:8: storage.state_machine: found \"wal\", allowed: \"paged\", \"memory\", \"faster\", \"none\"")]
-    [InlineData("[monitoring]\nprometheus_enabled = true\nprometheus_port = 9081", "n1.toml:9: monitoring.prometheus_port: found 9081, allowed: a port that cluster.listen_address does not use")]
+    [InlineData("[monitoring]\nprometheus_enabled = true\nprometheus_port = 9081",
+        "n1.toml:9: monitoring.prometheus_port: found 9081, allowed: a port that cluster.listen_address does not use")]
     [InlineData("[monitoring]\nprometheus_enabled = 1", "n1.toml:8: monitoring.prometheus_enabled: found 1, allowed: true or false")]
     [InlineData("[raft]\nelection = 5", "n1.toml:8: raft.election: found 5, allowed: a table, [raft.election]")]
-    [InlineData("[[raft]]\nelection.election_timeout_min = 5", "n1.toml:7: raft: found [{ election = { election_timeout_min = 5 } }], allowed: a table, [raft]")]
+    [InlineData("[[raft]]\nelection.election_timeout_min = 5",
+        "n1.toml:7: raft: found [{ election = { election_timeout_min = 5 } }], allowed: a table, [raft]")]
     [InlineData("[raft]\nfoo = 1", "n1.toml:8: raft.foo: found an unknown name, allowed: the nearest known name is raft.watch")]
     [InlineData("[election]\nelection_timeout_min = 500", "n1.toml:7: election: found an unknown name, allowed: the nearest known name is raft.election")]
-    [InlineData("[raft]\nelection_timeout_min = 500", "n1.toml:8: raft.election_timeout_min: found an unknown name, allowed: the nearest known name is raft.election.election_timeout_min")]
-    [InlineData("[raft.batching]\n\"max_batch_size \" = 500", "n1.toml:8: raft.batching.\"max_batch_size \": found an unknown name, allowed: the nearest known name is raft.batching.max_batch_size")]
-    [InlineData("[raft.batching]\nmax_batch_size = 99999999999999", "n1.toml:8: raft.batching.max_batch_size: found 99999999999999, allowed: 1 to 100000 requests")]
+    [InlineData("[raft]\nelection_timeout_min = 500", "n1.toml:8: raft.election_timeout_min: found an unknown name, allowed: "
+        + "the nearest known name is raft.election.election_timeout_min")]
+    [InlineData("[raft.batching]\n\"max_batch_size \" = 500", "n1.toml:8: raft.batching.\"max_batch_size \": found an unknown name, allowed: "
+        + "the nearest known name is raft.batching.max_batch_size")]
+    [InlineData("[raft.batching]\nmax_batch_size = 99999999999999",
+        "n1.toml:8: raft.batching.max_batch_size: found 99999999999999, allowed: 1 to 100000 requests")]
     [InlineData("[raft.batching]\nmax_batch_size = 10.0", "n1.toml:8: raft.batching.max_batch_size: found 10.0, allowed: an integer, 1 to 100000 requests")]
-    [InlineData("[raft.batching]\nmax_batch_size = 07", "n1.toml:8: syntax: found max_batch_size = 07 (column 18), allowed: TOML 1.1 (Unexpected leading zero (`0`) for integer `07`)")]
+    [InlineData("[raft.batching]\nmax_batch_size = 07", "n1.toml:8: syntax: found max_batch_size = 07 (column 18), allowed: "
+        + "TOML 1.1 (Unexpected leading zero (`0`) for integer `07`)")]
     public void One_mistake_gives_one_line(string rest, string expected) => Assert.Equal([expected], _place.Errors(_place.Cluster(rest)));
 
     [Theory]
@@ -108,7 +130,8 @@ public sealed class ConfigurationErrorTests : IDisposable
     [InlineData("[network.data]\na = 1\n[network.control]\nb = 1", "network", "no equivalent setting; remove it")]
     [InlineData("[raft]\ncmd_channel_capacity = 1", "raft.cmd_channel_capacity", "no equivalent setting; remove it")]
     [InlineData("[raft.snapshot]\nsnapshots_dir = 's'", "raft.snapshot.snapshots_dir", "no equivalent setting; remove it")]
-    [InlineData("[raft.persistence.flush_policy.Batch]\nidle_flush_interval_ms = 9", "raft.persistence.flush_policy.Batch.idle_flush_interval_ms", "interval_ms instead")]
+    [InlineData("[raft.persistence.flush_policy.Batch]\nidle_flush_interval_ms = 9",
+        "raft.persistence.flush_policy.Batch.idle_flush_interval_ms", "interval_ms instead")]
     public void A_setting_that_only_d_engine_has_is_not_taken_for_a_typo(string rest, string field, string advice)
     {
         ConfigurationMistake error = Assert.Single(_place.Load(_place.Cluster(rest)).Mistakes);
@@ -134,7 +157,8 @@ public sealed class ConfigurationErrorTests : IDisposable
     public void A_directory_that_is_a_file_or_lies_in_one_is_a_mistake()
     {
         string file = _place.Write("taken", "");
-        string text = _place.Cluster().Replace(_place.In("db"), file, StringComparison.Ordinal).Replace(_place.In("logs"), file + "/logs", StringComparison.Ordinal);
+        string text = _place.Cluster().Replace(_place.In("db"), file, StringComparison.Ordinal)
+            .Replace(_place.In("logs"), file + "/logs", StringComparison.Ordinal);
         IReadOnlyList<ConfigurationMistake> errors = _place.Load(text).Mistakes;
         Assert.Equal([("cluster.db_root_dir", 5), ("cluster.log_dir", 6)], errors.Select(m => (m.Field, m.Line ?? 0)));
         Assert.Equal($"\"{file}\", a file", errors[0].Found);
@@ -143,14 +167,16 @@ public sealed class ConfigurationErrorTests : IDisposable
 
     [Theory]
     [InlineData("listen_address = \"127.0.0.1:9081\"", "listen_address = \"127.0.0.1:9999\"",
-        "cluster.listen_address: this node listens on port 9999, but cluster.initial_cluster tells other nodes to connect to 127.0.0.1:9081; this works only if that address is forwarded to this port")]
+        "cluster.listen_address: this node listens on port 9999, but cluster.initial_cluster tells other nodes to connect to 127.0.0.1:9081; "
+            + "this works only if that address is forwarded to this port")]
     [InlineData("127.0.0.1:9081\" }", "127.0.0.1:9081\", status = 1 }",
         "cluster.initial_cluster[0].status: only a learner can be promotable or read-only; member 1 is a voter, so it is treated as active")]
     [InlineData("listen_address = \"127.0.0.1:9081\"", "listen_address = \"[::]:9081\"",
         "cluster.listen_address: [::]:9081 can be reached from other machines, and without TLS, anyone who can connect can read and write all data")]
     [InlineData("[storage]", "[storage]\nlog = \"memory\"",
         "storage.log: the in-memory log loses all votes and entries when the process exits; use it only for tests")]
-    [InlineData("[storage]", "[raft.watch]\nevent_queue_size = 1000", "raft.watch.event_queue_size: has no effect in this version: watches read directly from the history, without a queue")]
+    [InlineData("[storage]", "[raft.watch]\nevent_queue_size = 1000", "raft.watch.event_queue_size: has no effect in this version: "
+        + "watches read directly from the history, without a queue")]
     public void A_valid_but_questionable_setting_gives_a_notice(string from, string to, string expected)
     {
         ConfigurationResult result = _place.Load(_place.Cluster("[storage]").Replace(from, to, StringComparison.Ordinal));

@@ -200,7 +200,8 @@ public sealed class LoadingTests : IDisposable
     public void A_directory_without_a_file_is_a_mistake()
     {
         _ = Directory.CreateDirectory(_place.In("empty"));
-        Assert.Equal(["empty: found a directory without a .toml file, allowed: the path of a file, with or without its .toml extension, or of a directory that contains exactly one .toml file"], Shown("empty"));
+        Assert.Equal(["empty: found a directory without a .toml file, allowed: "
+            + "the path of a file, with or without its .toml extension, or of a directory that contains exactly one .toml file"], Shown("empty"));
     }
 
     [Fact]
@@ -219,7 +220,8 @@ public sealed class LoadingTests : IDisposable
     public void A_file_too_large_is_a_mistake()
     {
         string file = _place.Write("big.toml", new string('#', ConfigurationFile.BytesMax + 1));
-        Assert.EndsWith("found 1048577 bytes, allowed: at most 1048576 bytes", Assert.Single(ConfigurationDirectory.LoadPath(file).Mistakes).ToString(), StringComparison.Ordinal);
+        Assert.EndsWith("found 1048577 bytes, allowed: at most 1048576 bytes",
+            Assert.Single(ConfigurationDirectory.LoadPath(file).Mistakes).ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

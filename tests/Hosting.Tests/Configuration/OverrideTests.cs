@@ -90,7 +90,8 @@ public sealed class OverrideTests : IDisposable
         [
             "n1.toml:8: raft.batching.max_batch_size: found 0, allowed: 1 to 100000 requests",
             "DENGINE__: found an unknown name, allowed: the nearest known name is DENGINE__BACKUP__TO",
-            "DENGINE__RAFT__BATCHING__MAX_BATCHSIZE: RAFT.BATCHING.MAX_BATCHSIZE: found an unknown name, allowed: the nearest known name is DENGINE__RAFT__BATCHING__MAX_BATCH_SIZE",
+            "DENGINE__RAFT__BATCHING__MAX_BATCHSIZE: RAFT.BATCHING.MAX_BATCHSIZE: found an unknown name, allowed: "
+                + "the nearest known name is DENGINE__RAFT__BATCHING__MAX_BATCH_SIZE",
             "DENGINE__RAFT__ELECTION__ELECTION_TIMEOUT_MIN: raft.election.election_timeout_min: found \"soon\", allowed: an integer, 10 to 60000 ms",
             "DENGINE__RAFT__WATCH__EVENT_QUEUE_SIZE: raft.watch.event_queue_size: found \"\", allowed: an integer, 1 to 1000000 events",
             "dengine__cluster__node_id: cluster.node_id: found a duplicate setting, allowed: one variable per setting; DENGINE__CLUSTER__NODE_ID is also set",
@@ -117,7 +118,8 @@ public sealed class OverrideTests : IDisposable
         ConfigurationResult result = _place.Load(
             _place.Cluster(), new Dictionary<string, string> { ["DENGINE__CLUSTER__INITIAL_CLUSTER"] = "[{ id = 1 }]" });
         Assert.Equal(
-            ["DENGINE__CLUSTER__INITIAL_CLUSTER: cluster.initial_cluster[0].address: found nothing, allowed: HOST:PORT or [IPv6]:PORT, port 1 to 65535 (required)"],
+            ["DENGINE__CLUSTER__INITIAL_CLUSTER: cluster.initial_cluster[0].address: found nothing, allowed: "
+                + "HOST:PORT or [IPv6]:PORT, port 1 to 65535 (required)"],
             _place.Errors(result));
     }
 

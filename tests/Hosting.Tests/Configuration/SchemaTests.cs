@@ -21,7 +21,8 @@ public sealed class SchemaTests
     public void There_are_as_many_fields_as_options()
     {
         int options = typeof(DEngineOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance)
-            .Sum(section => section.PropertyType.GetProperties(BindingFlags.Public | BindingFlags.Instance).Count(option => option.PropertyType != typeof(TlsCertificates)));
+            .Sum(section => section.PropertyType.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+            .Count(option => option.PropertyType != typeof(TlsCertificates)));
         Assert.Equal(options, ConfigurationSchema.Fields.Count);
     }
 

@@ -26,8 +26,11 @@ public sealed class SectionTests : IDisposable
 
     [Theory]
     [InlineData("""{ "persistence": { "strategy": 1, "FlushPolicy": { "Batch": { "IntervalMs": "0x10" } } }, "Storage": { "StateMachine": " NONE " } }""")]
-    [InlineData("""{ "Snapshot": { "Enable": " False", "ChunkSizeBytes": "#800", "RetainedLogEntries": "+007" }, "ReadConsistency": { "DefaultPolicy": "2" } }""")]
-    [InlineData("""{ "Cluster": { "InitialCluster": { "west": { "Id": 9, "Address": "w:1", "Role": 3, "Status": "ReadOnly" }, "10": { "Id": 8, "Address": "e:1" } } } }""")]
+    [InlineData(
+        """{ "Snapshot": { "Enable": " False", "ChunkSizeBytes": "#800", "RetainedLogEntries": "+007" }, "ReadConsistency": { "DefaultPolicy": "2" } }""")]
+    [InlineData(
+        """{ "Cluster": { "InitialCluster": { "west": { "Id": 9, "Address": "w:1", "Role": 3, "Status": "ReadOnly" }, """
+        + """ "10": { "Id": 8, "Address": "e:1" } } } }""")]
     [InlineData("""{ "Persistence": { "FlushPolicy": { "Immediate": {}, "Batch": {} } }, "Tls": {}, "Watch": null, "Cluster": { "ClusterId": "007" } }""")]
     [InlineData("""{ "Persistence": { "FlushPolicy": "Immediate" }, "Cluster": { "InitialCluster": [{ "Role": "Voter", "Status": 0, "Witness": false }] } }""")]
     public void Values_that_the_NET_binder_accepts_have_the_same_meaning(string json)

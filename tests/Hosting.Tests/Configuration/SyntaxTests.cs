@@ -74,7 +74,8 @@ public sealed class SyntaxTests : IDisposable
         Assert.Equal("café", ConfigurationDirectory.LoadPath(_place.In("n1.toml")).Options?.Tls.ServerCertificatePath);
 
         File.AppendAllText(_place.In("n1.toml"), "\n");
-        Assert.Contains("a UTF-16 file that is truncated", Assert.Single(_place.Errors(ConfigurationDirectory.LoadPath(_place.In("n1.toml")))), StringComparison.Ordinal);
+        Assert.Contains("a UTF-16 file that is truncated",
+            Assert.Single(_place.Errors(ConfigurationDirectory.LoadPath(_place.In("n1.toml")))), StringComparison.Ordinal);
     }
 
     [Theory]

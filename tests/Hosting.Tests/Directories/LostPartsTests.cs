@@ -63,7 +63,8 @@ public sealed class LostPartsTests
         EmbeddedEngine leader = await cluster.LeaderAsync();
         for (int i = 0; i < 5; i++) Assert.Equal("p", (await leader.Client.GetAsync($"precious{i}"))?.ValueText);
 
-        int RejectedVotes() => cluster.Loggers.LinesOf(EngineLog.EngineCategory).Count(line => line.Contains("[Node 2] Denied node 3 a ", StringComparison.Ordinal));
+        int RejectedVotes() =>
+            cluster.Loggers.LinesOf(EngineLog.EngineCategory).Count(line => line.Contains("[Node 2] Denied node 3 a ", StringComparison.Ordinal));
     }
 
     [Theory]

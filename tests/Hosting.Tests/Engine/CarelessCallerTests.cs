@@ -12,7 +12,9 @@ public sealed class CarelessCallerTests
         IKeyValueClient store = cluster.Any.Client;
         await store.PutAsync("taken", "first");
 
-        await Task.WhenAll(Enumerable.Range(0, 8).Select(caller => caller < 2 ? Task.Factory.StartNew(() => Block(caller), default, TaskCreationOptions.LongRunning, TaskScheduler.Default) : AwaitAsync(caller)));
+        await Task.WhenAll(Enumerable.Range(0, 8).Select(caller => caller < 2
+            ? Task.Factory.StartNew(() => Block(caller), default, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            : AwaitAsync(caller)));
 
 #pragma warning disable CA2012, xUnit1031 // The tests make these mistakes deliberately.
         void Block(int caller)

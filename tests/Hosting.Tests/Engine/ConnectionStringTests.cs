@@ -18,7 +18,8 @@ public sealed class ConnectionStringTests
     public void Every_option_can_be_set()
     {
         DEngineClientOptions read = ConnectionString.Parse(
-            "clusterId=shop,a:1,requestTimeout=2000, SILENCETIMEOUT = 1.5s,defaultConsistency=lease,discoversMembers=False,requestsMax=7,keyBytesMax=8,valueBytesMax=0,"
+            "clusterId=shop,a:1,requestTimeout=2000, SILENCETIMEOUT = "
+                + "1.5s,defaultConsistency=lease,discoversMembers=False,requestsMax=7,keyBytesMax=8,valueBytesMax=0,"
             + "txnOperationsMax=1000");
         var expected = new DEngineClientOptions
         {

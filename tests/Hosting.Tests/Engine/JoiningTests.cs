@@ -115,7 +115,8 @@ public sealed class JoiningTests
     {
         await using var cluster = new EngineCluster(3);
         await StartAsync(cluster, 1);
-        for (int node = 2; node <= 3; node++) await (await StartAsync(cluster, node, MemberStatus.ReadOnly)).WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
+        for (int node = 2; node <= 3; node++)
+            await (await StartAsync(cluster, node, MemberStatus.ReadOnly)).WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         for (int node = 1; node <= 3; node++) await cluster.StopNodeAsync(node);
         Wipe(cluster, 1);
         EmbeddedEngine wiped = await StartAsync(cluster, 1, change: options => options.Replication.HeartbeatIntervalMs = 290);

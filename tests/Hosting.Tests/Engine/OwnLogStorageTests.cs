@@ -39,8 +39,10 @@ public sealed class OwnLogStorageTests
         string directory = Path.Combine(cluster[1].Options.Cluster.DbRootDir, "1");
 
         await Assert.ThrowsAsync<StorageDamagedException>(() => cluster.StartNodeAsync(1, new EngineServices { LogStorage = _ => new MemoryLog() }));
-        Assert.Contains("LogStorage", (await Assert.ThrowsAsync<IOException>(() => cluster.StartNodeAsync(1, new EngineServices()))).Message, StringComparison.Ordinal);
-        Assert.Contains("not enough for a backup", (await Assert.ThrowsAsync<IOException>(() => EmbeddedEngine.SaveDirectoryAsync(directory, Stream.Null))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "LogStorage", (await Assert.ThrowsAsync<IOException>(() => cluster.StartNodeAsync(1, new EngineServices()))).Message, StringComparison.Ordinal);
+        Assert.Contains("not enough for a backup",
+            (await Assert.ThrowsAsync<IOException>(() => EmbeddedEngine.SaveDirectoryAsync(directory, Stream.Null))).Message, StringComparison.Ordinal);
 
         await cluster.StartNodeAsync(1);
         Assert.Equal("value", (await (await cluster.WaitForLeaderAsync()).Client.GetAsync("key"))?.ValueText);

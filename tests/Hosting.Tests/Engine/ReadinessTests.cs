@@ -13,7 +13,8 @@ public sealed class ReadinessTests
         const string Cause = "requires every voter, but this node has no connection to node 3.";
 
         await EngineCluster.UntilAsync(async () => (await cluster.Any.GetReadinessAsync()).Reason!.Contains(Cause, StringComparison.Ordinal));
-        Assert.Contains(Cause, (await Assert.ThrowsAsync<NoLeaderException>(() => cluster.Any.Client.GetAsync("a").AsTask())).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            Cause, (await Assert.ThrowsAsync<NoLeaderException>(() => cluster.Any.Client.GetAsync("a").AsTask())).Message, StringComparison.Ordinal);
     }
 
     /// <summary>Regression test. Callers used to wait for their full timeout, and then got an error that too few nodes were up.</summary>

@@ -73,13 +73,15 @@ public sealed class RecoveryTests
         cluster.MachineRun = 2;
         EmbeddedEngine first = await cluster.StartNodeAsync(1);
         EmbeddedEngine second = await cluster.StartNodeAsync(2);
-        await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("a majority of the voters have lost entries", StringComparison.Ordinal)));
+        await Waiting.UntilAsync(
+            () => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("a majority of the voters have lost entries", StringComparison.Ordinal)));
         Assert.True(first.Leader is null && second.Leader is null);
         Assert.Equal("unsynced_lost", (await first.GetStatusAsync()).Recovering);
 
         // The request fails immediately, without waiting for its timeout.
         await Waiting.UntilAsync(() => first.Metrics.IsMajorityLost);
-        NotReadyException rejected = await Assert.ThrowsAsync<NotReadyException>(() => first.Client.GetAsync("key000").AsTask().WaitAsync(TimeSpan.FromSeconds(10)));
+        NotReadyException rejected =
+            await Assert.ThrowsAsync<NotReadyException>(() => first.Client.GetAsync("key000").AsTask().WaitAsync(TimeSpan.FromSeconds(10)));
         Assert.Contains("Start every node that is down", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(rejected.Message, (await first.GetReadinessAsync()).Reason);
 
@@ -121,7 +123,8 @@ public sealed class RecoveryTests
         cluster.MachineRun = 2;
         await cluster.StartNodeAsync(1);
         EmbeddedEngine waiting = await cluster.StartNodeAsync(2);
-        await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("No leader can be elected without node 3", StringComparison.Ordinal)));
+        await Waiting.UntilAsync(
+            () => cluster.Loggers.LinesOf("DEngine.Engine").Any(line => line.Contains("No leader can be elected without node 3", StringComparison.Ordinal)));
         Assert.Equal([3u], (await waiting.GetStatusAsync()).MissingMembers);
         await Assert.ThrowsAsync<InvalidRequestException>(() => waiting.AcceptLossAsync());
         LossAcceptance accepted = await waiting.AcceptLossAsync([3]);
@@ -172,7 +175,8 @@ public sealed class RecoveryTests
     }
 
     private static async Task PutAsync(EngineCluster cluster) =>
-        await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => cluster.Any.Client.PutAsync($"key{i:000}", $"value {i}").AsTask())).WaitAsync(EngineCluster.WaitLimit);
+        await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => cluster.Any.Client.PutAsync($"key{i:000}", $"value {i}").AsTask()))
+            .WaitAsync(EngineCluster.WaitLimit);
 
     private static string DirectoryOf(EngineCluster cluster, int node) => Path.Combine(cluster.OptionsOf(node).Cluster.DbRootDir, $"{node}");
 

@@ -21,7 +21,8 @@ public sealed class RemoteHostTests : IDisposable
     public async Task Health_and_log_follow_the_cluster()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
-        using IHost host = Build(services => services.AddDEngineClient().AddHealthChecks().AddDEngineHealthCheck(), ("dengine", ConnectionStringFor(cluster, "app") + ",requestTimeout=1s"));
+        using IHost host = Build(services => services.AddDEngineClient().AddHealthChecks().AddDEngineHealthCheck(),
+            ("dengine", ConnectionStringFor(cluster, "app") + ",requestTimeout=1s"));
         await host.StartAsync();
         await UntilHealthAsync(host, HealthStatus.Healthy);
         await UntilLoggedAsync($"Connected to {cluster.EndpointOf(1)}");
@@ -38,7 +39,8 @@ public sealed class RemoteHostTests : IDisposable
     public async Task A_client_takes_a_new_password_or_user_from_the_configuration()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
-        using IHost host = Build(services => services.AddDEngineClient().AddHealthChecks().AddDEngineHealthCheck(), ("dengine", ConnectionStringFor(cluster, "app")));
+        using IHost host =
+            Build(services => services.AddDEngineClient().AddHealthChecks().AddDEngineHealthCheck(), ("dengine", ConnectionStringFor(cluster, "app")));
         var store = host.Services.GetRequiredService<IKeyValueClient>();
         await using KeyView<string> view = await store.OpenViewAsync("own/", entry => entry.ValueText);
         await store.PutAsync("own/a", "1");
@@ -66,7 +68,8 @@ public sealed class RemoteHostTests : IDisposable
     {
         await using var cluster = new EngineCluster(1);
         using IHost host = Build(services => services.AddDEngine(options => options.Cluster = cluster.OptionsOf(1).Cluster));
-        await Assert.ThrowsAsync<NotReadyException>(() => host.Services.GetRequiredService<IKeyValueClient>().OpenJsonViewAsync<int>("n/").AsTask().WaitAsync(EngineCluster.WaitLimit));
+        await Assert.ThrowsAsync<NotReadyException>(
+            () => host.Services.GetRequiredService<IKeyValueClient>().OpenJsonViewAsync<int>("n/").AsTask().WaitAsync(EngineCluster.WaitLimit));
     }
 
     [Fact]
@@ -88,7 +91,8 @@ public sealed class RemoteHostTests : IDisposable
     public async Task A_missing_connection_string_fails_the_startup_and_is_named()
     {
         using IHost host = Build(services => services.AddDEngineClient());
-        Assert.Contains("ConnectionStrings:dengine", (await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync())).Message, StringComparison.Ordinal);
+        Assert.Contains("ConnectionStrings:dengine",
+            (await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync())).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -104,8 +108,10 @@ public sealed class RemoteHostTests : IDisposable
         await starting.WaitAsync(EngineCluster.WaitLimit);
 
         KeyValueEntry own = (await cluster.Any.Client.GetAsync("n/own"))!.Value;
-        Assert.Equal(7, (await host.Services.GetRequiredKeyedService<KeyView<int>>("n/").WaitForAsync(own.Revision).AsTask().WaitAsync(EngineCluster.WaitLimit))["own"]);
-        Assert.Contains("FromKeyedServices", Assert.Throws<InvalidOperationException>(host.Services.GetRequiredService<KeyView<int>>).Message, StringComparison.Ordinal);
+        Assert.Equal(
+            7, (await host.Services.GetRequiredKeyedService<KeyView<int>>("n/").WaitForAsync(own.Revision).AsTask().WaitAsync(EngineCluster.WaitLimit))["own"]);
+        Assert.Contains("FromKeyedServices",
+            Assert.Throws<InvalidOperationException>(host.Services.GetRequiredService<KeyView<int>>).Message, StringComparison.Ordinal);
         await cluster.Any.Client.PutAsync("m/bad", "no number");
         await UntilLoggedAsync("m/bad");
         await host.StopAsync();
@@ -133,7 +139,10 @@ public sealed class RemoteHostTests : IDisposable
 
         await EngineCluster.UntilAsync(() => seen.Count == 4);
         Assert.Equal(
-            ["db.client.connection.count 1", "db.client.connection.pending_requests 0", "db.client.operation.duration get permission_denied", "db.client.operation.duration put"],
+        [
+            "db.client.connection.count 1", "db.client.connection.pending_requests 0",
+            "db.client.operation.duration get permission_denied", "db.client.operation.duration put",
+        ],
             seen.Order(StringComparer.Ordinal));
 
         void Note(Instrument instrument, Dictionary<string, object?> tags, int? value)
@@ -168,7 +177,8 @@ public sealed class RemoteHostTests : IDisposable
         Assert.Equal(cluster.EndpointOf(1), seen["db.client.connection.pending_requests"]["db.client.connection.pool.name"]);
     }
 
-    private static string ConnectionStringFor(EngineCluster cluster, string user) => $"{cluster.EndpointOf(1)},requestTimeout=60s,user={user},password={SecuredCluster.PasswordOf(user)}";
+    private static string ConnectionStringFor(EngineCluster cluster, string user) =>
+        $"{cluster.EndpointOf(1)},requestTimeout=60s,user={user},password={SecuredCluster.PasswordOf(user)}";
 
     private static void Reload(IHost host, string connectionString)
     {
@@ -184,12 +194,14 @@ public sealed class RemoteHostTests : IDisposable
         return report;
     }
 
-    private Task UntilLoggedAsync(string text) => EngineCluster.UntilAsync(() => _loggers.LinesOf("DEngine.Client").Any(line => line.Contains(text, StringComparison.Ordinal)));
+    private Task UntilLoggedAsync(string text) =>
+        EngineCluster.UntilAsync(() => _loggers.LinesOf("DEngine.Client").Any(line => line.Contains(text, StringComparison.Ordinal)));
 
     private IHost Build(Action<IServiceCollection> add, params (string Name, string Text)[] connections)
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Configuration.AddInMemoryCollection(connections.Select(connection => KeyValuePair.Create($"ConnectionStrings:{connection.Name}", (string?)connection.Text)));
+        builder.Configuration.AddInMemoryCollection(
+            connections.Select(connection => KeyValuePair.Create($"ConnectionStrings:{connection.Name}", (string?)connection.Text)));
         add(builder.Services.AddSingleton<ILoggerFactory>(_loggers));
         return builder.Build();
     }

@@ -45,7 +45,10 @@ public sealed class ResponseQueueTests
     public async Task A_response_does_not_wait_for_the_capture_that_follows_its_command()
     {
         using var machine = new WaitingMachine();
-        await using var cluster = new EngineCluster(1, options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 20) { StateMachines = { ["own"] = () => machine } };
+        await using var cluster = new EngineCluster(1, options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 20)
+        {
+            StateMachines = { ["own"] = () => machine },
+        };
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
         while (!machine.WasCompleted.Task.IsCompleted)
         {

@@ -51,5 +51,6 @@ public sealed class SnapshotTests
     }
 
     private static async Task PutAsync(EngineCluster cluster, string value) =>
-        await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => cluster.Any.Client.PutAsync($"key{i:000}", value).AsTask())).WaitAsync(EngineCluster.WaitLimit);
+        await Task.WhenAll(Enumerable.Range(0, Keys).Select(i => cluster.Any.Client.PutAsync($"key{i:000}", value).AsTask()))
+            .WaitAsync(EngineCluster.WaitLimit);
 }

@@ -54,7 +54,8 @@ public sealed class StartingTests
 
         // Each connection is a rejected attempt, and the reason is logged for the first one only.
         await Waiting.UntilAsync(() => toGreen.Pipes.Count >= 5);
-        await Waiting.UntilAsync(() => cluster.Loggers.LinesOf("DEngine.Transport").Any(line => line.Contains("belongs to cluster \"green\"", StringComparison.Ordinal)));
+        await Waiting.UntilAsync(
+            () => cluster.Loggers.LinesOf("DEngine.Transport").Any(line => line.Contains("belongs to cluster \"green\"", StringComparison.Ordinal)));
         Assert.Single(cluster.Loggers.LinesOf("DEngine.Transport"), line => line.Contains("it belongs to cluster \"green\"", StringComparison.Ordinal));
         Assert.Null(cluster.Any.Leader);
     }

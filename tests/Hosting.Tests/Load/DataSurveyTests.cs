@@ -16,7 +16,8 @@ public sealed class DataSurveyTests
         DataSizes exact = await cluster[1].Parts.Store.DataSurvey!.GetAsync();
         Assert.Equal((12_000, 3_900_000, false), (exact.Keys, exact.Bytes, exact.IsEstimate));
         Assert.Equal(
-            [("/registry/secrets/shop/", 3000.0, 3_000_000.0), ("users:", 9000.0, 900_000.0)], exact.Prefixes.Select(static row => (row.Prefix, row.Tally.Count, row.Tally.Bytes)));
+            [("/registry/secrets/shop/", 3000.0, 3_000_000.0), ("users:", 9000.0, 900_000.0)],
+            exact.Prefixes.Select(static row => (row.Prefix, row.Tally.Count, row.Tally.Bytes)));
 
         DataSizes sampled = cluster[1].Parts.Store.Service.Store!.Read(4000, DataSurvey.Of);
         Assert.True(sampled.IsEstimate);

@@ -25,7 +25,8 @@ public sealed class ChangeTests
 
         EmbeddedEngine changed = await InstallAsync(cluster, 1, () => new Shelf<Dear>(version));
         var halted = await Assert.ThrowsAsync<StateMachineHaltedException>(() => ReadAsync<Shelf<Dear>, int>(changed, shelf => shelf.State.Count));
-        Assert.All([".Price has the default 12", "the default 10", "Put the old default back"], part => Assert.Contains(part, halted.Message, StringComparison.Ordinal));
+        Assert.All([".Price has the default 12", "the default 10", "Put the old default back"],
+            part => Assert.Contains(part, halted.Message, StringComparison.Ordinal));
         await Assert.ThrowsAsync<StateMachineHaltedException>(async () => await changed.StateMachine<Shelf<Dear>>().ProposeAsync(new Dear()));
         Assert.Empty(changed.StateMachine<Shelf<Dear>>().Local.State);
         if (version == 2)

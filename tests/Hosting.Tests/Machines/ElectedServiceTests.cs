@@ -132,14 +132,16 @@ public sealed class ElectedServiceTests : IAsyncLifetime
         if (_hosts.Count % 2 == 0) builder.Services.AddLeaderHostedService<Billing>();
         builder.Services.AddDEngineClient($"{_cluster.EndpointOf(1)},requestTimeout=60s").AddHealthChecks().AddDEngineHealthCheck();
         if (_hosts.Count % 2 == 1) builder.Services.AddLeaderHostedService<Billing>();
-        builder.Services.AddSingleton(this).Configure<LeaderServiceOptions>(options => (options.StopTimeout, options.TimeToLive) = (stopTimeout, TimeSpan.FromHours(1)));
+        builder.Services.AddSingleton(this)
+            .Configure<LeaderServiceOptions>(options => (options.StopTimeout, options.TimeToLive) = (stopTimeout, TimeSpan.FromHours(1)));
         _hosts.Add(builder.Build());
         await _hosts[^1].StartAsync();
     }
 
     private sealed class Billing(ElectedServiceTests test, Leadership leadership, IKeyValueClient store) : BackgroundService
     {
-        private readonly TaskCompletionSource _cancelled = new(TaskCreationOptions.RunContinuationsAsynchronously), _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _cancelled = new(TaskCreationOptions.RunContinuationsAsynchronously), _ended =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public IKeyValueClient Store => store;
 

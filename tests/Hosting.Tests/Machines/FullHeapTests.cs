@@ -16,7 +16,8 @@ public sealed class FullHeapTests
     [InlineData(64, 1, 200_000)]
     [InlineData(512, 200, 2000)]
     [InlineData(512, 5000, 20)]
-    public Task Growth_is_rejected_in_time_for_any_heap_size_and_item_size(int heapMiB, int items, int length) => FillAndShrinkAsync(heapMiB, new Change(items, length));
+    public Task Growth_is_rejected_in_time_for_any_heap_size_and_item_size(int heapMiB, int items, int length) =>
+        FillAndShrinkAsync(heapMiB, new Change(items, length));
 
     [Fact]
     [Trait("Size", "Long")]

@@ -17,7 +17,8 @@ public sealed class HaltTests
         await ProposeAsync(cluster.Any, "first");
         var unknown = await Assert.ThrowsAsync<UnknownOutcomeException>(() => ProposeAsync(cluster.Any, "poison"));
         long index = await HaltedEverywhereAsync(cluster);
-        Assert.All(["\"notes\"", $"entry {index}", "OutOfMemoryException", "application's code"], part => Assert.Contains(part, unknown.Message, StringComparison.Ordinal));
+        Assert.All(["\"notes\"", $"entry {index}", "OutOfMemoryException", "application's code"],
+            part => Assert.Contains(part, unknown.Message, StringComparison.Ordinal));
         await Assert.ThrowsAsync<StateMachineHaltedException>(() => ProposeAsync(cluster.Any, "refused"));
         await Assert.ThrowsAsync<StateMachineHaltedException>(() => ReadAsync(cluster.Any));
         await cluster.UntilLoggedAsync($"dengine machine skip notes {index}");
@@ -82,7 +83,8 @@ public sealed class HaltTests
 
         StateMachineStatus? notes = null;
         await EngineCluster.UntilAsync(async () =>
-            (notes = (await leader.GetStateMachinesAsync()).Single(machine => machine.Name == "notes")).Members.Count(member => member.HaltedAt is not null) == 2);
+            (notes = (await leader.GetStateMachinesAsync()).Single(machine => machine.Name == "notes")).Members.Count(
+                member => member.HaltedAt is not null) == 2);
         Assert.Contains($"dengine machine adopt notes {leader.NodeId}", notes!.Problem, StringComparison.Ordinal);
         await leader.AdoptStateAsync("notes", leader.NodeId);
         await EngineCluster.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 0));
@@ -128,7 +130,10 @@ public sealed class HaltTests
     [Fact]
     public async Task Proposals_are_rejected_once_a_halted_member_retains_too_many_commands()
     {
-        await using var cluster = new EngineCluster(3, options => options.Snapshot.MaxLogBytesBeforeSnapshot = 1 << 20) { StateMachines = { ["notes"] = () => new Notes() } };
+        await using var cluster = new EngineCluster(3, options => options.Snapshot.MaxLogBytesBeforeSnapshot = 1 << 20)
+        {
+            StateMachines = { ["notes"] = () => new Notes() },
+        };
         for (int node = 1; node <= 3; node++) await cluster.StartNodeAsync(node);
         await ProposeAsync(cluster.Any, "first");
         await cluster.StopNodeAsync(3);
@@ -172,7 +177,8 @@ public sealed class HaltTests
 
     private static async Task<EngineCluster> StartAsync(int nodes, int snapshotEntries = 100_000)
     {
-        var cluster = new EngineCluster(nodes, options => (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries) = (snapshotEntries, 0))
+        var cluster = new EngineCluster(
+            nodes, options => (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries) = (snapshotEntries, 0))
         {
             StateMachines = { ["notes"] = () => new Notes(), ["jobs"] = () => new JobQueue() },
         };

@@ -31,7 +31,8 @@ public sealed class HeldHandlersTests
             StateMachineDetails details = await engine.GetStateMachineAsync(Name);
             Assert.Equal((true, 1, 1), (details.AreHandlersHeld, details.Calls.Count, Assert.Single(details.Handlers).Pending));
             HealthReport health = await held.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
-            Assert.Contains("handlers.hold", Assert.Single(health.Entries, entry => entry.Value.Status == HealthStatus.Degraded).Value.Description, StringComparison.Ordinal);
+            Assert.Contains("handlers.hold",
+                Assert.Single(health.Entries, entry => entry.Value.Status == HealthStatus.Degraded).Value.Description, StringComparison.Ordinal);
             await cluster.UntilLoggedAsync("handlers.hold");
             await engine.WriteSnapshotAsync(backup);
             await held.StopAsync();

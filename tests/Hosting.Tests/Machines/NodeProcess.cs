@@ -19,7 +19,9 @@ internal sealed class NodeProcess : IAsyncDisposable
     {
         ClusterOptions options = cluster.OptionsOf(cluster.Engines.Length).Cluster;
         string[] arguments =
-            [typeof(NodeProcess).Assembly.Location, $"{takenMiB}", options.DbRootDir, options.LogDir, .. options.InitialCluster.Select(member => member.Address)];
+        [
+            typeof(NodeProcess).Assembly.Location, $"{takenMiB}", options.DbRootDir, options.LogDir, .. options.InitialCluster.Select(member => member.Address),
+        ];
         _process = Process.Start(new ProcessStartInfo(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", arguments)
         {
             RedirectStandardInput = true,
@@ -27,7 +29,9 @@ internal sealed class NodeProcess : IAsyncDisposable
             Environment = { ["DOTNET_GCHeapHardLimit"] = (heapMiB << 20).ToString("x", CultureInfo.InvariantCulture), ["DOTNET_gcConcurrent"] = "1" },
         })!;
         _errors = _process.StandardError.ReadToEndAsync();
-        NodeWatch.Add("process", () => _errors.IsCompleted ? _errors.Result : "", () => _ownExitCode is { } code ? $"The node's process has ended with code {code}." : null);
+        NodeWatch.Add("process", () => _errors.IsCompleted ? _errors.Result : "", () => _ownExitCode is { } code
+            ? $"The node's process has ended with code {code}."
+            : null);
     }
 
     /// <summary>The entry point of the process. It exits when its standard input closes, so it never outlives the test.</summary>
@@ -47,7 +51,8 @@ internal sealed class NodeProcess : IAsyncDisposable
             },
         };
         EngineCluster.Steady(options);
-        await using EmbeddedEngine engine = await EmbeddedEngine.StartAsync(options, new EngineServices { StateMachines = { [Hoard.Name] = () => new Hoard() } });
+        await using EmbeddedEngine engine =
+            await EmbeddedEngine.StartAsync(options, new EngineServices { StateMachines = { [Hoard.Name] = () => new Hoard() } });
         _ = await Task.Run(Console.In.ReadToEnd);
         GC.KeepAlive(taken);
     }

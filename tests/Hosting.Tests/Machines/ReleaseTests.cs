@@ -54,7 +54,8 @@ public sealed class ReleaseTests
         await cluster.StopNodeAsync(3);
         cluster.StateMachines["till"] = () => new FirstTill();
         EmbeddedEngine late = await cluster.StartNodeAsync(3);
-        var outdated = await Assert.ThrowsAsync<StateMachineHaltedException>(async () => await late.StateMachine<FirstTill>().ReadAsync(ReadConsistency.Linearizable, till => till.State));
+        var outdated = await Assert.ThrowsAsync<StateMachineHaltedException>(
+            async () => await late.StateMachine<FirstTill>().ReadAsync(ReadConsistency.Linearizable, till => till.State));
         Assert.Contains("needs version 2", outdated.Message, StringComparison.Ordinal);
         Assert.Equal(104, await cluster.Any.StateMachine<Till>().ProposeAsync(new Refund(1)));
     }
@@ -121,14 +122,18 @@ public sealed class ReleaseTests
         await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "damaged"));
         await EngineCluster.UntilAsync(() => snapshotEntries > 2 || cluster.Any.Metrics.SnapshotIndex >= cluster.Any.Metrics.AppliedIndex - 1);
         EmbeddedEngine changed = await InstallAsync(cluster, 1, () => new StrictTill());
-        var rejected = await Assert.ThrowsAsync<StateMachineHaltedException>(async () => await changed.StateMachine<StrictTill>().ReadAsync(ReadConsistency.Linearizable, till => till.State));
+        var rejected = await Assert.ThrowsAsync<StateMachineHaltedException>(
+            async () => await changed.StateMachine<StrictTill>().ReadAsync(ReadConsistency.Linearizable, till => till.State));
         Assert.Contains("Limit", rejected.Message, StringComparison.Ordinal);
         Assert.Equal(new Books(1), await ReadAsync(await InstallAsync(cluster, 1, () => new Till())));
     }
 
     private static async Task<EngineCluster> StartAsync(int nodes, Func<IStateMachine> code, int snapshotEntries = 100_000)
     {
-        var cluster = new EngineCluster(nodes, options => options.Snapshot.MaxLogEntriesBeforeSnapshot = snapshotEntries) { StateMachines = { ["till"] = code } };
+        var cluster = new EngineCluster(nodes, options => options.Snapshot.MaxLogEntriesBeforeSnapshot = snapshotEntries)
+        {
+            StateMachines = { ["till"] = code },
+        };
         for (int node = 1; node <= nodes; node++) await cluster.StartNodeAsync(node);
         return cluster;
     }
@@ -142,7 +147,8 @@ public sealed class ReleaseTests
         return engine;
     }
 
-    private static async Task<Books> ReadAsync(EmbeddedEngine engine) => await engine.StateMachine<Till>().ReadAsync(ReadConsistency.Linearizable, till => till.State);
+    private static async Task<Books> ReadAsync(EmbeddedEngine engine) =>
+        await engine.StateMachine<Till>().ReadAsync(ReadConsistency.Linearizable, till => till.State);
 
     private sealed class Sum(int initial, int version = 1) : JsonStateMachine<int, int, int>(initial, version)
     {
@@ -175,6 +181,7 @@ public sealed class ReleaseTests
 
     private sealed class StrictTill() : JsonStateMachine<StrictBooks, FirstCommand, int>(new(0, Limit: 100), version: 2)
     {
-        protected override (StrictBooks, int) Apply(StrictBooks books, FirstCommand command, ApplyContext context) => (books with { Refunded = books.Refunded + 1 }, books.Refunded + 1);
+        protected override (StrictBooks, int) Apply(StrictBooks books, FirstCommand command, ApplyContext context) =>
+            (books with { Refunded = books.Refunded + 1 }, books.Refunded + 1);
     }
 }

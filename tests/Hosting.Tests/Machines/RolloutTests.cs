@@ -60,7 +60,8 @@ public sealed class RolloutTests
         await using EngineCluster cluster = await StartAsync(version: 1);
         await NeverReadyAsync(await InstallAsync(cluster, 3, () => new BrokenTill()), "copied another member's state");
         await InstallAsync(cluster, 2, () => new BrokenTill());
-        await Waiting.UntilAsync(async () => (await Task.WhenAll(cluster.Running.Select(engine => engine.GetReadinessAsync()))).Count(node => node.IsReady) >= 2);
+        await Waiting.UntilAsync(
+            async () => (await Task.WhenAll(cluster.Running.Select(engine => engine.GetReadinessAsync()))).Count(node => node.IsReady) >= 2);
     }
 
     [Fact]

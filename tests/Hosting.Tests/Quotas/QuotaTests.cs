@@ -20,7 +20,8 @@ public sealed class QuotaTests
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1, options => options.Memory.MaxBytes = 16 << 20);
         await using DEngineClient app = cluster.Connect("app"), root = cluster.Connect("root");
         StorageFullException? rejection = null;
-        while (rejection is null) rejection = (StorageFullException?)await Record.ExceptionAsync(() => Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => app.GrantLeaseAsync(Hour).AsTask())));
+        while (rejection is null) rejection =
+            (StorageFullException?)await Record.ExceptionAsync(() => Task.WhenAll(Enumerable.Range(0, 1000).Select(_ => app.GrantLeaseAsync(Hour).AsTask())));
 
         Assert.Contains("the user \"app\"", rejection.Message, StringComparison.Ordinal);
         await root.PutAsync("other", new string('x', 1_000_000));

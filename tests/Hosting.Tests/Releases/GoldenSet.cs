@@ -86,7 +86,9 @@ internal sealed class GoldenSet(string name) : IDisposable
         {
             Assert.True(chunk.IsSound);
             if (chunk.Section == SnapshotSection.End) encoder.End(output);
-            else encoder.Write(output, chunk.Section, chunk.Section == SnapshotSection.Membership ? Readdress(MembershipFormat.TryRead(piece)!, cluster) : piece);
+            else encoder.Write(output, chunk.Section, chunk.Section == SnapshotSection.Membership
+                ? Readdress(MembershipFormat.TryRead(piece)!, cluster)
+                : piece);
         }).Add(bytes);
         File.WriteAllBytes(path, output.WrittenSpan);
     }

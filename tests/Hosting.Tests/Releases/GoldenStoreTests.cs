@@ -63,7 +63,8 @@ public sealed class GoldenStoreTests
     {
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1, options => GoldenSet.Configure(options, name, isStateOnFaster: !GoldenSet.IsFaster(name)));
-        using (FileStream backup = File.OpenRead(golden.PathOf("store.snap"))) await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
+        using (FileStream backup = File.OpenRead(golden.PathOf("store.snap")))
+            await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
         await StartAsync(cluster);
         await AssertIntactAsync(golden, cluster);
     }

@@ -83,7 +83,8 @@ public sealed class GoldenTests
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(2, options => GoldenSet.Configure(options, name, isStateOnFaster: false));
         golden.MoveTo(cluster, "restored", 1);
-        using (FileStream backup = File.OpenRead(golden.PathOf("backup.snap"))) await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(2).Cluster.DbRootDir, 2);
+        using (FileStream backup = File.OpenRead(golden.PathOf("backup.snap")))
+            await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(2).Cluster.DbRootDir, 2);
         await AssertStartsWithAsync(golden, "backup", cluster);
     }
 

@@ -35,7 +35,8 @@ internal static class StoreDescription
         foreach (StoreUser user in await store.Auth.ListUsersAsync()) yield return $"user {user.Name}: {string.Join(' ', user.Roles)}";
         foreach (StoreRole role in (await store.Auth.ListRolesAsync()).Where(role => role.Name != "root"))
         {
-            foreach ((KeyRange keys, KeyAccess access) in role.Permissions) yield return $"role {role.Name}: {Word(access)} {Text(keys.Start)} to {Text(keys.End)}";
+            foreach ((KeyRange keys, KeyAccess access) in role.Permissions)
+                yield return $"role {role.Name}: {Word(access)} {Text(keys.Start)} to {Text(keys.End)}";
         }
     }
 

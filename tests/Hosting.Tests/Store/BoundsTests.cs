@@ -17,7 +17,8 @@ public sealed class BoundsTests
 
         string value = new('x', 299);
         Exception?[] outcomes = await Task.WhenAll("abcdef".Select(key => Record.ExceptionAsync(() => store.PutAsync($"{key}", value).AsTask())));
-        Assert.Equal([ErrorCodes.StorageFull, ErrorCodes.StorageFull, ErrorCodes.StorageFull], outcomes.OfType<StorageFullException>().Select(full => full.Code));
+        Assert.Equal([ErrorCodes.StorageFull, ErrorCodes.StorageFull, ErrorCodes.StorageFull],
+            outcomes.OfType<StorageFullException>().Select(full => full.Code));
         await Assert.ThrowsAsync<StorageFullException>(() => store.PutIfAbsentAsync("g", value).AsTask());
         await Assert.ThrowsAsync<StorageFullException>(() => store.CommitAsync(Txn.Do(Txn.Put("g", "small"), Txn.Put("h", value))).AsTask());
         await cluster.UntilLoggedAsync("would exceed store.max_bytes");
@@ -51,7 +52,8 @@ public sealed class BoundsTests
     [InlineData(0, 20)]
     public async Task History_is_compacted_to_its_bound_and_the_newest_stays_readable(long bytes, long revisions)
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Store.KeepBytes, options.Store.KeepRevisions) = (bytes, revisions));
+        await using EngineCluster cluster =
+            await EngineCluster.StartAsync(1, options => (options.Store.KeepBytes, options.Store.KeepRevisions) = (bytes, revisions));
         IKeyValueClient store = cluster.Any.Client;
         long[] written = [.. (await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => store.PutAsync("key", new string('x', 1000)).AsTask()))).Order()];
 
@@ -73,7 +75,8 @@ public sealed class BoundsTests
         await EngineCluster.UntilAsync(async () => (await engine.GetStatusAsync()).Store.QuotaBytes > 0);
 
         KeyValueStoreStatus status = (await engine.GetStatusAsync()).Store;
-        Assert.Equal(new() { Revision = last, CompactRevision = first, Keys = 2, LiveBytes = 7, QuotaBytes = 5000, Leases = 1 }, status with { HistoryBytes = 0 });
+        Assert.Equal(new() { Revision = last, CompactRevision = first, Keys = 2, LiveBytes = 7, QuotaBytes = 5000, Leases = 1 },
+            status with { HistoryBytes = 0 });
         Assert.InRange(status.HistoryBytes, 1, 1000);
         string[] names = ["revision", "compact_revision", "keys", "live_bytes", "history_bytes", "quota_bytes", "leases"];
         await EngineCluster.UntilAsync(() => names.Select(name => Measure(engine, name)).SequenceEqual([last, first, 2, 7, status.HistoryBytes, 5000, 1]));

@@ -29,7 +29,8 @@ public sealed class ContendedUpdateTests
         using IHost host = builder.Build();
         await host.StartAsync();
         int calls = 0;
-        int[] counts = await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => host.Services.GetRequiredService<IKeyValueClient>().UpdateJsonAsync<int>("count", count =>
+        int[] counts = await Task.WhenAll(Enumerable.Range(0, 50)
+            .Select(_ => host.Services.GetRequiredService<IKeyValueClient>().UpdateJsonAsync<int>("count", count =>
         {
             Interlocked.Increment(ref calls);
             return count + 1;
@@ -64,7 +65,8 @@ public sealed class ContendedUpdateTests
     public async Task In_an_outage_the_callers_time_out_together_and_not_one_after_another()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
-        TaskCompletionSource firstTimeout = new(TaskCreationOptions.RunContinuationsAsynchronously), secondTimeout = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource firstTimeout = new(TaskCreationOptions.RunContinuationsAsynchronously), secondTimeout =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
         int reads = 0;
         var store = new DelayedReads(cluster.Any.Client, _ => Interlocked.Increment(ref reads) == 1 ? firstTimeout.Task : secondTimeout.Task);
         Task[] updates = [.. Enumerable.Range(0, 20).Select(_ => store.UpdateJsonAsync<int>("count", count => count + 1).AsTask())];
@@ -79,7 +81,8 @@ public sealed class ContendedUpdateTests
     /// <summary>Each read first awaits the task that the test supplies for its key.</summary>
     private sealed class DelayedReads(IKeyValueClient inner, Func<string, Task> before) : IKeyValueClient
     {
-        public async ValueTask<KeyValueEntry?> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
+        public async ValueTask<KeyValueEntry?> GetAsync(
+            ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
         {
             await before(System.Text.Encoding.UTF8.GetString(key.Span));
             return await inner.GetAsync(key, consistency, cancellationToken);
@@ -91,14 +94,16 @@ public sealed class ContendedUpdateTests
         public ValueTask<long> PutAsync(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
             inner.PutAsync(key, value, cancellationToken);
 
-        public ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) => inner.DeleteAsync(key, cancellationToken);
+        public ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) =>
+            inner.DeleteAsync(key, cancellationToken);
 
         public ValueTask<ConditionalResult> CompareAndSwapAsync(
             ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
             inner.CompareAndSwapAsync(key, expected, value, cancellationToken);
 
         public ValueTask<ScanPage> ScanAsync(
-            ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte>? after = null, int limit = 1000, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
+            ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte>? after = null, int limit = 1000,
+            ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
             inner.ScanAsync(prefix, after, limit, consistency, cancellationToken);
     }
 }

@@ -54,7 +54,8 @@ public sealed partial class JsonTests(CoordinationNode node) : IClassFixture<Coo
         Assert.Equal((1, 2), ((int)body["id"]!, (int)body["ID"]!));
 
         await _store.PutAsync(_key, """[{"body":{}}]""");
-        Assert.Contains("\"body\" instead of \"Body\"", (await Assert.ThrowsAsync<JsonException>(() => _store.GetJsonAsync<Letter[]>(_key).AsTask())).Message, StringComparison.Ordinal);
+        Assert.Contains("\"body\" instead of \"Body\"",
+            (await Assert.ThrowsAsync<JsonException>(() => _store.GetJsonAsync<Letter[]>(_key).AsTask())).Message, StringComparison.Ordinal);
         Assert.NotNull((await _store.GetJsonAsync<Letter[]>(_key, JsonSerializerOptions.Web))!.Value[0].Body);
     }
 
@@ -74,7 +75,8 @@ public sealed partial class JsonTests(CoordinationNode node) : IClassFixture<Coo
     {
         await using KeyWatch watch = await _store.OpenWatchAsync(KeyRange.Prefix(_key), CancellationToken.None);
         TxnResult result = await _store.CommitAsync(
-            Txn.Do(Txn.PutJson(_key + "1", Ada, TimeSpan.FromHours(1)), Txn.PutJson(_key + "2", Ada, People.Default.Person), Txn.Get(_key + "1")), CancellationToken.None);
+            Txn.Do(Txn.PutJson(_key + "1", Ada, TimeSpan.FromHours(1)), Txn.PutJson(_key + "2", Ada, People.Default.Person), Txn.Get(_key + "1")),
+            CancellationToken.None);
 
         Assert.Equal(Ada, result.Responses[2].Entry?.Json<Person>());
         Assert.Equal([Ada, Ada], await _store.ScanAllAsync(KeyRange.Prefix(_key), CancellationToken.None).Select(entry => entry.Json<Person>()).ToArrayAsync());

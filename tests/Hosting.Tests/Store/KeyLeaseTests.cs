@@ -91,7 +91,9 @@ public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<Coordin
     public async Task A_revocation_that_fails_in_an_outage_is_retried_after_the_disposal()
     {
         bool isDown = true;
-        _client.Revoke = (id, token) => Volatile.Read(ref isDown) ? throw new NoLeaderException("The cluster is down.") : node.Store.RevokeLeaseAsync(id, token);
+        _client.Revoke = (id, token) => Volatile.Read(ref isDown)
+            ? throw new NoLeaderException("The cluster is down.")
+            : node.Store.RevokeLeaseAsync(id, token);
         KeyLease lease = await GrantAsync();
         await lease.DisposeAsync();
         Assert.NotNull(await node.Store.GetLeaseAsync(lease.Id));

@@ -18,7 +18,10 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
     {
         await _store.PutAsync($"{name}/1", "ada", new PutOptions { TimeToLive = expires ? TimeToLive : null });
 
-        Func<Task>[] uses = [() => LockAsync(_store, name), () => _store.CampaignAsync(name, "me").AsTask(), () => _store.GetElectionLeaderAsync(name).AsTask()];
+        Func<Task>[] uses =
+        [
+            () => LockAsync(_store, name), () => _store.CampaignAsync(name, "me").AsTask(), () => _store.GetElectionLeaderAsync(name).AsTask(),
+        ];
 
         foreach (Func<Task> use in uses)
         {
@@ -77,7 +80,8 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
 
         await cluster.StopNodeAsync(1);
 
-        Assert.Contains("stop", (await Assert.ThrowsAsync<NotReadyException>(() => waiter.WaitAsync(EngineCluster.WaitLimit))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "stop", (await Assert.ThrowsAsync<NotReadyException>(() => waiter.WaitAsync(EngineCluster.WaitLimit))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -297,7 +301,8 @@ public sealed class KeyLockTests(CoordinationNode node) : IClassFixture<Coordina
         await Assert.ThrowsAsync<InvalidRequestException>(() => LockAsync(_store, new string('n', 5000)));
         await Assert.ThrowsAsync<InvalidRequestException>(() => LockAsync(_store, new string('n', 5000), lease));
         await Assert.ThrowsAsync<InvalidRequestException>(() => _store.LockAsync("bad", new KeyLockOptions { TimeToLive = TimeSpan.Zero }).AsTask());
-        await Assert.ThrowsAsync<InvalidRequestException>(() => _store.LockAsync("bad", new KeyLockOptions { TimeToLive = TimeToLive, Lease = lease }).AsTask());
+        await Assert.ThrowsAsync<InvalidRequestException>(
+            () => _store.LockAsync("bad", new KeyLockOptions { TimeToLive = TimeToLive, Lease = lease }).AsTask());
 
         Assert.Empty((await LeasesAsync()).Except(before));
 

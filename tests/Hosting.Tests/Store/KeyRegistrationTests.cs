@@ -70,9 +70,12 @@ public sealed class KeyRegistrationTests(CoordinationNode node) : IClassFixture<
     {
         bool isRejected = true;
         var client = new MeddlingClient(_store);
-        await using KeyRegistration first = await client.RegisterAsync("refused", "first", Hour), second = await _store.RegisterAsync("refused", "second", Hour);
+        await using KeyRegistration first = await client.RegisterAsync("refused", "first", Hour), second =
+            await _store.RegisterAsync("refused", "second", Hour);
         client.Commit = (transaction, consistency, token) =>
-            Volatile.Read(ref isRejected) ? throw new UnauthenticatedException("The password has changed.") : _store.CommitAsync(transaction, consistency, token);
+            Volatile.Read(ref isRejected)
+                ? throw new UnauthenticatedException("The password has changed.")
+                : _store.CommitAsync(transaction, consistency, token);
 
         await EngineCluster.UntilAsync(() => first.Error is UnauthenticatedException);
         Volatile.Write(ref isRejected, false);

@@ -68,7 +68,8 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
 
         Task<KeyLock> waiter = client.LockAsync("blind-waiter", new KeyLockOptions { Lease = lease }).AsTask();
 
-        Assert.Contains("Too many reads", (await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.WaitLimit))).Message, StringComparison.Ordinal);
+        Assert.Contains("Too many reads",
+            (await Assert.ThrowsAsync<KeyLockLostException>(() => waiter.WaitAsync(EngineCluster.WaitLimit))).Message, StringComparison.Ordinal);
         await CoordinationNode.UntilCancelledAsync(held.Lost);
         Assert.Equal([held.Key], await node.QueueOfAsync("blind-holder"));
         await time.MoveToTimerAsync(lease.TimeToLive / 10);
@@ -108,7 +109,8 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
         int open = 0;
         var client = new MeddlingClient(_store) { Watch = CountedAsync };
         await using KeyLease lease = await _store.LeaseAsync(TimeSpan.FromHours(1));
-        KeyLock[] locks = await Task.WhenAll(Enumerable.Range(0, 200).Select(n => client.LockAsync($"many/{n}", new KeyLockOptions { Lease = lease }).AsTask()));
+        KeyLock[] locks =
+            await Task.WhenAll(Enumerable.Range(0, 200).Select(n => client.LockAsync($"many/{n}", new KeyLockOptions { Lease = lease }).AsTask()));
         client.Commit = (transaction, consistency, token) =>
             transaction.IsReadOnly ? throw new OverloadedException("Only a watch can tell now.") : _store.CommitAsync(transaction, consistency, token);
         await EngineCluster.UntilAsync(() => Volatile.Read(ref open) == DeletionWatches.SingleWatchesMax + 1);

@@ -17,7 +17,8 @@ public sealed class LongTransactionTests
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, configure: options =>
             (options.Limits.MaxTxnOps, options.Storage.StateMachine, options.Snapshot.MaxLogEntriesBeforeSnapshot) = (operationsMax, kind, 1));
         long revision = (await cluster[1].Client.CommitAsync(Long)).Revision;
-        await EngineCluster.UntilAsync(async () => await cluster[1].Client.PutAsync("other", "") > 0 && (await cluster[1].GetStatusAsync()).SnapshotIndex >= revision);
+        await EngineCluster.UntilAsync(
+            async () => await cluster[1].Client.PutAsync("other", "") > 0 && (await cluster[1].GetStatusAsync()).SnapshotIndex >= revision);
         await cluster.StopNodeAsync(1);
         operationsMax = 128;
 
@@ -25,7 +26,8 @@ public sealed class LongTransactionTests
 
         RangeResult kept = await store.GetRangeAsync(KeyRange.Between("0", ":"));
         Assert.Equal(Enumerable.Repeat(revision, 1000), kept.Entries.Select(entry => entry.Revision));
-        Assert.Contains("max_txn_ops", (await Assert.ThrowsAsync<InvalidRequestException>(async () => await store.CommitAsync(Long))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "max_txn_ops", (await Assert.ThrowsAsync<InvalidRequestException>(async () => await store.CommitAsync(Long))).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -41,7 +41,8 @@ public sealed class MemoryBudgetTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(1, InMemory);
         var expiring = new PutOptions { TimeToLive = TimeSpan.FromHours(1) };
 
-        await FillAsync(batch => cluster.Any.Client.CommitAsync(Txn.Do([.. Enumerable.Range(0, 100).Select(key => Txn.Put($"{batch:000}/{key:00}", "", expiring))])).AsTask());
+        await FillAsync(batch =>
+            cluster.Any.Client.CommitAsync(Txn.Do([.. Enumerable.Range(0, 100).Select(key => Txn.Put($"{batch:000}/{key:00}", "", expiring))])).AsTask());
 
         Assert.Equal(9_100, (await cluster.Any.GetStatusAsync()).Store.Keys);
     }
@@ -81,7 +82,8 @@ public sealed class MemoryBudgetTests
     [Fact]
     public async Task Every_leader_shows_the_limit_of_the_voter_with_the_smallest_budget()
     {
-        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, configure: options => options.Memory.MaxBytes = options.Cluster.NodeId * Small);
+        await using EmbeddedTestCluster cluster =
+            await SteadyCluster.StartAsync(3, configure: options => options.Memory.MaxBytes = options.Cluster.NodeId * Small);
         await cluster[1].Client.PutAsync("k", "v");
         await cluster[1].TransferLeadershipAsync(3);
 
@@ -115,7 +117,8 @@ public sealed class MemoryBudgetTests
     [Fact]
     public async Task Unbounded_history_uses_the_part_of_the_budget_that_data_leaves_free()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Store.KeepBytes, options.Storage.StateMachine) = (Small, 0, StateMachineKind.Memory));
+        await using EngineCluster cluster = await EngineCluster.StartAsync(
+            1, options => (options.Memory.MaxBytes, options.Store.KeepBytes, options.Storage.StateMachine) = (Small, 0, StateMachineKind.Memory));
         IKeyValueClient store = cluster.Any.Client;
         long first = await store.PutAsync("k0", Value);
         for (int write = 0; write < 50; write++) await store.PutAsync("k0", Value);

@@ -46,13 +46,15 @@ public sealed class PagedStoreTests
     [Fact]
     public async Task Readers_get_intact_values_while_pages_are_cleaned_and_the_disk_space_is_reclaimed()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Store.KeepBytes) = (16 << 20, 1 << 20));
+        await using EngineCluster cluster =
+            await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Store.KeepBytes) = (16 << 20, 1 << 20));
         IKeyValueClient store = cluster.Any.Client;
         await FillAsync(store, round: 0);
         using var done = new CancellationTokenSource();
         Task reading = Task.Run(async () =>
         {
-            for (int key = 0; !done.IsCancellationRequested; key = (key + 10) % Keys) Assert.Equal(ValueOf(key, 0), (await store.GetAsync($"k{key}"))?.ValueText);
+            for (int key = 0; !done.IsCancellationRequested; key = (key + 10) % Keys)
+                Assert.Equal(ValueOf(key, 0), (await store.GetAsync($"k{key}"))?.ValueText);
         });
 
         // Every page keeps a tenth of its values, so only cleaning frees it.
@@ -73,7 +75,8 @@ public sealed class PagedStoreTests
     [Fact]
     public async Task Nodes_that_have_lost_different_values_repair_each_other()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(2, options => (options.Memory.MaxBytes, options.Storage.ScrubIntervalSecs) = (16 << 20, 1));
+        await using EngineCluster cluster =
+            await EngineCluster.StartAsync(2, options => (options.Memory.MaxBytes, options.Storage.ScrubIntervalSecs) = (16 << 20, 1));
         EmbeddedEngine leader = await cluster.LeaderAsync();
         await FillAsync(leader.Client, round: 0);
         string first = PagesOf(cluster, 1)[0], second = PagesOf(cluster, 2)[0];
@@ -108,7 +111,8 @@ public sealed class PagedStoreTests
     [Fact]
     public async Task The_scrub_finds_corruption_in_unread_values_and_a_single_node_suggests_restoring_a_backup()
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Storage.ScrubIntervalSecs) = (16 << 20, 1));
+        await using EngineCluster cluster =
+            await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Storage.ScrubIntervalSecs) = (16 << 20, 1));
         await FillAsync(cluster.Any.Client, round: 0);
 
         Garble(PagesOf(cluster, 1)[0]);
@@ -132,7 +136,8 @@ public sealed class PagedStoreTests
         EmbeddedEngine returned = await cluster.StartNodeAsync(downNode);
 
         await VerifyAsync(returned.Client, round: 1);
-        Assert.DoesNotContain(cluster.Loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory), line => line.Contains("Received a snapshot", StringComparison.Ordinal));
+        Assert.DoesNotContain(cluster.Loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory),
+            line => line.Contains("Received a snapshot", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -217,7 +222,8 @@ public sealed class PagedStoreTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(2, Small);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         await FillAsync(leader.Client, round: 0);
-        (string Path, byte[] Sound)[] pages = [.. cluster.Running.Select(node => PagesOf(cluster, (int)node.NodeId)[0]).Select(page => (page, File.ReadAllBytes(page)))];
+        (string Path, byte[] Sound)[] pages =
+            [.. cluster.Running.Select(node => PagesOf(cluster, (int)node.NodeId)[0]).Select(page => (page, File.ReadAllBytes(page)))];
         foreach ((string page, _) in pages) Garble(page);
         Task<TxnResult> comparing = leader.Client.CommitAsync(Txn.If(Txn.Value("k0").Is(ValueOf(0, 0))).Then(Txn.Put("seen", "1"))).AsTask();
         await cluster.UntilLoggedAsync("Reads of that value fail on this node");
@@ -299,7 +305,8 @@ public sealed class PagedStoreTests
 
     private static string ValueOf(int key, int round) => $"{key}/{round}".PadRight(ValueBytes, (char)('a' + (key % 26)));
 
-    private static string[] PagesOf(EngineCluster cluster, int node) => [.. Directory.GetFiles(cluster.DirectoryOf(node), "*.page").Order(StringComparer.Ordinal)];
+    private static string[] PagesOf(EngineCluster cluster, int node) =>
+        [.. Directory.GetFiles(cluster.DirectoryOf(node), "*.page").Order(StringComparer.Ordinal)];
 
     private static async Task FillAsync(IKeyValueClient store, int round, Func<int, bool>? which = null)
     {

@@ -15,7 +15,8 @@ public sealed class RandomWatchTests
     [InlineData(StateMachineKind.Faster, 2)]
     public async Task Watches_that_begin_and_end_at_any_time_get_exactly_what_was_written_to_their_keys(StateMachineKind kind, int seed)
     {
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1, options => (options.Storage.StateMachine, options.Watch.HeartbeatIntervalMs) = (kind, 3_600_000));
+        await using EngineCluster cluster =
+            await EngineCluster.StartAsync(1, options => (options.Storage.StateMachine, options.Watch.HeartbeatIntervalMs) = (kind, 3_600_000));
         IKeyValueClient store = cluster.Any.Client;
         var random = new Random(seed);
         List<Written> written = [];
@@ -28,7 +29,8 @@ public sealed class RandomWatchTests
             long newest = written.Count > 0 ? written[^1].Revision : first;
             for (int i = 0; i < 3; i++) readers.Add(new Reader(store, random, random.Next(3) == 0 ? 0 : random.NextInt64(first, newest + 2), newest));
             readers[random.Next(readers.Count)].Cancel();
-            await WriteAsync(random.GetItems(Keys, random.Next(1, 4)).Distinct().Select(key => (key, existing.Contains(key) && random.Next(3) == 0 ? null : $"{step}")));
+            await WriteAsync(
+                random.GetItems(Keys, random.Next(1, 4)).Distinct().Select(key => (key, existing.Contains(key) && random.Next(3) == 0 ? null : $"{step}")));
         }
 
         await Task.WhenAll(readers.Select(reader => reader.Begun)).WaitAsync(EngineCluster.WaitLimit);
@@ -39,7 +41,8 @@ public sealed class RandomWatchTests
         async Task WriteAsync(IEnumerable<(string Key, string? Value)> generated)
         {
             (string Key, string? Value)[] changes = [.. generated];
-            TxnResult result = await store.CommitAsync(Txn.Do(changes.Select(change => change.Value is null ? Txn.Delete(change.Key) : Txn.Put(change.Key, change.Value))));
+            TxnResult result =
+                await store.CommitAsync(Txn.Do(changes.Select(change => change.Value is null ? Txn.Delete(change.Key) : Txn.Put(change.Key, change.Value))));
             written.AddRange(changes.Select(change => new Written(result.Revision, change.Key, change.Value)));
             foreach ((string key, string? value) in changes) _ = value is null ? existing.Remove(key) : existing.Add(key);
         }
@@ -94,7 +97,8 @@ public sealed class RandomWatchTests
             Assert.True(_options.FromRevision == 0 ? begunAt >= _acknowledged : begunAt == _options.FromRevision - 1);
             Assert.Equal(_batches.Select(batch => batch.Revision).Order(), _batches.Select(batch => batch.Revision));
             Assert.Equal(
-                written.Where(change => change.Revision > begunAt && change.Revision <= reached && _contains(change.Key) && !(change.Value is null && _options.SkipDeletes)),
+                written.Where(change =>
+                    change.Revision > begunAt && change.Revision <= reached && _contains(change.Key) && !(change.Value is null && _options.SkipDeletes)),
                 from batch in _batches
                 from change in batch.Events
                 select new Written(batch.Revision, change.Entry.KeyText, change.Type == KeyEventType.Put ? change.Entry.ValueText : null));

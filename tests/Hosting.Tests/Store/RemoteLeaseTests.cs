@@ -41,7 +41,8 @@ public sealed class RemoteLeaseTests
             EngineCluster.Quick(options);
             options.Persistence.Strategy = PersistenceStrategy.MemFirst;
         });
-        await using var remote = new DEngineClient(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(1)], DiscoversMembers = false, RequestTimeout = EngineCluster.WaitLimit });
+        await using var remote = new DEngineClient(
+            new DEngineClientOptions { Endpoints = [cluster.EndpointOf(1)], DiscoversMembers = false, RequestTimeout = EngineCluster.WaitLimit });
         await cluster.Engines[1]!.Client.PutAsync("key", "1");
         SteppedTime remoteTime = new(), embeddedTime = new();
         await using KeyLease ofRemote = await KeyLease.GrantAsync(remote, TimeToLive, remoteTime, CancellationToken.None);
@@ -83,7 +84,8 @@ public sealed class RemoteLeaseTests
         await EmbeddedEngine.RestoreSnapshotAsync(backup, cluster.OptionsOf(1).Cluster.DbRootDir, 1);
         await cluster.StartNodeAsync(1);
 
-        InvalidRequestException error = await Assert.ThrowsAsync<InvalidRequestException>(() => leaders.MoveNextAsync().AsTask().WaitAsync(EngineCluster.WaitLimit));
+        InvalidRequestException error =
+            await Assert.ThrowsAsync<InvalidRequestException>(() => leaders.MoveNextAsync().AsTask().WaitAsync(EngineCluster.WaitLimit));
         Assert.Equal(ErrorCodes.HistoryChanged, error.Code);
     }
 

@@ -68,7 +68,8 @@ public sealed class RemoteStoreTests
         };
         using Socket socket = (await TcpSockets.ConnectAsync("127.0.0.1", cluster.PortOf(1), hello, new ConnectionOptions(), CancellationToken.None)).Socket;
         var frames = new FrameBuffer();
-        for (ulong id = 1; id <= 3; id++) MessageEncoder.Write(frames, new ClientWatch(id), new(StoreCodec.Encode(new WatchRequest(KeyRange.Key("a"), new())).Span));
+        for (ulong id = 1; id <= 3; id++)
+            MessageEncoder.Write(frames, new ClientWatch(id), new(StoreCodec.Encode(new WatchRequest(KeyRange.Key("a"), new())).Span));
         await socket.SendAsync(frames.WrittenMemory);
         await EngineCluster.UntilAsync(() => cluster.Any.Parts.Store.WatchCount == 3);
 
@@ -120,5 +121,6 @@ public sealed class RemoteStoreTests
     internal static DEngineClient Connect(params string[] endpoints) =>
         new(new DEngineClientOptions { Endpoints = endpoints, RequestTimeout = EngineCluster.WaitLimit });
 
-    internal static async Task<string> CodeOfAsync(Task call) => (await Assert.ThrowsAnyAsync<DEngineException>(() => call.WaitAsync(EngineCluster.WaitLimit))).Code;
+    internal static async Task<string> CodeOfAsync(Task call) =>
+        (await Assert.ThrowsAnyAsync<DEngineException>(() => call.WaitAsync(EngineCluster.WaitLimit))).Code;
 }

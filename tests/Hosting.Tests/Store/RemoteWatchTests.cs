@@ -73,7 +73,8 @@ public sealed class RemoteWatchTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         using var proxy = new LoopbackProxy(cluster.PortOf(1));
-        await using var remote = new DEngineClient(new() { Endpoints = [proxy.Address], DiscoversMembers = false, SilenceTimeout = TimeSpan.FromMilliseconds(300) });
+        await using var remote =
+            new DEngineClient(new() { Endpoints = [proxy.Address], DiscoversMembers = false, SilenceTimeout = TimeSpan.FromMilliseconds(300) });
         await using IAsyncEnumerator<WatchBatch> watch = await BeginAsync(remote, "key");
         proxy.Pipes[^1].Stall();
         long written = await cluster.Any.Client.PutAsync("key", "1");

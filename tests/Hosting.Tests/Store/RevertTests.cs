@@ -20,13 +20,17 @@ public sealed class RevertTests(CoordinationNode node) : IClassFixture<Coordinat
 
         using RevertPlan plan = await Store.PlanRevertAsync(keys, then);
         Assert.Equal(
-            ["Restore r/gone", "Leased r/locked-since", "Delete r/new", "Leased r/new-lock", "Replace r/other", "Leased r/was-lock", "Leased r/was-lock-gone", "Restore r/\uFFFD\0"],
+        [
+            "Restore r/gone", "Leased r/locked-since", "Delete r/new", "Leased r/new-lock",
+            "Replace r/other", "Leased r/was-lock", "Leased r/was-lock-gone", "Restore r/\uFFFD\0",
+        ],
             plan.ReadChanges().Select(change => $"{change.Action} {change.KeyText}"));
         Assert.Equal((mistaken, 4, true), (await DescribeAsync(keys), plan.Count, plan.IsAtomic));
         RevertResult result = await plan.ApplyAsync();
 
         Assert.Equal((4, 0), (result.Reverted, result.Conflicts));
-        Assert.Equal("r/gone=1 r/locked-since=2 r/new-lock=2 r/other=1 r/same=1 r/was-lock=2 r/\uFFFD\0= r0=2", await DescribeAsync(KeyRange.Between("r/", "r1")));
+        Assert.Equal("r/gone=1 r/locked-since=2 r/new-lock=2 r/other=1 r/same=1 r/was-lock=2 r/\uFFFD\0= r0=2",
+            await DescribeAsync(KeyRange.Between("r/", "r1")));
         Assert.Equal(result.Revision, (await Store.GetAsync(binary))?.Revision);
         using RevertPlan undo = await Store.PlanRevertAsync(keys, plan.UndoRevision);
         await undo.ApplyAsync();
@@ -36,7 +40,8 @@ public sealed class RevertTests(CoordinationNode node) : IClassFixture<Coordinat
     [Fact]
     public async Task Reading_again_names_the_reverted_keys_that_another_writer_has_changed_since()
     {
-        long then = (await Store.CommitAsync(Txn.Do(Txn.Put("u/busy", "1"), Txn.Put("u/collected", "1"), Txn.Put("u/other", "1"), Txn.Put("u/stays", "1")))).Revision;
+        long then =
+            (await Store.CommitAsync(Txn.Do(Txn.Put("u/busy", "1"), Txn.Put("u/collected", "1"), Txn.Put("u/other", "1"), Txn.Put("u/stays", "1")))).Revision;
         await Store.DeleteRangeAsync(KeyRange.Prefix("u/"));
         await Store.CommitAsync(Txn.Do(Txn.Put("u/new", "2"), Txn.Put("u/z", "2")));
         using RevertPlan plan = await Store.PlanRevertAsync(KeyRange.Prefix("u/"), then);
@@ -44,7 +49,8 @@ public sealed class RevertTests(CoordinationNode node) : IClassFixture<Coordinat
         await plan.ApplyAsync();
         Assert.Empty(await plan.ReadUndoneAsync().ToArrayAsync());
 
-        await Store.CommitAsync(Txn.Do(Txn.Delete("u/collected"), Txn.Put("u/new", "2"), Txn.Put("u/other", "4"), Txn.Put("u/stays", "1"), Txn.Put("u/unseen", "4")));
+        await Store.CommitAsync(
+            Txn.Do(Txn.Delete("u/collected"), Txn.Put("u/new", "2"), Txn.Put("u/other", "4"), Txn.Put("u/stays", "1"), Txn.Put("u/unseen", "4")));
         Assert.Equal(["u/collected", "u/new", "u/other"], await plan.ReadUndoneAsync().Select(change => change.KeyText).ToArrayAsync());
     }
 
@@ -133,9 +139,11 @@ public sealed class RevertTests(CoordinationNode node) : IClassFixture<Coordinat
     private async Task<long> PutManyAsync(string prefix, int count)
     {
         long revision = 0;
-        foreach (int[] some in Enumerable.Range(0, count).Chunk(100)) revision = (await Store.CommitAsync(Txn.Do(some.Select(i => Txn.Put($"{prefix}{i:D3}", "old"))))).Revision;
+        foreach (int[] some in Enumerable.Range(0, count).Chunk(100))
+            revision = (await Store.CommitAsync(Txn.Do(some.Select(i => Txn.Put($"{prefix}{i:D3}", "old"))))).Revision;
         return revision;
     }
 
-    private async Task<string> DescribeAsync(KeyRange keys) => string.Join(' ', await Store.ScanAllAsync(keys).Select(entry => $"{entry.KeyText}={entry.ValueText}").ToArrayAsync());
+    private async Task<string> DescribeAsync(KeyRange keys) =>
+        string.Join(' ', await Store.ScanAllAsync(keys).Select(entry => $"{entry.KeyText}={entry.ValueText}").ToArrayAsync());
 }

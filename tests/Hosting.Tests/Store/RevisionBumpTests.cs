@@ -44,7 +44,8 @@ public sealed class RevisionBumpTests
         Assert.Equal(("saved", saved, 2, lease), (entry.ValueText, entry.Revision, entry.Version, entry.Lease));
         Assert.InRange((await cluster.Any.GetStatusAsync()).Store.Revision, begin, begin + 1);
         using var timeout = new CancellationTokenSource(EngineCluster.WaitLimit);
-        await Assert.ThrowsAsync<RevisionCompactedException>(() => store.WatchAsync("a", new() { FromRevision = lost + 1 }, timeout.Token).FirstAsync().AsTask());
+        await Assert.ThrowsAsync<RevisionCompactedException>(
+            () => store.WatchAsync("a", new() { FromRevision = lost + 1 }, timeout.Token).FirstAsync().AsTask());
         if (lease != 0) Assert.Equal((true, null), (await store.RevokeLeaseAsync(lease), await store.GetAsync("a")));
 
         long next = await store.PutAsync("b", "new");

@@ -72,7 +72,8 @@ public sealed class StaleViewTests
         await using var alone = DEngineClient.Connect($"{cluster.EndpointOf(2)},discoversMembers=false,requestTimeout=60s");
         IKeyValueClient embedded = cluster.Engines[0]!.Client;
         await using KeyView<string> inProcess = await OpenAsync(embedded), withoutLeader = await OpenAsync(staying), withoutNode = await OpenAsync(alone);
-        await using KeyWatch first = await embedded.OpenWatchAsync("n/a"), second = await staying.OpenWatchAsync("n/a"), third = await alone.OpenWatchAsync("n/a");
+        await using KeyWatch first = await embedded.OpenWatchAsync("n/a"), second =
+            await staying.OpenWatchAsync("n/a"), third = await alone.OpenWatchAsync("n/a");
         KeyView<string>[] views = [inProcess, withoutLeader, withoutNode];
         Task<WatchBatch[]> batches = Task.WhenAll(new[] { first, second, third }.Select(watch => watch.FirstAsync().AsTask()));
 
@@ -151,5 +152,6 @@ public sealed class StaleViewTests
 
     private static ValueTask<KeyView<string>> OpenAsync(IKeyValueClient store) => store.OpenViewAsync("n/", entry => entry.ValueText);
 
-    private static Task<KeyViewState<string>> WaitForAsync(KeyView<string> view, long revision) => view.WaitForAsync(revision).AsTask().WaitAsync(EngineCluster.WaitLimit);
+    private static Task<KeyViewState<string>> WaitForAsync(KeyView<string> view, long revision) =>
+        view.WaitForAsync(revision).AsTask().WaitAsync(EngineCluster.WaitLimit);
 }

@@ -43,7 +43,8 @@ public sealed class StoreUpgradeTests
         long begin = (await Assert.ThrowsAsync<RevisionCompactedException>(() => store.GetAtAsync("a", last).AsTask())).CompactRevision;
         Assert.InRange(begin, last + 1, changed.Revision - 1);
         Assert.Equal("old", (await store.GetAtAsync("a", begin))?.ValueText);
-        List<WatchBatch> batches = await store.WatchAsync(KeyRange.All, new() { FromRevision = begin, WithPrevious = true }, timeout.Token).Take(3).ToListAsync();
+        List<WatchBatch> batches = await store.WatchAsync(KeyRange.All, new() { FromRevision = begin, WithPrevious = true }, timeout.Token)
+            .Take(3).ToListAsync();
         Assert.Equal(
             ["Put a old", "Put b ", "Delete b 1"],
             batches.SelectMany(batch => batch.Events).Select(change => $"{change.Type} {change.Entry.KeyText} {change.Previous?.ValueText}"));

@@ -16,7 +16,8 @@ public sealed class StoredListTests
     [Fact]
     public async Task A_state_from_a_snapshot_does_not_return_the_remains_of_a_compacted_revision_as_complete()
     {
-        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, configure: static options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 1);
+        await using EmbeddedTestCluster cluster =
+            await LoggedCluster.StartAsync(1, configure: static options => options.Snapshot.MaxLogEntriesBeforeSnapshot = 1);
         IKeyValueClient store = cluster[1].Client;
         await store.PutAsync("a", "1");
         long asked = await store.PutAsync("b", "1");
@@ -28,7 +29,8 @@ public sealed class StoredListTests
         EmbeddedEngine restored = await cluster.StartNodeAsync(1);
 
         using ResponseScope scope = new(restored.Parts.Store.Service, new ResponseMemoryPool(1 << 20));
-        Assert.Throws<NotReadyException>(StoredPage.Of(scope, new UnreadPage(new RangeQuery(KeyRange.All, new RangeOptions { Revision = asked }), Count: 1, Bytes: 0))!.ReadAll);
+        Assert.Throws<NotReadyException>(
+            StoredPage.Of(scope, new UnreadPage(new RangeQuery(KeyRange.All, new RangeOptions { Revision = asked }), Count: 1, Bytes: 0))!.ReadAll);
     }
 
     /// <summary>A native frame is made again for each piece that a slow client takes, and has to be the same each time.</summary>

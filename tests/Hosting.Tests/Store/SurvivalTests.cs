@@ -95,7 +95,8 @@ public sealed class SurvivalTests
         await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         IKeyValueClient store = engine.Client;
         Assert.Equal("old", (await store.GetAtAsync("a", written.Kept))?.ValueText);
-        Assert.Equal(written.Kept, (await Assert.ThrowsAsync<RevisionCompactedException>(() => store.GetAtAsync("a", written.Compacted).AsTask())).CompactRevision);
+        Assert.Equal(
+            written.Kept, (await Assert.ThrowsAsync<RevisionCompactedException>(() => store.GetAtAsync("a", written.Compacted).AsTask())).CompactRevision);
         Assert.Equal(["Put a", "Put a, Put a/gone", "Delete a/gone"], await EventsAsync(store, KeyRange.Prefix("a"), written.Kept, 3));
         Assert.Equal(["Put expiring", "Delete expiring"], await EventsAsync(store, "expiring", written.Expiring, 2));
         Assert.Null(await store.GetAsync("expiring"));

@@ -102,7 +102,8 @@ public sealed class WatchClusterTests
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, options => options.Cluster.InitialCluster[2].Witness = true);
 
-        NotReadyException rejected = await Assert.ThrowsAsync<NotReadyException>(() => Watcher.BeginAsync(cluster.Engines[2]!.Client, "key", new() { FromRevision = 1 }));
+        NotReadyException rejected =
+            await Assert.ThrowsAsync<NotReadyException>(() => Watcher.BeginAsync(cluster.Engines[2]!.Client, "key", new() { FromRevision = 1 }));
 
         Assert.Contains("witness", rejected.Message, StringComparison.Ordinal);
     }

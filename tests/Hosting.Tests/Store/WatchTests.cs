@@ -25,7 +25,8 @@ public sealed class WatchTests
         await store.PutAsync("app/a", "2");
         await using Watcher past = await Watcher.BeginAsync(store, "app/a", new() { FromRevision = before });
 
-        await all.ExpectAsync("Put app/b=1, Put app/a=1 (was 0), Put app/c=1", "Delete app/a (was 1), Delete app/b (was 1), Delete app/c (was 1)", "Put app/a=2");
+        await all.ExpectAsync("Put app/b=1, Put app/a=1 (was 0), Put app/c=1",
+            "Delete app/a (was 1), Delete app/b (was 1), Delete app/c (was 1)", "Put app/a=2");
         await puts.ExpectAsync("Put app/a=1", "Put app/a=2");
         await deletes.ExpectAsync("Delete app/b");
         await past.ExpectAsync("Put app/a=0", "Put app/a=1", "Delete app/a", "Put app/a=2");

@@ -25,7 +25,8 @@ internal sealed class Watcher : IAsyncDisposable
 
     /// <summary>Formats a batch as "Put a=1 (was 0), Delete b".</summary>
     public static string Describe(WatchBatch batch) => string.Join(", ", batch.Events.Select(change =>
-        $"{change.Type} {change.Entry.KeyText}{(change.Type == KeyEventType.Put ? $"={change.Entry.ValueText}" : "")}{(change.Previous is { } was ? $" (was {was.ValueText})" : "")}"));
+        $"{change.Type} {change.Entry.KeyText}{(change.Type == KeyEventType.Put ? $"={change.Entry.ValueText}" : "")}"
+        + (change.Previous is { } was ? $" (was {was.ValueText})" : "")));
 
     public async Task<WatchBatch> NextAsync()
     {

@@ -60,6 +60,7 @@ public sealed class DiskReportsTests : IDisposable
     public void Dispose() => _log.Dispose();
 
     private DiskWorker<ScriptedThreads> Create(LogWorkOptions options) => new(
-        _log, options, "disk under test", ticket => _reported.Add($"durable {ticket}"), isFull => _reported.Add($"full {isFull}"), error => _reported.Add($"{error}"),
+        _log, options, "disk under test", ticket => _reported.Add($"durable {ticket}"),
+        isFull => _reported.Add($"full {isFull}"), error => _reported.Add($"{error}"),
         _ => _reported.Add("synced"), _ => _reported.Add("scrubbed"), free => _reported.Add($"room {free}"));
 }

@@ -143,7 +143,8 @@ public sealed class DiskWorkerTests : IDisposable
 
     private DiskWorker<RealThreads> Start(ScriptedLog log, FlushLimits limits)
     {
-        var worker = new DiskWorker<RealThreads>(log, new LogWorkOptions { Flush = limits }, "disk under test", _durable.Enqueue, _full.Enqueue, _failures.Enqueue);
+        var worker =
+            new DiskWorker<RealThreads>(log, new LogWorkOptions { Flush = limits }, "disk under test", _durable.Enqueue, _full.Enqueue, _failures.Enqueue);
         worker.Start();
         return worker;
     }

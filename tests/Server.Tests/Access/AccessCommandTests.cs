@@ -43,7 +43,8 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
         Assert.Equal(0, (await RunAsync("put a/1 v --user ada:p")).ExitCode);
         Assert.Equal(0, (await RunAsync($"role revoke-permission r a/ --prefix {Root}")).ExitCode);
         Assert.Contains(ErrorCodes.PermissionDenied, (await RunAsync("put a/1 v --user ada:p --json")).Out, StringComparison.Ordinal);
-        foreach (string step in (string[])["user revoke-role ada r", "role delete r", "user delete ada"]) Assert.Equal("", (await RunAsync($"{step} {Root}")).Error);
+        foreach (string step in (string[])["user revoke-role ada r", "role delete r", "user delete ada"])
+            Assert.Equal("", (await RunAsync($"{step} {Root}")).Error);
         Assert.Equal(1, (await RunAsync($"user get ada {Root}")).ExitCode);
     }
 
@@ -87,7 +88,12 @@ public sealed class AccessCommandTests(SecuredNode node) : IClassFixture<Secured
         string command, string? endpoint = null, string input = "", Dictionary<string, string>? variables = null, Func<string, string?>? ask = null)
     {
         using StringWriter output = new(), error = new();
-        Terminal terminal = new(output, error) { Variable = name => variables?.GetValueOrDefault(name), In = new MemoryStream(Encoding.UTF8.GetBytes(input)), AskSecret = ask };
+        Terminal terminal = new(output, error)
+        {
+            Variable = name => variables?.GetValueOrDefault(name),
+            In = new MemoryStream(Encoding.UTF8.GetBytes(input)),
+            AskSecret = ask,
+        };
         int exitCode = await DEngineCommandLine.RunAsync([.. command.Split(' '), "-e", endpoint ?? node.Address, "--timeout", "60"], terminal);
         return new Session(exitCode, output.ToString(), error.ToString());
     }

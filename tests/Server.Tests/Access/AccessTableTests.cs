@@ -35,7 +35,8 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
             {
                 string request = attempt.Fill(template, key => key);
                 string? token = attempt.Token is null ? null : $"Bearer {attempt.Token}";
-                (int status, string line) = await (request.StartsWith('{') ? node.SendAsync(path, request, token) : node.SendAsync(path + request, null, token));
+                (int status, string line) =
+                    await (request.StartsWith('{') ? node.SendAsync(path, request, token) : node.SendAsync(path + request, null, token));
                 return status switch
                 {
                     200 => Done,
@@ -58,7 +59,8 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
         using NodeHandle handle = new();
         EtcdNode idle = new(handle, HttpRequestLimits.Of(new DEngineOptions()), NullLoggerFactory.Instance);
         using GrpcMethods served = new(idle, new EtcdServices(idle));
-        Assert.Equal(served.DataSources.SelectMany(source => source.Endpoints).Select(method => ((RouteEndpoint)method).RoutePattern.RawText!).Order(), Operations.Grpc.Keys.Order());
+        Assert.Equal(served.DataSources.SelectMany(source => source.Endpoints).Select(method => ((RouteEndpoint)method).RoutePattern.RawText!).Order(),
+            Operations.Grpc.Keys.Order());
         foreach ((string method, (Need need, string template)) in Operations.Grpc)
         {
             await TryAsync(method, need, template, async attempt =>
@@ -68,7 +70,8 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
                 // This watch sends headers when it has begun, and then waits for a change.
                 if (method.EndsWith("RaftClientService/Watch", StringComparison.Ordinal))
                 {
-                    await ((Task)call.ResponseHeadersAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                    await ((Task)call.ResponseHeadersAsync)
+                        .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
                     await Store.PutAsync($"{attempt.Key}-led/2", "v");
                 }
 
@@ -111,7 +114,8 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
         {
             await TryAsync(name, need, "$KEY", async attempt =>
             {
-                Exception? error = await Record.ExceptionAsync(() => call(attempt.User switch { null => none, Wrong => wrong, "app" => app, _ => root }, attempt.Key, attempt.Lease));
+                Exception? error = await Record.ExceptionAsync(
+                    () => call(attempt.User switch { null => none, Wrong => wrong, "app" => app, _ => root }, attempt.Key, attempt.Lease));
                 return error switch
                 {
                     null or TimeUnavailableException => Done,
@@ -130,9 +134,11 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
         Type[] types = typeof(KeyRange).Assembly.GetTypes();
         return
         [
-            .. types.Where(type => type.Name is "IClientRequestHandler" or "IStoreRequestHandler").SelectMany(type => type.GetMethods()).Select(method => method.Name),
+            .. types.Where(type => type.Name is "IClientRequestHandler" or "IStoreRequestHandler")
+                .SelectMany(type => type.GetMethods()).Select(method => method.Name),
             .. types.Where(type => type.BaseType?.Name is "StoreCommand" or "StoreQuery").Select(type => $"{type.BaseType!.Name}.{type.Name}"),
-            .. types.Where(type => type.Name is "KeyValueOperation" or "AccessAction").SelectMany(type => Enum.GetNames(type).Select(name => $"{type.Name}.{name}")),
+            .. types.Where(type => type.Name is "KeyValueOperation" or "AccessAction")
+                .SelectMany(type => Enum.GetNames(type).Select(name => $"{type.Name}.{name}")),
         ];
     }
 
@@ -140,9 +146,11 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
     private static string EtcdOutcome(Attempt attempt, int code, string text)
     {
         bool Is(int number, string name, string reason) =>
-            (code, text) == (number, $"etcdserver: {reason}") || text.Contains($"rpc error: code = {name} desc = etcdserver: {reason}", StringComparison.Ordinal);
+            (code, text) == (number, $"etcdserver: {reason}")
+                || text.Contains($"rpc error: code = {name} desc = etcdserver: {reason}", StringComparison.Ordinal);
 
-        return (attempt.Token is null ? Is(3, "InvalidArgument", "user name is empty") : Is(16, "Unauthenticated", "invalid auth token")) ? ErrorCodes.Unauthenticated
+        return (attempt.Token is null ? Is(3, "InvalidArgument", "user name is empty") : Is(16, "Unauthenticated", "invalid auth token"))
+            ? ErrorCodes.Unauthenticated
             : Is(7, "PermissionDenied", "permission denied") ? ErrorCodes.PermissionDenied
             : code == 0 && !text.Contains("\"canceled\"", StringComparison.Ordinal) && !text.Contains("\"error\"", StringComparison.Ordinal) ? Done
             : code is 3 or 5 or 9 or 11 or 12 && !text.Contains("user name is empty", StringComparison.Ordinal) ? Failed
@@ -156,7 +164,10 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
 
     private async Task TryAsync(string operation, Need need, string template, Func<Attempt, Task<string>> ask)
     {
-        foreach ((string? user, string prefix) in ((string?, string)[])[(null, "own/"), (Wrong, "own/"), ("app", "own/"), ("app", "other/"), ("root", "other/")])
+        foreach ((string? user, string prefix) in ((string?, string)[])
+        [
+            (null, "own/"), (Wrong, "own/"), ("app", "own/"), ("app", "other/"), ("root", "other/"),
+        ])
         {
             string expected = (user, need) switch
             {

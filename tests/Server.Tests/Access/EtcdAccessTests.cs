@@ -25,7 +25,8 @@ public sealed class EtcdAccessTests(SecuredNode node) : IClassFixture<SecuredNod
     {
         await SecuredNode.AddUserAsync(Store.Auth, "all");
         const string All = "'key':'AA==','range_end':'AA=='";
-        Assert.Equal(0, (await node.CallAsync("/etcdserverpb.Auth/RoleGrantPermission", $"{{'name':'all','perm':{{{All}}}}}", await node.TokenOfAsync("root"))).Code);
+        Assert.Equal(
+            0, (await node.CallAsync("/etcdserverpb.Auth/RoleGrantPermission", $"{{'name':'all','perm':{{{All}}}}}", await node.TokenOfAsync("root"))).Code);
 
         string token = await node.TokenOfAsync("all");
         Assert.Equal(200, (await node.SendAsync("/scan", null, token)).Status);

@@ -10,7 +10,12 @@ namespace DEngine.Server.Tests.Access;
 /// <summary>Calls any gRPC method with a request in JSON, which is written with single quotes.</summary>
 internal static class JsonCalls
 {
-    private static readonly Dictionary<string, MethodDescriptor> Methods = new[] { typeof(EtcdApi), typeof(Grpc.Health.V1.Health), typeof(Grpc.Reflection.V1.ServerReflection) }
+    private static readonly Dictionary<string, MethodDescriptor> Methods = new[]
+    {
+        typeof(EtcdApi),
+        typeof(Grpc.Health.V1.Health),
+        typeof(Grpc.Reflection.V1.ServerReflection),
+    }
         .SelectMany(type => type.Assembly.GetTypes())
         .Select(type => type.GetProperty("Descriptor", BindingFlags.Public | BindingFlags.Static)?.GetValue(null)).OfType<ServiceDescriptor>()
         .SelectMany(service => service.Methods).ToDictionary(method => $"/{method.Service.FullName}/{method.Name}");

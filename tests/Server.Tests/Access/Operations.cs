@@ -19,7 +19,8 @@ internal enum Need
 internal static class Operations
 {
     /// <summary>The HTTP operations by path. A request that begins with a brace is a POST, and any other is the query of a GET.</summary>
-    public static Dictionary<string, (Need Need, string Request)> Http { get; } = new(Server.Page.WebUiFiles.Paths.ToDictionary(path => path, _ => (Nothing, "")))
+    public static Dictionary<string, (Need Need, string Request)> Http { get; } = new(
+        Server.Page.WebUiFiles.Paths.ToDictionary(path => path, _ => (Nothing, "")))
     {
         ["/metrics"] = (Nothing, ""),
         ["/healthz"] = (Nothing, ""),

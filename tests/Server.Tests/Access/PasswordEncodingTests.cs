@@ -39,7 +39,8 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
         await File.WriteAllBytesAsync(path, [.. hasMark ? encoding.GetPreamble() : [], .. encoding.GetBytes(text)]);
 
         (int byOption, _) = await RunAsync($"user list --user root --password-file {path}", static terminal => terminal);
-        (int byVariable, _) = await RunAsync("user list --user root", terminal => terminal with { Variable = name => name == "DENGINE_PASSWORD_FILE" ? path : null });
+        (int byVariable, _) =
+            await RunAsync("user list --user root", terminal => terminal with { Variable = name => name == "DENGINE_PASSWORD_FILE" ? path : null });
 
         File.Delete(path);
         Assert.Equal((exitCode, exitCode), (byOption, byVariable));
@@ -50,12 +51,14 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
     [InlineData("latin1", "café")]
     [InlineData("utf-16", "pass\r\n")]
     public async Task A_password_file_in_another_encoding_is_rejected(string charset, string text) =>
-        await AssertRejectedAsync("user add new --user root:secret:root", terminal => terminal with { In = new MemoryStream(Encoding.GetEncoding(charset).GetBytes(text)) });
+        await AssertRejectedAsync("user add new --user root:secret:root",
+            terminal => terminal with { In = new MemoryStream(Encoding.GetEncoding(charset).GetBytes(text)) });
 
     [Theory]
     [InlineData("user add new --user root:secret:root")]
     [InlineData("get own/k --user root")]
-    public async Task A_password_from_a_terminal_in_another_encoding_is_rejected(string command) => await AssertRejectedAsync(command, terminal => terminal with { AskSecret = _ => "p\uFFFDss" });
+    public async Task A_password_from_a_terminal_in_another_encoding_is_rejected(string command) =>
+        await AssertRejectedAsync(command, terminal => terminal with { AskSecret = _ => "p\uFFFDss" });
 
     [Theory]
     [InlineData("get own/k --user root", "DENGINE_PASSWORD", "p\uFFFDss")]
@@ -67,7 +70,8 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
     public void The_prompt_keeps_a_tab_and_backspace_deletes_an_entire_surrogate_pair()
     {
         StringBuilder typed = new();
-        foreach (char sign in "a\t🔑\bb") SecretPrompt.Type(new ConsoleKeyInfo(sign, sign == '\b' ? ConsoleKey.Backspace : ConsoleKey.None, false, false, false), typed);
+        foreach (char sign in "a\t🔑\bb")
+            SecretPrompt.Type(new ConsoleKeyInfo(sign, sign == '\b' ? ConsoleKey.Backspace : ConsoleKey.None, false, false, false), typed);
         Assert.Equal("a\tb", typed.ToString());
     }
 
@@ -109,7 +113,8 @@ public sealed class PasswordEncodingTests(SecuredNode node) : IClassFixture<Secu
     private async Task<(int ExitCode, string Error)> RunAsync(string command, Func<Terminal, Terminal> change)
     {
         using StringWriter error = new();
-        int exitCode = await DEngineCommandLine.RunAsync([.. command.Split(' '), "-e", node.Address, "--timeout", "60"], change(new Terminal(TextWriter.Null, error)));
+        int exitCode =
+            await DEngineCommandLine.RunAsync([.. command.Split(' '), "-e", node.Address, "--timeout", "60"], change(new Terminal(TextWriter.Null, error)));
         return (exitCode, error.ToString());
     }
 }

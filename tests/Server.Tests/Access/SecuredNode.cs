@@ -27,7 +27,8 @@ public sealed class SecuredNode : IAsyncLifetime
     {
         auth.Iterations = 1;
         await AddUserAsync(auth, "root");
-        await AddUserAsync(auth, "app", new KeyPermission(KeyRange.Prefix("own/"), KeyAccess.ReadWrite), new KeyPermission(KeyRange.Prefix("write/"), KeyAccess.Write));
+        await AddUserAsync(auth, "app", new KeyPermission(KeyRange.Prefix("own/"), KeyAccess.ReadWrite),
+            new KeyPermission(KeyRange.Prefix("write/"), KeyAccess.Write));
         await auth.EnableAsync();
     }
 

@@ -18,7 +18,8 @@ public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
         _cluster = await LoggedCluster.StartAsync(3, services.WithHttpApi(), options => options.Auth.AuditLogPath = AuditLogOf(options.Cluster.NodeId));
         await SecuredNode.SecureAsync(Auth);
         await Auth.GrantPermissionAsync("app", KeyRange.All, KeyAccess.ReadWrite);
-        using HttpResponseMessage login = await _http.PostAsJsonAsync($"http://{_cluster.Endpoints[0]}/login", new { user = "app", password = SecuredNode.PasswordOf("app") });
+        using HttpResponseMessage login =
+            await _http.PostAsJsonAsync($"http://{_cluster.Endpoints[0]}/login", new { user = "app", password = SecuredNode.PasswordOf("app") });
         _http.DefaultRequestHeaders.Add("Authorization", (await login.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString());
     }
 
@@ -90,13 +91,15 @@ public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
         await Auth.GrantServicePermissionAsync("app", "shop", ServiceAccess.Queries, nameof(Shop.CountOf));
         await using (DEngineClient app = Connect(_cluster.Endpoints[0]))
         {
-            PermissionDeniedException rejection = await Assert.ThrowsAsync<PermissionDeniedException>(() => app.Service("shop").SendAsync(new Shop.Buy("secret")).AsTask());
+            PermissionDeniedException rejection =
+                await Assert.ThrowsAsync<PermissionDeniedException>(() => app.Service("shop").SendAsync(new Shop.Buy("secret")).AsTask());
             Assert.Contains("""the user "app" do not allow the command "Buy" of the service "shop".""", rejection.Message, StringComparison.Ordinal);
         }
 
         await _cluster.StopNodeAsync(1);
         string audit = (await File.ReadAllTextAsync(AuditLogOf(1))).Replace('"', '\'');
-        Assert.Contains("'operation':'grant_service_permission','role':'app','service':'shop','message':'CountOf','access':'queries','outcome':'ok'", audit, StringComparison.Ordinal);
+        Assert.Contains("'operation':'grant_service_permission','role':'app','service':'shop','message':'CountOf','access':'queries','outcome':'ok'",
+            audit, StringComparison.Ordinal);
         Assert.Contains("'operation':'service_command','service':'shop','message':'Buy','outcome':'permission_denied'", audit, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", audit, StringComparison.Ordinal);
     }
@@ -146,6 +149,8 @@ public sealed class ServiceCallerTests : IAsyncLifetime, IDisposable
     {
         Uri url = new($"http://{endpoint}/machines/shop/{path}");
         using HttpResponseMessage response = await (body is null ? _http.GetAsync(url) : _http.PostAsJsonAsync(url, body));
-        return (int)response.StatusCode == 403 ? "denied" : partOf(await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).ToString();
+        return (int)response.StatusCode == 403
+            ? "denied"
+            : partOf(await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).ToString();
     }
 }

@@ -21,7 +21,8 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
         await root.Auth.GrantServicePermissionAsync("native", "mail", ServiceAccess.All);
 
         ServicePermission[] expected = [new("mail", ServiceAccess.All), new("seats", ServiceAccess.Events), new("seats", ServiceAccess.Commands, "Hold")];
-        foreach (StoreAuth reader in (StoreAuth[])[root.Auth, user.Auth, Auth]) Assert.Equal(expected, (await reader.GetRoleAsync("native"))!.ServicePermissions);
+        foreach (StoreAuth reader in (StoreAuth[])[root.Auth, user.Auth, Auth])
+            Assert.Equal(expected, (await reader.GetRoleAsync("native"))!.ServicePermissions);
         Assert.Equal(expected, (await root.Auth.ListRolesAsync()).Single(role => role.Name == "native").ServicePermissions);
         await Assert.ThrowsAsync<PermissionDeniedException>(() => user.Auth.ListRolesAsync());
         await Assert.ThrowsAsync<InvalidRequestException>(() => root.Auth.GrantServicePermissionAsync("native", "seats", ServiceAccess.Commands, message: ""));
@@ -70,12 +71,16 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
         Task<(int Status, string Line)> Send(string path, string? json = null) => node.SendAsync(path, json, token);
 
         Assert.Equal(200, (await Send("/role/services/grant", "{'role':'web','service':'seats','access':'commands,events','message':'Hold'}")).Status);
-        Assert.Equal((200, """{"service_permissions":[{"access":"commands,events","service":"seats","message":"Hold"}]}"""), await Send("/role/services?role=web"));
+        Assert.Equal((200, """{"service_permissions":[{"access":"commands,events","service":"seats","message":"Hold"}]}"""),
+            await Send("/role/services?role=web"));
         Assert.EndsWith("""
             "perm":[{"permType":"WRITE","key":"aw=="}]}
             """, (await Send("/v3/auth/role/get", "{'role':'web'}")).Line, StringComparison.Ordinal);
 
-        string[] mistakes = ["{", "{'role':'web','service':'seats'}", "{'role':'web','access':'all'}", "{'role':'web','service':'seats','access':'all','mesage':'Hold'}"];
+        string[] mistakes =
+        [
+            "{", "{'role':'web','service':'seats'}", "{'role':'web','access':'all'}", "{'role':'web','service':'seats','access':'all','mesage':'Hold'}",
+        ];
         foreach (string mistake in mistakes) Assert.Equal(400, (await Send("/role/services/grant", mistake)).Status);
 
         Assert.Equal(200, (await Send("/role/services/revoke", "{'role':'web','service':'seats','message':'Hold'}")).Status);
@@ -90,7 +95,8 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
         await SecuredNode.AddUserAsync(Auth, name, new KeyPermission("old-key", KeyAccess.Read));
         await Auth.GrantServicePermissionAsync(name, "seats", ServiceAccess.All);
         using RealNode released = RealNode.Run(
-            ReleasedTheoryAttribute.ProgramOf(release), "user", "get", name, "--detail", "--user", $"{name}:{SecuredNode.PasswordOf(name)}", "-e", node.Address, "--timeout", "60");
+            ReleasedTheoryAttribute.ProgramOf(release), "user", "get", name, "--detail", "--user",
+            $"{name}:{SecuredNode.PasswordOf(name)}", "-e", node.Address, "--timeout", "60");
         await released.UntilOutputContainsAsync("read key old-key");
         Assert.Equal(0, await released.WaitForExitAsync());
     }
@@ -106,7 +112,8 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
     private async Task<Session> RunAsync(string command)
     {
         using StringWriter output = new(), error = new();
-        int exitCode = await DEngineCommandLine.RunAsync([.. command.Split(' '), "--user", "root:secret:root", "-e", node.Address, "--timeout", "60"], new Terminal(output, error));
+        int exitCode = await DEngineCommandLine.RunAsync(
+            [.. command.Split(' '), "--user", "root:secret:root", "-e", node.Address, "--timeout", "60"], new Terminal(output, error));
         return new Session(exitCode, output.ToString(), error.ToString());
     }
 }

@@ -94,7 +94,8 @@ public sealed class TokenTests : IAsyncLifetime, IDisposable
     private async Task ForALifetimeAsync(Func<Task> step)
     {
         string fixedEnd = await LogInAsync(1);
-        for (var waited = Stopwatch.StartNew(); await SendAsync(1, HttpMethod.Get, "/get?key=own/k", fixedEnd) != HttpStatusCode.Unauthorized; await Task.Delay(50))
+        for (var waited =
+            Stopwatch.StartNew(); await SendAsync(1, HttpMethod.Get, "/get?key=own/k", fixedEnd) != HttpStatusCode.Unauthorized; await Task.Delay(50))
         {
             Assert.True(waited.Elapsed < RealCluster.WaitLimit, "a token of the HTTP API does not end");
             await step();
@@ -118,7 +119,8 @@ public sealed class TokenTests : IAsyncLifetime, IDisposable
 
     private async Task<string> LogInAsync(uint node)
     {
-        using HttpResponseMessage response = await _http.PostAsJsonAsync(UrlOf(node, "/v3/auth/authenticate"), new { name = "app", password = SecuredNode.PasswordOf("app") });
+        using HttpResponseMessage response =
+            await _http.PostAsJsonAsync(UrlOf(node, "/v3/auth/authenticate"), new { name = "app", password = SecuredNode.PasswordOf("app") });
         return (await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString()!;
     }
 

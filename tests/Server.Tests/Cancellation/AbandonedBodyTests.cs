@@ -23,7 +23,8 @@ public sealed class AbandonedBodyTests
         HandedOverConnections connections = new(NullLogger.Instance);
         await using IEtcdApi etcd = EtcdApi.Create(node, HttpRequestLimits.Of(new DEngineOptions()), NullLoggerFactory.Instance);
         await using HttpServer server = await HttpServer.StartAsync(
-            node, connections, new Dictionary<string, HttpRoute> { ["/answer"] = new(HttpMethods.Get, RespondAsync) }, bodyBytesMax: 0, NullLoggerFactory.Instance, etcd);
+            node, connections, new Dictionary<string, HttpRoute> { ["/answer"] = new(HttpMethods.Get, RespondAsync) },
+            bodyBytesMax: 0, NullLoggerFactory.Instance, etcd);
         using TcpListener listener = new(IPAddress.Loopback, 0);
         listener.Start();
         using RawCall call = await RawCall.ConnectAsync($"{listener.LocalEndpoint}");
@@ -38,7 +39,8 @@ public sealed class AbandonedBodyTests
         async Task RespondAsync(HttpContext context)
         {
             await context.Response.WriteAsync("begun");
-            await Task.Delay(Timeout.Infinite, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await Task.Delay(Timeout.Infinite, context.RequestAborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             bufferBytes.SetResult(context.Response.BodyWriter.GetMemory().Length);
         }
     }

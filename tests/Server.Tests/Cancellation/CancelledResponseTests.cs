@@ -30,7 +30,8 @@ public sealed class CancelledResponseTests
     [InlineData("Watch/Watch")]
     [InlineData("Watch/Watch", true)]
     public Task A_cancelled_gRPC_call_ends_and_closes_its_view(string method, bool inFragments = false) =>
-        LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp2], $"/etcdserverpb.{method}", MessageOf(method, inFragments).ToByteArray(), isGrpc: true);
+        LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp2],
+            $"/etcdserverpb.{method}", MessageOf(method, inFragments).ToByteArray(), isGrpc: true);
 
     [Theory]
     [InlineData("kv/range")]
@@ -38,7 +39,8 @@ public sealed class CancelledResponseTests
     [InlineData("watch")]
     [InlineData("watch", true)]
     public Task A_cancelled_gateway_call_ends_and_closes_its_view(string method, bool inFragments = false) =>
-        LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], $"/v3/{method}", Encoding.UTF8.GetBytes(JsonFormatter.Default.Format(MessageOf(method, inFragments))));
+        LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], $"/v3/{method}",
+            Encoding.UTF8.GetBytes(JsonFormatter.Default.Format(MessageOf(method, inFragments))));
 
     [Theory]
     [InlineData("/scan?prefix=long/")]
@@ -47,9 +49,11 @@ public sealed class CancelledResponseTests
 
     /// <summary>Each range is sorted in the response's view, before the first byte is sent.</summary>
     [Fact]
-    public Task A_transaction_that_is_cancelled_while_its_ranges_are_sorted_ends_and_closes_its_view() => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
+    public Task A_transaction_that_is_cancelled_while_its_ranges_are_sorted_ends_and_closes_its_view() =>
+        FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
-        foreach (int[] keys in Enumerable.Range(0, 2000).Chunk(125)) await cluster.Trusted.CommitAsync(Txn.Do(keys.Select(static key => Txn.Put($"long/{key}", $"{key % 97}"))));
+        foreach (int[] keys in Enumerable.Range(0, 2000).Chunk(125))
+            await cluster.Trusted.CommitAsync(Txn.Do(keys.Select(static key => Txn.Put($"long/{key}", $"{key % 97}"))));
         RangeRequest sorted = new(All) { SortTarget = RangeRequest.Types.SortTarget.Value, SortOrder = RangeRequest.Types.SortOrder.Descend, Limit = 1500 };
         TxnRequest request = new() { Success = { Enumerable.Repeat(new RequestOp { RequestRange = sorted }, 100) } };
         using RawCall call = await RawCall.ConnectAsync(cluster.Nodes.Endpoints[0]);
@@ -76,7 +80,8 @@ public sealed class CancelledResponseTests
         await call.ResetAsync();
         await Waiting.UntilAsync(async () => await OpenCallsAsync() == 0);
 
-        async Task<int> OpenCallsAsync() => (int)JsonNode.Parse(await http.GetStringAsync(new Uri($"http://{cluster.Nodes.Endpoints[0]}/top")))!["held"]!["total"]!["calls"]!;
+        async Task<int> OpenCallsAsync() =>
+            (int)JsonNode.Parse(await http.GetStringAsync(new Uri($"http://{cluster.Nodes.Endpoints[0]}/top")))!["held"]!["total"]!["calls"]!;
     });
 
     /// <summary>The node has no memory for the long value, so it sends that from a view, after the short response that it has buffered.</summary>
@@ -106,11 +111,13 @@ public sealed class CancelledResponseTests
     private static IMessage MessageOf(string method, bool inFragments) =>
         method.Contains("range", StringComparison.OrdinalIgnoreCase) ? All
         : method.Contains("txn", StringComparison.OrdinalIgnoreCase) ? Twice
-        : new DEngine.Etcd.Rpc.WatchRequest { CreateRequest = new() { Key = All.Key, RangeEnd = All.RangeEnd, StartRevision = 1, PrevKv = true, Fragment = inFragments } };
+        : new DEngine.Etcd.Rpc.WatchRequest { CreateRequest =
+            new() { Key = All.Key, RangeEnd = All.RangeEnd, StartRevision = 1, PrevKv = true, Fragment = inFragments } };
 
     private static bool HasOpenView(FrontEndCluster cluster) => cluster.Leader.Parts.Store.Service.Store!.Views.HasRevocable;
 
-    private static Task LeaveEverywhereAsync(Leaving[] ways, string path, byte[] body, bool isGrpc = false) => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
+    private static Task LeaveEverywhereAsync(Leaving[] ways, string path, byte[] body, bool isGrpc = false) =>
+        FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         string node = cluster.Nodes.Endpoints[0];
         await cluster.Trusted.CommitAsync(Txn.Do(Enumerable.Range(0, Values).Select(static key => Txn.Put($"long/{key}", new string('v', ValueBytes)))));

@@ -9,7 +9,8 @@ namespace DEngine.Server.Tests.Cancellation;
 internal sealed class RawCall : IDisposable
 {
     /// <summary>RFC 9113, sections 4.1, 6 and 7.</summary>
-    private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, WindowUpdate = 8, EndStream = 1, EndHeaders = 4, InitialWindowSize = 4, Cancel = 8, FrameHeadBytes = 9;
+    private const byte Data = 0, Headers = 1, Reset = 3, Settings = 4, WindowUpdate =
+        8, EndStream = 1, EndHeaders = 4, InitialWindowSize = 4, Cancel = 8, FrameHeadBytes = 9;
 
     private readonly NetworkStream _stream;
     private readonly CancellationTokenSource _deadline = new(Waiting.Limit);
@@ -34,7 +35,10 @@ internal sealed class RawCall : IDisposable
     public async Task BeginHttp2Async(string path, byte[] body, int responseBytes, bool isGrpc = false)
     {
         (string Name, string Value)[] fields =
-            [(":method", MethodOf(body)), (":scheme", "http"), (":path", path), (":authority", "node"), ("content-type", isGrpc ? "application/grpc" : "application/json")];
+        [
+            (":method", MethodOf(body)), (":scheme", "http"), (":path", path), (":authority", "node"),
+            ("content-type", isGrpc ? "application/grpc" : "application/json"),
+        ];
         await SendAsync(
         [
             .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
@@ -70,7 +74,8 @@ internal sealed class RawCall : IDisposable
 
     private static byte[] Number(int value) => [(byte)(value >> 24), (byte)(value >> 16), (byte)(value >> 8), (byte)value];
 
-    private static byte[] Frame(byte type, byte flags, int stream, byte[] payload) => [.. Number(payload.Length)[1..], type, flags, .. Number(stream), .. payload];
+    private static byte[] Frame(byte type, byte flags, int stream, byte[] payload) =>
+        [.. Number(payload.Length)[1..], type, flags, .. Number(stream), .. payload];
 
     private Task SendAsync(byte[] bytes) => _stream.WriteAsync(bytes, _deadline.Token).AsTask();
 

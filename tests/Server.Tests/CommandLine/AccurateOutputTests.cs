@@ -25,7 +25,10 @@ public sealed class AccurateOutputTests
         await cluster[2].SignalAsync(signal);
         if (signal == "KILL") await Task.WhenAll(cluster[1].WaitForExitAsync(), cluster[2].WaitForExitAsync());
         string[] verbs =
-            ["put a 1", "get a", "delete a", "cas a 1 2", "scan", "transfer", "join 4", "promote 4", "remove 1", "replace 1", "upgrade", $"snapshot save {cluster.DataOf(9)}", "cluster"];
+        [
+            "put a 1", "get a", "delete a", "cas a 1 2", "scan", "transfer", "join 4", "promote 4",
+            "remove 1", "replace 1", "upgrade", $"snapshot save {cluster.DataOf(9)}", "cluster",
+        ];
         await Task.WhenAll(verbs.Select(async verb =>
         {
             Session run = await Session.Run([.. verb.Split(' '), "--endpoints", cluster.Endpoints, "--timeout", "3600"]);
@@ -71,7 +74,8 @@ public sealed class AccurateOutputTests
         await UntilThirdAsync(third => third.GetProperty("problem").GetString() == "replaced" && third.GetProperty("digest").GetString() is null);
         await RealCluster.UntilAsync(async () => (await cluster.Run("cluster")).Out.Contains("dengine replace 3", StringComparison.Ordinal));
         await cluster[3].UntilOutputContainsAsync("dengine replace 3");
-        foreach (string path in (string[])["readyz", "replica"]) Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync(UriOf(3, path))).StatusCode);
+        foreach (string path in (string[])["readyz", "replica"])
+            Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync(UriOf(3, path))).StatusCode);
         await UntilMetricAsync(3, "dengine_is_ready{node_id=\"3\"} 0");
         await cluster.UntilLoggedAsync(1, "Granted node 2 a vote");
         await cluster.UntilLoggedAsync(2, "trying again: Connection refused");

@@ -36,7 +36,8 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
     public async Task The_command_that_a_restore_prints_gives_the_other_nodes_the_same_point_although_the_archive_has_grown()
     {
         long kept = await UntilArchivedAsync(await _node.Put("a", "kept"));
-        Session first = await Session.RunWith(["snapshot", "restore", "--from", Archive, "--data-dir", PathOf("db/1"), "--bump-revision", "1000"], endpoints: null, isScreen: true);
+        Session first = await Session.RunWith(
+            ["snapshot", "restore", "--from", Archive, "--data-dir", PathOf("db/1"), "--bump-revision", "1000"], endpoints: null, isScreen: true);
         Assert.Equal(0, first.ExitCode);
         Assert.Matches(@"(?s)^replaying the archive\n.*\[#{50}\]\nwriting the data directory\n.*\[#{50}\]\n$", first.Error.ReplaceLineEndings("\n"));
         Assert.Matches(@"^restored revision \d+ of lineage [0-9a-f]{8}, the state as of \d{4}-\S+Z, to .*: 1 keys", first.Out);
@@ -79,7 +80,8 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         Session sound = await Session.Run("backup", "verify", "--from", Archive, "--scratch-dir", _work);
         Assert.Equal((0, ""), (sound.ExitCode, sound.Error));
         Assert.Matches(@"read 1 full backup and replayed \d+ entries: the archive is intact", sound.Out);
-        Assert.Matches(@"^lineage [0-9a-f]{8}\s+revisions +from +to +backups +size\s+\d+ to +\d+  \S+Z  \S+Z +1 +\S+ (Ki)?B\s+$", (await Session.Run("backup", "list", "--from", Archive)).Out);
+        Assert.Matches(@"^lineage [0-9a-f]{8}\s+revisions +from +to +backups +size\s+\d+ to +\d+  \S+Z  \S+Z +1 +\S+ (Ki)?B\s+$",
+            (await Session.Run("backup", "list", "--from", Archive)).Out);
 
         string run = Directory.GetFiles(Archive, "*.log", SearchOption.AllDirectories).Min(StringComparer.Ordinal)!;
         await File.AppendAllTextAsync(run, "x");
@@ -90,7 +92,8 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         Assert.Equal([Archive], Directory.GetFileSystemEntries(_work));
 
         File.Delete(run);
-        Assert.Contains($"MISSING: the file {Path.GetFileName(run)[..12]}-*.log", (await Session.Run("backup", "list", "--from", Archive)).Out, StringComparison.Ordinal);
+        Assert.Contains($"MISSING: the file {Path.GetFileName(run)[..12]}-*.log",
+            (await Session.Run("backup", "list", "--from", Archive)).Out, StringComparison.Ordinal);
         File.Delete(Directory.GetFiles(Archive, "*.snap", SearchOption.AllDirectories).Single());
         JsonElement listed = JsonDocument.Parse((await Session.Run("backup", "list", "--from", Archive, "--json")).Out).RootElement;
         Assert.Equal((0, "no_full_backup"), (listed.GetProperty("spans").GetArrayLength(), listed.GetProperty("holes")[0].GetProperty("kind").GetString()));
@@ -99,20 +102,26 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task The_log_names_users_keeps_each_change_on_its_line_and_holds_no_secret()
     {
-        string[] setUp = ["user add root:secret", "user add ada:secret", "role add jobs", "role grant-permission jobs readwrite jobs/ --prefix", "user grant-role ada jobs", "auth enable"];
+        string[] setUp =
+        [
+            "user add root:secret", "user add ada:secret", "role add jobs",
+            "role grant-permission jobs readwrite jobs/ --prefix", "user grant-role ada jobs", "auth enable",
+        ];
         foreach (string command in setUp) Assert.Equal(0, (await AskAsync(command.Split(' '))).ExitCode);
         Assert.NotEqual(0, (await AskAsync("put", "other", "secret", "--user", "ada:secret")).ExitCode);
         Assert.Equal(0, (await AskAsync("put", "jobs/\e[2J\n", "secret", "--user", "ada:secret")).ExitCode);
         Assert.Equal(0, (await AskAsync("delete", "jobs/", "--prefix", "--user", "root:secret")).ExitCode);
         Session log = null!;
-        await Waiting.UntilAsync(async () => (log = await Session.Run("backup", "log", "--from", Archive)).Out.Contains("\tdelete\t", StringComparison.Ordinal), () => $"{log}");
+        await Waiting.UntilAsync(
+            async () => (log = await Session.Run("backup", "log", "--from", Archive)).Out.Contains("\tdelete\t", StringComparison.Ordinal), () => $"{log}");
 
         string[] lines = [.. log.Out.Split(Environment.NewLine)[..^1].Select(static line => Regex.Replace(line, @"^\S+Z\t\d+\t", ""))];
         Assert.Contains("-\taccess\tgrants readwrite on prefix jobs/ to the role jobs", lines);
         Assert.Equal(["-\taccess\tenables authentication", "ada\tput\t$'jobs/\\x1b[2J\\n'", "root\tdelete\t$'jobs/\\x1b[2J\\n'"], lines[^3..]);
         Session json = await Session.Run("backup", "log", "--from", Archive, "--prefix", "jobs/", "--until", "2999-01-01T00:00:00Z", "--json");
         JsonElement[] changes = [.. json.Out.Trim().Split('\n').Select(static line => JsonDocument.Parse(line).RootElement)];
-        Assert.Equal(["ada put jobs/\e[2J\n", "root delete jobs/\e[2J\n"], changes.Select(static one => $"{one.GetProperty("user")} {one.GetProperty("kind")} {one.GetProperty("key")}"));
+        Assert.Equal(["ada put jobs/\e[2J\n", "root delete jobs/\e[2J\n"],
+            changes.Select(static one => $"{one.GetProperty("user")} {one.GetProperty("kind")} {one.GetProperty("key")}"));
         Assert.DoesNotContain("secret", log.Out + json.Out, StringComparison.Ordinal);
     }
 
@@ -135,7 +144,8 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
     public async Task A_node_whose_archive_is_unavailable_shows_its_age_and_stays_alive_and_ready()
     {
         long revision = await UntilArchivedAsync(await _node.Put("a", "1"));
-        await Waiting.UntilAsync(async () => (await AskAsync("cluster")).Out.Contains($"the archive reaches revision {revision}, and is 0 s behind", StringComparison.Ordinal));
+        await Waiting.UntilAsync(
+            async () => (await AskAsync("cluster")).Out.Contains($"the archive reaches revision {revision}, and is 0 s behind", StringComparison.Ordinal));
         Directory.Move(Archive, PathOf("away"));
         await File.WriteAllTextAsync(Archive, "");
         await _node.Put("a", "2");

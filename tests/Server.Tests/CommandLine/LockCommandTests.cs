@@ -430,7 +430,13 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            Environment = { ["DENGINE_ENDPOINTS"] = node.Address, ["DENGINE_USER"] = "app", ["DENGINE_PASSWORD"] = SecuredNode.PasswordOf("app"), ["LC_ALL"] = "C" },
+            Environment =
+            {
+                ["DENGINE_ENDPOINTS"] = node.Address,
+                ["DENGINE_USER"] = "app",
+                ["DENGINE_PASSWORD"] = SecuredNode.PasswordOf("app"),
+                ["LC_ALL"] = "C",
+            },
         })!;
         _started[process] = Task.WhenAll(ReadOutputAsync(process.StandardOutput), ReadOutputAsync(process.StandardError));
         return process;
@@ -459,7 +465,8 @@ public sealed class LockCommandTests(SecuredNode node) : IClassFixture<SecuredNo
         await UntilOutputContainsAsync(until);
     }
 
-    private Task UntilOutputContainsAsync(string text) => Waiting.UntilAsync(() => Output.Contains(text, StringComparison.Ordinal), () => $"no process says \"{text}\": {Output}");
+    private Task UntilOutputContainsAsync(string text) =>
+        Waiting.UntilAsync(() => Output.Contains(text, StringComparison.Ordinal), () => $"no process says \"{text}\": {Output}");
 
     private async Task<int> QueuedAsync() => (await Store.ScanAsync($"{_name}/")).Entries.Count;
 

@@ -29,7 +29,8 @@ public sealed class ReachTests
             using HttpRequestMessage upgrade = new(HttpMethod.Post, $"http://{cluster.Addresses[follower - 1]}/upgrade") { Content = new StringContent("{}") };
             upgrade.Headers.Add("DEngine-Relay", "leader");
             using HttpResponseMessage relayed = await http.SendAsync(upgrade);
-            return got.Out.Trim() == "v" && relayed.IsSuccessStatusCode && (await cluster.ViewOfAsync(follower)).GetProperty("members_seen_by").GetInt32() == leader;
+            return got.Out.Trim() == "v" && relayed.IsSuccessStatusCode
+                && (await cluster.ViewOfAsync(follower)).GetProperty("members_seen_by").GetInt32() == leader;
         });
     }
 
@@ -119,7 +120,8 @@ public sealed class ReachTests
             {
                 await socket.ReceiveAsync(request, cancellationToken);
                 string status = request.AsSpan().StartsWith("GET"u8) ? "200 OK" : "409 Conflict";
-                await socket.SendAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"), cancellationToken);
+                await socket.SendAsync(
+                    Encoding.ASCII.GetBytes($"HTTP/1.1 {status}\r\nConnection: close\r\nContent-Length: {body.Length}\r\n\r\n{body}"), cancellationToken);
                 while (await socket.ReceiveAsync(request, cancellationToken) > 0) continue;
             }
             catch (SocketException)

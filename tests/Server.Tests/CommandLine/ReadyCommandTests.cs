@@ -13,7 +13,8 @@ public sealed class ReadyCommandTests
 
         await cluster[2].KillAsync();
 
-        await RealCluster.UntilAsync(async () => await Session.Run("ready", first) is { ExitCode: 1 } reported && reported.Error.Contains("is not ready: ", StringComparison.Ordinal));
+        await RealCluster.UntilAsync(
+            async () => await Session.Run("ready", first) is { ExitCode: 1 } reported && reported.Error.Contains("is not ready: ", StringComparison.Ordinal));
         Assert.Equal(3, (await Session.Run("ready", cluster.Addresses[1])).ExitCode);
     }
 
@@ -21,5 +22,6 @@ public sealed class ReadyCommandTests
     [InlineData("127.0.0.1:1,2")]
     [InlineData("https://127.0.0.1:1")]
     [InlineData("no address")]
-    public async Task Anything_but_a_single_plaintext_address_is_a_usage_error(string address) => Assert.Equal(2, (await Session.Run("ready", address)).ExitCode);
+    public async Task Anything_but_a_single_plaintext_address_is_a_usage_error(string address) =>
+        Assert.Equal(2, (await Session.Run("ready", address)).ExitCode);
 }

@@ -35,7 +35,8 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
         Session session = await revert;
 
         Assert.Equal((0, ""), (session.ExitCode, session.Error));
-        Assert.Contains($"this is not atomic: it takes several revisions, and readers see each of them\nif it is interrupted, continue with: dengine revert --prefix 'orders/' --revision {deleted - 1}\n", session.Out, StringComparison.Ordinal);
+        Assert.Contains("this is not atomic: it takes several revisions, and readers see each of them\nif it is interrupted, continue with: "
+            + $"dengine revert --prefix 'orders/' --revision {deleted - 1}\n", session.Out, StringComparison.Ordinal);
         KeyViewState<string> state = await view.WaitForAsync(await store.PutAsync("stock", "last"));
         Assert.Equal(count, state.Count(pair => pair.Value == $"order {pair.Key.Split('/')[^1]}"));
         long[] restored = await store.ScanAllAsync(KeyRange.Prefix("orders/")).Select(entry => entry.Revision).Distinct().Order().ToArrayAsync();
@@ -107,7 +108,8 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
         using Keyboard keyboard = new(response, () => node.Put($"{prefix}busy", "newer"));
 
         int exitCode = await DEngineCommandLine.RunAsync(
-            ["revert", "--prefix", prefix, "--revision", $"{then}", "--endpoints", Address], new Terminal(output, error) { In = keyboard, AskSecret = _ => null });
+            ["revert", "--prefix", prefix, "--revision", $"{then}", "--endpoints", Address],
+            new Terminal(output, error) { In = keyboard, AskSecret = _ => null });
 
         Assert.Equal((1, $"{prefix}busy\tnewer\n{prefix}quiet\t{expected}\n"), (exitCode, (await Run("scan", prefix)).Out));
         Assert.Equal(expected == "old", output.ToString().Contains($"conflict\t{prefix}busy\n", StringComparison.Ordinal));
@@ -153,7 +155,8 @@ public sealed class RevertCommandTests(ServedNode node, SecuredNode secured) : I
         Assert.Equal((0, "old"), ((await RevertAs("app", "own/")).ExitCode, (await store.GetAsync("own/a"))?.ValueText));
 
         Task<Session> RevertAs(string user, string prefix) =>
-            Session.RunWith(["revert", "--prefix", prefix, "--revision", $"{then}", "--yes", "--user", $"{user}:{SecuredNode.PasswordOf(user)}"], secured.Address);
+            Session.RunWith(
+                ["revert", "--prefix", prefix, "--revision", $"{then}", "--yes", "--user", $"{user}:{SecuredNode.PasswordOf(user)}"], secured.Address);
     }
 
     [Fact]

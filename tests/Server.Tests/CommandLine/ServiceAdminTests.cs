@@ -92,7 +92,8 @@ public sealed class ServiceAdminTests
         await till.SendAsync(new Pay(Text, Bank.Declines));
         await till.SendAsync(new RemindAt(Lines, DateTimeOffset.UnixEpoch));
 
-        string printed = await UntilShownAsync(node, "(?s)stuck: .*failed: 2 kept") + await RunAsync(node, 0, "give-up", Name, Lines) + await RunAsync(node, 0, "log", Name);
+        string printed = await UntilShownAsync(node, "(?s)stuck: .*failed: 2 kept")
+            + await RunAsync(node, 0, "give-up", Name, Lines) + await RunAsync(node, 0, "log", Name);
         Assert.Contains(@"dengine machine give-up till $'\x1b[2J\nforged'", printed, StringComparison.Ordinal);
         Assert.DoesNotMatch("[\u001b\u009b\u202e]|\nforged", printed);
     }

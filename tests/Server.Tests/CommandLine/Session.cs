@@ -27,8 +27,14 @@ internal sealed record Session(int ExitCode, string Out, string Error)
     /// <summary>Runs the native executable, because only it shows what its compiler has trimmed. It starts fast enough for that.</summary>
     private static async Task<Session> RunProgramAsync(string[] arguments, string? endpoints, byte[] input)
     {
-        ProcessStartInfo start = new(RealNode.Executable, arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
-        foreach (string name in start.Environment.Keys.Where(static name => name.StartsWith("DENGINE_", StringComparison.Ordinal)).ToArray()) start.Environment.Remove(name);
+        ProcessStartInfo start = new(RealNode.Executable, arguments)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        foreach (string name in start.Environment.Keys.Where(static name => name.StartsWith("DENGINE_", StringComparison.Ordinal)).ToArray())
+            start.Environment.Remove(name);
         if (endpoints is not null) start.Environment["DENGINE_ENDPOINTS"] = endpoints;
         using Process program = Process.Start(start)!;
         try

@@ -10,7 +10,8 @@ public sealed class TopCommandTests
 {
     [Theory]
     [Faces]
-    public Task The_prefixes_with_the_most_requests_bytes_and_errors_are_shown_for_every_API(FrontEnd frontEnd) => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
+    public Task The_prefixes_with_the_most_requests_bytes_and_errors_are_shown_for_every_API(FrontEnd frontEnd) =>
+        FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         IKeyValueClient client = cluster.Connect(frontEnd);
         for (int i = 0; i < 2; i++) await cluster.Trusted.PutAsync($"blobs/{i}", new byte[25_000]);
@@ -21,18 +22,21 @@ public sealed class TopCommandTests
             for (int i = 0; i < 4; i++) await client.GetRangeAsync(KeyRange.Prefix("blobs/"));
             for (int i = 0; i < 2; i++) await client.PutAsync($"leased/{i}", "v", new PutOptions { Lease = 77 }).OutcomeAsync();
             top = JsonNode.Parse((await TopAsync(cluster.Nodes.Endpoints[0], "--json")).Out)!;
-            return (Most("requests"), Most("bytes"), Most("errors")) == ("users:", "blobs/", "leased/") && Rate(top["total"]!, "bytes") > 199_000 / ((double)top["seconds"]! + 0.5);
+            return (Most("requests"), Most("bytes"), Most("errors")) == ("users:", "blobs/", "leased/")
+                && Rate(top["total"]!, "bytes") > 199_000 / ((double)top["seconds"]! + 0.5);
         }, () => top.ToJsonString());
 
         Assert.Equal(frontEnd == FrontEnd.Embedded ? "application" : "127.0.0.1", (string?)top["callers"]![0]!["address"]);
         Assert.Equal(("blobs/", 50_014), ((string?)top["data"]!["prefixes"]![0]!["keys"]!["prefix"], (long)top["data"]!["prefixes"]![0]!["bytes"]!));
 
         string? Most(string measure) =>
-            (string?)top["prefixes"]!.AsArray().Where(row => row!["keys"]!["prefix"] is not null).MaxBy(row => Rate(row!["per_second"]!, measure))?["keys"]!["prefix"];
+            (string?)top["prefixes"]!.AsArray().Where(row => row!["keys"]!["prefix"] is not null)
+                .MaxBy(row => Rate(row!["per_second"]!, measure))?["keys"]!["prefix"];
     });
 
     [Fact]
-    public Task An_administrator_sees_the_users_of_all_nodes_as_escaped_text_and_a_missing_node_is_reported() => FrontEndCluster.RunAsync(3, configure: null, async cluster =>
+    public Task An_administrator_sees_the_users_of_all_nodes_as_escaped_text_and_a_missing_node_is_reported() =>
+        FrontEndCluster.RunAsync(3, configure: null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         (string leader, uint follower) = (cluster.Nodes.Endpoints[(int)cluster.Leader.NodeId - 1], cluster.Follower.NodeId);

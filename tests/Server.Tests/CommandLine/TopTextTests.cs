@@ -41,15 +41,18 @@ public sealed class TopTextTests
     [Fact]
     public void On_a_small_screen_the_headline_and_the_first_row_of_every_table_stay()
     {
-        for (int i = 1; i <= 12; i++) Add($"u{i}-{new string('長', 40)}", "/put", $"{i}/{new string('k', 60)}/1", requests: 10 * i, bytes: 1000 * (13 - i), ms: i);
-        TopResponse top = SampleResponse(new DataSizes(9, 900, IsEstimate: false, [.. Enumerable.Range(1, 9).Select(static i => new PrefixTally($"data{i}/", false, new() { Bytes = 100 }))]));
+        for (int i = 1; i <= 12; i++)
+            Add($"u{i}-{new string('長', 40)}", "/put", $"{i}/{new string('k', 60)}/1", requests: 10 * i, bytes: 1000 * (13 - i), ms: i);
+        TopResponse top = SampleResponse(new DataSizes(9, 900, IsEstimate: false,
+            [.. Enumerable.Range(1, 9).Select(static i => new PrefixTally($"data{i}/", false, new() { Bytes = 100 }))]));
 
         string[] lines = TopText.Of(top, (80, 24)).Split(Environment.NewLine);
 
         Assert.InRange(lines.Length, 20, 24);
         Assert.All(lines, static line => Assert.InRange(line.Length + line.Count(static letter => letter == '長'), 0, 80));
         Assert.Contains("requests/s", lines[0], StringComparison.Ordinal);
-        foreach (string row in (string[])["user u12-", " 12/k", "user leaker at 10.0.0.9", "data1/*"]) Assert.Contains(lines, line => line.Contains(row, StringComparison.Ordinal));
+        foreach (string row in (string[])["user u12-", " 12/k", "user leaker at 10.0.0.9", "data1/*"])
+            Assert.Contains(lines, line => line.Contains(row, StringComparison.Ordinal));
         Assert.Contains("data9/*", TopText.Of(top), StringComparison.Ordinal);
     }
 
@@ -79,6 +82,12 @@ public sealed class TopTextTests
             Enumerable.Repeat((new Owner("leaker", null), "10.0.0.9"), 50), connectionsMax: 100, [], watchesMax: 100,
             new() { [new Owner("caller", null)] = 7 }, callsMax: 200, new() { [new Owner("caller", null)] = 2048 });
         return TopResponse.Of(
-            [(new EngineMember { Id = 1, Address = "10.0.0.1:9081", Role = NodeRole.Leader, Status = "active" }, NodeLoad.Of(_window) with { Data = data, Held = held }, null)]);
+            [(new EngineMember
+            {
+                Id = 1,
+                Address = "10.0.0.1:9081",
+                Role = NodeRole.Leader,
+                Status = "active",
+            }, NodeLoad.Of(_window) with { Data = data, Held = held }, null)]);
     }
 }

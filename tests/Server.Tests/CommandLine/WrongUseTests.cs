@@ -47,7 +47,8 @@ public sealed class WrongUseTests : IDisposable
         using Socket other = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         other.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         other.Listen();
-        Session session = await Session.Run("accept-loss", "--yes", "--timeout", "2", "--endpoints", $"127.0.0.1:{FreePorts.Take(1)[0]},{((IPEndPoint)other.LocalEndPoint!).Port}");
+        Session session = await Session.Run("accept-loss", "--yes", "--timeout", "2", "--endpoints",
+            $"127.0.0.1:{FreePorts.Take(1)[0]},{((IPEndPoint)other.LocalEndPoint!).Port}");
         Assert.Equal(2, session.ExitCode);
         Assert.Contains("this command applies to a single node", session.Error, StringComparison.Ordinal);
         Assert.False(other.Poll(0, SelectMode.SelectRead), "it was not dialled");
@@ -80,7 +81,8 @@ public sealed class WrongUseTests : IDisposable
         Session session = await Session.Run("start", $"CONFIG_PATH={config}", "DENGINE__RAFT__NOTHING=1");
         Assert.Equal(2, session.ExitCode);
         Assert.Contains("n1.toml:2: cluster.node_id: found 0", session.Error, StringComparison.Ordinal);
-        Assert.Contains("n1.toml:3: cluster.listen_adress: found an unknown name, allowed: the nearest known name is cluster.listen_address", session.Error, StringComparison.Ordinal);
+        Assert.Contains("n1.toml:3: cluster.listen_adress: found an unknown name, allowed: the nearest known name is cluster.listen_address",
+            session.Error, StringComparison.Ordinal);
         Assert.Contains("raft.nothing", session.Error, StringComparison.Ordinal);
     }
 
@@ -102,7 +104,8 @@ public sealed class WrongUseTests : IDisposable
             """);
         Session session = await Session.Run("start", "--config", config);
         Assert.Equal(2, session.ExitCode);
-        Assert.Contains("in use by another process", Assert.Single(session.Error.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries)), StringComparison.Ordinal);
+        Assert.Contains("in use by another process",
+            Assert.Single(session.Error.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries)), StringComparison.Ordinal);
     }
 
     [Fact]

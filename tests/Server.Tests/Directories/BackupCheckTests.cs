@@ -97,7 +97,8 @@ public sealed class BackupCheckTests : IDisposable
             """;
         await SaveBackupAsync();
         using var cluster = new RealCluster(nodes: 1);
-        using RealNode recover = RealNode.Run([.. new SmallDisk(cluster.MakeDataOf(1), 12).Around(), "sh", "-c", Script, RealNode.Executable, Backup, cluster.Configure(1)]);
+        using RealNode recover =
+            RealNode.Run([.. new SmallDisk(cluster.MakeDataOf(1), 12).Around(), "sh", "-c", Script, RealNode.Executable, Backup, cluster.Configure(1)]);
 
         await recover.WaitForExitAsync();
         Assert.Contains("now contains a new cluster", recover.Output, StringComparison.Ordinal);

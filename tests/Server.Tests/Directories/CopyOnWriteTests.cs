@@ -18,7 +18,8 @@ public sealed class CopyOnWriteTests
             exec "$0" start "$2"
             """;
         using RealCluster cluster = new(nodes: 1);
-        using RealNode node = RealNode.Run("unshare", "--mount", "sh", "-c", Script, RealNode.Executable, cluster.MakeDataOf(1), cluster.Configure(1), cluster.Endpoints);
+        using RealNode node =
+            RealNode.Run("unshare", "--mount", "sh", "-c", Script, RealNode.Executable, cluster.MakeDataOf(1), cluster.Configure(1), cluster.Endpoints);
         await node.UntilOutputContainsAsync("the volume is full");
         Assert.Equal("value", (await cluster.Run("get", "key", "--consistency", "eventual")).Out.Trim());
     }
@@ -28,6 +29,8 @@ public sealed class CopyOnWriteTests
     {
         public override string? Skip =>
             SmallDisk.Missing ?? (Environment.IsPrivilegedProcess && File.Exists("/dev/loop-control") && File.Exists("/sbin/mkfs.btrfs")
-                && File.ReadAllText("/proc/filesystems").Contains("btrfs", StringComparison.Ordinal) ? null : "needs root, loop devices, and btrfs with btrfs-progs");
+                && File.ReadAllText("/proc/filesystems").Contains("btrfs", StringComparison.Ordinal)
+                ? null
+                : "needs root, loop devices, and btrfs with btrfs-progs");
     }
 }

@@ -26,14 +26,16 @@ public sealed class EmptyStartTests : IDisposable
     {
         Put(files);
         for (int start = 0; start < 2; start++)
-            Assert.Contains(words, (await Assert.ThrowsAnyAsync<IOException>(() => EmbeddedEngine.StartInDirectoryAsync(_root.Path))).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                words, (await Assert.ThrowsAnyAsync<IOException>(() => EmbeddedEngine.StartInDirectoryAsync(_root.Path))).Message, StringComparison.Ordinal);
         Assert.All(files, file => Assert.True(File.Exists(Path.Combine(_root.Path, file))));
     }
 
     [Fact]
     public async Task The_files_of_a_volume_and_of_the_operator_do_not_prevent_startup()
     {
-        Put("1/lost+found/12/identity", "1/.snapshots/1/identity", "1/.keep", "1/node.toml", "1/identity.pem", "1/d.log", "1/certs/ca.pem", "1/before-recover/identity",
+        Put("1/lost+found/12/identity", "1/.snapshots/1/identity", "1/.keep", "1/node.toml",
+            "1/identity.pem", "1/d.log", "1/certs/ca.pem", "1/before-recover/identity",
             "1.before-recover/identity", "2/identity", "monday.backup");
         await using (EmbeddedEngine first = await EmbeddedEngine.StartInDirectoryAsync(_root.Path)) _ = await first.Client.PutAsync("key", "value");
 
@@ -78,7 +80,9 @@ public sealed class EmptyStartTests : IDisposable
         foreach (string path in files.Select(file => Path.Combine(_root.Path, file)))
         {
             _ = Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            File.WriteAllText(path, path.EndsWith(".backup", StringComparison.Ordinal) ? "ENGSNAP1 and the rest of a backup" : "what a file of that name holds");
+            File.WriteAllText(path, path.EndsWith(".backup", StringComparison.Ordinal)
+                ? "ENGSNAP1 and the rest of a backup"
+                : "what a file of that name holds");
         }
     }
 }

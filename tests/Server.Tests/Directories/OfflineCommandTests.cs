@@ -45,7 +45,10 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     public async Task A_killed_reset_prevents_startup_and_can_be_run_again()
     {
         string log = Directory.GetFiles(Data, "wal-*.log").Single();
-        Assert.Equal(137, (await RunAsync("strace", "-f", "-o", "/dev/null", "-P", log, "-e", "inject=/^unlink:signal=KILL", RealNode.Executable, "reset", "--config", Config, "--yes")).ExitCode);
+        Assert.Equal(
+            137,
+            (await RunAsync("strace", "-f", "-o", "/dev/null", "-P", log, "-e", "inject=/^unlink:signal=KILL",
+                RealNode.Executable, "reset", "--config", Config, "--yes")).ExitCode);
         Assert.Contains("'dengine reset' was interrupted", await StartupErrorAsync(), StringComparison.Ordinal);
         Assert.Equal(0, (await Session.Run("reset", "--config", Config, "--yes")).ExitCode);
         Assert.Equal(["LOCK"], NamesIn(Data));
@@ -145,7 +148,8 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
             "$0" recover --config "$2" --yes || [ $? = 1 ]
             exec "$0" start --config "$2"
             """;
-        using RealNode node = RealNode.Run([.. new SmallDisk(Data, 200).Around(), "env", $"DATA={Data}", "sh", "-c", Script, RealNode.Executable, Backup, Config]);
+        using RealNode node =
+            RealNode.Run([.. new SmallDisk(Data, 200).Around(), "env", $"DATA={Data}", "sh", "-c", Script, RealNode.Executable, Backup, Config]);
         await node.UntilOutputContainsAsync("listens on");
         Assert.Equal("yes", (await _cluster.Run("get", "kept")).Out.Trim());
     }
@@ -167,7 +171,8 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
             "$0" reset --data-dir 1 --yes
             """;
         string volume = _cluster.MakeDataOf(2);
-        (int exitCode, string output) = await RunAsync([.. new SmallDisk(volume, 4).Around(), "env", $"VOLUME={volume}", "sh", "-c", Script, RealNode.Executable, Backup, Config]);
+        (int exitCode, string output) =
+            await RunAsync([.. new SmallDisk(volume, 4).Around(), "env", $"VOLUME={volume}", "sh", "-c", Script, RealNode.Executable, Backup, Config]);
         Assert.True(exitCode == 0, output);
         foreach (string words in (string[])["recover: 2", "does not have enough space for a copy", "restore: 2", "does not fit", "save: 2"])
             Assert.Contains(words, output, StringComparison.Ordinal);
@@ -191,7 +196,8 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
         for (int freeSpace = 64; freeSpace <= 576; freeSpace += 256)
         {
             string volume = _cluster.MakeDataOf(2);
-            string script = $"head -c {1024 - freeSpace}K /dev/zero >\"$1/filler\"; \"$0\" snapshot save \"$1/backup\" --endpoints $2 2>/dev/null; echo $?; ls \"$1\"";
+            string script =
+                $"head -c {1024 - freeSpace}K /dev/zero >\"$1/filler\"; \"$0\" snapshot save \"$1/backup\" --endpoints $2 2>/dev/null; echo $?; ls \"$1\"";
             (_, string output) = await RunAsync([.. new SmallDisk(volume, 1).Around(), "sh", "-c", script, RealNode.Executable, volume, _cluster.Endpoints]);
             Assert.Equal("2\nfiller\n", output);
         }
@@ -201,11 +207,13 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     public async Task A_directory_on_a_read_only_volume_is_saved()
     {
         const string Script = """mount --bind "$1" "$1" && mount -o remount,ro,bind "$1" && "$0" snapshot save "$2" --data-dir "$1" """;
-        (int exitCode, string output) = await RunAsync([.. new SmallDisk(_cluster.MakeDataOf(2), 1).Around(), "sh", "-c", Script, RealNode.Executable, Data, Backup + ".2"]);
+        (int exitCode, string output) =
+            await RunAsync([.. new SmallDisk(_cluster.MakeDataOf(2), 1).Around(), "sh", "-c", Script, RealNode.Executable, Data, Backup + ".2"]);
         Assert.True(exitCode == 0, output);
     }
 
-    private static string[] NamesIn(string directory) => [.. Directory.GetFileSystemEntries(directory).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
+    private static string[] NamesIn(string directory) =>
+        [.. Directory.GetFileSystemEntries(directory).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal)];
 
     private static async Task<(int ExitCode, string Said)> RunAsync(params string[] command)
     {
@@ -215,7 +223,10 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
 
     /// <returns>False if the command ended before it made that many such system calls.</returns>
     private static async Task<bool> IsKilledAtAsync(string call, int ordinal, params string[] command) =>
-        (await RunAsync(["strace", "-f", "-o", "/dev/null", "-e", $"trace=/^{call}", "-e", $"inject=/^{call}:signal=KILL:when={ordinal}", RealNode.Executable, .. command])).ExitCode != 0;
+        (await RunAsync(
+        [
+            "strace", "-f", "-o", "/dev/null", "-e", $"trace=/^{call}", "-e", $"inject=/^{call}:signal=KILL:when={ordinal}", RealNode.Executable, .. command,
+        ])).ExitCode != 0;
 
     private async Task<string> StartupErrorAsync()
     {

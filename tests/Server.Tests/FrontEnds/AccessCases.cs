@@ -27,12 +27,17 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
         List<string> mistakes = [];
-        foreach ((string? user, EmbeddedEngine node) in ((string?, EmbeddedEngine)[])[(null, cluster.Follower), (_user, cluster.Follower), (_user, cluster.Leader), ("root", cluster.Follower)])
+        foreach ((string? user, EmbeddedEngine node) in ((string?, EmbeddedEngine)[])
+        [
+            (null, cluster.Follower), (_user, cluster.Follower), (_user, cluster.Leader), ("root", cluster.Follower),
+        ])
         {
             long own = await LeaseOfAsync("own/held"), foreign = await LeaseOfAsync("own/a", "other/held", "write/z");
-            foreach ((string name, bool isGranted, Func<Task> request) in Requests(cluster.Connect(frontEnd, node, user), own, foreign, await StoreRevisionAsync()))
+            foreach ((string name, bool isGranted, Func<Task> request) in Requests(
+                cluster.Connect(frontEnd, node, user), own, foreign, await StoreRevisionAsync()))
             {
-                string expected = frontEnd == FrontEnd.Embedded || user == "root" ? Ok : user is null ? ErrorCodes.Unauthenticated : isGranted ? Ok : ErrorCodes.PermissionDenied;
+                string expected = frontEnd == FrontEnd.Embedded || user == "root" ? Ok
+                    : user is null ? ErrorCodes.Unauthenticated : isGranted ? Ok : ErrorCodes.PermissionDenied;
                 long before = await StoreRevisionAsync();
                 string outcome = await request().OutcomeAsync();
                 if (outcome != expected) mistakes.Add($"{name} as {user ?? "no user"}: expected {expected}, found {outcome}");
@@ -57,7 +62,8 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
             await Auth.GrantPermissionAsync(user, KeyRange.Prefix(key), KeyAccess.ReadWrite);
 
             await Task.WhenAll([
-                store.PutAsync(key, "v").AsTask(), Watching.TryAsync(store, key), .. store.ReadsOf(key, round % 2 == 0 ? null : ReadConsistency.Eventual).Select(read => read.ReadAsync())]);
+                store.PutAsync(key, "v").AsTask(), Watching.TryAsync(store, key),
+                .. store.ReadsOf(key, round % 2 == 0 ? null : ReadConsistency.Eventual).Select(read => read.ReadAsync())]);
         }
     }
 
@@ -80,7 +86,8 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
 
         await AssertEndsAsync(cluster.Connect(frontEnd, user: _user), ErrorCodes.Unauthenticated, () => Auth.ChangePasswordAsync(_user, "another"));
-        await AssertEndsAsync(cluster.Connect(frontEnd, cluster.Leader, _user, "another"), ErrorCodes.Unauthenticated, () => Auth.DeleteUserAsync(_user), closes: true);
+        await AssertEndsAsync(cluster.Connect(frontEnd, cluster.Leader, _user, "another"),
+            ErrorCodes.Unauthenticated, () => Auth.DeleteUserAsync(_user), closes: true);
     }
 
     [Theory]
@@ -111,7 +118,8 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
             {
                 if (line.StartsWith("refusal", StringComparison.Ordinal)) Assert.Equal(ErrorCodes.PermissionDenied, await request().OutcomeAsync());
                 return cluster.AuditOf(node).Any(reported => (string?)reported["user"] == _user && (string?)reported["from"] == "127.0.0.1"
-                    && Regex.IsMatch(string.Join(' ', ((string[])["event", "operation", "outcome"]).Select(name => reported[name]).OfType<JsonNode>()), $"^{line}$"));
+                    && Regex.IsMatch(
+                        string.Join(' ', ((string[])["event", "operation", "outcome"]).Select(name => reported[name]).OfType<JsonNode>()), $"^{line}$"));
             });
         }
 
@@ -193,7 +201,8 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
     }
 
     /// <summary>Three nodes that require authentication, each with an audit log in a file.</summary>
-    public sealed class SecuredNodes() : FrontEndCluster(3, options => options.Auth.AuditLogPath = Path.Combine(options.Cluster.DbRootDir, $"audit{options.Cluster.NodeId}.log"))
+    public sealed class SecuredNodes()
+        : FrontEndCluster(3, options => options.Auth.AuditLogPath = Path.Combine(options.Cluster.DbRootDir, $"audit{options.Cluster.NodeId}.log"))
     {
         /// <summary>Manages users and roles at the leader, so that the followers lag behind its changes.</summary>
         internal StoreAuth Auth { get; private set; } = null!;

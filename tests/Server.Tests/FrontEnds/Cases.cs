@@ -40,7 +40,8 @@ internal static class Cases
         string.Join(' ', entries.Select(entry => $"{entry.KeyText[prefix.Length..]}={entry.ValueText}"));
 
     /// <inheritdoc cref="Show"/>
-    public static async Task<string> ShowAsync(this IKeyValueClient store, string prefix) => (await store.GetRangeAsync(KeyRange.Prefix(prefix))).Entries.Show(prefix);
+    public static async Task<string> ShowAsync(this IKeyValueClient store, string prefix) =>
+        (await store.GetRangeAsync(KeyRange.Prefix(prefix))).Entries.Show(prefix);
 
     /// <summary>The four kinds of read, which need not share a path through the node.</summary>
     public static (string Name, Func<Task<string?>> ReadAsync)[] ReadsOf(this IKeyValueClient store, string key, ReadConsistency? consistency) =>

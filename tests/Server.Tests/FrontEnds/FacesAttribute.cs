@@ -9,5 +9,6 @@ public sealed class FacesAttribute : DataAttribute
 {
     public FrontEnd[] Except { get; set; } = [];
 
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => Enum.GetValues<FrontEnd>().Except(Except).Select(frontEnd => new object[] { frontEnd });
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod) =>
+        Enum.GetValues<FrontEnd>().Except(Except).Select(frontEnd => new object[] { frontEnd });
 }

@@ -41,7 +41,8 @@ public class FrontEndCluster(int nodes, Action<DEngineOptions>? configure = null
         }
     }
 
-    public virtual async Task InitializeAsync() => Nodes = await SteadyCluster.StartAsync(nodes, ServicesWith(RealCluster.WaitLimit) with { LoggerFactory = Loggers }, configure);
+    public virtual async Task InitializeAsync() =>
+        Nodes = await SteadyCluster.StartAsync(nodes, ServicesWith(RealCluster.WaitLimit) with { LoggerFactory = Loggers }, configure);
 
     public virtual async Task DisposeAsync()
     {

@@ -24,7 +24,10 @@ public sealed class KeyCases(ThreeNodes cluster)
         foreach (IKeyValueClient other in AllFrontEnds.Select(other => cluster.Connect(other)))
         {
             KeyValueEntry?[] entries =
-                [await other.GetAsync(key), await other.GetAtAsync(key, replaced), (await other.ScanAsync(_at)).Entries.Single(), (await other.CommitAsync(Do(Get(key)))).Responses[0].Entry];
+            [
+                await other.GetAsync(key), await other.GetAtAsync(key, replaced),
+                (await other.ScanAsync(_at)).Entries.Single(), (await other.CommitAsync(Do(Get(key)))).Responses[0].Entry,
+            ];
             Assert.All(entries.Select(entry => Assert.NotNull(entry)), entry => Assert.Equal(
                 (key, "zwölf\n", replaced, created, 2, 0), (entry.KeyText, entry.ValueText, entry.Revision, entry.CreateRevision, entry.Version, entry.Lease)));
         }
@@ -44,7 +47,8 @@ public sealed class KeyCases(ThreeNodes cluster)
         (string? Expected, string Value, bool Succeeds)[] swaps =
             [("", "no", false), (null, "", true), (null, "no", false), ("", "1", true), ("0", "no", false), ("1", "2", true), ("1", "no", false)];
 
-        foreach ((string? expected, string value, bool succeeds) in swaps) Assert.Equal(succeeds, (await store.CompareAndSwapAsync(_at, expected, value)).Succeeded);
+        foreach ((string? expected, string value, bool succeeds) in swaps)
+            Assert.Equal(succeeds, (await store.CompareAndSwapAsync(_at, expected, value)).Succeeded);
 
         Assert.Equal(("2", 3), await store.GetAsync(_at) is { } entry ? (entry.ValueText, entry.Version) : default);
     }
@@ -75,8 +79,10 @@ public sealed class KeyCases(ThreeNodes cluster)
             {
                 string value = Fresh();
                 await writer.PutAsync(_at, value);
-                Assert.All(await Task.WhenAll(stores.SelectMany(store => store.ReadsOf(_at, consistency)).Select(read => read.ReadAsync())), seen => Assert.Equal(value, seen));
-                foreach ((_, Func<Task<string?>> read) in stores.SelectMany(store => store.ReadsOf(_at, ReadConsistency.Eventual))) Assert.Equal(value, await read());
+                Assert.All(await Task.WhenAll(stores.SelectMany(store => store.ReadsOf(_at, consistency)).Select(read => read.ReadAsync())),
+                    seen => Assert.Equal(value, seen));
+                foreach ((_, Func<Task<string?>> read) in stores.SelectMany(store => store.ReadsOf(_at, ReadConsistency.Eventual)))
+                    Assert.Equal(value, await read());
             }
         }
     }
@@ -159,7 +165,8 @@ public sealed class KeyCases(ThreeNodes cluster)
         }
 
         Assert.Null(await store.GetAsync(_at));
-        if (!frontEnd.IsEtcd()) Assert.Equal(second, (await Assert.ThrowsAsync<RevisionCompactedException>(() => store.GetAtAsync(_at, first).AsTask())).CompactRevision);
+        if (!frontEnd.IsEtcd())
+            Assert.Equal(second, (await Assert.ThrowsAsync<RevisionCompactedException>(() => store.GetAtAsync(_at, first).AsTask())).CompactRevision);
     }
 
     [Theory]
@@ -180,8 +187,10 @@ public sealed class KeyCases(ThreeNodes cluster)
         TxnResult sold = await store.CommitAsync(sale), again = await store.CommitAsync(sale);
 
         Assert.True(sold.Succeeded);
-        Assert.Equal(["Get stock=3", "Put stock=3", "Txn ", "Delete cart=book", "Get order=book stock=2"], sold.Responses.Select(done => $"{done.Kind} {done.Entries.Show(_at)}"));
-        Assert.Equal((false, TxnResponseKind.Put, 1), (sold.Responses[2].Nested!.Succeeded, sold.Responses[2].Nested!.Responses.Single().Kind, sold.Responses[3].Deleted));
+        Assert.Equal(["Get stock=3", "Put stock=3", "Txn ", "Delete cart=book", "Get order=book stock=2"],
+            sold.Responses.Select(done => $"{done.Kind} {done.Entries.Show(_at)}"));
+        Assert.Equal((false, TxnResponseKind.Put, 1),
+            (sold.Responses[2].Nested!.Succeeded, sold.Responses[2].Nested!.Responses.Single().Kind, sold.Responses[3].Deleted));
         Assert.Equal([sold.Revision, sold.Revision], (await store.ScanAsync(_at)).Entries.Select(entry => entry.Revision));
         Assert.Equal((false, "stock=2"), (again.Succeeded, again.Responses.Single().Entries.Show(_at)));
     }
@@ -208,7 +217,8 @@ public sealed class KeyCases(ThreeNodes cluster)
         ];
 
         foreach ((int at, (TxnCondition holds, TxnCondition fails)) in pairs.Index())
-            Assert.Equal((at, true, false), (at, (await store.CommitAsync(If(holds))).Succeeded, (await store.CommitAsync(If(holds, fails).Then(Delete(key)))).Succeeded));
+            Assert.Equal((at, true, false),
+                (at, (await store.CommitAsync(If(holds))).Succeeded, (await store.CommitAsync(If(holds, fails).Then(Delete(key)))).Succeeded));
     }
 
     [Theory]

@@ -53,7 +53,8 @@ public sealed class LimitCases(ThreeNodes cluster)
         Txn Gets(int count) => Do(Enumerable.Repeat(Get(_at), count));
         Txn Nested(int depth) => depth == 1 ? Do(Put($"{_at}deep", "v")) : Do(Nested(depth - 1));
 
-        foreach (Txn beyond in (Txn[])[Puts(129), Conditions(129), Gets(129), Nested(17)]) Assert.Equal(ErrorCodes.InvalidRequest, await store.CommitAsync(beyond).OutcomeAsync());
+        foreach (Txn beyond in (Txn[])[Puts(129), Conditions(129), Gets(129), Nested(17)])
+            Assert.Equal(ErrorCodes.InvalidRequest, await store.CommitAsync(beyond).OutcomeAsync());
         Assert.Equal("", await store.ShowAsync(_at));
         foreach (Txn within in (Txn[])[Puts(128), Conditions(128), Gets(128), Nested(16)]) Assert.True((await store.CommitAsync(within)).Succeeded);
         Assert.Equal(130, (await store.ScanAsync(_at)).Entries.Count);
@@ -71,7 +72,8 @@ public sealed class LimitCases(ThreeNodes cluster)
     }
 
     [Fact]
-    public Task Every_API_applies_the_key_limit_that_the_node_is_configured_with() => FrontEndCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 16, async small =>
+    public Task Every_API_applies_the_key_limit_that_the_node_is_configured_with() =>
+        FrontEndCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 16, async small =>
     {
         foreach (IKeyValueClient store in AllFrontEnds.Select(frontEnd => small.Connect(frontEnd)))
         {
@@ -82,7 +84,8 @@ public sealed class LimitCases(ThreeNodes cluster)
     });
 
     [Fact]
-    public Task Writes_beyond_the_quota_are_rejected_and_deletions_succeed() => FrontEndCluster.RunAsync(2, options => options.Store.MaxBytes = 1000, async small =>
+    public Task Writes_beyond_the_quota_are_rejected_and_deletions_succeed() =>
+        FrontEndCluster.RunAsync(2, options => options.Store.MaxBytes = 1000, async small =>
     {
         await RealCluster.UntilAsync(async () => (await small.Leader.GetStatusAsync()).Store.QuotaBytes > 0);
         string value = new('v', 600);
@@ -100,7 +103,8 @@ public sealed class LimitCases(ThreeNodes cluster)
     });
 
     [Fact]
-    public Task Watches_of_all_APIs_share_one_limit_and_an_ended_watch_frees_its_slot() => FrontEndCluster.RunAsync(1, options => options.Watch.MaxWatcherCount = 1, async small =>
+    public Task Watches_of_all_APIs_share_one_limit_and_an_ended_watch_frees_its_slot() =>
+        FrontEndCluster.RunAsync(1, options => options.Watch.MaxWatcherCount = 1, async small =>
     {
         IKeyValueClient[] stores = [.. AllFrontEnds.Select(frontEnd => small.Connect(frontEnd))];
         foreach (IKeyValueClient holder in stores)
@@ -131,7 +135,8 @@ public sealed class LimitCases(ThreeNodes cluster)
             });
             await FloodAsync(async key => await store.GetAsync(key));
 
-            Assert.Equal(written.Order(StringComparer.Ordinal), await small.Trusted.ScanAllAsync(KeyRange.Prefix($"{frontEnd}/")).Select(entry => entry.KeyText).ToListAsync());
+            Assert.Equal(written.Order(StringComparer.Ordinal),
+                await small.Trusted.ScanAllAsync(KeyRange.Prefix($"{frontEnd}/")).Select(entry => entry.KeyText).ToListAsync());
             await store.PutAsync(_at, "served again");
         }
 

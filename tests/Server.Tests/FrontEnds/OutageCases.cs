@@ -31,7 +31,8 @@ public sealed class OutageCases
     public Task Without_a_leader_only_eventual_reads_are_served_and_each_API_handles_a_fixed_policy_in_its_own_way()
     {
         (ReadPolicy, bool) policy = (ReadPolicy.LinearizableRead, true);
-        return FrontEndCluster.RunAsync(2, options => (options.ReadConsistency.DefaultPolicy, options.ReadConsistency.AllowClientOverride) = policy, async cluster =>
+        return FrontEndCluster.RunAsync(2,
+            options => (options.ReadConsistency.DefaultPolicy, options.ReadConsistency.AllowClientOverride) = policy, async cluster =>
         {
             await cluster.Nodes[1].Client.PutAsync("key", Served);
             await cluster.Nodes[1].Client.GetAsync("key");
@@ -44,7 +45,13 @@ public sealed class OutageCases
                 string?[] errors = await Task.WhenAll(
                     from row in rows
                     from frontEnd in AllFrontEnds
-                    let expected = frontEnd switch { FrontEnd.Embedded => row.Embedded, FrontEnd.Native => row.Native, FrontEnd.Http => row.Http, _ => row.Etcd }
+                    let expected = frontEnd switch
+                    {
+                        FrontEnd.Embedded => row.Embedded,
+                        FrontEnd.Native => row.Native,
+                        FrontEnd.Http => row.Http,
+                        _ => row.Etcd,
+                    }
                     from read in cluster.Connect(frontEnd, timeout: expected == Waits ? Brief : null).ReadsOf("key", row.Asked)
                     select MismatchAsync($"{frontEnd} {read.Name}, {row.Asked} under {policy}", expected, read.ReadAsync()));
                 Assert.True(errors.All(error => error is null), string.Join('\n', errors.OfType<string>()));
@@ -59,7 +66,8 @@ public sealed class OutageCases
     }
 
     [Fact]
-    public Task Without_a_majority_a_write_is_rejected_and_never_applied_or_its_outcome_is_reported_as_unknown() => FrontEndCluster.RunAsync(2, null, async cluster =>
+    public Task Without_a_majority_a_write_is_rejected_and_never_applied_or_its_outcome_is_reported_as_unknown() =>
+        FrontEndCluster.RunAsync(2, null, async cluster =>
     {
         foreach (uint node in (uint[])[1, 2]) await cluster.Nodes.StartNodeAsync(node, FrontEndCluster.ServicesWith(Brief));
         EmbeddedEngine left = await cluster.Nodes.WaitForLeaderAsync();
@@ -75,9 +83,11 @@ public sealed class OutageCases
 
         Assert.Empty(doubtful.Select(write => write.Outcome).Except([ErrorCodes.UnknownOutcome, ErrorCodes.NoLeader]));
         Assert.All(rejected, write => Assert.Equal(ErrorCodes.NoLeader, write.Outcome));
-        foreach ((string key, _) in doubtful.Concat(rejected).Where(write => write.Outcome == ErrorCodes.NoLeader)) Assert.Null(await back.Client.GetAsync(key));
+        foreach ((string key, _) in doubtful.Concat(rejected).Where(write => write.Outcome == ErrorCodes.NoLeader))
+            Assert.Null(await back.Client.GetAsync(key));
 
-        Task UntilServedAsync() => Task.WhenAll(stores.Select(store => RealCluster.UntilAsync(async () => await store.PutAsync("served", "v").OutcomeAsync() == Ok)));
+        Task UntilServedAsync() =>
+            Task.WhenAll(stores.Select(store => RealCluster.UntilAsync(async () => await store.PutAsync("served", "v").OutcomeAsync() == Ok)));
 
         Task<(string, string)[]> WriteAsync() => Task.WhenAll(
             from store in stores
@@ -108,7 +118,9 @@ public sealed class OutageCases
             // The native client resumes by itself.
             await using Watching ended = before;
             if (frontEnd != FrontEnd.Native) Assert.Equal((frontEnd, ErrorCodes.NotReady), (frontEnd, await ended.NextAsync().OutcomeAsync()));
-            await using Watching? resumed = frontEnd == FrontEnd.Native ? null : await Watching.BeginAsync(cluster.Connect(frontEnd), "key", new() { FromRevision = seen + 1 });
+            await using Watching? resumed = frontEnd == FrontEnd.Native
+                ? null
+                : await Watching.BeginAsync(cluster.Connect(frontEnd), "key", new() { FromRevision = seen + 1 });
             Assert.Equal((missed, "Put key=2"), await (resumed ?? ended).NextAsync());
         }
     });

@@ -23,7 +23,8 @@ public sealed class WatchCases(ThreeNodes cluster)
         long last = await store.PutAsync($"{_at}a", "2");
         await using Watching past = await Watching.BeginAsync(store, $"{_at}a", new() { FromRevision = before });
 
-        await ExpectAsync(all, (put, "Put b=1, Put a=1 (was 0), Put c=1"), (deleted, "Delete a (was 1), Delete b (was 1), Delete c (was 1)"), (last, "Put a=2"));
+        await ExpectAsync(all, (put, "Put b=1, Put a=1 (was 0), Put c=1"),
+            (deleted, "Delete a (was 1), Delete b (was 1), Delete c (was 1)"), (last, "Put a=2"));
         await ExpectAsync(puts, (put, "Put a=1"), (last, "Put a=2"));
         await ExpectAsync(deletes, (deleted, "Delete b"));
         await ExpectAsync(past, (before, "Put a=0"), (put, "Put a=1"), (deleted, "Delete a"), (last, "Put a=2"));

@@ -23,7 +23,8 @@ public sealed class WatchShareCases
 
             Assert.Equal(ErrorCodes.Overloaded, await newest.NextAsync().OutcomeAsync());
             Assert.Equal(ErrorCodes.Overloaded, await Watching.TryAsync(greedy, "key").OutcomeAsync());
-            if (newFrontEnd is not (FrontEnd.Http or FrontEnd.Gateway)) Assert.Equal(ErrorCodes.Overloaded, await Watching.TryAsync(newcomer, "key").OutcomeAsync());
+            if (newFrontEnd is not (FrontEnd.Http or FrontEnd.Gateway))
+                Assert.Equal(ErrorCodes.Overloaded, await Watching.TryAsync(newcomer, "key").OutcomeAsync());
             long written = await greedy.PutAsync("key", "v");
             foreach (Watching watch in new[] { first, second, admitted }) Assert.Equal((written, "Put key=v"), await watch.NextAsync());
         });

@@ -69,7 +69,10 @@ internal static class FuzzCommand
         string samples = Directory.CreateDirectory(Path.Combine(directory, "samples")).FullName, results = Path.Combine(directory, "default");
         foreach ((int number, byte[] sample) in target.Samples().Index()) File.WriteAllBytes(Path.Combine(samples, $"{number}"), sample);
 
-        string[] arguments = ["-i", samples, "-o", directory, "-V", $"{seconds}", "-t", $"{HangMs}", "-G", $"{InputBytesMax}", "--", "dotnet", program, WorkerVerb, target.Name];
+        string[] arguments =
+        [
+            "-i", samples, "-o", directory, "-V", $"{seconds}", "-t", $"{HangMs}", "-G", $"{InputBytesMax}", "--", "dotnet", program, WorkerVerb, target.Name,
+        ];
         var start = new ProcessStartInfo("afl-fuzz", arguments) { RedirectStandardOutput = true };
 
         // The program is not a native binary, and reports its exceptions itself. The machine needs no tuning for it.
@@ -88,7 +91,8 @@ internal static class FuzzCommand
             .Select(line => line.Split(':', 2, StringSplitOptions.TrimEntries)).ToDictionary(pair => pair[0], pair => pair[1]);
         string[] findings = [.. Directory.GetFiles(Path.Combine(results, "crashes"), "id*"), .. Directory.GetFiles(Path.Combine(results, "hangs"), "id*")];
         Console.WriteLine($"{target.Name}: {figures["execs_done"]} inputs, {figures["corpus_count"]} paths, {findings.Length} findings");
-        foreach (string finding in findings.Take(5)) Console.WriteLine($"  dotnet {typeof(FuzzCommand).Assembly.Location} {WorkerVerb} {target.Name} < '{finding}'");
+        foreach (string finding in findings.Take(5))
+            Console.WriteLine($"  dotnet {typeof(FuzzCommand).Assembly.Location} {WorkerVerb} {target.Name} < '{finding}'");
         return findings.Length == 0 ? 0 : 1;
     }
 

@@ -43,7 +43,8 @@ internal sealed record FuzzTarget(string Name, Func<IEnumerable<byte[]>> Samples
         long before = GC.GetAllocatedBytesForCurrentThread();
         bool isValue = Parse(input);
         long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-        if (allocated > AllocatedBytesMax + (AllocatedPerByteMax * input.Length)) Assert.Fail($"{Name} has allocated {allocated} bytes for an input of {input.Length}.");
+        if (allocated > AllocatedBytesMax + (AllocatedPerByteMax * input.Length))
+            Assert.Fail($"{Name} has allocated {allocated} bytes for an input of {input.Length}.");
         return isValue;
     }
 

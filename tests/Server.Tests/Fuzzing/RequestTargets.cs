@@ -23,7 +23,8 @@ internal static class RequestTargets
 
     public static bool ParseToken(byte[] input) => LoginToken.TryRead(Encoding.UTF8.GetString(input)) is not null;
 
-    public static IEnumerable<byte[]> QuerySamples() => Texts("?key=a%2Fb+c%C3%A4&revision=7", "prefix=a&limit=10&encoding=base64", "start=a&end=%FF&min_revision=2");
+    public static IEnumerable<byte[]> QuerySamples() =>
+        Texts("?key=a%2Fb+c%C3%A4&revision=7", "prefix=a&limit=10&encoding=base64", "start=a&end=%FF&min_revision=2");
 
     public static bool ParseQuery(byte[] input) => FuzzTarget.Passes<ApiException>(() =>
     {
@@ -40,17 +41,20 @@ internal static class RequestTargets
         """{"name":"orders","index":9}""");
 
     public static bool ParseBody(byte[] input) => FuzzTarget.Passes<ApiException>(() => RequestReader.Parse(
-        new(input), RequestFields.None, Enum.GetValues<RequestFields>().Aggregate((all, field) => all | field), new HttpRequestLimits(64, 256, new ByteBudget(1 << 20))));
+        new(input), RequestFields.None, Enum.GetValues<RequestFields>().Aggregate((all, field) => all | field),
+        new HttpRequestLimits(64, 256, new ByteBudget(1 << 20))));
 
     public static IEnumerable<byte[]> TxnSamples() => Texts(
-        """{"compare":[{"key":"a","target":"value","op":"=","value":"x"},{"prefix":"b","target":"lease","op":"!=","value":7}],"success":[{"put":{"key":"a","value":"1","ttl_secs":5}}]}""",
+        """{"compare":[{"key":"a","target":"value","op":"=","value":"x"},{"prefix":"b","target":"lease","op":"!=","value":7}],"""
+        + """ "success":[{"put":{"key":"a","value":"1","ttl_secs":5}}]}""",
         """{"success":[{"txn":{"failure":[{"delete":{"start":"a","end":"c","previous":true}}]}},{"get":{"prefix":"\u00e4","limit":3,"revision":2}}]}""",
         """{"compare":[{"key":"a","target":"version","op":">","value":0}],"failure":[{"put":{"key":"a","keep_value":true,"lease":3}}]}""");
 
     public static bool ParseTxn(byte[] input) => FuzzTarget.Passes<ApiException>(() => TxnReader.Parse(new(input)));
 
     public static IEnumerable<byte[]> EtcdSamples() => Texts(
-        """{"compare":[{"key":"YQ==","target":"VERSION","result":1,"version":"3"}],"success":[{"requestPut":{"key":"YQ==","lease":7587862072907194000,"prev_kv":true}}]}""",
+        """{"compare":[{"key":"YQ==","target":"VERSION","result":1,"version":"3"}],"""
+        + """ "success":[{"requestPut":{"key":"YQ==","lease":7587862072907194000,"prev_kv":true}}]}""",
         """{"failure":[{"request_txn":{"success":[{"request_range":{"key":"/w==","limit":100,"sort_order":"DESCEND"}}]}}],"other":null}""",
         """{"create_request":{"key":"YQ==","filters":["NOPUT",1],"start_revision":"-1"}} {"cancel_request":{"watch_id":2}}""");
 
@@ -66,7 +70,8 @@ internal static class RequestTargets
 
     public static bool ParseGrpc(byte[] input) =>
         FuzzTarget.Passes<RpcException>(() => ProtoReader.Read<DEngine.Etcd.Rpc.TxnRequest>(new(input)))
-        & FuzzTarget.Passes<RpcException>(() => Assert.All(ProtoReader.Read<DEngine.Etcd.Rpc.Rust.ClientReadRequest>(new(input)).KeysInChunks(2), Assert.NotEmpty));
+        & FuzzTarget.Passes<RpcException>(
+            () => Assert.All(ProtoReader.Read<DEngine.Etcd.Rpc.Rust.ClientReadRequest>(new(input)).KeysInChunks(2), Assert.NotEmpty));
 
     private static bool ParseAll(byte[] input, IMessage message) => FuzzTarget.Passes<RpcException>(() =>
     {

@@ -46,7 +46,8 @@ internal static class SampleState
     private static void Apply(this Applier applier, EntryKind kind, ReadOnlyMemory<byte> payload, FeatureLevel? level = null)
     {
         long index = applier.AppliedIndex + 1;
-        _ = applier.Apply(new Entry(new LogPosition(1, index), kind, payload, new EntryStamp(TimeSpan.FromSeconds(index), level ?? FeatureLevel.Second)), out _);
+        _ = applier.Apply(
+            new Entry(new LogPosition(1, index), kind, payload, new EntryStamp(TimeSpan.FromSeconds(index), level ?? FeatureLevel.Second)), out _);
         applier.Publish();
     }
 }

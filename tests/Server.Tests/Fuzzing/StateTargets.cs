@@ -21,7 +21,8 @@ internal static class StateTargets
             new StoreCommand.Transact(Txn.If(Txn.Lease("a").IsNot(2), Txn.Value(KeyRange.Prefix("b")).IsNot("x"))
                 .Then(Txn.Put("a", "", new() { KeepValue = true }), Txn.Do(Txn.Delete(KeyRange.Between("b", "d"))))
                 .Else(Txn.Put("b", "2", new() { TimeToLive = TimeSpan.FromSeconds(1) }), Txn.Get("a", new() { Revision = 3 }))),
-            new StoreCommand.Grant(2, 5000), new StoreCommand.Renew([1, 2]), new StoreCommand.Revoke(1), new StoreCommand.Compact(4), new StoreCommand.Maintain(3, 100),
+            new StoreCommand.Grant(2, 5000), new StoreCommand.Renew([1, 2]),
+            new StoreCommand.Revoke(1), new StoreCommand.Compact(4), new StoreCommand.Maintain(3, 100),
         ];
         KeyValueCommand swap = KeyValueCommand.CompareAndSwap("b"u8, "4"u8, "5"u8);
         byte[] bytes = new byte[swap.Size];
@@ -51,7 +52,11 @@ internal static class StateTargets
 
     public static IEnumerable<byte[]> QuotaSamples()
     {
-        Quota[] changes = [new(QuotaKind.User, SampleState.User) { RequestsPerSecond = 5, Leases = 2 }, new(QuotaKind.Prefix, "a") { Bytes = 100, Keys = 3 }, new(QuotaKind.Prefix, "")];
+        Quota[] changes = [new(QuotaKind.User, SampleState.User)
+        {
+            RequestsPerSecond = 5,
+            Leases = 2,
+        }, new(QuotaKind.Prefix, "a") { Bytes = 100, Keys = 3 }, new(QuotaKind.Prefix, "")];
         return changes.Select(change => QuotaCommand.Encode(change).Span.ToArray());
     }
 

@@ -58,7 +58,8 @@ internal static class WireTargets
         byte[] json = """{"Seat":7}"""u8.ToArray();
         ServiceRead[] reads =
         [
-            new ServiceRead.Query("seats", "ClaimOf", json), new ServiceRead.Events("seats", position, TimeSpan.FromSeconds(1)), new ServiceRead.Newest("seats"),
+            new ServiceRead.Query("seats", "ClaimOf", json),
+            new ServiceRead.Events("seats", position, TimeSpan.FromSeconds(1)), new ServiceRead.Newest("seats"),
             new ServiceRead.Rejection("seats", "Hold", HasKey: true, json, OperationOutcome.Malformed),
         ];
         ServiceResponse[] responses =
@@ -74,7 +75,8 @@ internal static class WireTargets
     public static IEnumerable<byte[]> RejectionSamples() =>
         [Rejection.ServicesNeedUpgrade.Encode(), (Rejection.UnknownService("seats") with { Node = new(2), Limit = 9 }).Encode()];
 
-    public static bool ParseRejection(byte[] input) => RejectionCodec.Read(OperationOutcome.Malformed, input) is { IsStated: true } rejection && rejection.ToException().Code != "";
+    public static bool ParseRejection(byte[] input) =>
+        RejectionCodec.Read(OperationOutcome.Malformed, input) is { IsStated: true } rejection && rejection.ToException().Code != "";
 
     private static IEnumerable<byte[]> Golden(bool hellos)
     {

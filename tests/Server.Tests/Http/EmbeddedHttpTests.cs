@@ -33,9 +33,17 @@ public sealed class EmbeddedHttpTests : IDisposable
         await cluster.StartNodeAsync(3);
         uint leader = (await cluster.WaitForLeaderAsync()).NodeId;
         string[] page = (await GetAsync($"http://127.0.0.1:{metricsPorts[leader - 1]}/metrics")).Body.Split('\n');
-        foreach (string name in new[] { "dengine_is_ready", "dengine_member_is_well", "dengine_member_lag_entries", "dengine_disk_sync_seconds", "dengine_term" })
+        foreach (string name in new[]
+        {
+            "dengine_is_ready",
+            "dengine_member_is_well",
+            "dengine_member_lag_entries",
+            "dengine_disk_sync_seconds",
+            "dengine_term",
+        })
             Assert.Contains(page, line => line.StartsWith($"# HELP {name} ", StringComparison.Ordinal));
-        Assert.All(page.Where(line => line.Contains("node_id=", StringComparison.Ordinal)), line => Assert.Contains($"node_id=\"{leader}\"", line, StringComparison.Ordinal));
+        Assert.All(page.Where(line => line.Contains("node_id=", StringComparison.Ordinal)),
+            line => Assert.Contains($"node_id=\"{leader}\"", line, StringComparison.Ordinal));
     }
 
     [Fact]

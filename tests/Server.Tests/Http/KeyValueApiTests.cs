@@ -13,7 +13,8 @@ public sealed class KeyValueApiTests(ServedNode node) : IClassFixture<ServedNode
         CallResponse put = await node.Post("/put", """{"key": "test-key", "value": "grüß ☺"}""");
         Assert.Equal(200, put.Code);
         long revision = put.Field("revision").GetInt64();
-        Assert.Equal($$"""{"key":"test-key","value":"grüß ☺","revision":{{revision}},"create_revision":{{revision}},"version":1}""" + "\n", (await node.Get("/get?key=test-key")).Body);
+        Assert.Equal($$"""{"key":"test-key","value":"grüß ☺","revision":{{revision}},"create_revision":{{revision}},"version":1}""" + "\n",
+            (await node.Get("/get?key=test-key")).Body);
     }
 
     [Fact]

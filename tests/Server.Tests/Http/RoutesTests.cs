@@ -24,7 +24,8 @@ public sealed class RoutesTests(ServedNode node) : IClassFixture<ServedNode>
             string? type = response.Content.Headers.ContentType?.MediaType;
             if (type is "application/octet-stream" or "text/event-stream" && response.StatusCode == HttpStatusCode.OK) continue;
             string text = await response.Content.ReadAsStringAsync();
-            Assert.True(text.EndsWith('\n') && !text.EndsWith("\n\n", StringComparison.Ordinal), $"{method} {path}{query}: {(int)response.StatusCode} {type} {text}");
+            Assert.True(text.EndsWith('\n') && !text.EndsWith("\n\n", StringComparison.Ordinal),
+                $"{method} {path}{query}: {(int)response.StatusCode} {type} {text}");
         }
     }
 

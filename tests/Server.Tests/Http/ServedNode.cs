@@ -55,7 +55,12 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
         Dictionary<string, HttpRoute> routes = Routes.Api(_node, limits, options.ReadConsistency);
         Paths = [.. routes.Keys];
         _http = await HttpServer.StartAsync(_node, connections, routes, limits.TxnBodyBytesMax, NullLoggerFactory.Instance);
-        var services = new EngineServices { HttpConnections = connections.Offer, OnFatal = NodeWatch.FatalErrors().Enqueue, LoggerFactory = new RecordingLoggers() };
+        var services = new EngineServices
+        {
+            HttpConnections = connections.Offer,
+            OnFatal = NodeWatch.FatalErrors().Enqueue,
+            LoggerFactory = new RecordingLoggers(),
+        };
         _engine = await EmbeddedEngine.StartAsync(options, services);
         _node.Set(_engine.Parts);
         _ = await _engine.WaitReadyAsync().WaitAsync(TimeSpan.FromSeconds(60));

@@ -66,7 +66,8 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
         foreach ((string path, string? body, string start, string cause) in mistakes)
         {
             string response = await SendAsync(path, body);
-            Assert.True(response.StartsWith(start, StringComparison.Ordinal) && response.Contains(cause, StringComparison.Ordinal), $"{path} {body}: {response}");
+            Assert.True(response.StartsWith(start, StringComparison.Ordinal) && response.Contains(cause, StringComparison.Ordinal),
+                $"{path} {body}: {response}");
         }
 
         Assert.Equal(1, await _cluster[1].Service("shop").QueryAsync(new Shop.Takings()));
@@ -108,7 +109,8 @@ public sealed class ServiceApiTests : IAsyncLifetime, IDisposable
         Assert.StartsWith("403", await SendAsync("shop/CountOf", "{'item':'tea'}"), StringComparison.Ordinal);
     }
 
-    private async Task<JsonElement> PageAsync(string query) => JsonElement.Parse(await _http.GetStringAsync(new Uri($"/machines/shop/events{query}", UriKind.Relative)));
+    private async Task<JsonElement> PageAsync(string query) =>
+        JsonElement.Parse(await _http.GetStringAsync(new Uri($"/machines/shop/events{query}", UriKind.Relative)));
 
     /// <summary>Sends a POST, or a GET if there is no body. Single quotes stand for double ones, in the body and in the response.</summary>
     private async Task<string> SendAsync(string path, string? body, string? key = null)

@@ -42,10 +42,12 @@ public sealed class KubeadmTests
             """);
 
         using Tool preflight = new(
-            Programs.Find("unshare")!, ["--map-root-user", "--net", "sh", "-c", Script, "sh", Programs.Find("ip")!, RealNode.Executable, kubeadm], directory: directory.Path);
+            Programs.Find("unshare")!, ["--map-root-user", "--net", "sh", "-c", Script, "sh", Programs.Find("ip")!, RealNode.Executable, kubeadm],
+            directory: directory.Path);
 
         _ = await preflight.EndAsync();
-        Assert.True(preflight.Out.Split("validating the external etcd version") is [_, var result] && result.Contains("[ERROR FileExisting", StringComparison.Ordinal), $"{preflight}");
+        Assert.True(preflight.Out.Split("validating the external etcd version") is [_, var result]
+            && result.Contains("[ERROR FileExisting", StringComparison.Ordinal), $"{preflight}");
         Assert.True(!preflight.Out.Contains("ExternalEtcdVersion", StringComparison.Ordinal), preflight.Out);
     }
 }

@@ -31,7 +31,8 @@ public sealed class TopTests(ControlPlane plane, ITestOutputHelper output) : ICl
             return Has("/registry/secrets", "Range") && Has("/registry/configmaps/default/", "Txn");
 
             // The API server's own requests of a resource come once in several seconds.
-            bool Has(string keys, string method) => rows.Any(row => ((string)(row!["keys"]!["prefix"] ?? row["keys"]!["key"])!).StartsWith(keys, StringComparison.Ordinal)
+            bool Has(string keys, string method) =>
+                rows.Any(row => ((string)(row!["keys"]!["prefix"] ?? row["keys"]!["key"])!).StartsWith(keys, StringComparison.Ordinal)
                 && (string?)row["per_second"]!["mostly"] == $"etcdserverpb.KV/{method}" && (double)row["per_second"]!["requests"]! > 2);
         }, () => top.ToString());
 

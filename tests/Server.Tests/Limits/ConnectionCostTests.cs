@@ -35,7 +35,8 @@ public sealed class ConnectionCostTests
     [Theory]
     [InlineData(true, Unknown, 600)]
     [InlineData(false, Unknown, 20_000)]
-    public Task A_connection_with_too_many_calls_that_send_no_request_is_closed(bool requiresAuthentication, string path, int calls) => FrontEndCluster.RunAsync(1, null, async cluster =>
+    public Task A_connection_with_too_many_calls_that_send_no_request_is_closed(bool requiresAuthentication, string path, int calls) =>
+        FrontEndCluster.RunAsync(1, null, async cluster =>
     {
         if (requiresAuthentication) await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         using Socket flooding = await ConnectAsync(cluster);
@@ -46,7 +47,8 @@ public sealed class ConnectionCostTests
     });
 
     [Fact]
-    public Task An_unauthenticated_connection_cannot_take_all_calls_of_a_small_budget() => FrontEndCluster.RunAsync(1, options => options.Memory.MaxBytes = 16 << 20, async cluster =>
+    public Task An_unauthenticated_connection_cannot_take_all_calls_of_a_small_budget() =>
+        FrontEndCluster.RunAsync(1, options => options.Memory.MaxBytes = 16 << 20, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         using Socket anonymous = await ConnectAsync(cluster);
@@ -146,7 +148,10 @@ public sealed class ConnectionCostTests
     private static byte[] Http2Calls(string path, int calls, bool endsHeaders)
     {
         const byte Headers = 1, Settings = 4, EndHeaders = 4;
-        (string Name, string Value)[] fields = [(":method", "POST"), (":scheme", "http"), (":path", path), (":authority", "node"), ("content-type", "application/grpc")];
+        (string Name, string Value)[] fields =
+        [
+            (":method", "POST"), (":scheme", "http"), (":path", path), (":authority", "node"), ("content-type", "application/grpc"),
+        ];
         byte[] block = [.. fields.SelectMany(field => (byte[])[0, .. Text(field.Name), .. Text(field.Value)])];
         return
         [
@@ -155,6 +160,7 @@ public sealed class ConnectionCostTests
         ];
 
         static byte[] Text(string text) => [(byte)text.Length, .. Encoding.ASCII.GetBytes(text)];
-        static byte[] Frame(byte type, byte flags, int stream, byte[] payload) => [0, 0, (byte)payload.Length, type, flags, 0, 0, (byte)(stream >> 8), (byte)stream, .. payload];
+        static byte[] Frame(byte type, byte flags, int stream, byte[] payload) =>
+            [0, 0, (byte)payload.Length, type, flags, 0, 0, (byte)(stream >> 8), (byte)stream, .. payload];
     }
 }

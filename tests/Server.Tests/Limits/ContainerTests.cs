@@ -65,5 +65,6 @@ public sealed class ContainerTests
 
     /// <summary>Overwrites each key twice, with 16 concurrent writers.</summary>
     private static Task OverwriteAsync(DEngineClient client, int keys) => Parallel.ForAsync(
-        0, 2 * keys, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (write, token) => await client.PutAsync(Encoding.UTF8.GetBytes($"k{write % keys}"), Value, token));
+        0, 2 * keys, new ParallelOptions { MaxDegreeOfParallelism = 16 },
+        async (write, token) => await client.PutAsync(Encoding.UTF8.GetBytes($"k{write % keys}"), Value, token));
 }

@@ -123,7 +123,8 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
     [Theory]
     [InlineData("POST /put", 400, "Origin")]
     [InlineData("GET /cluster", 200, "members")]
-    public async Task Every_request_with_an_unsent_body_gets_its_response_and_the_node_waits_for_a_bounded_number_of_bodies(string request, int status, string word)
+    public async Task Every_request_with_an_unsent_body_gets_its_response_and_the_node_waits_for_a_bounded_number_of_bodies(
+        string request, int status, string word)
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         List<TcpClient> clients = [];
@@ -198,7 +199,9 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         using ByteArrayContent content = new(body);
         using HttpResponseMessage response = await _http.PostAsync(new Uri($"http://{address}/put"), content);
         if (response.StatusCode == HttpStatusCode.TooManyRequests) Assert.NotNull(response.Headers.RetryAfter);
-        return response.IsSuccessStatusCode ? "ok" : JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement.GetProperty("error").GetString()!;
+        return response.IsSuccessStatusCode
+            ? "ok"
+            : JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement.GetProperty("error").GetString()!;
     }
 
     private async Task CheckAsync(RealCluster cluster, string what)

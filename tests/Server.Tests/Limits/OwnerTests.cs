@@ -27,7 +27,8 @@ public sealed class OwnerTests : IDisposable
 
     [Theory]
     [Faces(Except = [FrontEnd.Embedded])]
-    public Task Despite_leaked_connections_another_user_and_root_are_admitted_and_the_leaking_user_is_not(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
+    public Task Despite_leaked_connections_another_user_and_root_are_admitted_and_the_leaking_user_is_not(FrontEnd frontEnd) =>
+        RunAsync(FewConnections, async cluster =>
     {
         await LeakAsync(cluster, "noisy");
 
@@ -50,7 +51,8 @@ public sealed class OwnerTests : IDisposable
         long lease = (await holder.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
         await holder.RenewLeaseAsync(lease);
         List<Watching> leaked = [];
-        while (cluster.Leader.Metrics.ClientConnections < Slots) leaked.Add(await Watching.BeginAsync(cluster.Connect(FrontEnd.Native, user: "noisy"), "own/k"));
+        while (cluster.Leader.Metrics.ClientConnections < Slots)
+            leaked.Add(await Watching.BeginAsync(cluster.Connect(FrontEnd.Native, user: "noisy"), "own/k"));
 
         await cluster.Connect(FrontEnd.Http, user: "app").PutAsync("own/k", "v");
 
@@ -104,7 +106,8 @@ public sealed class OwnerTests : IDisposable
         Assert.Equal([.. Enumerable.Repeat(HttpStatusCode.OK, Slots), HttpStatusCode.TooManyRequests], responses);
 
         Assert.Equal(HttpStatusCode.OK, await GetAsync(HttpOf("app"), new Uri(address, "/scan?prefix=own/")));
-        await new KV.KVClient(Held(GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpClient = HttpOf("root") }))).PutAsync(new() { Key = GrpcNode.Utf8("k") });
+        await new KV.KVClient(Held(GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpClient = HttpOf("root") })))
+            .PutAsync(new() { Key = GrpcNode.Utf8("k") });
         cluster.Write("client", TlsCluster.Issue(cluster.Authority, "root"));
         await using DEngineClient native = cluster.Connect();
         await native.PutAsync("k", "v");
@@ -113,7 +116,8 @@ public sealed class OwnerTests : IDisposable
     }
 
     [Fact]
-    public Task Without_authentication_the_address_with_the_most_connections_yields_to_others_and_can_still_run_top() => FrontEndCluster.RunAsync(1, FewConnections, async cluster =>
+    public Task Without_authentication_the_address_with_the_most_connections_yields_to_others_and_can_still_run_top() =>
+        FrontEndCluster.RunAsync(1, FewConnections, async cluster =>
     {
         await LeakAsync(cluster, user: null);
         Assert.Equal(HttpStatusCode.TooManyRequests, await GetAsync(Http(cluster, token: null), new Uri("/scan?prefix=own/", UriKind.Relative)));
@@ -146,7 +150,8 @@ public sealed class OwnerTests : IDisposable
 
     [Theory]
     [Faces(Except = [FrontEnd.Embedded])]
-    public Task A_user_whose_watches_are_spread_over_connections_loses_one_to_another_user(FrontEnd frontEnd) => RunAsync(options => options.Watch.MaxWatcherCount = 2, async cluster =>
+    public Task A_user_whose_watches_are_spread_over_connections_loses_one_to_another_user(FrontEnd frontEnd) =>
+        RunAsync(options => options.Watch.MaxWatcherCount = 2, async cluster =>
     {
         await using Watching first = await Watching.BeginAsync(cluster.Connect(frontEnd, user: "noisy"), "own/k");
         await using Watching newest = await Watching.BeginAsync(cluster.Connect(frontEnd, user: "noisy"), "own/k");
@@ -178,7 +183,8 @@ public sealed class OwnerTests : IDisposable
     public Task Leaked_gRPC_streams_lock_out_neither_another_user_nor_root(string leaker, string newcomer) =>
         RunAsync(NineCalls, async cluster =>
         {
-            Lease.LeaseClient leases = new(Held(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token: null) })));
+            Lease.LeaseClient leases =
+                new(Held(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token: null) })));
             Metadata login = new() { { "token", await TokenOfAsync(cluster, leaker) } };
             RpcException rejection = await Assert.ThrowsAsync<RpcException>(async () =>
             {
@@ -197,7 +203,8 @@ public sealed class OwnerTests : IDisposable
     [Fact]
     public Task A_user_that_fills_the_call_limit_with_puts_is_rejected_and_a_quiet_user_is_unaffected() => RunAsync(NineCalls, async cluster =>
     {
-        (GrpcChannel quiet, GrpcChannel flooding) = (Channel(cluster, await TokenOfAsync(cluster, "app")), Channel(cluster, await TokenOfAsync(cluster, "noisy")));
+        (GrpcChannel quiet, GrpcChannel flooding) =
+            (Channel(cluster, await TokenOfAsync(cluster, "app")), Channel(cluster, await TokenOfAsync(cluster, "noisy")));
         KeepAlive[] streams = [await KeepAliveAsync(quiet), await KeepAliveAsync(quiet), await KeepAliveAsync(quiet)];
         PutRequest put = new() { Key = GrpcNode.Utf8("own/k") };
         await new KV.KVClient(flooding).PutAsync(put);
@@ -210,7 +217,8 @@ public sealed class OwnerTests : IDisposable
         await Waiting.UntilAsync(async () => await CallsOfAsync(cluster, "noisy") == 6);
 
         await new KV.KVClient(quiet).PutAsync(put);
-        Assert.Equal(StatusCode.ResourceExhausted, (await Assert.ThrowsAsync<RpcException>(() => new KV.KVClient(flooding).PutAsync(put).ResponseAsync)).StatusCode);
+        Assert.Equal(StatusCode.ResourceExhausted,
+            (await Assert.ThrowsAsync<RpcException>(() => new KV.KVClient(flooding).PutAsync(put).ResponseAsync)).StatusCode);
         foreach (KeepAlive stream in streams) await RenewAsync(stream);
     });
 
@@ -279,7 +287,10 @@ public sealed class OwnerTests : IDisposable
         HttpClient Https() => Held(TlsPortTests.Https(TlsCluster.InCode(TlsCluster.Issue(cluster.Authority, "noisy"), cluster.Authority)));
 
         DEngineClient Native(string settings) => DEngineClient.Connect(
-            [.. cluster.Nodes.Endpoints, $"{settings},cacert={cluster.PathOf("ca.pem")},cert={cluster.PathOf("client.pem")},key={cluster.PathOf("client-key.pem")}"]);
+        [
+            .. cluster.Nodes.Endpoints,
+            $"{settings},cacert={cluster.PathOf("ca.pem")},cert={cluster.PathOf("client.pem")},key={cluster.PathOf("client-key.pem")}",
+        ]);
     }
 
     private static void NineCalls(DEngineOptions options) => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (Slots, 1);

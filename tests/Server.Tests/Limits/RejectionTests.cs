@@ -61,7 +61,8 @@ public sealed class RejectionTests
             await client.GetStream().WriteAsync(Encoding.UTF8.GetBytes(request + "\r\n\r\n"));
             using StreamReader response = new(client.GetStream());
             List<string> lines = [];
-            while (lines.LastOrDefault()?.StartsWith("{\"error", StringComparison.Ordinal) != true && await response.ReadLineAsync() is { } line) lines.Add(line);
+            while (lines.LastOrDefault()?.StartsWith("{\"error", StringComparison.Ordinal) != true && await response.ReadLineAsync() is { } line)
+                lines.Add(line);
             Assert.Contains(lines, line => line.StartsWith($"HTTP/1.1 {status}", StringComparison.Ordinal));
             Assert.NotEmpty(JsonDocument.Parse(lines[^1]).RootElement.GetProperty("message").GetString()!);
         }
@@ -120,7 +121,8 @@ public sealed class RejectionTests
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await put).StatusCode);
 
         Task UntilProposalsAsync(int count) => RealCluster.UntilAsync(async () =>
-            (await http.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Contains($"dengine_proposals_total{{node_id=\"1\"}} {count}\n", StringComparison.Ordinal));
+            (await http.GetStringAsync(new Uri("/metrics", UriKind.Relative)))
+                .Contains($"dengine_proposals_total{{node_id=\"1\"}} {count}\n", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -158,7 +160,8 @@ public sealed class RejectionTests
     {
         int[] ports = FreePorts.Take(2);
         using RealCluster cluster = new($"[monitoring]\nprometheus_enabled = true\nprometheus_port = {ports[1]}", nodes: 1);
-        using RealNode node = RealNode.Override(cluster.Configure(1), [$"cluster.listen_address=localhost:{ports[0]}", $"cluster.advertise_address={cluster.Addresses[0]}"]);
+        using RealNode node =
+            RealNode.Override(cluster.Configure(1), [$"cluster.listen_address=localhost:{ports[0]}", $"cluster.advertise_address={cluster.Addresses[0]}"]);
         await RealCluster.UntilAsync(() => Task.FromResult(node.HasExited || node.Output.Contains("listens on", StringComparison.Ordinal)));
         IPEndPoint[] listening = System.Net.NetworkInformation.IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
         Assert.Equal(listening.Single(one => one.Port == ports[0]).Address, listening.Single(one => one.Port == ports[1]).Address);

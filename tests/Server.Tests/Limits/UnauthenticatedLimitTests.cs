@@ -37,14 +37,16 @@ public sealed class UnauthenticatedLimitTests
 
             await Waiting.UntilAsync(IsFull);
 
-            foreach (FrontEnd frontEnd in (FrontEnd[])[FrontEnd.Http, FrontEnd.Grpc, FrontEnd.Gateway]) await cluster.Connect(frontEnd, user: "root").PutAsync("key", new string('v', 600_000));
+            foreach (FrontEnd frontEnd in (FrontEnd[])[FrontEnd.Http, FrontEnd.Grpc, FrontEnd.Gateway])
+                await cluster.Connect(frontEnd, user: "root").PutAsync("key", new string('v', 600_000));
             await end.CancelAsync();
 
             bool IsFull() => rejections.Exists(static rejection => rejection is { IsCompletedSuccessfully: true, Result: true });
         });
 
     [Fact]
-    public Task Unauthenticated_watch_streams_take_no_slot_from_a_users_watch() => FrontEndCluster.RunAsync(1, options => options.Limits.MaxConnections = 8, async cluster =>
+    public Task Unauthenticated_watch_streams_take_no_slot_from_a_users_watch() =>
+        FrontEndCluster.RunAsync(1, options => options.Limits.MaxConnections = 8, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         long revision = await cluster.Trusted.PutAsync("key", "value");
@@ -60,7 +62,8 @@ public sealed class UnauthenticatedLimitTests
             }
 
             foreach (FrontEnd frontEnd in (FrontEnd[])[FrontEnd.Http, FrontEnd.Gateway])
-                await cluster.Connect(frontEnd, user: "root").WatchAsync(KeyRange.Key("key"), new KeyWatchOptions { FromRevision = revision }).FirstAsync(static batch => batch.Events.Count > 0);
+                await cluster.Connect(frontEnd, user: "root").WatchAsync(KeyRange.Key("key"), new KeyWatchOptions { FromRevision = revision })
+                    .FirstAsync(static batch => batch.Events.Count > 0);
         }
         finally
         {
@@ -118,7 +121,8 @@ public sealed class UnauthenticatedLimitTests
 
         public Task Sent => _sent.Task;
 
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) => SerializeToStreamAsync(stream, context, CancellationToken.None);
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
+            SerializeToStreamAsync(stream, context, CancellationToken.None);
 
         protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context, CancellationToken cancellationToken)
         {

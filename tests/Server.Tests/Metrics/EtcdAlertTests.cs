@@ -17,13 +17,15 @@ public sealed class EtcdAlertTests
         using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.Quick);
         using ScratchDirectory directory = new();
         string config = Path.Combine(directory.Path, "prometheus.yml"), address = $"127.0.0.1:{FreePorts.Take(1)[0]}";
-        await File.WriteAllTextAsync(Path.Combine(directory.Path, "rules.yml"), $"groups: [{{ name: etcd, rules: [{{ alert: etcdNoLeader, expr: '{NoLeader}' }}] }}]");
+        await File.WriteAllTextAsync(Path.Combine(directory.Path, "rules.yml"),
+            $"groups: [{{ name: etcd, rules: [{{ alert: etcdNoLeader, expr: '{NoLeader}' }}] }}]");
         await File.WriteAllTextAsync(config, $$"""
             global: { scrape_interval: 1s, evaluation_interval: 1s }
             rule_files: [rules.yml]
             scrape_configs: [{ job_name: dengine-etcd, static_configs: [{ targets: ['{{string.Join("', '", cluster.Addresses)}}'] }] }]
             """);
-        using Tool prometheus = new("prometheus", [$"--config.file={config}", $"--storage.tsdb.path={Path.Combine(directory.Path, "data")}", $"--web.listen-address={address}"]);
+        using Tool prometheus =
+            new("prometheus", [$"--config.file={config}", $"--storage.tsdb.path={Path.Combine(directory.Path, "data")}", $"--web.listen-address={address}"]);
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
         const string Firing = """ALERTS{alertname="etcdNoLeader",alertstate="firing"}""";
 
@@ -35,13 +37,15 @@ public sealed class EtcdAlertTests
         await UntilAsync($$"""{{Firing}} and on (instance) up{instance="{{cluster.Addresses[2]}}"}""", series: 1);
         await UntilAsync("sum without (instance) (rate(etcd_network_peer_sent_failures_total[1m])) > 0.01", series: 2);
 
-        Task UntilAsync(string query, int series) => Waiting.UntilAsync(async () => await CountAsync(query) == series, () => $"{query} has not {series} series\n{prometheus}");
+        Task UntilAsync(string query, int series) =>
+            Waiting.UntilAsync(async () => await CountAsync(query) == series, () => $"{query} has not {series} series\n{prometheus}");
 
         async Task<int?> CountAsync(string query)
         {
             try
             {
-                return JsonNode.Parse(await http.GetStringAsync(new Uri($"http://{address}/api/v1/query?query={Uri.EscapeDataString(query)}")))!["data"]!["result"]!.AsArray().Count;
+                return JsonNode.Parse(await http.GetStringAsync(
+                    new Uri($"http://{address}/api/v1/query?query={Uri.EscapeDataString(query)}")))!["data"]!["result"]!.AsArray().Count;
             }
             catch (HttpRequestException)
             {

@@ -30,7 +30,8 @@ public sealed class MonitoringExampleTests
         await RealCluster.UntilAsync(async () =>
         {
             // These metrics appear with their first measurement.
-            metrics = await http.GetStringAsync(new Uri($"http://{cluster.Nodes.Endpoints[(int)(await cluster.Nodes.WaitForLeaderAsync()).NodeId - 1]}/metrics"));
+            metrics =
+                await http.GetStringAsync(new Uri($"http://{cluster.Nodes.Endpoints[(int)(await cluster.Nodes.WaitForLeaderAsync()).NodeId - 1]}/metrics"));
             return metrics.Contains("round_trip_seconds{", StringComparison.Ordinal) && metrics.Contains("_bucket{", StringComparison.Ordinal)
                 && metrics.Contains("schema_version{", StringComparison.Ordinal);
         });
@@ -69,7 +70,8 @@ public sealed class MonitoringExampleTests
     {
         await PromtoolAsync("check", "config", PathOf("prometheus.yml"));
         await PromtoolAsync("test", "rules", PathOf("alerts.test.yml"));
-        Assert.Empty(Found(File.ReadAllText(PathOf("alerts.yml")), @"alert: (\w+)").Except(Found(File.ReadAllText(PathOf("alerts.test.yml")), @"(DEngine\w+)")));
+        Assert.Empty(
+            Found(File.ReadAllText(PathOf("alerts.yml")), @"alert: (\w+)").Except(Found(File.ReadAllText(PathOf("alerts.test.yml")), @"(DEngine\w+)")));
     }
 
     [PromtoolFact]

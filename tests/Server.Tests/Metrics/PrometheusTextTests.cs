@@ -33,7 +33,8 @@ public sealed class PrometheusTextTests
         counter.Add(2, new KeyValuePair<string, object?>("path", "a\"b"));
         counter.Add(3, new KeyValuePair<string, object?>("path", "a\"b"));
         _ = meter.CreateObservableGauge("test.level", () => 7L);
-        Histogram<double> histogram = meter.CreateHistogram<double>("test.duration", "s", null, null, new InstrumentAdvice<double> { HistogramBucketBoundaries = [1, 2] });
+        Histogram<double> histogram =
+            meter.CreateHistogram<double>("test.duration", "s", null, null, new InstrumentAdvice<double> { HistogramBucketBoundaries = [1, 2] });
         histogram.Record(1);
         histogram.Record(3);
 

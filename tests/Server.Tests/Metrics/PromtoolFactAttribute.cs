@@ -4,7 +4,8 @@ namespace DEngine.Server.Tests.Metrics;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class PromtoolFactAttribute : FactAttribute
 {
-    public override string? Skip => Environment.GetEnvironmentVariable("PATH")?.Split(Path.PathSeparator).Any(folder => File.Exists(Path.Combine(folder, "promtool"))) is true
+    public override string? Skip =>
+        Environment.GetEnvironmentVariable("PATH")?.Split(Path.PathSeparator).Any(folder => File.Exists(Path.Combine(folder, "promtool"))) is true
         ? null
         : "promtool is not on the path; Debian has it in the package prometheus";
 }

@@ -16,7 +16,8 @@ public sealed class RequestCountTests
 
     [Theory]
     [Faces]
-    public Task Each_request_is_counted_once_with_its_front_end_outcome_and_duration(FrontEnd frontEnd) => FrontEndCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 100, async cluster =>
+    public Task Each_request_is_counted_once_with_its_front_end_outcome_and_duration(FrontEnd frontEnd) =>
+        FrontEndCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 100, async cluster =>
     {
         (IKeyValueClient client, string node, string label) = (cluster.Connect(frontEnd), cluster.Nodes.Endpoints[0], $"face={frontEnd}".ToLowerInvariant());
         (string put, string get) = frontEnd.IsEtcd() ? ("method=etcdserverpb.KV/Put", "method=etcdserverpb.KV/Range")
@@ -51,7 +52,8 @@ public sealed class RequestCountTests
     });
 
     [Fact]
-    public Task Unknown_paths_share_one_series_per_front_end_and_probes_are_not_counted_as_requests() => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
+    public Task Unknown_paths_share_one_series_per_front_end_and_probes_are_not_counted_as_requests() =>
+        FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         string node = cluster.Nodes.Endpoints[0];
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new Uri($"http://{node}") };
@@ -59,7 +61,8 @@ public sealed class RequestCountTests
         Marshaller<byte[]> bytes = new(message => message, message => message);
         for (int i = 0; i < 5; i++)
         {
-            foreach (string path in (string[])[$"/typo{i}", $"/v3/typo{i}", "/replica", "/health"]) (await http.GetAsync(new Uri(path, UriKind.Relative))).Dispose();
+            foreach (string path in (string[])[$"/typo{i}", $"/v3/typo{i}", "/replica", "/health"])
+                (await http.GetAsync(new Uri(path, UriKind.Relative))).Dispose();
             Method<byte[], byte[]> unknown = new(MethodType.Unary, "typo", $"Typo{i}", bytes, bytes);
             await Assert.ThrowsAsync<RpcException>(async () => await channel.CreateCallInvoker().AsyncUnaryCall(unknown, null, default, []));
         }
@@ -106,10 +109,12 @@ public sealed class RequestCountTests
         await client.PutAsync("", "value").OutcomeAsync();
         await using KeyWatch watch = await client.OpenWatchAsync("key");
 
-        await Scrape.UntilAsync(node, 1, "grpc_server_handled_total", "grpc_service=etcdserverpb.KV", "grpc_method=Put", "grpc_type=unary", "grpc_code=InvalidArgument");
+        await Scrape.UntilAsync(node, 1, "grpc_server_handled_total", "grpc_service=etcdserverpb.KV",
+            "grpc_method=Put", "grpc_type=unary", "grpc_code=InvalidArgument");
         await Scrape.UntilAsync(node, 2, "grpc_server_handling_seconds_count", "grpc_method=Put");
         Scrape scrape = await Scrape.OfAsync(node);
-        Assert.Equal((1, 0), (scrape.Sum("grpc_server_started_total", "grpc_type=bidi_stream"), scrape.Sum("grpc_server_handled_total", "grpc_type=bidi_stream")));
+        Assert.Equal(
+            (1, 0), (scrape.Sum("grpc_server_started_total", "grpc_type=bidi_stream"), scrape.Sum("grpc_server_handled_total", "grpc_type=bidi_stream")));
         Assert.Equal((1, 8), (scrape.Sum("etcd_server_has_leader"), scrape.Sum("etcd_mvcc_db_total_size_in_bytes")));
         await Waiting.UntilAsync(async () => (await Scrape.OfAsync(node)).Sum("etcd_disk_wal_fsync_duration_seconds_count") > 0);
 

@@ -24,7 +24,8 @@ public sealed class RequestLogTests
 
         string line = lines.Requests.First();
         Assert.Contains($"A large request: {frontEnd.ToString().ToLowerInvariant()} ", line, StringComparison.Ordinal);
-        Assert.Contains($@"under ""own/\u001b[J | /"" from {(frontEnd == FrontEnd.Embedded ? "the application" : "the user \"app\" at 127.0.0.1")} took", line, StringComparison.Ordinal);
+        Assert.Contains($@"under ""own/\u001b[J | /"" from {(frontEnd == FrontEnd.Embedded ? "the application" : "the user \"app\" at 127.0.0.1")} took",
+            line, StringComparison.Ordinal);
         Assert.DoesNotMatch("hush|name", line);
 
         // A second line would need a pause of ten seconds between two reads.
@@ -42,7 +43,8 @@ public sealed class RequestLogTests
             await using (await client.OpenWatchAsync("other"))
             {
                 await Waiting.UntilAsync(async () => await client.PutAsync("jobs/1", new byte[400_000]) > 0
-                    && lines.Requests.Any(line => line.Contains("A slow request", StringComparison.Ordinal) && line.Contains("\"jobs/\"", StringComparison.Ordinal)));
+                    && lines.Requests.Any(
+                        line => line.Contains("A slow request", StringComparison.Ordinal) && line.Contains("\"jobs/\"", StringComparison.Ordinal)));
             }
 
             string watch = frontEnd.IsEtcd() ? "method=etcdserverpb.Watch/Watch" : frontEnd == FrontEnd.Http ? "method=/watch" : "method=watch";

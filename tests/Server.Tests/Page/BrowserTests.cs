@@ -57,7 +57,8 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
         Assert.DoesNotContain("Top", await tab.Page.InnerTextAsync("#tabs"), StringComparison.Ordinal);
         await tab.ShowsAsync("#use", "Free disk");
         await Waiting.UntilAsync(async () =>
-            (await node.SendAsync("/get?key=k", null, token: null)).Status == 401 && (await tab.Page.InnerTextAsync("#use")).Contains("unauthenticated", StringComparison.Ordinal));
+            (await node.SendAsync("/get?key=k", null, token: null)).Status == 401
+                && (await tab.Page.InnerTextAsync("#use")).Contains("unauthenticated", StringComparison.Ordinal));
 
         await tab.Page.ClickAsync("#logout");
         await tab.LogInAsync("root", SecuredNode.PasswordOf("root"));
@@ -81,7 +82,8 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
     [Trait("Size", "Long")]
     public async Task A_wrong_password_a_flood_of_changes_and_an_ended_session_are_reported()
     {
-        await SecuredNode.AddUserAsync(Store.Auth, "brief", new KeyPermission(KeyRange.Prefix("flood/"), KeyAccess.Read), new KeyPermission("calm", KeyAccess.Read));
+        await SecuredNode.AddUserAsync(Store.Auth, "brief",
+            new KeyPermission(KeyRange.Prefix("flood/"), KeyAccess.Read), new KeyPermission("calm", KeyAccess.Read));
         await Task.WhenAll(Enumerable.Range(0, 1_100).Select(async at => await Store.PutAsync($"flood/{at}", "v")));
         await using BrowserTab tab = await BrowserTab.OpenAsync($"http://{node.Address}");
         await tab.LogInAsync("brief", "guess");

@@ -20,12 +20,16 @@ public sealed class ListTests(SecuredNode node) : IClassFixture<SecuredNode>
             string[] prefixes = [Generate(2), Generate(3), Generate(4), Generate(4)];
             string single = keys[random.Next(keys.Length)], user = $"reader{round}";
             await SecuredNode.AddUserAsync(Store.Auth, user,
-                [new(KeyRange.All, KeyAccess.Write), new(single, KeyAccess.Read), .. prefixes.Select(prefix => new KeyPermission(KeyRange.Prefix(prefix), KeyAccess.Read))]);
+            [
+                new(KeyRange.All, KeyAccess.Write), new(single, KeyAccess.Read),
+                .. prefixes.Select(prefix => new KeyPermission(KeyRange.Prefix(prefix), KeyAccess.Read)),
+            ]);
             foreach (string prefix in (string[])["", "m/", prefixes[0], single])
             {
                 IEnumerable<string> expected =
                     from key in keys
-                    where key.StartsWith(prefix, StringComparison.Ordinal) && (key == single || prefixes.Any(given => key.StartsWith(given, StringComparison.Ordinal)))
+                    where key.StartsWith(prefix, StringComparison.Ordinal)
+                        && (key == single || prefixes.Any(given => key.StartsWith(given, StringComparison.Ordinal)))
                     let slash = key.IndexOf('/', prefix.Length)
                     select slash < 0 ? key : key[..(slash + 1)];
                 List<JsonElement> rows = await ListAsync(user, $"keys?prefix={prefix}", next => TextOf(next, "key")[prefix.Length..]);
@@ -38,7 +42,8 @@ public sealed class ListTests(SecuredNode node) : IClassFixture<SecuredNode>
     public async Task History_reaches_across_a_deletion_and_ends_at_a_compaction()
     {
         List<(long Revision, string Value)> changes = [];
-        for (int i = 1; i <= 14; i++) changes.Insert(0, i % 7 == 0 ? ((await Store.DeleteAsync("own/h")).Revision, "") : (await Store.PutAsync("own/h", $"{i}"), $"{i}"));
+        for (int i = 1; i <= 14; i++)
+            changes.Insert(0, i % 7 == 0 ? ((await Store.DeleteAsync("own/h")).Revision, "") : (await Store.PutAsync("own/h", $"{i}"), $"{i}"));
         Assert.Equal(changes, await HistoryAsync());
         await Store.CompactAsync(changes[2].Revision);
         Assert.Equal(changes[..3], await HistoryAsync());
@@ -57,14 +62,17 @@ public sealed class ListTests(SecuredNode node) : IClassFixture<SecuredNode>
         await Store.CommitAsync(Txn.Do(Txn.Put($"own/lock/{shared.Id:x}", "", new PutOptions { Lease = shared.Id })));
 
         JsonElement seen = Assert.Single(await ListAsync("app", "locks?", next => TextOf(next, "name")));
-        Assert.Equal(("own/lock", held.FencingNumber, 1), (TextOf(seen, "name"), seen.GetProperty("fencing_number").GetInt64(), seen.GetProperty("waiting").GetInt32()));
-        Assert.Equal([.. others, "other/lock", "own/lock"], (await ListAsync("root", "locks?", next => TextOf(next, "name"))).Select(row => TextOf(row, "name")));
+        Assert.Equal(("own/lock", held.FencingNumber, 1),
+            (TextOf(seen, "name"), seen.GetProperty("fencing_number").GetInt64(), seen.GetProperty("waiting").GetInt32()));
+        Assert.Equal([.. others, "other/lock", "own/lock"],
+            (await ListAsync("root", "locks?", next => TextOf(next, "name"))).Select(row => TextOf(row, "name")));
 
         await Task.WhenAll(others.Select(async _ => await Store.GrantLeaseAsync(TimeSpan.FromHours(1))));
         Assert.Equal(await Store.ListLeasesAsync().Select(lease => $"{lease.Id}").ToListAsync(), (await ListAsync("root", "leases?", IdOf)).Select(IdOf));
         List<JsonElement> leases = await ListAsync("app", "leases?", IdOf);
         Assert.Equal([1, 1], leases.Select(lease => lease.GetProperty("key_count").GetInt32()));
-        Assert.All(leases, lease => Assert.True(Assert.Single(lease.GetProperty("keys").EnumerateArray()).GetBytesFromBase64().AsSpan().StartsWith("own/lock/"u8)));
+        Assert.All(
+            leases, lease => Assert.True(Assert.Single(lease.GetProperty("keys").EnumerateArray()).GetBytesFromBase64().AsSpan().StartsWith("own/lock/"u8)));
 
         static string IdOf(JsonElement lease) => lease.GetProperty("id").GetString()!;
     }

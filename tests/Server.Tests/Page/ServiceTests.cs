@@ -74,7 +74,10 @@ public sealed class ServiceTests
         await tab.LogInAsync("auditor", SecuredNode.PasswordOf("auditor"));
         await tab.FollowAsync("Services");
         string[] texts =
-            [$"No bank for away {Markup}", $"No paper for {Markup}", $"declined {Markup}", $"past {Markup}", "2999-01-02 03:04:05 UTC", "Stuck", "Needs attention"];
+        [
+            $"No bank for away {Markup}", $"No paper for {Markup}", $"declined {Markup}",
+            $"past {Markup}", "2999-01-02 03:04:05 UTC", "Stuck", "Needs attention",
+        ];
         foreach (string text in texts) await tab.ShowsAsync("#service-list", text);
         Assert.Equal(0, await tab.Page.Locator("main img").CountAsync());
         await tab.Page.SetViewportSizeAsync(360, 700);

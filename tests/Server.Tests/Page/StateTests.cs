@@ -42,9 +42,11 @@ public sealed class StateTests(SecuredNode node) : IClassFixture<SecuredNode>
         for (int i = 0; i < 50; i++) await client.GetAsync("own/k");
         string token = await node.TokenOfAsync("app");
         async Task<JsonElement> StateAsync(string query) => JsonElement.Parse((await node.SendAsync($"/ui/state{query}", null, token)).Line);
-        async Task<ActivitySample[]> SamplesAsync(string query) => (await StateAsync(query)).GetProperty("samples").Deserialize(PageJson.Default.ActivitySampleArray)!;
+        async Task<ActivitySample[]> SamplesAsync(string query) =>
+            (await StateAsync(query)).GetProperty("samples").Deserialize(PageJson.Default.ActivitySampleArray)!;
 
-        await RealCluster.UntilAsync(async () => await SamplesAsync("") is [.., { Reads: >= 50, Commits: > 0, CommitSeconds: > 0, Syncs: > 0, SyncSeconds: > 0, Leader: 1 }]);
+        await RealCluster.UntilAsync(
+            async () => await SamplesAsync("") is [.., { Reads: >= 50, Commits: > 0, CommitSeconds: > 0, Syncs: > 0, SyncSeconds: > 0, Leader: 1 }]);
         ActivitySample last = (await SamplesAsync(""))[^1];
         Assert.InRange(last.Writes, revision, node.Engine.Metrics.AppliedIndex);
         Assert.DoesNotContain(await SamplesAsync($"?from={last.AtMs + 1}&run={(await StateAsync("")).GetProperty("run")}"), sample => sample.AtMs == last.AtMs);

@@ -14,7 +14,8 @@ public sealed class DirectoryTests
         (string Name, string Value) unlocked = ("DOTNET_SYSTEM_IO_DISABLEFILELOCKING", "1");
         using RealNode first = RealNode.Override(config, [], unlocked);
         await cluster.LeaderAsync();
-        using RealNode second = RealNode.Override(config, [$"cluster.listen_address=127.0.0.1:{FreePorts.Take(1)[0]}", "monitoring.prometheus_enabled=false"], unlocked);
+        using RealNode second =
+            RealNode.Override(config, [$"cluster.listen_address=127.0.0.1:{FreePorts.Take(1)[0]}", "monitoring.prometheus_enabled=false"], unlocked);
         Assert.NotEqual(0, await second.WaitForExitAsync());
         Assert.Contains($"The data directory {cluster.DataOf(1)} is in use", second.Output, StringComparison.Ordinal);
         await cluster.PutAsync("k", "v");
@@ -81,7 +82,8 @@ public sealed class DirectoryTests
         Session reset = await Session.Run("reset", "--data-dir", cluster.DataOf(2), "--yes");
         Assert.Equal((0, ""), (reset.ExitCode, reset.Error));
         Assert.Contains("notes.txt", reset.Out, StringComparison.Ordinal);
-        Assert.Equal(["LOCK", "notes.txt"], Directory.EnumerateFileSystemEntries(cluster.DataOf(2)).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal));
+        Assert.Equal(["LOCK", "notes.txt"],
+            Directory.EnumerateFileSystemEntries(cluster.DataOf(2)).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal));
         using RealNode fresh = RealNode.Override(cluster.Configure(2), [Only(cluster, 2)]);
         Assert.Equal(2, await cluster.LeaderAsync());
         Assert.Equal(0, await fresh.TerminateAsync());
@@ -138,11 +140,13 @@ public sealed class DirectoryTests
         {
             int mkdir = calls.FindIndex(call => call.StartsWith($"mkdir(\"{made}\"", StringComparison.Ordinal));
             Assert.True(mkdir >= 0, $"{made} is made");
-            Assert.Contains(calls.Skip(mkdir), call => call.StartsWith("fsync(", StringComparison.Ordinal) && call.Contains($"<{Path.GetDirectoryName(made)}>", StringComparison.Ordinal));
+            Assert.Contains(calls.Skip(mkdir),
+                call => call.StartsWith("fsync(", StringComparison.Ordinal) && call.Contains($"<{Path.GetDirectoryName(made)}>", StringComparison.Ordinal));
         }
     }
 
-    private static string Only(RealCluster cluster, int node) => $$"""cluster.initial_cluster=[{ id = {{node}}, address = "{{cluster.Addresses[node - 1]}}" }]""";
+    private static string Only(RealCluster cluster, int node) =>
+        $$"""cluster.initial_cluster=[{ id = {{node}}, address = "{{cluster.Addresses[node - 1]}}" }]""";
 
     private static string LineWith(RealNode node, string text) =>
         Assert.Single(node.Output.Split('\n'), line => line.Contains(text, StringComparison.Ordinal));

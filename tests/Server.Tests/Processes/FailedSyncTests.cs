@@ -13,7 +13,8 @@ public sealed class FailedSyncTests
         await File.WriteAllTextAsync(backup, "the older one");
 
         using RealNode save = RealNode.Run(
-            "strace", "-f", "--seccomp-bpf", "-o", "/dev/null", "-P", backup + ".partial", "-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:error=EIO",
+            "strace", "-f", "--seccomp-bpf", "-o", "/dev/null", "-P", backup + ".partial",
+            "-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:error=EIO",
             RealNode.Executable, "snapshot", "save", backup, "--force", "--endpoints", cluster.Endpoints, "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}");
 
         Assert.NotEqual(ExitCode.Done, await save.WaitForExitAsync());

@@ -256,7 +256,8 @@ public sealed class ForeignDirectoryTests : IDisposable
         string only = $$"""cluster.initial_cluster=[{ id = 1, address = "{{cluster.Addresses[0]}}" }]""";
         using (RealNode alone = RealNode.Override(cluster.Configure(1), [only]))
         {
-            Session put = await Session.Run("put", "x", "own", "--endpoints", cluster.Addresses[0], "--wait", "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}");
+            Session put =
+                await Session.Run("put", "x", "own", "--endpoints", cluster.Addresses[0], "--wait", "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}");
             Assert.Equal((0, ""), (put.ExitCode, put.Error));
             Assert.Equal(0, await alone.TerminateAsync());
         }
@@ -328,7 +329,8 @@ public sealed class ForeignDirectoryTests : IDisposable
     /// <summary>A linearizable read of x at one node, which may have to start and to catch up first.</summary>
     private static async Task<string> ReadAtAsync(RealCluster cluster, int node)
     {
-        Session read = await Session.Run("get", "x", "--endpoints", cluster.Addresses[node - 1], "--wait", "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}");
+        Session read =
+            await Session.Run("get", "x", "--endpoints", cluster.Addresses[node - 1], "--wait", "--timeout", $"{RealCluster.WaitLimit.TotalSeconds}");
         Assert.Equal((0, ""), (read.ExitCode, read.Error));
         return read.Out.Trim();
     }

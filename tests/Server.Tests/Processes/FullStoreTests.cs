@@ -49,7 +49,8 @@ public sealed class FullStoreTests : IDisposable
         string big = new('v', 1_000_000);
         await RealCluster.UntilAsync(async () =>
         {
-            _ = await Record.ExceptionAsync(async () => (await impatient.PostAsJsonAsync(UriOf(cluster, 1, "put"), new { key = "key", value = big })).Dispose());
+            _ = await Record.ExceptionAsync(
+                async () => (await impatient.PostAsJsonAsync(UriOf(cluster, 1, "put"), new { key = "key", value = big })).Dispose());
             using HttpResponseMessage ready = await _http.GetAsync(UriOf(cluster, 1, "readyz"));
             return (await ready.Content.ReadAsStringAsync()).Contains("inodes", StringComparison.Ordinal);
         });
@@ -79,7 +80,8 @@ public sealed class FullStoreTests : IDisposable
 
         async Task RenewAsync(CancellationToken end)
         {
-            for (; !end.IsCancellationRequested; await Task.Delay(200, CancellationToken.None)) await PostAsync(cluster, 1, "lease/keepalive", new { id = lease });
+            for (; !end.IsCancellationRequested; await Task.Delay(200, CancellationToken.None))
+                await PostAsync(cluster, 1, "lease/keepalive", new { id = lease });
         }
     }
 
@@ -101,7 +103,8 @@ public sealed class FullStoreTests : IDisposable
     public async Task A_store_of_keys_without_values_is_emptied_although_its_tombstones_do_not_fit()
     {
         using RealCluster cluster = await StartAsync(megabytes: 64);
-        await FillAsync(cluster, batch => ("txn", new { success = Enumerable.Range(0, 100).Select(i => new { put = new { key = $"k{batch}/{i}".PadRight(1000), value = "" } }) }));
+        await FillAsync(cluster,
+            batch => ("txn", new { success = Enumerable.Range(0, 100).Select(i => new { put = new { key = $"k{batch}/{i}".PadRight(1000), value = "" } }) }));
 
         await MustAsync(cluster, "delete", new { prefix = "k" });
         await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(1)).GetProperty("disk_free_bytes").GetInt64() > 50 << 20);
@@ -137,7 +140,8 @@ public sealed class FullStoreTests : IDisposable
         await MustAsync(cluster, "compact", new { revision = deleted });
         await MustAsync(cluster, "v3/maintenance/defragment", new { });
         await RealCluster.UntilAsync(async () => await cluster.ViewOfAsync(1) is var view
-            && view.GetProperty("page_bytes").GetInt64() + view.GetProperty("store_history_bytes").GetInt64() < 8 << 20 && view.GetProperty("store_keys").GetInt64() == 1);
+            && view.GetProperty("page_bytes").GetInt64() + view.GetProperty("store_history_bytes").GetInt64() < 8 << 20
+            && view.GetProperty("store_keys").GetInt64() == 1);
     }
 
     [Fact]
@@ -179,7 +183,8 @@ public sealed class FullStoreTests : IDisposable
 
     /// <summary>Waits for the alarm and keeps writing, because a last snapshot may have freed space for a few more keys.</summary>
     private Task UntilAlarmAsync(RealCluster cluster, int node) => RealCluster.UntilAsync(async () =>
-        (await PostAsync(cluster, 1, "put", new { key = $"k-{Guid.NewGuid()}", value = Value })).Status == HttpStatusCode.InsufficientStorage && await HasAlarmAsync(cluster, node));
+        (await PostAsync(cluster, 1, "put", new { key = $"k-{Guid.NewGuid()}", value = Value })).Status == HttpStatusCode.InsufficientStorage
+            && await HasAlarmAsync(cluster, node));
 
     private Task<int> FillAsync(RealCluster cluster, string? lease = null) =>
         FillAsync(cluster, i => ("put", lease is null ? new { key = $"k{i}", value = Value } : new { key = $"k{i}", value = Value, lease }));

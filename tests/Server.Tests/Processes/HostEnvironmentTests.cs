@@ -32,7 +32,8 @@ public sealed class HostEnvironmentTests : IDisposable
         string[] endpoints = ["--endpoints", _cluster.Endpoints];
         await RunAsync(0, "", ["lock", .. endpoints, "job", "true"]);
         await RunAsync(0, "imported", "import", "--from-etcd", _cluster.Endpoints, _cluster.DataOf(3));
-        using (GatewayClient etcd = new(_cluster.Endpoints)) Assert.Contains("blob", (await etcd.PostAsync("/v3/maintenance/snapshot")).Body, StringComparison.Ordinal);
+        using (GatewayClient etcd = new(_cluster.Endpoints))
+            Assert.Contains("blob", (await etcd.PostAsync("/v3/maintenance/snapshot")).Body, StringComparison.Ordinal);
         await RunAsync(2, "needs OpenSSL", "certs", "init", _cluster.DataOf(4));
         await RunAsync(2, "needs OpenSSL", "get", "key", "--endpoints", $"https://{_cluster.Endpoints}");
         await RunAsync(2, "needs OpenSSL", "backup", "list", "--from", $"s3://backups?endpoint={AwsEnvironment.ClosedEndpoint}");
@@ -48,7 +49,8 @@ public sealed class HostEnvironmentTests : IDisposable
         async Task RunAsync(int exitCode, string words, params string[] command)
         {
             using RealNode process = RealNode.Run([.. without, RealNode.Executable, .. command]);
-            Assert.True(await process.WaitForExitAsync() == exitCode && process.Output.Contains(words, StringComparison.Ordinal), $"{command[0]}: {process.Output}");
+            Assert.True(await process.WaitForExitAsync() == exitCode && process.Output.Contains(words, StringComparison.Ordinal),
+                $"{command[0]}: {process.Output}");
         }
     }
 

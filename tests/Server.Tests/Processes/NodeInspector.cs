@@ -32,7 +32,8 @@ internal sealed class NodeInspector(RealCluster cluster) : IDisposable
             await Task.Delay(20);
         }
 
-        throw new FindingException($"node {node} is not ready after {RealCluster.WaitLimit.TotalSeconds} s; asked, it answers: {last}; it said: {cluster[node].Output}");
+        throw new FindingException(
+            $"node {node} is not ready after {RealCluster.WaitLimit.TotalSeconds} s; asked, it answers: {last}; it said: {cluster[node].Output}");
     }
 
     /// <summary>Returns every key with the prefix, as read through one node.</summary>
@@ -81,7 +82,8 @@ internal sealed class NodeInspector(RealCluster cluster) : IDisposable
         {
             using HttpResponseMessage response = await _http.GetAsync(UriOf(node, path));
             if (response.IsSuccessStatusCode) return await response.Content.ReadAsStringAsync();
-            if (attempt == 20) throw new TimeoutException($"node {node} answers {(int)response.StatusCode} to {path}: {await response.Content.ReadAsStringAsync()}");
+            if (attempt == 20)
+                throw new TimeoutException($"node {node} answers {(int)response.StatusCode} to {path}: {await response.Content.ReadAsStringAsync()}");
             await Task.Delay(250);
         }
     }

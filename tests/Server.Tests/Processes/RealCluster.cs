@@ -7,7 +7,8 @@ using DEngine.Server.Tests.CommandLine;
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>Nodes as processes, on free ports and in a temporary directory.</summary>
-/// <param name="settings">More lines of every node's configuration. Unless they set the election timeouts, the cluster keeps its leader on a busy machine.</param>
+/// <param name="settings">More lines of every node's configuration. Unless they set the election timeouts, the cluster keeps its leader
+/// on a busy machine.</param>
 /// <param name="nodes">The number of nodes.</param>
 internal sealed class RealCluster(string settings = "", int nodes = 3) : IDisposable
 {
@@ -142,11 +143,14 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     public async Task<int> LeaderAsync(int? other = null)
     {
         int? leader = null;
-        await Waiting.UntilAsync(async () => (leader = await AskAsync()) is not null && leader != other, () => string.Join(Environment.NewLine, _nodes.Select(n => n?.Output)));
+        await Waiting.UntilAsync(async () => (leader = await AskAsync()) is not null && leader != other,
+            () => string.Join(Environment.NewLine, _nodes.Select(n => n?.Output)));
         return leader!.Value;
 
         async Task<int?> AskAsync() => await Run("cluster", "--json") is { ExitCode: 0 } cluster
-            && JsonDocument.Parse(cluster.Out).RootElement.GetProperty("leader") is { ValueKind: JsonValueKind.Object } known ? known.GetProperty("id").GetInt32() : null;
+            && JsonDocument.Parse(cluster.Out).RootElement.GetProperty("leader") is { ValueKind: JsonValueKind.Object } known
+            ? known.GetProperty("id").GetInt32()
+            : null;
     }
 
     /// <summary>Returns a node's response to <c>GET /cluster</c>.</summary>
@@ -169,7 +173,8 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         for (int round = 0; round <= 5; round++)
         {
             if (round > 0) await Task.Delay(QuickTimeoutMaxMs);
-            foreach (int node in running) await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => ViewOfAsync(node)) is null, () => this[node].Output);
+            foreach (int node in running)
+                await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => ViewOfAsync(node)) is null, () => this[node].Output);
         }
     }
 

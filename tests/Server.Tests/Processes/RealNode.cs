@@ -48,7 +48,8 @@ internal sealed class RealNode : IDisposable
         _process.BeginErrorReadLine();
         string config = Array.Find(command, argument => argument.StartsWith("CONFIG_PATH=", StringComparison.Ordinal)) ?? command[0];
         string name = $"{Path.GetFileNameWithoutExtension(config)}-pid{Id}";
-        string? Describe() => FindMishap() is { } mishap ? $"The process {name} {mishap}. Its last lines:\n{string.Join('\n', Output.Split('\n').TakeLast(12))}" : null;
+        string? Describe() =>
+            FindMishap() is { } mishap ? $"The process {name} {mishap}. Its last lines:\n{string.Join('\n', Output.Split('\n').TakeLast(12))}" : null;
         NodeWatch.Add(name, () => Output, Describe, isRunning: () => !_isDisposed && !_isSignalled && !_process.HasExited);
     }
 
@@ -73,7 +74,8 @@ internal sealed class RealNode : IDisposable
     public bool HasExited => _process.HasExited;
 
     /// <summary>Waits for text in the output, which lags the event it reports. Unlike the log file, it has no lines of earlier runs.</summary>
-    public Task UntilOutputContainsAsync(string text) => Waiting.UntilAsync(() => Output.Contains(text, StringComparison.Ordinal), () => $"the node does not say \"{text}\": {Output}");
+    public Task UntilOutputContainsAsync(string text) =>
+        Waiting.UntilAsync(() => Output.Contains(text, StringComparison.Ordinal), () => $"the node does not say \"{text}\": {Output}");
 
     /// <summary>Kills the process, as kill -9 does.</summary>
     public async Task KillAsync()

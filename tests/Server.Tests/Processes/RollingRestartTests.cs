@@ -23,7 +23,8 @@ public sealed class RollingRestartTests
         ConcurrentQueue<string> failures = new();
         Func<RealCluster, int, Func<Func<Task>, Task>, Task>[] frontEnds = [ByGrpcAsync, ByHttpAsync, NativelyAsync];
         long[] done = new long[frontEnds.Length * CallersPerFrontEnd];
-        Task[] callers = [.. Enumerable.Range(0, done.Length).Select(caller => frontEnds[caller / CallersPerFrontEnd](cluster, caller, put => RepeatAsync(caller, put)))];
+        Task[] callers =
+            [.. Enumerable.Range(0, done.Length).Select(caller => frontEnds[caller / CallersPerFrontEnd](cluster, caller, put => RepeatAsync(caller, put)))];
 
         await UntilAllHaveWrittenAsync();
         int leader = await cluster.LeaderAsync();
@@ -76,7 +77,10 @@ public sealed class RollingRestartTests
 
         async Task PutAsync()
         {
-            using HttpRequestMessage put = new(HttpMethod.Post, $"http://{cluster.Addresses[0]}/put") { Content = new StringContent("""{"key":"k","value":""}""") };
+            using HttpRequestMessage put = new(HttpMethod.Post, $"http://{cluster.Addresses[0]}/put")
+            {
+                Content = new StringContent("""{"key":"k","value":""}"""),
+            };
             put.Headers.ConnectionClose = true;
             try
             {
@@ -113,7 +117,8 @@ public sealed class RollingRestartTests
 
         async Task ReadUntilAsync(byte type)
         {
-            for (byte[] head = new byte[9]; head[3] != type; await stream.ReadExactlyAsync(new byte[(head[1] << 8) | head[2]])) await stream.ReadExactlyAsync(head);
+            for (byte[] head = new byte[9]; head[3] != type; await stream.ReadExactlyAsync(new byte[(head[1] << 8) | head[2]]))
+                await stream.ReadExactlyAsync(head);
         }
     }
 
@@ -162,6 +167,7 @@ public sealed class RollingRestartTests
 
     /// <summary>The HTTP library itself retries a call above the last stream id of a GOAWAY, and then finds the port closed.</summary>
     private static bool WasNotTaken(Exception? error) => error is not null
-        && (error is SocketException { SocketErrorCode: SocketError.ConnectionRefused } or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
+        && (error is SocketException { SocketErrorCode: SocketError.ConnectionRefused }
+            or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
             || WasNotTaken(error.InnerException));
 }

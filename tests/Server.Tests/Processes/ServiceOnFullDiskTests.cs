@@ -86,7 +86,8 @@ public sealed class ServiceOnFullDiskTests
         {
             string[] around = new SmallDisk(volume.FullName, megabytes: 128).Around();
             string host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-            using RealNode application = RealNode.Run([.. around, host, typeof(ServiceOnFullDiskTests).Assembly.Location, Verb, volume.FullName, $"{level}", cause]);
+            using RealNode application =
+                RealNode.Run([.. around, host, typeof(ServiceOnFullDiskTests).Assembly.Location, Verb, volume.FullName, $"{level}", cause]);
             Assert.True(await application.WaitForExitAsync() == 0, application.Output);
         }
         finally

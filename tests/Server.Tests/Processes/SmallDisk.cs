@@ -25,7 +25,8 @@ internal sealed class SmallDisk(string directory, int megabytes)
     }
 
     /// <summary>Returns a wrapper command for a file system with this number of inodes.</summary>
-    public string[] AroundWithInodes(int inodes) => [.. Unshare, "sh", "-c", $"mount -t tmpfs -o size={megabytes}m,nr_inodes={inodes} tmpfs \"$0\" || exit 1; exec \"$@\"", directory];
+    public string[] AroundWithInodes(int inodes) =>
+        [.. Unshare, "sh", "-c", $"mount -t tmpfs -o size={megabytes}m,nr_inodes={inodes} tmpfs \"$0\" || exit 1; exec \"$@\"", directory];
 
     /// <summary>Uses up every free inode.</summary>
     /// <returns>The files that hold those inodes.</returns>

@@ -9,7 +9,9 @@ using DEngine.Server.Tests.Kubernetes.Chart;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>The files of examples/deployment, with the configurations and certificates that the chart renders. Only paths, ports and peers' names are replaced.</summary>
+/// <summary>
+/// The files of examples/deployment, with the configurations and certificates that the chart renders. Only paths, ports and peers' names are replaced.
+/// </summary>
 public sealed partial class TemplateTests : IDisposable
 {
     private static readonly int[] Pods = [1, 2, 3, 4, 5];
@@ -31,7 +33,8 @@ public sealed partial class TemplateTests : IDisposable
     public async Task The_chart_passes_lint_and_rejects_a_misspelled_value()
     {
         await Helm.RunAsync(_directory.Path, "lint", "--strict", Helm.Chart);
-        await Helm.RunAsync(_directory.Path, "lint", "--strict", Helm.Chart, "--set", "restore.from=s3://a/b,archive.to=s3://a/b,archive.keySecret=key,metrics.podMonitor=true");
+        await Helm.RunAsync(_directory.Path, "lint", "--strict", Helm.Chart, "--set",
+            "restore.from=s3://a/b,archive.to=s3://a/b,archive.keySecret=key,metrics.podMonitor=true");
 
         using Tool misspelled = Helm.Start(_directory.Path, "template", "dengine", Helm.Chart, "--set", "tls.secret=own,restore.form=s3://a/b");
         Assert.NotEqual(0, await misspelled.EndAsync());
@@ -73,7 +76,10 @@ public sealed partial class TemplateTests : IDisposable
 
         using X509Certificate2 node = X509CertificateLoader.LoadCertificateFromFile(Path.Combine(Certificates, "node.pem"));
         Assert.All(
-            ["dengine", "dengine.infra", "dengine.infra.svc", "dengine.infra.svc.cluster.local", "dengine-7.dengine-peers.infra.svc", "store.example.test", "192.0.2.1"],
+        [
+            "dengine", "dengine.infra", "dengine.infra.svc", "dengine.infra.svc.cluster.local",
+            "dengine-7.dengine-peers.infra.svc", "store.example.test", "192.0.2.1",
+        ],
             host => Assert.True(node.MatchesHostname(host), host));
     }
 
@@ -85,7 +91,8 @@ public sealed partial class TemplateTests : IDisposable
     public async Task Probes_are_served_on_IPv4_and_also_on_IPv6_if_it_is_available(string file, bool hasIPv6)
     {
         await RenderAsync();
-        RealNode node = Start(1, file == "chart" ? ConfigurationOf(1) : await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", file)), "127.0.0.1", hasIPv6);
+        RealNode node =
+            Start(1, file == "chart" ? ConfigurationOf(1) : await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", file)), "127.0.0.1", hasIPv6);
 
         await Waiting.UntilAsync(() => RespondsAsync("127.0.0.1", 1, "/healthz"), () => node.Output);
         Assert.Equal(hasIPv6, await RespondsAsync("[::1]", 1, "/healthz"));
@@ -148,7 +155,10 @@ public sealed partial class TemplateTests : IDisposable
         string.Join('\n', _manifest.Split('\n').SkipWhile(line => line != $"  {pod}.toml: |").Skip(1).TakeWhile(line => line is "" or [' ', ' ', ' ', ..]));
 
     private string[] SettingsOf(int pod) =>
-        [$"cluster.node_id={pod}", $"cluster.db_root_dir={_directory.Path}/db", $"cluster.log_dir={_directory.Path}/logs", $"monitoring.prometheus_port={_monitoringPorts[pod - 1]}"];
+    [
+        $"cluster.node_id={pod}", $"cluster.db_root_dir={_directory.Path}/db",
+        $"cluster.log_dir={_directory.Path}/logs", $"monitoring.prometheus_port={_monitoringPorts[pod - 1]}",
+    ];
 
     private string Write(int pod, string configuration)
     {

@@ -77,7 +77,8 @@ public sealed partial class VoteTests : IDisposable
     private static byte[] BytesOf(Match text) => Convert.FromHexString(text.Groups["bytes"].Value.Replace("\\x", "", StringComparison.Ordinal));
 
     private static bool IsOfLog(string call, string name) =>
-        call.StartsWith(name + "(", StringComparison.Ordinal) && call[..call.IndexOf('>', StringComparison.Ordinal)].Contains(LogName, StringComparison.Ordinal);
+        call.StartsWith(name + "(", StringComparison.Ordinal)
+            && call[..call.IndexOf('>', StringComparison.Ordinal)].Contains(LogName, StringComparison.Ordinal);
 
     /// <summary>Returns the complete peer frames that a system call sends. There are none if it is not a send, or sends something else.</summary>
     private static IEnumerable<byte[]> Frames(string call)

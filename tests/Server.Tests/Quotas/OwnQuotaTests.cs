@@ -51,7 +51,8 @@ public sealed class OwnQuotaTests
 
     [Theory]
     [Faces(Except = [FrontEnd.Embedded])]
-    public Task A_rejection_by_a_rate_limit_is_counted_with_the_quota_outcome_and_not_as_a_slow_request(FrontEnd frontEnd) => RunAsync([OneRequestASecond], async cluster =>
+    public Task A_rejection_by_a_rate_limit_is_counted_with_the_quota_outcome_and_not_as_a_slow_request(FrontEnd frontEnd) =>
+        RunAsync([OneRequestASecond], async cluster =>
     {
         IKeyValueClient app = cluster.Connect(frontEnd, user: "app", timeout: TimeSpan.FromSeconds(1));
         await Waiting.UntilAsync(async () =>

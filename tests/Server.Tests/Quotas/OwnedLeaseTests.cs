@@ -10,7 +10,8 @@ public sealed class OwnedLeaseTests
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     [Fact]
-    public Task Revoking_through_a_full_queue_reports_every_lease_that_has_ended() => FrontEndCluster.RunAsync(1, options => options.Backpressure.MaxPendingWrites = 4, async cluster =>
+    public Task Revoking_through_a_full_queue_reports_every_lease_that_has_ended() =>
+        FrontEndCluster.RunAsync(1, options => options.Backpressure.MaxPendingWrites = 4, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);
         IKeyValueClient app = cluster.Connect(FrontEnd.Native, user: "app");

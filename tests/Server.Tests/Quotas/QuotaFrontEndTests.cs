@@ -21,7 +21,8 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
         Assert.Equal("user 'ada'\t0 of 3 leases", (await RunAsync($"quota set --user ada --leases 3 {Root}")).Out.Trim());
         Assert.Equal(2, (await RunAsync($"quota set {Root} --user ada --requests-per-second 100")).Out.Trim().Split('\n').Length);
         Assert.Equal("", (await RunAsync($"quota set --prefix ada/ --bytes 1.5KiB --keys 7 {Root}")).Error);
-        Assert.Contains("prefix 'ada/'\t10 of 1536 bytes|prefix 'ada/'\t1 of 7 keys|", (await RunAsync($"quota list {Root}")).Out.ReplaceLineEndings("|"), StringComparison.Ordinal);
+        Assert.Contains("prefix 'ada/'\t10 of 1536 bytes|prefix 'ada/'\t1 of 7 keys|",
+            (await RunAsync($"quota list {Root}")).Out.ReplaceLineEndings("|"), StringComparison.Ordinal);
         string metrics = await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
         Assert.Contains("dengine_quota_used{node_id=\"1\",prefix=\"ada/\",resource=\"bytes\"} 10\n", metrics, StringComparison.Ordinal);
         Assert.Contains("dengine_quota_limit{node_id=\"1\",resource=\"leases\",user=\"ada\"} 3\n", metrics, StringComparison.Ordinal);
@@ -88,7 +89,8 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
         await using DEngineClient native = Connect("full", TimeSpan.FromMinutes(1));
 
         foreach (IKeyValueClient client in (IKeyValueClient[])[node.Engine.Client, native])
-            Assert.Contains(Named, (await Assert.ThrowsAsync<StorageFullException>(() => client.PutAsync("full/k", "v").AsTask())).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                Named, (await Assert.ThrowsAsync<StorageFullException>(() => client.PutAsync("full/k", "v").AsTask())).Message, StringComparison.Ordinal);
         AssertRejected(507, Named, await node.SendAsync("/put", "{'key':'full/k','value':'v'}", token));
         AssertRejected(429, Named, await node.SendAsync("/v3/kv/put", put, token));
         AssertRejected(8, Named, await node.CallAsync("/etcdserverpb.KV/Put", put, token));
@@ -119,7 +121,8 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
         async Task<string?> RejectionWithPauseAsync(string path, string? json)
         {
             using HttpRequestMessage request = new(json is null ? HttpMethod.Get : HttpMethod.Post, new Uri(path, UriKind.Relative));
-            (request.Content, request.Headers.Authorization) = (json is null ? null : new StringContent(json.Replace('\'', '"')), new AuthenticationHeaderValue("Bearer", token));
+            (request.Content, request.Headers.Authorization) =
+                (json is null ? null : new StringContent(json.Replace('\'', '"')), new AuthenticationHeaderValue("Bearer", token));
             using HttpResponseMessage response = await node.Http.SendAsync(request);
             return (int)response.StatusCode == 429 && response.Headers.RetryAfter is not null ? await response.Content.ReadAsStringAsync() : null;
         }
@@ -165,7 +168,8 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
         Assert.InRange(await CountRejectedAsync(Txn.If(Txn.Exists(KeyRange.Prefix("sly/"))).Then(delete)), 1, 20);
 
         async Task<int> CountRejectedAsync(Txn transaction) =>
-            (await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Record.ExceptionAsync(() => ClientFor(caller).CommitAsync(transaction).AsTask())))).OfType<OverloadedException>().Count();
+            (await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Record.ExceptionAsync(() => ClientFor(caller).CommitAsync(transaction).AsTask()))))
+                .OfType<OverloadedException>().Count();
     }
 
     [Fact]

@@ -60,7 +60,8 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     public async Task<string> RunAsync(params string[] arguments)
     {
         Session? last = null;
-        await Waiting.UntilAsync(async () => (last = await Nodes.Run([.. arguments, .. _credentials])).ExitCode == 0, () => $"{string.Join(' ', arguments)}: {last!.Error}");
+        await Waiting.UntilAsync(async () => (last = await Nodes.Run([.. arguments, .. _credentials])).ExitCode == 0,
+            () => $"{string.Join(' ', arguments)}: {last!.Error}");
         return last!.Out;
     }
 

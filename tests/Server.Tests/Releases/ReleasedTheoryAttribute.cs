@@ -8,7 +8,8 @@ internal sealed class ReleasedTheoryAttribute : TheoryAttribute
 
     public bool NeedsSmallDisk { get; set; }
 
-    public override string? Skip => Folder.Length == 0 ? "DENGINE_RELEASES names no folder with released servers; `make release-check PARTS=update` builds them."
+    public override string? Skip =>
+        Folder.Length == 0 ? "DENGINE_RELEASES names no folder with released servers; `make release-check PARTS=update` builds them."
         : NeedsSmallDisk ? Processes.SmallDisk.Missing : null;
 
     /// <param name="release">The release's version, such as 0.2.0.</param>

@@ -182,7 +182,8 @@ public sealed class RollingUpdateTests
         Assert.Equal(level == Newest ? 0 : 1, response.ExitCode);
         if (level == Newest) return;
         Assert.Contains("node 3 runs an older version", response.Error, StringComparison.Ordinal);
-        await RealCluster.UntilAsync(() => Task.FromResult(cluster.Nodes.HasLogged(1, "node 3 runs a release") || cluster.Nodes.HasLogged(2, "node 3 runs a release")));
+        await RealCluster.UntilAsync(
+            () => Task.FromResult(cluster.Nodes.HasLogged(1, "node 3 runs a release") || cluster.Nodes.HasLogged(2, "node 3 runs a release")));
     }
 
     /// <summary>Updates node 3 again and upgrades. A release of a lower level then rejects that node's directory, and leaves it unchanged.</summary>

@@ -5,7 +5,9 @@ using System.Runtime.Loader;
 
 namespace DEngine.Server.Tests.S3;
 
-/// <summary>Keeps the tests, and every process that they start, away from Amazon, from an instance's metadata, and from the developer's own credentials.</summary>
+/// <summary>
+/// Keeps the tests, and every process that they start, away from Amazon, from an instance's metadata, and from the developer's own credentials.
+/// </summary>
 internal static class AwsEnvironment
 {
     public const string AccessKey = "tester", SecretKey = "not-for-any-log-7f3a";
@@ -24,7 +26,8 @@ internal static class AwsEnvironment
         // OlderLibraryBatchTests loads a second copy of this assembly, which must not reset the variables while other tests run.
         if (AssemblyLoadContext.GetLoadContext(typeof(AwsEnvironment).Assembly)?.Name == nameof(Releases.OlderLibraryBatchTests)) return;
         Closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        foreach (string name in Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(static name => name.StartsWith("AWS_", StringComparison.Ordinal)))
+        foreach (string name in Environment.GetEnvironmentVariables().Keys.Cast<string>()
+            .Where(static name => name.StartsWith("AWS_", StringComparison.Ordinal)))
             Environment.SetEnvironmentVariable(name, null);
         string nowhere = Path.Combine(AppContext.BaseDirectory, "no-aws-profiles");
         (string, string)[] variables =

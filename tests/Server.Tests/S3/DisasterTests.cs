@@ -52,7 +52,8 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
                 server.Start();
                 long back = Stopwatch.GetTimestamp();
                 await UntilListedAsync(archive, writer.Last.Revision);
-                output.WriteLine($"{checkpoints} checkpoints during the outage; caught up {Stopwatch.GetElapsedTime(back).TotalSeconds:0.0} s after S3 was started again");
+                output.WriteLine(
+                    $"{checkpoints} checkpoints during the outage; caught up {Stopwatch.GetElapsedTime(back).TotalSeconds:0.0} s after S3 was started again");
 
                 await TimeKillAsync(cluster, writer, archive);
                 _points.Add(await writer.MarkRevisionAsync());
@@ -75,7 +76,8 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
         foreach ((string[] option, string state) in _points) Assert.Equal(state, await RestoreAsync(_location, option));
         Assert.Equal(5, _points.DistinctBy(static point => point.State).Count());
         Assert.Contains(_output, static text => text.Contains("the archive s3://backups/production: ", StringComparison.Ordinal));
-        Assert.DoesNotContain(_output, static text => text.Contains(AwsEnvironment.SecretKey, StringComparison.Ordinal) || text.Contains("Signature=", StringComparison.Ordinal));
+        Assert.DoesNotContain(
+            _output, static text => text.Contains(AwsEnvironment.SecretKey, StringComparison.Ordinal) || text.Contains("Signature=", StringComparison.Ordinal));
     }
 
     [S3Fact]
@@ -86,7 +88,8 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
         {
             List<string> ids = [BackupArchive.AddKey(keys)];
             using BackupArchive archive = new(location, new EngineServices().WithS3());
-            using RealCluster cluster = await RealCluster.StartAsync(3, $"[backup]\nto = '{location}'\ninterval_secs = 1\nencryption_key_path = '{keys}'", Talkative);
+            using RealCluster cluster =
+                await RealCluster.StartAsync(3, $"[backup]\nto = '{location}'\ninterval_secs = 1\nencryption_key_path = '{keys}'", Talkative);
             await UntilListedAsync(archive, 1);
             await using (Writer writer = new(cluster.Addresses))
             {
@@ -189,7 +192,8 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
         cluster.Start(1);
         _ = await cluster.LeaderAsync();
         await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit });
-        return string.Join('\n', await client.ScanAllAsync(KeyRange.Prefix("k")).Select(static entry => $"{entry.KeyText}={entry.ValueText}@{entry.Revision}").ToArrayAsync());
+        return string.Join(
+            '\n', await client.ScanAllAsync(KeyRange.Prefix("k")).Select(static entry => $"{entry.KeyText}={entry.ValueText}@{entry.Revision}").ToArrayAsync());
     }
 
     /// <summary>Puts and deletes, one after the other, and keeps the state that their acknowledgements imply.</summary>

@@ -35,5 +35,6 @@ internal static class Files
         return copy.ToArray();
     }
 
-    public static string[] Names(this IArchive archive, string prefix = "") => [.. archive.List(prefix).Select(static item => item.Name).Order(StringComparer.Ordinal)];
+    public static string[] Names(this IArchive archive, string prefix = "") =>
+        [.. archive.List(prefix).Select(static item => item.Name).Order(StringComparer.Ordinal)];
 }

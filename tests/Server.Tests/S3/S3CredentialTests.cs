@@ -17,7 +17,8 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     [Fact]
     public async Task A_node_without_credentials_serves_and_logs_what_is_missing()
     {
-        using RealCluster cluster = await RealCluster.StartAsync(1, $"[backup]\nto = 's3://backups/a?endpoint={AwsEnvironment.ClosedEndpoint}'", AwsEnvironment.WithoutCredentials);
+        using RealCluster cluster =
+            await RealCluster.StartAsync(1, $"[backup]\nto = 's3://backups/a?endpoint={AwsEnvironment.ClosedEndpoint}'", AwsEnvironment.WithoutCredentials);
         await cluster.UntilLoggedAsync(1, "Cannot get credentials for S3: none were found. Set AWS_ACCESS_KEY_ID");
         await cluster.PutAsync("key", "value");
         Assert.Equal(0, await cluster[1].TerminateAsync());
@@ -26,7 +27,8 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     [S3Fact]
     public async Task A_node_that_may_only_read_names_the_permission_that_it_lacks()
     {
-        using RealCluster cluster = await RealCluster.StartAsync(1, $"[backup]\nto = '{server.LocationOf(_directory.Name)}'", "env", "AWS_ACCESS_KEY_ID=reader");
+        using RealCluster cluster =
+            await RealCluster.StartAsync(1, $"[backup]\nto = '{server.LocationOf(_directory.Name)}'", "env", "AWS_ACCESS_KEY_ID=reader");
         await cluster.UntilLoggedAsync(1, "Grant these credentials the permission s3:PutObject in the bucket \"backups\"");
     }
 
@@ -46,7 +48,8 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     [InlineData("{0}")]
     public async Task A_response_that_echoes_the_request_does_not_leak_its_secrets_into_a_message(string page)
     {
-        using ScriptedServer echo = new(request => (400, page.Replace("{0}", $"{request.Headers["x-amz-security-token"]} {request.Headers["Authorization"]}", StringComparison.Ordinal)));
+        using ScriptedServer echo = new(
+            request => (400, page.Replace("{0}", $"{request.Headers["x-amz-security-token"]} {request.Headers["Authorization"]}", StringComparison.Ordinal)));
         string text = await ListAsync(echo.Location, "AWS_ACCESS_KEY_ID=tester", "AWS_SECRET_ACCESS_KEY=hunter2", $"AWS_SESSION_TOKEN={Token}");
         Assert.Contains($"{echo.Endpoint} responded with", text, StringComparison.Ordinal);
         Assert.DoesNotContain(Token, text, StringComparison.Ordinal);
@@ -75,7 +78,8 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     /// <summary>Responds as S3 to a GET, and otherwise as STS.</summary>
     private static (int, string) Respond(HttpListenerRequest request) => (200, request.HttpMethod == "GET" ? ScriptedServer.EmptyListing : $"""
         <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
-        <AccessKeyId>of-role</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey><SessionToken>{Token}</SessionToken><Expiration>{DateTime.UtcNow.AddHours(1):s}Z</Expiration>
+        <AccessKeyId>of-role</AccessKeyId><SecretAccessKey>hunter2</SecretAccessKey>
+        <SessionToken>{Token}</SessionToken><Expiration>{DateTime.UtcNow.AddHours(1):s}Z</Expiration>
         </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>
         """);
 

@@ -39,7 +39,8 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
         (_link.BytesPerConnection, _link.FallsSilent) = (0, true);
         Action[] calls = [() => archive.Names(), () => archive.Write(Name, [1]), () => archive.Write(Name, new byte[4 << 20]), () => archive.Delete([Name])];
         foreach (Task call in calls.Select(OnOwnThread).ToArray())
-            Assert.Contains("has not responded for 2 s", (await Assert.ThrowsAnyAsync<IOException>(() => call.WaitAsync(Waiting.Limit))).Message, StringComparison.Ordinal);
+            Assert.Contains("has not responded for 2 s",
+                (await Assert.ThrowsAnyAsync<IOException>(() => call.WaitAsync(Waiting.Limit))).Message, StringComparison.Ordinal);
         Assert.InRange(_link.Connections, calls.Length, calls.Length + 1);
         _link.BytesPerConnection = long.MaxValue;
         Assert.Equal([Name], archive.Names());
@@ -136,7 +137,8 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
         Assert.Empty(archive.List(""));
 
         async Task<int> CountUploadsAsync() =>
-            (await client.ListMultipartUploadsAsync(S3Server.Bucket)).MultipartUploads?.Count(upload => upload.Key.Contains(_prefix, StringComparison.Ordinal)) ?? 0;
+            (await client.ListMultipartUploadsAsync(S3Server.Bucket)).MultipartUploads?.Count(upload => upload.Key.Contains(_prefix, StringComparison.Ordinal))
+                ?? 0;
     }
 
     /// <summary>Calls block, and must not starve the pool that serves the link.</summary>

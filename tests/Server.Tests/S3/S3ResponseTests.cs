@@ -79,12 +79,14 @@ public sealed class S3ResponseTests
     {
         using ScriptedServer server = new(_ => (403, ScriptedServer.Error("AccessDenied")));
         using S3Archive archive = Files.OpenS3(server.Location);
-        Assert.Contains("kms:Decrypt", Assert.ThrowsAny<IOException>(() => archive.Write("f/1", new byte[S3Limits.PartBytes(1) + 1])).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "kms:Decrypt", Assert.ThrowsAny<IOException>(() => archive.Write("f/1", new byte[S3Limits.PartBytes(1) + 1])).Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_closed_port_is_reported() =>
-        Assert.Contains($"{AwsEnvironment.ClosedEndpoint} failed: Connection refused", FailureOfListing($"s3://b?endpoint={AwsEnvironment.ClosedEndpoint}"), StringComparison.Ordinal);
+        Assert.Contains($"{AwsEnvironment.ClosedEndpoint} failed: Connection refused",
+            FailureOfListing($"s3://b?endpoint={AwsEnvironment.ClosedEndpoint}"), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("")]
@@ -114,7 +116,8 @@ public sealed class S3ResponseTests
         using S3Archive archive = Files.OpenS3(server.Location);
         archive.Delete(["f/1", "f/2"]);
         archive.Delete(["f/3"]);
-        Assert.Equal(["DELETE /backups/a/f/1", "DELETE /backups/a/f/2", "DELETE /backups/a/f/3"], server.Requests.Skip(1).Select(static request => request.Split('\n')[0]));
+        Assert.Equal(["DELETE /backups/a/f/1", "DELETE /backups/a/f/2", "DELETE /backups/a/f/3"],
+            server.Requests.Skip(1).Select(static request => request.Split('\n')[0]));
     }
 
     [Fact]
@@ -129,7 +132,8 @@ public sealed class S3ResponseTests
 
     [Fact]
     public void The_parts_of_a_backup_of_200_GB_need_32_MiB_at_most() =>
-        Assert.True(Enumerable.Range(1, S3Limits.PartsMax).Select(S3Limits.PartBytes).TakeWhile(static bytes => bytes <= 32 << 20).Sum(static bytes => (long)bytes) > 200e9);
+        Assert.True(Enumerable.Range(1, S3Limits.PartsMax).Select(S3Limits.PartBytes)
+            .TakeWhile(static bytes => bytes <= 32 << 20).Sum(static bytes => (long)bytes) > 200e9);
 
     private static string FailureOfListing(string location)
     {

@@ -42,7 +42,8 @@ public sealed class S3Server : IAsyncLifetime
         if (WhyMissing is not null) return;
         await File.WriteAllTextAsync(PathOf("users.json"), $$"""
             { "identities": [
-              { "name": "tester", "credentials": [{ "accessKey": "{{AwsEnvironment.AccessKey}}", "secretKey": "{{AwsEnvironment.SecretKey}}" }], "actions": ["Admin"] },
+              { "name": "tester", "credentials": [{ "accessKey": "{{AwsEnvironment.AccessKey}}", "secretKey": "{{AwsEnvironment.SecretKey}}" }],
+                "actions": ["Admin"] },
               { "name": "reader", "credentials": [{ "accessKey": "reader", "secretKey": "{{AwsEnvironment.SecretKey}}" }], "actions": ["Read", "List"] } ] }
             """);
         Start();
@@ -51,7 +52,8 @@ public sealed class S3Server : IAsyncLifetime
 
         // The first file that is too large for the server's index waits until the server's parts have found each other.
         await Waiting.UntilAsync(
-            async () => await Record.ExceptionAsync(() => client.PutObjectAsync(new() { BucketName = Bucket, Key = "first", ContentBody = new string('x', 1 << 20) })) is null,
+            async () => await Record.ExceptionAsync(
+                () => client.PutObjectAsync(new() { BucketName = Bucket, Key = "first", ContentBody = new string('x', 1 << 20) })) is null,
             () => Process.Output);
     }
 

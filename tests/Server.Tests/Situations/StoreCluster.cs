@@ -28,7 +28,8 @@ internal static class StoreCluster
 
         // A leader keeps on disk what a follower has missed. Its successor has none of that.
         int leader = await cluster.LeaderAsync(other: 6 - nodes.Sum()), successor = nodes.Sum() - leader;
-        await RealCluster.UntilAsync(async () => (await CommandLine.Session.Run("transfer", $"{successor}", "-e", cluster.Addresses[successor - 1])).ExitCode == 0);
+        await RealCluster.UntilAsync(
+            async () => (await CommandLine.Session.Run("transfer", $"{successor}", "-e", cluster.Addresses[successor - 1])).ExitCode == 0);
     }
 
     /// <summary>Waits for the first snapshot that a node receives, and returns the index of its last entry.</summary>

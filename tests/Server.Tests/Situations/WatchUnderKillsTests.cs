@@ -27,9 +27,11 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
         using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts);
         using NodeInspector eyes = new(cluster);
         using CancellationTokenSource enough = new();
-        DEngineClient[] clients = [.. Enumerable.Range(0, Writers + Watchers).Select(i => cluster.ClientOf([(i % 3) + 1, .. StoreCluster.OthersThan((i % 3) + 1)]))];
+        DEngineClient[] clients =
+            [.. Enumerable.Range(0, Writers + Watchers).Select(i => cluster.ClientOf([(i % 3) + 1, .. StoreCluster.OthersThan((i % 3) + 1)]))];
         Observer[] observers = [.. Enumerable.Range(0, Watchers).Select(_ => new Observer())];
-        RunningWatch[] watches = [.. observers.Select((observer, i) => new RunningWatch(clients[Writers + i], "w/", new() { WithProgress = true }, observer.OnBatch))];
+        RunningWatch[] watches =
+            [.. observers.Select((observer, i) => new RunningWatch(clients[Writers + i], "w/", new() { WithProgress = true }, observer.OnBatch))];
         try
         {
             await Task.WhenAll(watches.Select(watch => watch.UntilAsync(1)));
@@ -44,7 +46,8 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
                 cluster.Start(leader);
                 await UntilAllHaveWrittenAsync(acknowledged, writing);
                 await eyes.ReadyAsync(leader);
-                output.WriteLine($"{clock.Elapsed.TotalSeconds:0} s: node {leader} was killed and is back; {acknowledged.Sum(ledger => ledger.Count):N0} transactions");
+                output.WriteLine(
+                    $"{clock.Elapsed.TotalSeconds:0} s: node {leader} was killed and is back; {acknowledged.Sum(ledger => ledger.Count):N0} transactions");
             }
 
             await enough.CancelAsync();
@@ -53,7 +56,8 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
             // Progress beyond a later write shows that no event is still to come.
             long end = await clients[0].PutAsync("end", "1");
             await Task.WhenAll(watches.Select(watch => watch.UntilAsync(end)));
-            foreach (Observer observer in observers) Assert.Equal(acknowledged.Select(ledger => ledger.Summary), observer.Seen.Select(ledger => ledger.Summary));
+            foreach (Observer observer in observers)
+                Assert.Equal(acknowledged.Select(ledger => ledger.Summary), observer.Seen.Select(ledger => ledger.Summary));
             Assert.Null(await eyes.FindDifferenceAsync());
             output.WriteLine($"{kills} kills, {acknowledged.Sum(ledger => ledger.Count):N0} acknowledged transactions of {Writers} writers, "
                 + $"{observers.Sum(observer => observer.Events):N0} events at {Watchers} watchers: none lost, doubled, torn or out of order.");
@@ -133,7 +137,8 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
 
         public void OnBatch(WatchBatch batch)
         {
-            if (batch.Revision < _revision + Math.Sign(batch.Events.Count)) Assert.Fail($"{batch.Events.Count} events of revision {batch.Revision} came after {_revision}");
+            if (batch.Revision < _revision + Math.Sign(batch.Events.Count))
+                Assert.Fail($"{batch.Events.Count} events of revision {batch.Revision} came after {_revision}");
             _revision = batch.Revision;
             if (batch.Events.Count == 0) return;
             int writer = int.Parse(batch.Events[0].Entry.KeyText.Split('/')[1], CultureInfo.InvariantCulture);

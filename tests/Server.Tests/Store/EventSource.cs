@@ -32,7 +32,8 @@ internal sealed class EventSource(HttpResponseMessage response, IAsyncEnumerator
         return item.Data.EndsWith("\"events\":[]}", StringComparison.Ordinal) ? await NextChangeAsync() : item;
     }
 
-    public async Task<JsonElement[]> NextEventsAsync() => [.. JsonDocument.Parse((await NextChangeAsync()).Data).RootElement.GetProperty("events").EnumerateArray()];
+    public async Task<JsonElement[]> NextEventsAsync() =>
+        [.. JsonDocument.Parse((await NextChangeAsync()).Data).RootElement.GetProperty("events").EnumerateArray()];
 
     public void Dispose() => response.Dispose();
 }

@@ -41,7 +41,8 @@ public sealed class StoreApiTests(ServedNode node)
 
         long revision = done.Field("revision").GetInt64();
         Assert.Equal(
-            $$$"""{'succeeded':true,'revision':{{{revision}}},'responses':[{'get':{'entries':[{'key':'t/a','value':'1','revision':{{{put}}},'create_revision':{{{put}}},'version':1}]}},"""
+            $$$"""{'succeeded':true,'revision':{{{revision}}},"""
+            + $$$"""'responses':[{'get':{'entries':[{'key':'t/a','value':'1','revision':{{{put}}},'create_revision':{{{put}}},'version':1}]}},"""
                 + $$$"""{'put':{}},{'txn':{'succeeded':false,'revision':{{{revision}}},'responses':[{'delete':{'deleted':1}}]}}]}""",
             done.Text());
         Assert.Matches("""^{'succeeded':false,'revision':\d+,'responses':\[{'get':{'entries':\[]}}]}$""", again.Text());
@@ -58,7 +59,8 @@ public sealed class StoreApiTests(ServedNode node)
              'success':[{'put':{'key':'/wE=','value':'text','previous':true}}]}
             """);
 
-        Assert.Contains("{'put':{'previous':{'key':'/wE=','key_encoding':'base64','value':'/g==','encoding':'base64',", replaced.Text(), StringComparison.Ordinal);
+        Assert.Contains("{'put':{'previous':{'key':'/wE=','key_encoding':'base64','value':'/g==','encoding':'base64',",
+            replaced.Text(), StringComparison.Ordinal);
         Assert.Equal("text", (await node.Get("/get?key=%FF%01")).Field("value").GetString());
     }
 
@@ -86,7 +88,8 @@ public sealed class StoreApiTests(ServedNode node)
         CallResponse got = await node.Get("/get?key=paged/0");
         CallResponse first = await node.Get("/scan?prefix=paged/"), second = await node.Get("/scan?prefix=paged/&after=paged/3");
         CallResponse sorted = await node.Get("/scan?prefix=paged/&order=revision&descending=true&limit=2");
-        CallResponse replaced = await node.Send("/txn", "{'success':[{'put':{'key':'paged/0','value':'v','previous':true}},{'delete':{'prefix':'paged/5','previous':true}}]}");
+        CallResponse replaced =
+            await node.Send("/txn", "{'success':[{'put':{'key':'paged/0','value':'v','previous':true}},{'delete':{'prefix':'paged/5','previous':true}}]}");
 
         Assert.Equal(value, got.Field("value").GetString());
         Assert.Equal(

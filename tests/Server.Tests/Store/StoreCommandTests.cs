@@ -44,7 +44,8 @@ public sealed class StoreCommandTests(ServedNode node)
 
         JsonElement all = JsonDocument.Parse((await Run("get", "pages/", "--prefix", "--json")).Out).RootElement;
 
-        Assert.Equal(Enumerable.Range(0, 5).Select(i => $"pages/{i}"), all.GetProperty("entries").EnumerateArray().Select(entry => entry.GetProperty("key").GetString()));
+        Assert.Equal(Enumerable.Range(0, 5).Select(i => $"pages/{i}"),
+            all.GetProperty("entries").EnumerateArray().Select(entry => entry.GetProperty("key").GetString()));
     }
 
     [Fact]

@@ -27,7 +27,8 @@ internal static class StoreRequests
     /// <summary>The body with single quotes, and without its newline.</summary>
     public static string Text(this CallResponse response) => response.Body.Replace('"', '\'').TrimEnd();
 
-    public static string Keys(this CallResponse scan) => string.Join(' ', scan.Field("entries").EnumerateArray().Select(entry => entry.GetProperty("key").GetString()));
+    public static string Keys(this CallResponse scan) =>
+        string.Join(' ', scan.Field("entries").EnumerateArray().Select(entry => entry.GetProperty("key").GetString()));
 
     public static (int, string?) Error(this CallResponse response) => (response.Code, response.Field("error").GetString());
 }

@@ -35,7 +35,8 @@ public sealed class TimeCommandTests(ServedNode node)
 
         string time = (await node.Get($"/times?revisions={after},{before}")).Field("times")[0].GetProperty("time").GetRawText();
         Assert.Equal(time, JsonElement.Parse((await Run("get", "timed/a", "--show-time", "--json")).Out).GetProperty("time").GetRawText());
-        Assert.Equal(time, JsonElement.Parse((await Run("get", "timed/", "--prefix", "--show-time", "--json")).Out).GetProperty("entries")[0].GetProperty("time").GetRawText());
+        Assert.Equal(time, JsonElement.Parse((await Run("get", "timed/", "--prefix", "--show-time", "--json")).Out)
+            .GetProperty("entries")[0].GetProperty("time").GetRawText());
         Assert.Equal(0, (await Run("compact", "--at", at)).ExitCode);
         Assert.Equal("before\n", (await Run("get", "timed/a", "--at", at)).Out);
         Assert.Equal(1, (await Run("get", "timed/a", "--revision", $"{before - 1}")).ExitCode);
@@ -64,7 +65,8 @@ public sealed class TimeCommandTests(ServedNode node)
     [InlineData("/revision?at=2001-01-01T00:00:00%2B02:00", 409, "time_unavailable")]
     [InlineData("/times?revisions=1,x", 400, "invalid_request")]
     [InlineData("/times?revisions=999999999", 400, "future_revision")]
-    public async Task HTTP_rejects_invalid_or_unavailable_times_and_revisions(string path, int status, string code) => Assert.Equal((status, code), (await node.Get(path)).Error());
+    public async Task HTTP_rejects_invalid_or_unavailable_times_and_revisions(string path, int status, string code) =>
+        Assert.Equal((status, code), (await node.Get(path)).Error());
 
     [Theory]
     [InlineData("2030-05-06T14:30:15.25+02:00", "2030-05-06T12:30:15.250Z")]
@@ -86,7 +88,8 @@ public sealed class TimeCommandTests(ServedNode node)
     private async Task<string> FirstLineAsync(params string[] arguments)
     {
         using OneLineWriter output = new();
-        await DEngineCommandLine.RunAsync([.. arguments, "--endpoints", $"127.0.0.1:{node.Port}"], new Terminal(output, TextWriter.Null)).WaitAsync(RealCluster.WaitLimit);
+        await DEngineCommandLine.RunAsync([.. arguments, "--endpoints", $"127.0.0.1:{node.Port}"], new Terminal(output, TextWriter.Null))
+            .WaitAsync(RealCluster.WaitLimit);
         return output.ToString();
     }
 

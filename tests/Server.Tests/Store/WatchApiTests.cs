@@ -22,7 +22,8 @@ public sealed class WatchApiTests(ServedNode node)
         SseItem<string> came = await watch.NextChangeAsync();
         Assert.Equal($"{put}", came.EventId);
         Assert.StartsWith($$"""{"revision":{{put}},"events":[{"type":"put","key":"w/a","value":"1\n\n2",""", came.Data, StringComparison.Ordinal);
-        Assert.StartsWith("""{"type":"delete","key":"w/a","previous":{"key":"w/a","value":"1\n\n2",""", Assert.Single(await watch.NextEventsAsync()).GetRawText(), StringComparison.Ordinal);
+        Assert.StartsWith("""{"type":"delete","key":"w/a","previous":{"key":"w/a","value":"1\n\n2",""",
+            Assert.Single(await watch.NextEventsAsync()).GetRawText(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -70,7 +71,8 @@ public sealed class WatchApiTests(ServedNode node)
 
         Assert.Equal(
             Enumerable.Range(0, 5).Select(i => ($"wide/{i}", value.Length)),
-            (await watch.NextEventsAsync()).Select(change => (change.GetProperty("key").GetString()!, change.GetProperty("previous").GetProperty("value").GetString()!.Length)));
+            (await watch.NextEventsAsync())
+                .Select(change => (change.GetProperty("key").GetString()!, change.GetProperty("previous").GetProperty("value").GetString()!.Length)));
         Assert.Equal("wide/last", Assert.Single(await watch.NextEventsAsync()).GetProperty("key").GetString());
     }
 

@@ -47,7 +47,8 @@ public sealed class BothProtocolsTests
             while (!(await events.ReadLineAsync())!.Contains("seen", StringComparison.Ordinal)) await Task.Yield();
         }
 
-        await RealCluster.UntilAsync(async () => (await SendAsync(http, "/metrics")).Body.Split('\n').Any(line => line.StartsWith("dengine_store_watches", StringComparison.Ordinal)
+        await RealCluster.UntilAsync(async () =>
+            (await SendAsync(http, "/metrics")).Body.Split('\n').Any(line => line.StartsWith("dengine_store_watches", StringComparison.Ordinal)
             && line.EndsWith(" 0", StringComparison.Ordinal)));
     }
 
@@ -64,7 +65,8 @@ public sealed class BothProtocolsTests
             Assert.Contains("no client certificate was presented", text, StringComparison.Ordinal);
         }
 
-        using GrpcChannel channel = GrpcChannel.ForAddress(http.BaseAddress!, new GrpcChannelOptions { HttpClient = http, HttpVersionPolicy = HttpVersionPolicy.RequestVersionExact });
+        using GrpcChannel channel =
+            GrpcChannel.ForAddress(http.BaseAddress!, new GrpcChannelOptions { HttpClient = http, HttpVersionPolicy = HttpVersionPolicy.RequestVersionExact });
         RpcException rejection = await Assert.ThrowsAsync<RpcException>(async () => await new KV.KVClient(channel).RangeAsync(new RangeRequest()));
         Assert.NotEqual(StatusCode.Unauthenticated, rejection.StatusCode);
     }
@@ -125,7 +127,11 @@ public sealed class BothProtocolsTests
         SocketsHttpHandler handler = new()
         {
             UseProxy = false,
-            SslOptions = new SslClientAuthenticationOptions { ClientCertificateContext = certificates.Current.Own, CertificateChainPolicy = certificates.Current.CreatePolicy() },
+            SslOptions = new SslClientAuthenticationOptions
+            {
+                ClientCertificateContext = certificates.Current.Own,
+                CertificateChainPolicy = certificates.Current.CreatePolicy(),
+            },
             PlaintextStreamFilter = (connected, _) =>
             {
                 onConnect?.Invoke();

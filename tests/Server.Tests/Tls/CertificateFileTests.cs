@@ -70,7 +70,8 @@ public sealed class CertificateFileTests : IDisposable
             (root, node.Certificate, encrypted, "key requires a password"),
         ];
         Assert.All(cases, given => Assert.Contains(
-            given.Expected, Assert.Throws<IOException>(() => Load(Utf8(given.Authority), Utf8(given.Certificate), Utf8(given.Key))).Message, StringComparison.Ordinal));
+            given.Expected, Assert.Throws<IOException>(() => Load(Utf8(given.Authority), Utf8(given.Certificate), Utf8(given.Key))).Message,
+            StringComparison.Ordinal));
     }
 
     [Fact]
@@ -78,7 +79,8 @@ public sealed class CertificateFileTests : IDisposable
     {
         Assert.Equal(2, (await Session.Run("certs", "init", _directory.FullName, "no host")).ExitCode);
         Assert.Equal(0, (await Session.Run("certs", "init", _directory.FullName, "Node1", "10.0.0.1:9081", "::1", "*.example.test")).ExitCode);
-        Assert.Equal(["ca.pem", "client-key.pem", "client.pem", "node-key.pem", "node.pem"], _directory.GetFiles().Select(file => file.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(["ca.pem", "client-key.pem", "client.pem", "node-key.pem", "node.pem"],
+            _directory.GetFiles().Select(file => file.Name).Order(StringComparer.Ordinal));
         using X509Certificate2 node = X509Certificate2.CreateFromPemFile(PathOf("node.pem"), PathOf("node-key.pem"));
         using X509Certificate2 client = X509Certificate2.CreateFromPemFile(PathOf("client.pem"), PathOf("client-key.pem"));
         Assert.Equal((true, false), (CertificateChecks.IsMember(node), CertificateChecks.IsMember(client)));

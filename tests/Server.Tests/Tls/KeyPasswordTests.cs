@@ -73,19 +73,22 @@ public sealed class KeyPasswordTests : IDisposable
     {
         TestCertificate issuing = _root.Authority("issuing");
         await using TlsCluster cluster = new();
-        cluster.Configure = (_, tls) => (tls.ServerCertificatePath, tls.ServerPrivateKeyPath, tls.ServerPrivateKeyPasswordPath) = (PathOf("node.pfx"), null, PathOf("node.txt"));
+        cluster.Configure = (_, tls) =>
+            (tls.ServerCertificatePath, tls.ServerPrivateKeyPath, tls.ServerPrivateKeyPasswordPath) = (PathOf("node.pfx"), null, PathOf("node.txt"));
         await File.WriteAllTextAsync(cluster.PathOf("ca.pem"), _root.Pem);
         WritePfx("node", issuing.Node("first"), Password);
         WritePfx("client", issuing.Client("ada"), Password);
         await cluster.StartOnFilesAsync(1);
 
         await using DEngineClient client = DEngineClient.Connect(
-            $"{cluster.Nodes.Endpoints[0]},requestTimeout=60s,cacert={cluster.PathOf("ca.pem")},cert={PathOf("client.pfx")},keyPasswordFile={PathOf("client.txt")}");
+            $"{cluster.Nodes.Endpoints[0]},requestTimeout=60s,cacert={cluster.PathOf("ca.pem")},"
+            + $"cert={PathOf("client.pfx")},keyPasswordFile={PathOf("client.txt")}");
         await client.PutAsync("k", "v");
 
         WritePfx("node", issuing.Node("second"), "another");
         await cluster.UntilLoggedAsync(1, "TLS uses the certificate \"CN=second\"");
-        Session get = await Session.Run(["get", "k", .. cluster.ArgumentsFor(1)[..6], "--cert", PathOf("client.pfx"), "--key-password-file", PathOf("client.txt")]);
+        Session get =
+            await Session.Run(["get", "k", .. cluster.ArgumentsFor(1)[..6], "--cert", PathOf("client.pfx"), "--key-password-file", PathOf("client.txt")]);
         Assert.Equal("v", get.Out.TrimEnd());
 
         await File.WriteAllTextAsync(PathOf("node.txt"), Password);
@@ -114,7 +117,8 @@ public sealed class KeyPasswordTests : IDisposable
             Assert.NotNull(Load(Encoding.UTF8.GetBytes($"\uFEFF{Password}\n")));
             Assert.NotNull(Load([.. Encoding.Unicode.GetPreamble(), .. Encoding.Unicode.GetBytes($"{Password}\r\n")]));
 
-            Assert.StartsWith($"{PathOf("own")} requires a password", Assert.Throws<IOException>(() => Load(passwordFile: null)).Message, StringComparison.Ordinal);
+            Assert.StartsWith($"{PathOf("own")} requires a password",
+                Assert.Throws<IOException>(() => Load(passwordFile: null)).Message, StringComparison.Ordinal);
             IOException wrong = Assert.Throws<IOException>(() => Load(passwordFile: null, variable: "guess"));
             Assert.StartsWith($"{PathOf("own")} cannot be opened with the password in DENGINE_KEY_PASSWORD", wrong.Message, StringComparison.Ordinal);
             Assert.DoesNotContain("guess", wrong.ToString(), StringComparison.Ordinal);
@@ -158,7 +162,8 @@ public sealed class KeyPasswordTests : IDisposable
         AssertRejected($"{keyless} has 0 certificates with a private key", null, keyless, null);
 
         static void AssertRejected(string reason, string? authority, string? certificate, string? key) =>
-            Assert.StartsWith(reason, Assert.Throws<IOException>(() => TlsCertificates.FromFiles(authority, certificate, key)).Message, StringComparison.Ordinal);
+            Assert.StartsWith(
+                reason, Assert.Throws<IOException>(() => TlsCertificates.FromFiles(authority, certificate, key)).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -196,6 +201,7 @@ public sealed class KeyPasswordTests : IDisposable
     private X509Certificate2? Load(byte[]? passwordFile, string? variable = null)
     {
         if (passwordFile is not null) File.WriteAllBytes(PathOf("password"), passwordFile);
-        return TlsCertificates.FromFiles(null, PathOf("own"), null, passwordFile is null ? null : PathOf("password"), _ => variable).Current.Own?.TargetCertificate;
+        return TlsCertificates.FromFiles(null, PathOf("own"), null,
+            passwordFile is null ? null : PathOf("password"), _ => variable).Current.Own?.TargetCertificate;
     }
 }

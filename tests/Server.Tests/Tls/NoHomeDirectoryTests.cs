@@ -60,7 +60,9 @@ public sealed class NoHomeDirectoryTests
             {
                 Assert.False(node.HasExited, node.Output);
                 using RealNode command = RealNode.Run(
-                    [.. Homeless, RealNode.Executable, "put", "key", "value", "--endpoints", $"https://{cluster.Endpoints}", "--cacert", files.PathOf("ca.pem")]);
+                [
+                    .. Homeless, RealNode.Executable, "put", "key", "value", "--endpoints", $"https://{cluster.Endpoints}", "--cacert", files.PathOf("ca.pem"),
+                ]);
                 int exitCode = await command.WaitForExitAsync();
                 output = command.Output;
                 return exitCode == 0;

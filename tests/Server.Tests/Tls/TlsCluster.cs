@@ -96,7 +96,10 @@ internal sealed class TlsCluster : IAsyncDisposable
 
     /// <summary>The arguments with which the command line reaches a node.</summary>
     public string[] ArgumentsFor(uint node) =>
-        ["-e", $"https://{Nodes.Endpoints[(int)node - 1]}", "--timeout", "60", "--cacert", PathOf("ca.pem"), "--cert", PathOf("client.pem"), "--key", PathOf("client-key.pem")];
+    [
+        "-e", $"https://{Nodes.Endpoints[(int)node - 1]}", "--timeout", "60", "--cacert",
+        PathOf("ca.pem"), "--cert", PathOf("client.pem"), "--key", PathOf("client-key.pem"),
+    ];
 
     public int CountLines(uint node, string text) =>
         _lines.Count(line => line.StartsWith($"[Node {node}]", StringComparison.Ordinal) && line.Contains(text, StringComparison.Ordinal));

@@ -115,7 +115,8 @@ public sealed class TlsPortTests
         cluster.Configure = (_, tls) => (tls.EnableMtls, tls.Certificates) = (false, InCode(Issue(cluster.Authority, "in code", Loopback), cluster.Authority));
         await cluster.StartAsync(1);
         TlsCertificates none = InCode(null, cluster.Authority);
-        await using DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Nodes.Endpoints, Certificates = none, RequestTimeout = RealCluster.WaitLimit });
+        await using DEngineClient client =
+            new(new DEngineClientOptions { Endpoints = cluster.Nodes.Endpoints, Certificates = none, RequestTimeout = RealCluster.WaitLimit });
         string large = new('x', 900_000);
         await client.PutAsync("large", large);
         Assert.Equal(large, (await client.GetAsync("large"))?.ValueText);
@@ -125,7 +126,8 @@ public sealed class TlsPortTests
         foreach (ConnectionRole role in new[] { ConnectionRole.Peer, ConnectionRole.Heartbeats })
         {
             Assert.Contains("did not present a certificate", await RejectionAsync(cluster, role, none), StringComparison.Ordinal);
-            Assert.Contains("is not a member certificate", await RejectionAsync(cluster, role, InCode(Issue(cluster.Authority, "ada"), cluster.Authority)), StringComparison.Ordinal);
+            Assert.Contains("is not a member certificate",
+                await RejectionAsync(cluster, role, InCode(Issue(cluster.Authority, "ada"), cluster.Authority)), StringComparison.Ordinal);
             Assert.Contains("requires TLS", await RejectionAsync(cluster, role, null), StringComparison.Ordinal);
         }
     }
@@ -141,7 +143,8 @@ public sealed class TlsPortTests
         Assert.Contains("not among the trusted certificate authorities", untrusted.Error, StringComparison.Ordinal);
         await cluster.UntilLoggedAsync(1, "may not trust this node's certificate");
 
-        Session misnamed = await Session.Run(["put", "k", "v", "-e", endpoint.Replace("127.0.0.1", "localhost", StringComparison.Ordinal), .. cluster.ArgumentsFor(1)[2..]]);
+        Session misnamed =
+            await Session.Run(["put", "k", "v", "-e", endpoint.Replace("127.0.0.1", "localhost", StringComparison.Ordinal), .. cluster.ArgumentsFor(1)[2..]]);
         Assert.Contains("is valid for 127.0.0.1, not for localhost", misnamed.Error, StringComparison.Ordinal);
     }
 

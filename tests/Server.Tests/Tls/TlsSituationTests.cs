@@ -53,7 +53,8 @@ public sealed class TlsSituationTests
         await using DEngineClient secure = cluster.Connect();
         cluster.Configure = (_, _) => { };
         await cluster.UnderWritesAsync(secure, RestartEachAsync);
-        Assert.Contains("requires TLS", (await Session.Run("get", "count", "-e", cluster.Nodes.Endpoints[0], "--timeout", "60")).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "requires TLS", (await Session.Run("get", "count", "-e", cluster.Nodes.Endpoints[0], "--timeout", "60")).Error, StringComparison.Ordinal);
 
         async Task RestartEachAsync()
         {
@@ -130,7 +131,8 @@ public sealed class TlsSituationTests
         await cluster.UntilLoggedAsync(1, "The node's certificate is valid until");
         using HttpClient http = TlsPortTests.Https(InCode(Issue(cluster.Authority, "ada"), cluster.Authority));
         string line = (await http.GetStringAsync(new Uri($"https://{cluster.Nodes.Endpoints[0]}/metrics"))).Split('\n')
-            .Single(line => line.StartsWith("dengine_tls_expiry_seconds{", StringComparison.Ordinal) && line.Contains("certificate=\"node\"", StringComparison.Ordinal));
+            .Single(line =>
+                line.StartsWith("dengine_tls_expiry_seconds{", StringComparison.Ordinal) && line.Contains("certificate=\"node\"", StringComparison.Ordinal));
         Assert.InRange(double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture), 86_400, 2 * 86_400);
     }
 }

@@ -17,7 +17,8 @@ internal sealed class FinalPhase(TortureCluster cluster, Workload workload, Hist
         using Link any = workload.Connect();
         await DoneAsync("the service takes a command", workload.LedgerCallerOf(any).EnterAsync);
         await UntilAsync("all leases have ended", async () => !await any.Store.ListLeasesAsync(abort).AnyAsync(abort));
-        await UntilAsync("all timers have fired, and all events are read", async () => await HeadAsync(any) is { Timers: 0 } head && head.Count <= workload.Reader.Entries.Count);
+        await UntilAsync("all timers have fired, and all events are read",
+            async () => await HeadAsync(any) is { Timers: 0 } head && head.Count <= workload.Reader.Entries.Count);
         foreach (TortureNode node in cluster.Voters)
         {
             using Link link = workload.Connect(node);
@@ -52,7 +53,8 @@ internal sealed class FinalPhase(TortureCluster cluster, Workload workload, Hist
             return true;
         });
         if (!rows.SequenceEqual(keys.Rows))
-            throw new WrongResponseException("the restored keys differ", $"revision {revision}", Texts.List(keys.Rows.Except(rows)), Texts.List(rows.Except(keys.Rows)));
+            throw new WrongResponseException("the restored keys differ", $"revision {revision}",
+                Texts.List(keys.Rows.Except(rows)), Texts.List(rows.Except(keys.Rows)));
         if (head != ledger) throw new WrongResponseException("the restored service differs", $"revision {revision}", $"{ledger}", $"{head}");
     }
 
@@ -76,7 +78,8 @@ internal sealed class FinalPhase(TortureCluster cluster, Workload workload, Hist
             states = [.. views.Select(view => ((long?)view?["applied_index"], (string?)view?["digest"]))];
             return states.All(state => state.Applied is not null && state.Applied == states[0].Applied);
         });
-        if (states.Distinct().Count() > 1) throw new WrongResponseException("the replicas differ", "applied index and digest of each", "one digest", Texts.List(states));
+        if (states.Distinct().Count() > 1)
+            throw new WrongResponseException("the replicas differ", "applied index and digest of each", "one digest", Texts.List(states));
     }
 
     private async Task<CallResponse> DoneAsync(string what, Func<Task<CallResponse>> call)

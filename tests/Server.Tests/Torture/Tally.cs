@@ -9,7 +9,8 @@ internal sealed class Tally
 {
     public const string Faults = "faults", Overlaps = "faults that overlapped", Unjudged = "not judged";
 
-    public static readonly (string Group, string Name) UnknownWrites = ("revisions", "by a write with an unknown outcome"), LeaseEnds = ("revisions", "by the end of a lease");
+    public static readonly (string Group, string Name) UnknownWrites =
+        ("revisions", "by a write with an unknown outcome"), LeaseEnds = ("revisions", "by the end of a lease");
 
     public static readonly (string Group, string Name) Timers = ("service", "timers fired"), Compactions = ("history", "compactions by callers");
     public static readonly (string Group, string Name) DatedTimers = ("service", "dated timers fired"), Calls = ("service", "calls answered");

@@ -35,7 +35,9 @@ internal static class TortureCommand
         {
             null => $"Seed {plan.Seed} has passed: {run.Tally.Checked} answers were judged under {run.Tally.SumOf(Tally.Faults)} faults.",
             _ when interrupted.IsCancellationRequested => $"Seed {plan.Seed} was interrupted. History and logs are in {run.Folder}",
-            _ => $"Seed {plan.Seed} has FAILED: {(failure is WrongResponseException or FindingException ? failure.Message : failure)}\nHistory and logs are in {run.Folder}",
+            _ =>
+                $"Seed {plan.Seed} has FAILED: {(failure is WrongResponseException or FindingException ? failure.Message : failure)}\nHistory and "
+                + $"logs are in {run.Folder}",
         });
         return failure is null ? 0 : 1;
 

@@ -76,12 +76,14 @@ internal sealed class TortureRun : IDisposable
         await _cluster.FormAsync(abort);
         await _workload.PrepareAsync();
 
-        using CancellationTokenSource faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(abort), callsEnd = CancellationTokenSource.CreateLinkedTokenSource(abort);
+        using CancellationTokenSource faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(abort), callsEnd =
+            CancellationTokenSource.CreateLinkedTokenSource(abort);
         (CancellationToken stopFaults, CancellationToken stopCalls) = (faultsEnd.Token, callsEnd.Token);
         Nemesis nemesis = new(_cluster, Tally, Note, abort);
         TimeSpan pauseMax = _plan.Duration / 2 < PauseMax ? _plan.Duration / 2 : PauseMax;
         Task storeCalls = _workload.CallStoreAsync(stopCalls);
-        var faults = Task.WhenAll(Nemesis.LanesOf(_plan).Select((lane, i) => _crew.Start(() => nemesis.RunAsync(lane, new Random(_plan.Seed + i + 1), pauseMax, stopFaults))));
+        var faults = Task.WhenAll(
+            Nemesis.LanesOf(_plan).Select((lane, i) => _crew.Start(() => nemesis.RunAsync(lane, new Random(_plan.Seed + i + 1), pauseMax, stopFaults))));
         await Task.Delay(_plan.Duration / 2, abort);
         Log("The nodes are restarted as an application with a service, on the .NET runtime.");
         await new MemberChanges(_cluster, abort).ReleaseApplicationAsync();

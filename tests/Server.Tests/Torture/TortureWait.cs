@@ -11,7 +11,8 @@ internal static class TortureWait
     {
         for (var waited = Stopwatch.StartNew(); !await isSo(); await Task.Delay(200, abort))
         {
-            if (waited.Elapsed > TorturePlan.WaitLimit) throw new FindingException($"still false after {waited.Elapsed.TotalSeconds:0} s: {what}. {evidence?.Invoke()}");
+            if (waited.Elapsed > TorturePlan.WaitLimit)
+                throw new FindingException($"still false after {waited.Elapsed.TotalSeconds:0} s: {what}. {evidence?.Invoke()}");
         }
     }
 }

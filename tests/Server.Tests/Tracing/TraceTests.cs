@@ -29,11 +29,16 @@ public sealed class TraceTests : IDisposable
     [Fact]
     public async Task A_write_at_a_follower_is_one_trace_up_to_its_commit_through_every_API()
     {
-        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, new EngineServices { RequestTimeout = RealCluster.WaitLimit }.WithEtcdApi());
+        await using EmbeddedTestCluster cluster =
+            await SteadyCluster.StartAsync(3, new EngineServices { RequestTimeout = RealCluster.WaitLimit }.WithEtcdApi());
         EmbeddedEngine follower = cluster.Running.First(node => node.Leader?.NodeId != node.NodeId);
         string address = cluster.Endpoints[(int)follower.NodeId - 1];
-        await using DEngineClient native = new(new DEngineClientOptions { Endpoints = [address], DiscoversMembers = false, RequestTimeout = RealCluster.WaitLimit });
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, ActivityHeadersPropagator = null }) { BaseAddress = new Uri($"http://{address}") };
+        await using DEngineClient native =
+            new(new DEngineClientOptions { Endpoints = [address], DiscoversMembers = false, RequestTimeout = RealCluster.WaitLimit });
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, ActivityHeadersPropagator = null })
+        {
+            BaseAddress = new Uri($"http://{address}"),
+        };
         using GrpcChannel channel = GrpcChannel.ForAddress(http.BaseAddress, new GrpcChannelOptions { HttpClient = http });
 
         await WritesAsync(async _ => await follower.Client.PutAsync("secret", "secret"), "dengine.write");
@@ -50,7 +55,8 @@ public sealed class TraceTests : IDisposable
 
         await SecuredNode.SecureAsync(follower.Client.Auth);
         Activity rejected = await TraceAsync(
-            _ => Assert.ThrowsAsync<UnauthenticatedException>(async () => await native.DeleteAsync("k")), ActivityStatusCode.Error, "dengine.delete", "dengine.write");
+            _ => Assert.ThrowsAsync<UnauthenticatedException>(async () => await native.DeleteAsync("k")),
+            ActivityStatusCode.Error, "dengine.delete", "dengine.write");
         Assert.Equal("Unauthenticated", rejected.GetTagItem("dengine.outcome"));
 
         async Task WritesAsync(Func<string, Task> call, params string[] names)

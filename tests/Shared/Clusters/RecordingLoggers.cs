@@ -13,7 +13,8 @@ internal sealed class RecordingLoggers : ILoggerFactory
     public RecordingLoggers() => NodeWatch.Add(
         "engines",
         () => string.Concat(_lines.Select(line => $"{line.At:HH:mm:ss.fff} {line.Category}: {line.Text} {line.Error}\n")),
-        () => _lines.Select(line => line.Error).OfType<InvariantViolationException>().Select(broken => $"A node has logged: {broken.Message}").FirstOrDefault());
+        () =>
+            _lines.Select(line => line.Error).OfType<InvariantViolationException>().Select(broken => $"A node has logged: {broken.Message}").FirstOrDefault());
 
     /// <summary>Called for each line, on the thread that logs it.</summary>
     public Action<string> OnLine { get; set; } = _ => { };

@@ -12,7 +12,9 @@ internal sealed class Shop : ReplicatedService<ImmutableList<string>>
     {
         AddCommand<Buy, Receipt>(Handle).Expose();
         AddCommand<Restock, int>((sold, _, _) => ([], sold.Count));
-        AddQuery<CountOf, int>((sold, query) => query.Item == "wrong" ? throw new InvalidOperationException("no such shelf") : sold.Count(item => item == query.Item)).Expose();
+        AddQuery<CountOf, int>((sold, query) => query.Item == "wrong"
+            ? throw new InvalidOperationException("no such shelf")
+            : sold.Count(item => item == query.Item)).Expose();
         AddQuery<Catalogue, string>((_, query) => new string('x', query.Length)).Expose();
         AddQuery<Takings, int>((sold, _) => sold.Count);
         AddEvent<Bought>().Expose();

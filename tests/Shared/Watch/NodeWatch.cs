@@ -119,7 +119,8 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
     {
         foreach ((int number, Watched watched) in _watched.Index())
         {
-            if (watched.Log() is { Length: > 0 } log) File.WriteAllText(Path.Combine(Directory.CreateDirectory(_folder!).FullName, $"{number + 1}-{watched.Name}.log"), log);
+            if (watched.Log() is { Length: > 0 } log)
+                File.WriteAllText(Path.Combine(Directory.CreateDirectory(_folder!).FullName, $"{number + 1}-{watched.Name}.log"), log);
         }
 
         return Directory.Exists(_folder);

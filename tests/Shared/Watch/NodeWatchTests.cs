@@ -15,7 +15,8 @@ public sealed class NodeWatchTests
         using var runner = new Runner();
         using var watch = new NodeWatch(runner);
         var collection = new TestCollection(new TestAssembly(Reflector.Wrap(GetType().Assembly)), null, "collection");
-        var method = new TestMethod(new TestClass(collection, Reflector.Wrap(GetType())), Reflector.Wrap(GetType().GetMethod(nameof(The_tests_of_this_project_are_watched))));
+        var method = new TestMethod(new TestClass(collection, Reflector.Wrap(GetType())),
+            Reflector.Wrap(GetType().GetMethod(nameof(The_tests_of_this_project_are_watched))));
         using var testCase = new XunitTestCase(new NullMessageSink(), TestMethodDisplay.Method, TestMethodDisplayOptions.None, method);
         var test = new XunitTest(testCase, "test");
         watch.Enter();

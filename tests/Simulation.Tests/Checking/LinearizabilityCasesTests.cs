@@ -185,7 +185,8 @@ public sealed class LinearizabilityCasesTests
     [Fact]
     public void A_write_of_unknown_outcome_may_follow_a_write_that_was_open_when_it_began() => Assert.Equal(
         Verdict.Linearizable,
-        Script.Check("2 invoke delete; 2 ok; 4 invoke write a; 3 invoke write b; 6 invoke append c; 3 info; 7 invoke read; 7 ok bc; 4 ok; 6 ok; 1 invoke read; 1 ok bc"));
+        Script.Check("2 invoke delete; 2 ok; 4 invoke write a; 3 invoke write b; 6 invoke append c; 3 info; 7 invoke read; 7 ok bc; 4 ok; 6 ok; "
+            + "1 invoke read; 1 ok bc"));
 
     [Fact]
     public void An_operation_that_the_model_does_not_support_is_rejected() =>

@@ -83,7 +83,8 @@ public sealed class LongHistoriesTests
     [InlineData(1, 30, 50)]
     [InlineData(2, 300, 100)]
     [InlineData(3, 300, 300)]
-    public void A_string_that_is_sometimes_reset_gets_the_correct_verdict_although_many_outcomes_are_unknown(int seed, int infoPerThousand, int resetsPerThousand)
+    public void A_string_that_is_sometimes_reset_gets_the_correct_verdict_although_many_outcomes_are_unknown(
+        int seed, int infoPerThousand, int resetsPerThousand)
     {
         var simulated = new SimulatedRegister(seed)
         {

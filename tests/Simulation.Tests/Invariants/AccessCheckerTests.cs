@@ -17,7 +17,8 @@ public sealed class AccessCheckerTests
 
     public AccessCheckerTests()
     {
-        foreach (AccessCommand command in RootAccount.Requiring) Assert.True(_stage.Raft(1).Propose(EntryKind.Command, RootAccount.PayloadOf(command), _stage[1].Now, out _));
+        foreach (AccessCommand command in RootAccount.Requiring)
+            Assert.True(_stage.Raft(1).Propose(EntryKind.Command, RootAccount.PayloadOf(command), _stage[1].Now, out _));
         _stage[1].Propose(count: 0);
         _stage.World.RunUntil(_stage.World.Queue.Now + Ms(100));
     }
@@ -39,7 +40,8 @@ public sealed class AccessCheckerTests
 
         var denial = new ArrayBufferWriter<byte>();
         AccessCheckResult.Denied.ToReply(context.Index).Write(denial);
-        Red("AUTH", "the model says Denied", () => CallerChecker.Check(context, allowed with { Outcome = new(ModelOutcome.Applied, denial.WrittenSpan.ToArray()) }));
+        Red("AUTH", "the model says Denied",
+            () => CallerChecker.Check(context, allowed with { Outcome = new(ModelOutcome.Applied, denial.WrittenSpan.ToArray()) }));
     }
 
     [Fact]

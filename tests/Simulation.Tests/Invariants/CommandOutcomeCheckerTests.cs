@@ -108,5 +108,6 @@ public sealed class CommandOutcomeCheckerTests
         _books.OnCommitted(entry);
     }
 
-    private static void AssertNoticed(Action reported) => Assert.StartsWith("CMD ", Assert.Throws<ViolationException>(reported).Message, StringComparison.Ordinal);
+    private static void AssertNoticed(Action reported) =>
+        Assert.StartsWith("CMD ", Assert.Throws<ViolationException>(reported).Message, StringComparison.Ordinal);
 }

@@ -53,7 +53,8 @@ public sealed class ElectionBehaviorTests
         campaigns.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), Follower, Now);
         var checker = new VoteChecker(_stage.Raft(2), campaigns);
         ReceivedFrame asked = _stage.From(3, new VoteRequest(2, First, LeadershipTransfer: false, Voter: _stage[2].Identity));
-        void Respond(string? rejection, double after) => checker.OnRequest(asked, Follower, new VoteAnswered(N3, 2, IsPreVote: false, rejection), Now + Ms(after));
+        void Respond(string? rejection, double after) =>
+            checker.OnRequest(asked, Follower, new VoteAnswered(N3, 2, IsPreVote: false, rejection), Now + Ms(after));
         Respond("no", after: 99);
         Respond(null, after: 100);
         Red("TERM", "disturbs a leader", () => Respond(null, after: 99));

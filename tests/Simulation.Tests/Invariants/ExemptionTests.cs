@@ -39,7 +39,8 @@ public sealed class ExemptionTests
     [InlineData("witnesses 1", "crash n1", "")]
     [InlineData("witnesses 1", "crash n2; propose n1; wait 100ms; crash n1; restart n2; wait 5s", nameof(Exemption.OnlyWitnessLeft))]
     [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 50ms", "")]
-    [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 500ms; disk n1 damages value 0 over 9; c0 get y", nameof(Exemption.NoSoundState))]
+    [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 500ms; disk n1 damages value 0 over 9; "
+        + "c0 get y", nameof(Exemption.NoSoundState))]
     public void A_cluster_may_make_no_progress_only_when_too_few_nodes_have_the_required_data(string settings, string faults, string exemption)
     {
         var stage = new Stage($"{Write}; {faults}; wait 100ms", settings);
@@ -67,7 +68,8 @@ public sealed class ExemptionTests
     [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..124ms", 1, "")]
     [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..125ms", 12, nameof(Exemption.SlowLink))]
     [InlineData("election 150ms..300ms, heartbeat 50ms, delay 1ms..125ms", 13, "")]
-    public void A_few_elections_without_faults_are_allowed_only_if_a_healthy_disk_or_link_can_take_an_election_timeout(string settings, long terms, string exemption)
+    public void A_few_elections_without_faults_are_allowed_only_if_a_healthy_disk_or_link_can_take_an_election_timeout(
+        string settings, long terms, string exemption)
     {
         var book = new ExemptionTracker(new Stage().World, ScenarioParser.Read("slow", $"{settings}\nfinish").Plan);
         Assert.Equal((exemption.Length > 0, exemption), (book.ExemptsElections(terms), string.Join(' ', book.Taken)));

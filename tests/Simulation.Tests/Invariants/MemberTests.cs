@@ -71,7 +71,8 @@ public sealed class MemberTests
         Red("OPR", "which has already ended", () => checker.OnProposed(stage[1], term: 1, proposed));
         stage[2].SubmitAdminRequest(request, Ms(1000));
         checker.OnProposed(stage[1], term: 1, proposed);
-        Red("OPR", "the members were", () => _ = new Stage("drop n2>n1 OrderRequest; order n2 remove n3; wait 1ms; send n1>n2 OrderResponse answer Done; wait 1ms"));
+        Red("OPR", "the members were",
+            () => _ = new Stage("drop n2>n1 OrderRequest; order n2 remove n3; wait 1ms; send n1>n2 OrderResponse answer Done; wait 1ms"));
     }
 
     [Fact]

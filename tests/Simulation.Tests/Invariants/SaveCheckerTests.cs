@@ -14,7 +14,8 @@ public sealed class SaveCheckerTests
 {
     private const string Saved = "wait 50ms; upgrade n1; c0 put x 1 length 2000; until c0 ok; snapshot n1; wait 100ms";
     private const string SavedTwice = $"{Saved}; c0 put y 2 length 200; until c0 ok; snapshot n1; wait 100ms";
-    private const string Emptied = $"c0 put z 3; until c0 ok; {Saved}; c0 delete x; until c0 ok; c0 put y 2; until c0 ok; c0 store compactall; until c0 ok; wait 2s";
+    private const string Emptied =
+        $"c0 put z 3; until c0 ok; {Saved}; c0 delete x; until c0 ok; c0 put y 2; until c0 ok; c0 store compactall; until c0 ok; wait 2s";
 
     private static readonly string Page = PageName.Of(1);
 
@@ -29,7 +30,8 @@ public sealed class SaveCheckerTests
         var watcher = new Watcher();
         using var disk = new SimulatedDisk(watcher);
         watcher.Listening = new PowerCutChecker(N1, disk, new HashSet<long>(), () => 0, new HashSet<string>()).Before;
-        foreach (NamedPage page in CheckpointFile.Read(saved, checkpoint).Pages) Write(disk, page.File, saved.Peek(page.File), syncs.Contains("page", StringComparison.Ordinal));
+        foreach (NamedPage page in CheckpointFile.Read(saved, checkpoint).Pages)
+            Write(disk, page.File, saved.Peek(page.File), syncs.Contains("page", StringComparison.Ordinal));
         if (syncs.Contains("directory", StringComparison.Ordinal)) disk.SyncDirectory();
         Write(disk, "snapshot-new", saved.Peek(checkpoint), isSynced: true);
         disk.Rename("snapshot-new", checkpoint);
@@ -148,7 +150,8 @@ public sealed class SaveCheckerTests
     public void Deleted_data_that_still_occupies_pages_is_detected()
     {
         // With larger pages, a node keeps more dead bytes than the checker, which assumes small pages, allows.
-        static string Find(Stage stage) => DiskSpaceChecker.FindWaste(stage.World, stage.Plan with { Pages = stage.Plan.Pages with { PageBytes = 128 } }, Ms(100));
+        static string Find(Stage stage) =>
+            DiskSpaceChecker.FindWaste(stage.World, stage.Plan with { Pages = stage.Plan.Pages with { PageBytes = 128 } }, Ms(100));
         Assert.Empty(Find(new Stage(Emptied, "pages 128")));
         Red("SPACE", "writes no checkpoint", Find(new Stage(Emptied, "pages 4096")));
         Red("SPACE", "bytes of pages for", Find(new Stage($"{Emptied}; snapshot n1; wait 100ms", "pages 4096")));

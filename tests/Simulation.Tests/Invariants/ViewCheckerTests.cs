@@ -14,7 +14,8 @@ public sealed class ViewCheckerTests
 
     /// <summary>Each value is written to a page, overwritten and compacted, and then its page is released.</summary>
     private static readonly string Overwrites =
-        "wait 50ms; upgrade n1" + string.Concat(Enumerable.Range(1, 12).Select(value => $"; c0 put x {value} length 200; until c0 ok; snapshot n1; wait 300ms"));
+        "wait 50ms; upgrade n1"
+            + string.Concat(Enumerable.Range(1, 12).Select(value => $"; c0 put x {value} length 200; until c0 ok; snapshot n1; wait 300ms"));
 
     [Fact]
     public void A_reader_gets_all_of_its_revision_and_nothing_else()
@@ -31,11 +32,13 @@ public sealed class ViewCheckerTests
         var compacted = new ModelState { Index = 9, CompactRevision = 6 };
         Checker().OnRejected(StoreStatus.Compacted, wasRevoked: true, compacted);
         Red("VIEW", "was not revoked", () => Checker().OnRejected(StoreStatus.Compacted, wasRevoked: false, compacted));
-        Red("VIEW", "history begins at revision 5", () => Checker().OnRejected(StoreStatus.Compacted, wasRevoked: true, compacted with { CompactRevision = 5 }));
+        Red("VIEW", "history begins at revision 5",
+            () => Checker().OnRejected(StoreStatus.Compacted, wasRevoked: true, compacted with { CompactRevision = 5 }));
     }
 
     [Fact]
-    public void A_read_may_fail_only_because_of_an_injected_fault() => Red("VIEW", "no fault has affected", () => Checker().OnFailed("damaged", hasMetFault: false));
+    public void A_read_may_fail_only_because_of_an_injected_fault() =>
+        Red("VIEW", "no fault has affected", () => Checker().OnFailed("damaged", hasMetFault: false));
 
     [Fact]
     public void Within_the_limits_readers_outlast_compactions()

@@ -65,7 +65,8 @@ public sealed class CallBacklogTests
         RunPlan plain = PlainPlan.Create();
         plain = plain with { Machine = Machine, IsForming = true, Node = plain.Node with { Limits = plain.Node.Limits.With(StepLimit.DownFailures, 3) } };
         RunPlan plan = Enumerable.Range(1, 1_000).Select(seed => plain with { Seed = (ulong)seed })
-            .Where(seeded => SimulatedCaller.OutageOf(seeded) is var generated && generated.From >= Ms(1_000) && generated.Until - generated.From >= Ms(6_000)).ElementAt(run);
+            .Where(seeded => SimulatedCaller.OutageOf(seeded) is var generated && generated.From >= Ms(1_000) && generated.Until - generated.From >= Ms(6_000))
+            .ElementAt(run);
         ExternalSystemOutage outage = SimulatedCaller.OutageOf(plan);
         var world = new SimulatedWorld(plan, new RunScript());
         world.Machine!.MayRunTimersAndCalls = true;

@@ -22,7 +22,12 @@ public sealed class OutageTests
     public void An_outage_uses_bounded_memory_and_ends_without_intervention_and_its_scenario_replays_the_same_run(ulong seed)
     {
         RunPlan plain = PlainPlan.Create();
-        WorkloadPlan load = plain.Workload.With(ClientFunction.Add, plain.Workload.TotalWeight) with { CounterCount = 1, OperationsMax = 300, ThinkTimeMax = Ms(50) };
+        WorkloadPlan load = plain.Workload.With(ClientFunction.Add, plain.Workload.TotalWeight) with
+        {
+            CounterCount = 1,
+            OperationsMax = 300,
+            ThinkTimeMax = Ms(50),
+        };
         RunPlan plan = plain with { Seed = seed, Machine = RelayService.Pair, IsForming = true, Workload = load, SafetyPhase = Ms(6_000) };
         var recording = new RunScript();
         RunResult generated = Simulator.Run(plan, new RunOptions { Recording = recording });

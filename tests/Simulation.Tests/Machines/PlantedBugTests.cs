@@ -34,7 +34,8 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
         string scenario = Find(Of(Flaw.RefusesAtDeadline), "a payment is judged wrongly").Scenario;
 
         Assert.Contains(" aiming at", scenario, StringComparison.Ordinal);
-        Assert.Contains("judged wrongly", Assert.Throws<SimulationFailedException>(() => Of(Flaw.RefusesAtDeadline).Replay(scenario)).Run.Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "judged wrongly", Assert.Throws<SimulationFailedException>(() => Of(Flaw.RefusesAtDeadline).Replay(scenario)).Run.Reason, StringComparison.Ordinal);
         Of(Flaw.None).Replay(scenario);
     }
 
@@ -60,7 +61,9 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     public void A_command_is_timed_relative_to_the_deadline_that_it_concerns(string aim, int offsetMs)
     {
         TimeSpan? offset = null;
-        MachineSimulation.OfService(() => new Shop(), Shop.Workload, () => step => offset = step.Command is Pay ? step.Context.Time - step.State[8].Until : offset)
+        MachineSimulation.OfService(() => new Shop(), Shop.Workload, () => step => offset = step.Command is Pay
+            ? step.Context.Time - step.State[8].Until
+            : offset)
             .Answer<Charge, Receipt>(Bank).Replay($$"""
             own-machine application
             until somebody leads
@@ -79,7 +82,8 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     public void A_call_without_an_Answer_function_fails_with_an_explanation()
     {
         var simulation = MachineSimulation.OfService(() => new Shop(), Shop.Workload);
-        Assert.Contains("Answer<Charge, Receipt>(", Assert.Throws<InvalidOperationException>(() => simulation.Sweep(seeds: 1)).Message, StringComparison.Ordinal);
+        Assert.Contains("Answer<Charge, Receipt>(",
+            Assert.Throws<InvalidOperationException>(() => simulation.Sweep(seeds: 1)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

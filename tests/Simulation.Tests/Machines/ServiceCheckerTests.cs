@@ -31,7 +31,8 @@ public sealed class ServiceCheckerTests
     public ServiceCheckerTests()
     {
         _history.OnApplied(EventLog.Empty, new ServiceCommand.Configure(1_000, [Clerk]));
-        _history.OnApplied(Enumerable.Range(1, 3).Aggregate(EventLog.Empty, (log, i) => log.With(nameof(Noted), [(byte)i], Context with { Index = i })), setup: null);
+        _history.OnApplied(
+            Enumerable.Range(1, 3).Aggregate(EventLog.Empty, (log, i) => log.With(nameof(Noted), [(byte)i], Context with { Index = i })), setup: null);
     }
 
     [Fact]
@@ -196,7 +197,8 @@ public sealed class ServiceCheckerTests
         Assert.Equal("", ServiceLivenessChecker.FindUndone(world, Ms(100)));
         ServiceCommand[] entries = [new ServiceCommand.Configure(1_000, [Clerk]), CallText.Read(MachineDefinition.Unescape(call))];
         foreach ((int i, ServiceCommand entry) in entries.Index())
-            books.OnApplying(new MachineStep(StepKind.Service, Context with { Index = 1 + i, Level = FeatureLevel.Fifth }, entry.Encode([]).Span[1..].ToArray()));
+            books.OnApplying(
+                new MachineStep(StepKind.Service, Context with { Index = 1 + i, Level = FeatureLevel.Fifth }, entry.Encode([]).Span[1..].ToArray()));
         Red("LIVE", reason, ServiceLivenessChecker.FindUndone(world, Ms(100)));
     }
 

@@ -120,7 +120,8 @@ public sealed class ServiceSimulationTests(ITestOutputHelper output)
     public void A_custom_state_machine_has_ids_random_numbers_and_a_date_that_all_nodes_agree_on()
     {
         HashSet<string> replies = [];
-        var simulation = MachineSimulation.OfBytes(() => new Lottery(), _ => [1], () => step => replies.Add(Convert.ToHexString(Assert.Single(step.Events).Data.Span)));
+        var simulation =
+            MachineSimulation.OfBytes(() => new Lottery(), _ => [1], () => step => replies.Add(Convert.ToHexString(Assert.Single(step.Events).Data.Span)));
         simulation.Sweep(seeds: 1);
         Assert.Equal(simulation.Coverage.Commands["bytes"], replies.Count);
     }

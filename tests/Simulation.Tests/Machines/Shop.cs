@@ -5,7 +5,9 @@ using Orders = System.Collections.Immutable.ImmutableSortedDictionary<int, DEngi
 
 namespace DEngine.Simulation.Tests.Machines;
 
-/// <summary>Holds an order up to and including its deadline, and charges for it once. Version 2 gives each hold a round, and ignores the timer of another round.</summary>
+/// <summary>
+/// Holds an order up to and including its deadline, and charges for it once. Version 2 gives each hold a round, and ignores the timer of another round.
+/// </summary>
 internal sealed class Shop : ReplicatedService<Orders>
 {
     private static readonly TimeSpan HoldTime = TimeSpan.FromMinutes(10);
@@ -52,7 +54,8 @@ internal sealed class Shop : ReplicatedService<Orders>
             ? dice.Next(4) switch { 0 => new IsHeld(hold.Id), 1 => new Hold(dice.Next(1_000_000)), _ => new Pay(hold.Id) }
             : new Hold(dice.Next(1_000_000));
 
-    public static Receipt Bank(Dice dice, Charge charge) => dice.Next(8) == 0 ? throw new CallFailedException("declined") : new Receipt(charge.Id, dice.Next(1_000_000));
+    public static Receipt Bank(Dice dice, Charge charge) =>
+        dice.Next(8) == 0 ? throw new CallFailedException("declined") : new Receipt(charge.Id, dice.Next(1_000_000));
 
     public static Action<ServiceStep<Orders>> CreateModel()
     {

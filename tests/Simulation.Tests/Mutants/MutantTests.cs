@@ -41,7 +41,8 @@ public sealed class MutantTests
     [Fact]
     public void A_hunk_keeps_removes_and_adds_lines()
     {
-        Mutant mutant = MutantText.Parse("X1b-some-name.mutant", "bug: it is\n  wrong\nnotices: LIN\nseen: nowhere\n\n@@ core/A.cs\n keep\n-old\n+new\n@@ core/B.cs\n-gone\n");
+        Mutant mutant = MutantText.Parse("X1b-some-name.mutant",
+            "bug: it is\n  wrong\nnotices: LIN\nseen: nowhere\n\n@@ core/A.cs\n keep\n-old\n+new\n@@ core/B.cs\n-gone\n");
         Assert.Equal(("X1b", "some name", "it is wrong"), (mutant.Id, mutant.Name, mutant.Bug));
         Assert.Equal([new Edit("core/A.cs", "keep\nold\n", "keep\nnew\n"), new Edit("core/B.cs", "gone\n", "")], mutant.Edits);
         Assert.Throws<MutantException>(() => MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\n@@ core/A.cs\n keep\n"));
@@ -64,7 +65,8 @@ public sealed class MutantTests
     [Fact]
     public void A_mutant_of_code_that_the_simulator_does_not_run_names_a_test()
     {
-        Mutant mutant = MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: tests/Hosting.Tests A_sentence\n@@ transport/Node/Hosting/A.cs\n-old\n");
+        Mutant mutant =
+            MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: tests/Hosting.Tests A_sentence\n@@ transport/Node/Hosting/A.cs\n-old\n");
         Assert.Equal(new MutantTest("tests/Hosting.Tests", "A_sentence"), mutant.Test);
         Assert.Throws<MutantException>(() => MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: all\n@@ transport/Node/Hosting/A.cs\n-old\n"));
     }

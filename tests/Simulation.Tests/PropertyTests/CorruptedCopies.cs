@@ -48,7 +48,8 @@ internal sealed class CorruptedCopies(RunPlan plan) : IWorldWatcher
         StartsOn(node, second).RunWithLostPart(ref _random);
     }
 
-    private CorruptedStartups StartsOn(SimulatedNode node, SimulatedDisk copy) => new(node.Id, copy, node.Durable.Copy(), plan.Disk.MendBytesMax, hasShortSegments =>
+    private CorruptedStartups StartsOn(SimulatedNode node, SimulatedDisk copy) =>
+        new(node.Id, copy, node.Durable.Copy(), plan.Disk.MendBytesMax, hasShortSegments =>
         Start(node, copy, hasShortSegments ? node.LogOptionsForCopy() with { SegmentBytes = WriteAheadLogOptions.SegmentBytesMin } : null));
 
     /// <summary>Checks a log that is older than its directory's identity, because the startups in between ran without this log (Z8).</summary>
@@ -87,7 +88,8 @@ internal sealed class CorruptedCopies(RunPlan plan) : IWorldWatcher
         copy.CapacityBytes = 0;
         DirectoryLife incarnation = BeginIncarnation(node, copy);
         copy.CapacityBytes = long.MaxValue;
-        if (incarnation.Directory != node.Identity || incarnation.InLog == 0) throw new ViolationException($"IDN {node.Id} would start as {incarnation}, on {node.Identity}");
+        if (incarnation.Directory != node.Identity || incarnation.InLog == 0)
+            throw new ViolationException($"IDN {node.Id} would start as {incarnation}, on {node.Identity}");
         var log = new WriteAheadLog(copy, (options ?? node.LogOptionsForCopy()) with { Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
         var pages = new SimulatedPages(node.Id, copy, new PageOptions { Fill = plan.TreeFill }, hit: []);
         var snapshots = new PagedSnapshots(new SnapshotFiles(copy), pages.Files, pages.Store);

@@ -233,7 +233,8 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         if (report.Recovery != RecoveryReason.None && !owed.IsMarkedRecovering && !mayClaim)
             throw Wrong($"is recovering ({report.Recovery}), and has lost nothing that it cannot repair: {report.Damage}");
         if (report.Recovery == RecoveryReason.None && (_claimed != RecoveryReason.None || found.Log.LastIndex < owed.SnapshotBackedIndex))
-            throw Wrong($"takes itself for whole with a log up to {found.Log.Last}; it was recovering ({_claimed}), or had a snapshot up to {owed.SnapshotBackedIndex}");
+            throw Wrong($"takes itself for whole with a log up to {found.Log.Last}; "
+                + $"it was recovering ({_claimed}), or had a snapshot up to {owed.SnapshotBackedIndex}");
         if (report.Behind is [.., var last] && settled is [.., var acknowledged] && last.Index < acknowledged.Index)
             throw Wrong($"takes its log to have ended with {last.Position}, and has acknowledged {acknowledged}");
     }

@@ -38,8 +38,10 @@ public sealed partial class BrowserTests
             string picture = Path.Combine(folder, "page.png");
             File.WriteAllText(file, page);
             string shown = Browser.Show(file, "check", "--dump-dom", $"--screenshot={picture}");
-            Dictionary<string, string> reported = Told().Matches(Root().Match(shown).Value).ToDictionary(m => m.Groups["name"].Value, m => m.Groups["value"].Value);
-            Assert.True(reported.GetValueOrDefault("errors") == "0", $"the page's script reports: {reported.GetValueOrDefault("error", shown[..Math.Min(shown.Length, 500)])}");
+            Dictionary<string, string> reported = Told().Matches(Root().Match(shown).Value)
+                .ToDictionary(m => m.Groups["name"].Value, m => m.Groups["value"].Value);
+            Assert.True(reported.GetValueOrDefault("errors") == "0",
+                $"the page's script reports: {reported.GetValueOrDefault("error", shown[..Math.Min(shown.Length, 500)])}");
             Assert.Equal("yes", reported.GetValueOrDefault("checked"));
             Assert.Equal(!expectsProblem, shown.Contains("<div id=\"reason\" hidden", StringComparison.Ordinal));
             AssertPicture(File.ReadAllBytes(picture));

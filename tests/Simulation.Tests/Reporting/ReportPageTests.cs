@@ -22,7 +22,8 @@ public sealed partial class ReportPageTests
     {
         string page = PageOf(Busy);
         Assert.InRange(page.Length, 100_000, BytesMax);
-        Assert.True(DataOf(page).RootElement.GetProperty("run").GetProperty("events").GetInt64() > 50_000, "this run is not busy any more: choose another seed");
+        Assert.True(DataOf(page).RootElement.GetProperty("run").GetProperty("events").GetInt64() > 50_000,
+            "this run is not busy any more: choose another seed");
     }
 
     [Fact]
@@ -83,7 +84,8 @@ public sealed partial class ReportPageTests
 
     [Fact]
     public void A_run_with_an_archive_has_a_page() =>
-        Assert.Contains("<html", PageOf(PlainPlan.Create() with { IsForming = true, Archive = new ArchivePlan(IsOn: true, Faults: 0) }), StringComparison.Ordinal);
+        Assert.Contains(
+            "<html", PageOf(PlainPlan.Create() with { IsForming = true, Archive = new ArchivePlan(IsOn: true, Faults: 0) }), StringComparison.Ordinal);
 
     private static string PageOf(ulong seed) => PageOf(RunPlan.Draw(seed));
 

@@ -111,7 +111,8 @@ public sealed class CheckerTests
     {
         static string? Find(Stage stage) => AdminResponseChecker.FindWrong(stage.World, stage[1], stage[2], WaitLimit);
         Assert.Null(Find(new Stage(settings: "addresses yes")));
-        Assert.Contains("gets the response Busy instead of Done", Find(new Stage("drop n1>n2 n1>n3 AppendRequest; members n1 n3 learner", "addresses yes")), StringComparison.Ordinal);
+        Assert.Contains("gets the response Busy instead of Done",
+            Find(new Stage("drop n1>n2 n1>n3 AppendRequest; members n1 n3 learner", "addresses yes")), StringComparison.Ordinal);
     }
 
     [Theory]

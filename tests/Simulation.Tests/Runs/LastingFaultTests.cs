@@ -14,7 +14,9 @@ public sealed class LastingFaultTests
 {
     private const string Store = "forming yes, pages 512, keys 40, longest-value 400, snapshot-entries 10, retained-entries 0";
 
-    /// <summary>Slow reads, full disks, missing pages, thin links, failing reads, saves during a transfer, and a smaller disk. Release 0.3.0 failed the first four.</summary>
+    /// <summary>
+    /// Slow reads, full disks, missing pages, thin links, failing reads, saves during a transfer, and a smaller disk. Release 0.3.0 failed the first four.
+    /// </summary>
     [Theory]
     [InlineData(25)]
     [InlineData(43)]
@@ -32,7 +34,8 @@ public sealed class LastingFaultTests
 
     /// <summary>The follower is cut off while the others delete and compact.</summary>
     [Fact]
-    public void A_follower_with_a_full_disk_that_has_missed_the_deletions_recovers_through_a_replacement() => Assert.Equal("passed", Simulator.Run(10123).Describe());
+    public void A_follower_with_a_full_disk_that_has_missed_the_deletions_recovers_through_a_replacement() =>
+        Assert.Equal("passed", Simulator.Run(10123).Describe());
 
     /// <summary>Two voters have halted on one command, a third is wiped, and the fourth needs many election timeouts to receive the state.</summary>
     [Fact]
@@ -47,7 +50,8 @@ public sealed class LastingFaultTests
     [Fact]
     public void A_generated_lasting_fault_can_be_written_as_a_scenario_and_replayed()
     {
-        RunPlan plan = Enumerable.Range(1, 200).Select(seed => RunPlan.Draw((ulong)seed)).First(generated => generated.LastingFault == LastingFault.MissingPages);
+        RunPlan plan = Enumerable.Range(1, 200).Select(seed => RunPlan.Draw((ulong)seed))
+            .First(generated => generated.LastingFault == LastingFault.MissingPages);
         var recording = new RunScript();
         RunResult run = Simulator.Run(plan, new RunOptions { Recording = recording });
         Assert.Equal(run.Summary, ScenarioRunner.Run("replay", ScenarioWriter.Write(plan, [], recording, [])).Run.Summary);

@@ -15,7 +15,8 @@ public sealed class OneBadDiskTests
     {
         // The restarts drop the entries that were kept for n3.
         var stage = new Stage(
-            $"{Upgrade} crash n3 for 5s; {Puts} wait 50ms; snapshot n1; snapshot n2; wait 200ms; crash n1 for 10ms; crash n2 for 10ms; wait 20ms; elect n1; wait 200ms",
+            $"{Upgrade} crash n3 for 5s; {Puts} wait 50ms; snapshot n1; snapshot n2; wait 200ms; crash n1 for 10ms; crash n2 for 10ms; wait 20ms; elect n1; "
+                + "wait 200ms",
             $"{Paged}, retained-entries 0, segment 4096");
         long written = stage.Node(1).AppliedIndex;
         stage[1].Faults.FailReads(0, ".page", down: Ms(100));
@@ -29,7 +30,8 @@ public sealed class OneBadDiskTests
     public void History_is_kept_while_one_follower_has_a_full_disk_and_the_other_restarts()
     {
         var stage = new Stage(
-            $"{Upgrade} {Puts} disk n2 full but 2500; c0 put a 13 via n1; wait 2s; crash n3 for 3s; wait 1s; c0 put b 14 via n1; until c0 failed within 100ms; wait 4s",
+            $"{Upgrade} {Puts} disk n2 full but 2500; c0 put a 13 via n1; wait 2s; crash n3 for 3s; wait 1s; c0 put b 14 via n1; "
+                + "until c0 failed within 100ms; wait 4s",
             $"{Paged}, log-margin 4096, log-reserve 2048, snapshot-portion 1024");
 
         // Revision 2 is the upgrade, where history begins.

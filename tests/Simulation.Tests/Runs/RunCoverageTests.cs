@@ -34,12 +34,14 @@ public sealed class RunCoverageTests
         var traces = new HashSet<ulong>();
         var operations = new HashSet<(ClientFunction, ReadConsistency, bool FromFollower)>();
         int count = Seeds.AtLeast(40);
-        foreach ((ulong seed, RunScript recording, RunResult result) in ParallelEnumerable.Range(1, count).WithMergeOptions(ParallelMergeOptions.NotBuffered).Select(Run))
+        foreach ((ulong seed, RunScript recording, RunResult result) in ParallelEnumerable.Range(1, count)
+            .WithMergeOptions(ParallelMergeOptions.NotBuffered).Select(Run))
         {
             Assert.False(result.IsFailure, result.ToString());
             Assert.True(traces.Add(result.TraceHash), $"seed {seed} repeats an earlier trace");
             contents.Add(result);
-            operations.UnionWith(recording.Steps.Select(timed => timed.Step).OfType<OperationStep>().Select(op => (op.Function, op.Consistency, op.FromFollower)));
+            operations.UnionWith(
+                recording.Steps.Select(timed => timed.Step).OfType<OperationStep>().Select(op => (op.Function, op.Consistency, op.FromFollower)));
             happened.UnionWith(recording.Steps.Select(timed => timed.Step).Concat(recording.NewLeaders).Select(step => step.GetType()));
         }
 

@@ -10,6 +10,7 @@ public sealed class SeedTests
     [Fact]
     public void Clusters_under_random_faults_pass_every_checker() =>
         Assert.All(
-            ParallelEnumerable.Range(First, Count).Select(seed => Simulator.Run((ulong)seed)).Select(result => (result.IsFailure, Text: result.ToString())).ToArray(),
+            ParallelEnumerable.Range(First, Count).Select(seed => Simulator.Run((ulong)seed))
+                .Select(result => (result.IsFailure, Text: result.ToString())).ToArray(),
             run => Assert.False(run.IsFailure, run.Text));
 }

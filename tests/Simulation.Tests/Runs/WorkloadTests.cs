@@ -38,7 +38,8 @@ public sealed class WorkloadTests
             plan = plan with { Workload = plan.Workload.With(ClientFunction.Append, 20), Node = plan.Node with { Memory = null } };
             RunResult result = Simulator.Run(plan);
             Assert.False(result.IsFailure, result.ToString());
-            seen += result.History.Events.Count(e => e is { Type: HistoryEventType.Ok, Function: HistoryFunction.Read } && e.Value.Text.Count(c => c == ';') > 3);
+            seen +=
+                result.History.Events.Count(e => e is { Type: HistoryEventType.Ok, Function: HistoryFunction.Read } && e.Value.Text.Count(c => c == ';') > 3);
         }
 
         Assert.True(seen > wanted, $"only {seen} reads have seen several appends");

@@ -19,7 +19,8 @@ public sealed class ApplicationScenarioTests
 
         Assert.Matches("""(?m)proposing json \{"Door":"cellar"\}( |$)""", scenario);
         Assert.Throws<SimulationFailedException>(() => simulation.Replay(scenario));
-        Assert.Contains("MachineSimulation.Replay", Assert.Throws<FormatException>(() => ScenarioRunner.Run("doors", scenario)).Message, StringComparison.Ordinal);
+        Assert.Contains("MachineSimulation.Replay",
+            Assert.Throws<FormatException>(() => ScenarioRunner.Run("doors", scenario)).Message, StringComparison.Ordinal);
         Assert.Throws<FormatException>(() => Report.Write("doors", scenario, TextWriter.Null));
     }
 

@@ -51,7 +51,8 @@ public sealed class ConditionTests
     [Fact]
     public void Every_kind_of_condition_and_every_checked_number_has_a_failing_case()
     {
-        Condition[] failing = [.. Cases.Select(each => ScenarioParser.Read("a", TextOf("", each.Fails)).Statements.OfType<ExpectStatement>().Single().Condition)];
+        Condition[] failing =
+            [.. Cases.Select(each => ScenarioParser.Read("a", TextOf("", each.Fails)).Statements.OfType<ExpectStatement>().Single().Condition)];
         IEnumerable<Type> kinds = typeof(Condition).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Condition)) && !type.IsAbstract);
         Assert.Empty(kinds.Except(failing.Select(condition => condition.GetType())));
         Assert.Empty(Enum.GetNames<CheckedNumber>().Except(Cases.SelectMany(each => each.Fails.Split(' ')), StringComparer.OrdinalIgnoreCase));

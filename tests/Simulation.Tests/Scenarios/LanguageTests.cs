@@ -82,7 +82,8 @@ public sealed partial class LanguageTests
         // Messages about a budget, credentials, or the transfer of a value or of a state machine's state cannot be made by hand.
         Assert.Equal(
             [
-                MessageKind.MemoryNotice, MessageKind.StateWanted, MessageKind.StateRequest, MessageKind.StateChunk, MessageKind.LoginNotice, MessageKind.ValueRequest,
+                MessageKind.MemoryNotice, MessageKind.StateWanted, MessageKind.StateRequest,
+                MessageKind.StateChunk, MessageKind.LoginNotice, MessageKind.ValueRequest,
                 MessageKind.ValueAnswer, MessageKind.ArchiveNotice,
             ],
             Enum.GetValues<MessageKind>().Where(kind => kind < MessageKind.ClientCommand).Except(FrameText.Fields.Keys));

@@ -72,7 +72,8 @@ public sealed class RoundTripTests
         new RuleStep(Links, MessageKind.AppendRequest, RuleAction.Hold),
         new RuleStep(Links, MessageKind.TimeoutNow, RuleAction.Copy),
         new MembershipStep(1, [new MemberChange(0, MembershipTarget.Learner), new MemberChange(2, MembershipTarget.Removed)]),
-        new AdminRequestStep(1, AdminRequestVerb.Change, [new MemberChange(0, MembershipTarget.Voter), new MemberChange(2, MembershipTarget.Removed)], Lasting.Forever),
+        new AdminRequestStep(1, AdminRequestVerb.Change,
+            [new MemberChange(0, MembershipTarget.Voter), new MemberChange(2, MembershipTarget.Removed)], Lasting.Forever),
         new AdminRequestStep(0, AdminRequestVerb.Misjoin, [new MemberChange(2, default)], TimeSpan.FromMilliseconds(7)),
         new AdminRequestStep(0, AdminRequestVerb.Transfer, [], TimeSpan.FromMilliseconds(7)),
         new ReplaceStep(2, TimeSpan.FromMilliseconds(7)),
@@ -157,7 +158,8 @@ public sealed class RoundTripTests
         Simulator.Run(plan, new RunOptions { Recording = recording });
         string text = ScenarioWriter.Write(plan, [], recording, []);
         Scenario scenario = ScenarioParser.Read("again", text);
-        foreach (PlanSetting setting in PlanSetting.All) Assert.Equal($"{setting.Name} {setting.Write(plan)}", $"{setting.Name} {setting.Write(scenario.Plan)}");
+        foreach (PlanSetting setting in PlanSetting.All)
+            Assert.Equal($"{setting.Name} {setting.Write(plan)}", $"{setting.Name} {setting.Write(scenario.Plan)}");
         Assert.Equal(recording.Fates, scenario.Script.Fates);
         Assert.Equal(recording.NewLeaders, scenario.Script.NewLeaders);
         IEnumerable<TimedStep> steps = scenario.Statements.OfType<DoStatement>().Select(done => new TimedStep(done.At ?? TimeSpan.Zero, done.Step));

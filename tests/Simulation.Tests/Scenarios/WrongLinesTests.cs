@@ -34,7 +34,8 @@ public sealed class WrongLinesTests
     [InlineData("preset n1 log 1 3\npreset n2 log 2 3", "n1 has the same entry 2 but a different entry 1")]
     [InlineData("disk-bytes 100\npreset n1 log 1", "this preset needs more disk space; set 'disk-bytes' to ")]
     [InlineData("preset n1 log 1x99999 2x2", "a log is written as terms and runs of terms, such as 1x3 4 4 5; it has at most 100000 entries")]
-    [InlineData("send n1>n2 AppendRequest term 1 entries 1x99999999", "entries come last, and are written as terms and runs of terms, such as 1x3 4 4 5; at most 100000")]
+    [InlineData("send n1>n2 AppendRequest term 1 entries 1x99999999",
+        "entries come last, and are written as terms and runs of terms, such as 1x3 4 4 5; at most 100000")]
     [InlineData("send n1>n2 Heartbeat term 1 term 2", "'term' is specified twice")]
     [InlineData("wait 79228162514264337593543950335s", "'79228162514264337593543950335s' is not a valid time")]
     [InlineData("finish leaving n1 99", "'99' is not a state in which to leave a node")]
@@ -80,7 +81,8 @@ public sealed class WrongLinesTests
     [InlineData("expect stuck\nexpect violation", "a run has only one verdict")]
     [InlineData("expect violation LIN DUR", "unexpected 'DUR'")]
     [InlineData("expect n1 is King", "'King' is not a role; expected one of Follower, PreCandidate, Candidate, Leader")]
-    [InlineData("expect n1 rich", "'rich' is not a node condition; expected leads, down, is, replaced, older-image, outdated, level, members, has lease, log, holds, term, commit, applied, last, durable, first, snapshot, refused or missing")]
+    [InlineData("expect n1 rich", "'rich' is not a node condition; expected leads, down, is, replaced, older-image, outdated, level, members, has lease, log, "
+        + "holds, term, commit, applied, last, durable, first, snapshot, refused or missing")]
     [InlineData("expect n1 commit > 3", "invalid number: '>' is not a whole number from 0 to ")]
     [InlineData("expect n1 leads and n2 leads or n3 leads", "a line cannot have both 'and' and 'or'; write two lines, or remove one")]
     [InlineData("expect c0 great", "'great' is not an outcome; expected ok, failed, unknown, busy or done")]

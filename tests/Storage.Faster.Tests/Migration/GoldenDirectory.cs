@@ -32,7 +32,8 @@ internal sealed class GoldenDirectory
         _isFaster = log == "faster";
         string root = AppContext.BaseDirectory;
         while (!File.Exists(Path.Combine(root, "DEngine.sln"))) root = Path.GetDirectoryName(root)!;
-        using var archive = new TarReader(new GZipStream(File.OpenRead(Path.Combine(root, "tests", "golden", $"0.1.0-preview-{log}.tar.gz")), CompressionMode.Decompress));
+        using var archive =
+            new TarReader(new GZipStream(File.OpenRead(Path.Combine(root, "tests", "golden", $"0.1.0-preview-{log}.tar.gz")), CompressionMode.Decompress));
         while (archive.GetNextEntry() is { } entry)
         {
             if (entry.DataStream is null) continue;
@@ -71,7 +72,8 @@ internal sealed class GoldenDirectory
 
     public static void Migrate(IDisk disk, DirectoryOwner? owner = null)
     {
-        IOldLog? log = FasterLogStorage.IsIn(disk) ? new OldFasterLog(disk, SmallFaster) : WriteAheadLog.IsIn(disk) ? new OldWriteAheadLog(disk, SmallWal) : null;
+        IOldLog? log = FasterLogStorage.IsIn(disk) ? new OldFasterLog(disk, SmallFaster)
+            : WriteAheadLog.IsIn(disk) ? new OldWriteAheadLog(disk, SmallWal) : null;
         if (DirectoryMigration.IsDue(disk, log is not null)) DirectoryMigration.Run(disk, owner ?? Owner, log);
     }
 

@@ -19,7 +19,8 @@ public sealed class MigrationFaultTests
     {
         var golden = new GoldenDirectory(log, set);
         string uninterrupted = golden.Start(golden.Load());
-        CrashAtEveryOperation.Run(() => new Interrupted(golden, uninterrupted), new CrashOptions { Shuffles = 2, CrashesDuringRecovery = false, FoundIsDurable = false });
+        CrashAtEveryOperation.Run(() => new Interrupted(golden, uninterrupted),
+            new CrashOptions { Shuffles = 2, CrashesDuringRecovery = false, FoundIsDurable = false });
     }
 
     [Theory]
@@ -109,7 +110,8 @@ public sealed class MigrationFaultTests
         public override string Recover(SimulatedDisk disk)
         {
             // The old release reads the identity file first, and rejects one that it cannot read. If the file were missing, it would continue.
-            bool isRejectedByOldRelease = disk.Shown().Contains(DirectoryIdentity.FileName) && disk.Peek(DirectoryIdentity.FileName).AsSpan().IndexOf("DENGIID1"u8) < 0;
+            bool isRejectedByOldRelease = disk.Shown().Contains(DirectoryIdentity.FileName)
+                && disk.Peek(DirectoryIdentity.FileName).AsSpan().IndexOf("DENGIID1"u8) < 0;
             Assert.True(isRejectedByOldRelease || golden.IsUntouched(disk));
             Assert.Equal(uninterrupted, golden.Start(disk));
             return uninterrupted;

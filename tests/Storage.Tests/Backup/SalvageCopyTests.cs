@@ -9,7 +9,9 @@ public sealed class SalvageCopyTests : IDiskFaults
     private const int BadBlock = 8192, BlockBytes = 4096;
 
     public DiskFault Before(in DiskOperation operation) =>
-        operation is { Kind: DiskOperationKind.Read, Offset: <= BadBlock } && operation.Offset + operation.Length > BadBlock ? new DiskFault(DiskFaultKind.IoError) : DiskFault.None;
+        operation is { Kind: DiskOperationKind.Read, Offset: <= BadBlock } && operation.Offset + operation.Length > BadBlock
+            ? new DiskFault(DiskFaultKind.IoError)
+            : DiskFault.None;
 
     [Fact]
     public void A_block_that_the_disk_cannot_read_costs_only_that_block_and_is_reported()

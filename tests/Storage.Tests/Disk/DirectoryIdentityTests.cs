@@ -165,7 +165,8 @@ public sealed class DirectoryIdentityTests
             DirectoryLife found = Begin(disk, 8, 200, hasLog: !_reported.Directory.IsNone);
             if (_reported.Directory.IsNone) return "born again";
             Assert.Equal(_reported.Directory, found.Directory);
-            Assert.True(new DirectoryStamp(found.Directory, found.Incarnation, HistoryId.None, found.Past).Continues(_reported.Incarnation), $"{found.Incarnation} after {_reported.Incarnation}");
+            Assert.True(new DirectoryStamp(found.Directory, found.Incarnation, HistoryId.None, found.Past).Continues(_reported.Incarnation),
+                $"{found.Incarnation} after {_reported.Incarnation}");
             Assert.NotEqual(_reported.Incarnation, found.Incarnation);
             return $"{found.Directory}";
         }

@@ -20,7 +20,8 @@ public sealed class OldLogTests
     [Fact]
     public void Replaced_entries_stay_replaced_and_term_and_vote_are_kept()
     {
-        OldLogWriter old = new OldLogWriter().Entries(1, 1, 5).NextSegment().Record(RecordKind.HardState, 2, 3).Entries(2, 3, 6).Record(RecordKind.Truncate, 5, 0)
+        OldLogWriter old = new OldLogWriter().Entries(1, 1, 5).NextSegment()
+            .Record(RecordKind.HardState, 2, 3).Entries(2, 3, 6).Record(RecordKind.Truncate, 5, 0)
             .NextSegment().Entries(3, 5, 5);
         (List<Entry> entries, LogRecovery found) = Migrate(old);
         Assert.Equal("1:1 1:2 2:3 2:4 3:5", Positions(entries));
@@ -42,7 +43,8 @@ public sealed class OldLogTests
 
     [Fact]
     public void The_sessions_in_the_snapshot_decide_which_later_commands_are_applied() =>
-        Assert.Equal([12, 14], Commands(new OldLogWriter().Entries(1, 1, 10).Snapshot(1, 10).Command(11, 1, 5).Command(12, 1, 4).Command(13, 1, 3).Command(14, 1, 6)));
+        Assert.Equal(
+            [12, 14], Commands(new OldLogWriter().Entries(1, 1, 10).Snapshot(1, 10).Command(11, 1, 5).Command(12, 1, 4).Command(13, 1, 3).Command(14, 1, 6)));
 
     [Fact]
     public void The_least_recently_used_of_too_many_sessions_has_expired()
@@ -57,7 +59,8 @@ public sealed class OldLogTests
     {
         Assert.Empty(Migrate(new OldLogWriter().Entries(1, 1, 4).Snapshot(2, 9)).Entries);
         Assert.Empty(Migrate(new OldLogWriter().Entries(1, 1, 12).Snapshot(2, 9)).Entries);
-        OldLogWriter restarted = new OldLogWriter().Entries(1, 1, 12).Snapshot(2, 9).Record(RecordKind.Truncate, 1, 0).Record(RecordKind.Restart, 10, 2, EntryKind.Noop);
+        OldLogWriter restarted = new OldLogWriter().Entries(1, 1, 12).Snapshot(2, 9)
+            .Record(RecordKind.Truncate, 1, 0).Record(RecordKind.Restart, 10, 2, EntryKind.Noop);
         Assert.Equal("2:10", Positions(Migrate(restarted).Entries));
     }
 
@@ -70,7 +73,8 @@ public sealed class OldLogTests
 
         static OldLogWriter Without(long segment, long firstNeeded)
         {
-            OldLogWriter old = new OldLogWriter().Entries(1, 1, 3).NextSegment().Entries(1, 4, 5).NextSegment().Entries(1, 6, 6).Snapshot(1, 4).Record(RecordKind.Drop, 4, firstNeeded);
+            OldLogWriter old = new OldLogWriter().Entries(1, 1, 3).NextSegment().Entries(1, 4, 5)
+                .NextSegment().Entries(1, 6, 6).Snapshot(1, 4).Record(RecordKind.Drop, 4, firstNeeded);
             old.Disk.Delete(SegmentName.Of(segment));
             return old;
         }

@@ -76,8 +76,10 @@ internal sealed class OldLogWriter
         payload ??= [];
         byte[] body =
         [
-            .. BitConverter.GetBytes(_chain), .. BitConverter.GetBytes(payload.Length), (byte)kind, (byte)entryKind, .. BitConverter.GetBytes((ushort)(0x57A1 ^ _sequence)),
-            .. BitConverter.GetBytes(index), .. BitConverter.GetBytes(term), .. BitConverter.GetBytes(_syncedThrough), .. payload, .. new byte[-payload.Length & 7],
+            .. BitConverter.GetBytes(_chain), .. BitConverter.GetBytes(payload.Length),
+            (byte)kind, (byte)entryKind, .. BitConverter.GetBytes((ushort)(0x57A1 ^ _sequence)),
+            .. BitConverter.GetBytes(index), .. BitConverter.GetBytes(term),
+            .. BitConverter.GetBytes(_syncedThrough), .. payload, .. new byte[-payload.Length & 7],
         ];
         uint checksum = Crc32C.Compute([.. BitConverter.GetBytes(Address), .. body]);
         Write(Segment, _end, [.. BitConverter.GetBytes(checksum), .. body]);
@@ -92,7 +94,12 @@ internal sealed class OldLogWriter
         List<byte> file = [.. "ENGSNAP1"u8, .. BitConverter.GetBytes(1L), .. BitConverter.GetBytes(index), .. BitConverter.GetBytes(term)];
         uint checksum = Crc32C.Compute([.. file]);
         file.AddRange(BitConverter.GetBytes(checksum));
-        Chunk(1, [.. BitConverter.GetBytes(1L), .. BitConverter.GetBytes(index), .. BitConverter.GetBytes(4L), 1, 0, 0, 0, .. BitConverter.GetBytes(5L), .. new byte[8], 2, 0, 0, 0, 9, 9]);
+        Chunk(
+            1,
+        [
+            .. BitConverter.GetBytes(1L), .. BitConverter.GetBytes(index), .. BitConverter.GetBytes(4L),
+            1, 0, 0, 0, .. BitConverter.GetBytes(5L), .. new byte[8], 2, 0, 0, 0, 9, 9,
+        ]);
         Chunk(4, new byte[16]);
         Chunk(3, BitConverter.GetBytes(2L));
         Write($"snapshot-{index:x16}-{term:x16}.snap", 0, [.. file]);

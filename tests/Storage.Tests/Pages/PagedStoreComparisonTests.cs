@@ -103,7 +103,8 @@ public sealed class PagedStoreComparisonTests : IDisposable
         using (capture)
         {
             List<string> pieces = [];
-            for (var piece = new ArrayBufferWriter<byte>(); capture.WriteNext(piece); piece.ResetWrittenCount()) pieces.Add(Convert.ToBase64String(piece.WrittenSpan));
+            for (var piece = new ArrayBufferWriter<byte>(); capture.WriteNext(piece); piece.ResetWrittenCount())
+                pieces.Add(Convert.ToBase64String(piece.WrittenSpan));
             return pieces;
         }
     }

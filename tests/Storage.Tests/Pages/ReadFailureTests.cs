@@ -300,7 +300,8 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
 
     /// <summary>Makes a part of the first page a bad sector.</summary>
     private void Wear(long offset, int bytes) => _fails = operation =>
-        operation.Kind == DiskOperationKind.Read && operation.File == FirstPage && operation.Offset < offset + bytes && offset < operation.Offset + operation.Length;
+        operation.Kind == DiskOperationKind.Read && operation.File == FirstPage
+            && operation.Offset < offset + bytes && offset < operation.Offset + operation.Length;
 
     /// <summary>The storage objects that a node opens at startup.</summary>
     private sealed class Storages : IDisposable

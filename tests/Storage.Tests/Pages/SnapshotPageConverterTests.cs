@@ -150,7 +150,8 @@ public sealed class SnapshotPageConverterTests
     {
         Sent backup = Sent.Of(keys: 10, valueBytes: 700, FeatureLevel.Fifth, hasMembers: false);
 
-        CrashReport report = CrashAtEveryOperation.Run(() => new Restoring(backup), new CrashOptions { Shuffles = 2, CrashesDuringRecovery = false, FoundIsDurable = false });
+        CrashReport report =
+            CrashAtEveryOperation.Run(() => new Restoring(backup), new CrashOptions { Shuffles = 2, CrashesDuringRecovery = false, FoundIsDurable = false });
 
         Assert.InRange(report.CrashPoints, 100, int.MaxValue);
     }
@@ -201,7 +202,8 @@ public sealed class SnapshotPageConverterTests
             void Apply(TxnOperation operation)
             {
                 byte[] payload = [.. new byte[SessionEnvelope.HeaderSize], .. new StoreCommand.Transact(Txn.Do(operation)).Encode().Span];
-                _ = applier.Apply(new Entry(new LogPosition(1, applier.AppliedIndex + 1), EntryKind.Command, payload, new EntryStamp(TimeSpan.FromSeconds(1), level)), out _);
+                _ = applier.Apply(
+                    new Entry(new LogPosition(1, applier.AppliedIndex + 1), EntryKind.Command, payload, new EntryStamp(TimeSpan.FromSeconds(1), level)), out _);
             }
         }
     }

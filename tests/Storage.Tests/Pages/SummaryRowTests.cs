@@ -28,7 +28,8 @@ public sealed class SummaryRowTests
     [InlineData(5, 5, 1, -1)]
     [InlineData(5, 5, 1, StoreLimits.PartsCeiling + 1)]
     public void A_row_with_an_impossible_revision_version_or_step_is_rejected(long createRevision, long revision, long version, int step) =>
-        Assert.Throws<InvalidDataException>(() => Read(Encode(new NewRow("key"u8, [], new RecordMetadata(createRevision, revision, version, 0), step)), slots: 1));
+        Assert.Throws<InvalidDataException>(
+            () => Read(Encode(new NewRow("key"u8, [], new RecordMetadata(createRevision, revision, version, 0), step)), slots: 1));
 
     [Theory]
     [InlineData(-1)]
@@ -48,7 +49,8 @@ public sealed class SummaryRowTests
         {
             byte[] corrupted = [.. Summary];
             int start = (int)random.Next(corrupted.Length);
-            corrupted.AsSpan(start, (int)Math.Min(random.Between(1, 12), corrupted.Length - start)).Fill(random.Chance(0.5) ? byte.MaxValue : (byte)random.Next(256));
+            corrupted.AsSpan(start, (int)Math.Min(random.Between(1, 12), corrupted.Length - start))
+                .Fill(random.Chance(0.5) ? byte.MaxValue : (byte)random.Next(256));
             try
             {
                 Assert.Equal(corrupted, Read(corrupted).SelectMany(row => row.Encoded.ToArray()));
@@ -62,7 +64,8 @@ public sealed class SummaryRowTests
         Assert.NotEqual(0, rejections);
     });
 
-    private static byte[] RowOf(int valueLength) => Encode(new NewRow("some key"u8, new byte[valueLength], new RecordMetadata(300, 70_000, 2, Lease: -5), step: 3));
+    private static byte[] RowOf(int valueLength) =>
+        Encode(new NewRow("some key"u8, new byte[valueLength], new RecordMetadata(300, 70_000, 2, Lease: -5), step: 3));
 
     private static byte[] Encode(in NewRow row)
     {

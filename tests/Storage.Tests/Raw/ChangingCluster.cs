@@ -34,7 +34,14 @@ internal sealed class ChangingCluster(int seed) : IDisposable
 
     public void Start(uint id)
     {
-        RawNodeOptions options = new() { NodeId = id, Voters = [1, 2, 3], IsJoining = _joiners.Contains(id), EntriesPerSnapshot = 40, ElectionTimeout = TimeSpan.FromMilliseconds(300) };
+        RawNodeOptions options = new()
+        {
+            NodeId = id,
+            Voters = [1, 2, 3],
+            IsJoining = _joiners.Contains(id),
+            EntriesPerSnapshot = 40,
+            ElectionTimeout = TimeSpan.FromMilliseconds(300),
+        };
         IDisk disk = _disks[id] = _disks.GetValueOrDefault(id) ?? new SimulatedDisk();
         Counter counter = new();
         _running[id] = (new RawNode(options, disk, counter, (ulong)_random.NextInt64(), Now), counter);

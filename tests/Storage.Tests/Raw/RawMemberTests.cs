@@ -53,7 +53,11 @@ public sealed class RawMemberTests
         using var cluster = new ClockedCluster(1);
         cluster.Start(1);
         cluster.Elect(1);
-        RawRequest[] requests = [cluster[1].Remove(1, cluster.Now), cluster[1].Promote(2, cluster.Now), cluster[1].TransferLeadership(2, cluster.Now), cluster[1].Replace(1, cluster.Now)];
+        RawRequest[] requests =
+        [
+            cluster[1].Remove(1, cluster.Now), cluster[1].Promote(2, cluster.Now),
+            cluster[1].TransferLeadership(2, cluster.Now), cluster[1].Replace(1, cluster.Now),
+        ];
         cluster.RunUntil(() => requests.All(request => request.Outcome != RawOutcome.Pending));
         Assert.All(requests, request => Assert.Equal(RawOutcome.Refused, request.Outcome));
         Assert.Equal(["LastVoter", "NotJoined", "NotMember", "IsLeader"], requests.Select(request => request.Reason));

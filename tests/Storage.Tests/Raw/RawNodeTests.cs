@@ -112,7 +112,8 @@ public sealed class RawNodeTests
         Counter counter = new();
         using RawNode node = new(options, disk, counter, (ulong)Random.Shared.NextInt64(), TimeSpan.Zero);
         RawRequest request = node.Propose(counter.Encode(amount), TimeSpan.Zero);
-        for (TimeSpan now = TimeSpan.Zero; request.Outcome == RawOutcome.Pending; now = node.NextStepAt > now ? node.NextStepAt : now) Assert.Empty(node.Step(now));
+        for (TimeSpan now = TimeSpan.Zero; request.Outcome == RawOutcome.Pending; now = node.NextStepAt > now ? node.NextStepAt : now)
+            Assert.Empty(node.Step(now));
         Assert.Equal(RawOutcome.Done, request.Outcome);
         return counter.State;
     }

@@ -22,13 +22,17 @@ internal sealed record StoreModel
     public StoreModel NextEntry() => this with { States = States.Add(Present) };
 
     public StoreModel Put(string key, byte[] value) =>
-        With(key, Present.TryGetValue(key, out ModelVersion? old) ? new(key, value, old.CreateRevision, Index, old.Version + 1) : new(key, value, Index, Index, 1));
+        With(key, Present.TryGetValue(key, out ModelVersion? old)
+            ? new(key, value, old.CreateRevision, Index, old.Version + 1)
+            : new(key, value, Index, Index, 1));
 
     public StoreModel Delete(string from, string before) => Present.Keys
-        .Where(key => string.CompareOrdinal(key, from) >= 0 && string.CompareOrdinal(key, before) < 0).Aggregate(this, static (model, key) => model.With(key, null));
+        .Where(key => string.CompareOrdinal(key, from) >= 0 && string.CompareOrdinal(key, before) < 0)
+        .Aggregate(this, static (model, key) => model.With(key, null));
 
     /// <summary>A compaction never goes beyond the last change.</summary>
-    public StoreModel Compact(int revision) => this with { CompactRevision = Math.Clamp(revision, CompactRevision, Changes.IsEmpty ? 1 : Changes[^1].Revision) };
+    public StoreModel Compact(int revision) =>
+        this with { CompactRevision = Math.Clamp(revision, CompactRevision, Changes.IsEmpty ? 1 : Changes[^1].Revision) };
 
     private StoreModel With(string key, ModelVersion? version) => this with
     {

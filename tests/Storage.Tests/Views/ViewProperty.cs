@@ -68,7 +68,8 @@ internal sealed class ViewProperty(IStateMachine first, DeterministicRandom rand
 
     private static void AssertSame(ModelVersion? expected, KeyValueEntry? found)
     {
-        Assert.Equal((expected?.Key, expected?.CreateRevision, expected?.Revision, expected?.Version), (found?.KeyText, found?.CreateRevision, found?.Revision, found?.Version));
+        Assert.Equal((expected?.Key, expected?.CreateRevision, expected?.Revision, expected?.Version),
+            (found?.KeyText, found?.CreateRevision, found?.Revision, found?.Version));
         Assert.True(found.GetValueOrDefault().Value.Span.SequenceEqual(expected?.Value), $"the value of revision {expected?.Revision} differs");
     }
 

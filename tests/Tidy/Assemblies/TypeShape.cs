@@ -25,7 +25,8 @@ internal static class TypeShape
         {
             for (Type? parent = type.BaseType; parent is not null && parent != typeof(object) && parent != typeof(ValueType); parent = parent.BaseType)
                 facts.Add($"extends {TypeText.Name(parent)}");
-            facts.AddRange(type.GetInterfaces().Except(type.BaseType?.GetInterfaces() ?? []).Where(i => i.IsVisible).Select(i => $"implements {TypeText.Name(i)}"));
+            facts.AddRange(
+                type.GetInterfaces().Except(type.BaseType?.GetInterfaces() ?? []).Where(i => i.IsVisible).Select(i => $"implements {TypeText.Name(i)}"));
         }
 
         facts.AddRange(
@@ -42,7 +43,8 @@ internal static class TypeShape
         Type[] sources = type.IsInterface ? [type, .. type.GetInterfaces()] : [type];
         return Lines(type, [
             .. sources.SelectMany(source => source.GetMethods(All)).Where(method => method.IsAbstract).Select(method => $"demands {ApiText.Signature(method)}"),
-            .. type.GetMembers(All).Where(member => member is not Type && member.IsDefined(typeof(RequiredMemberAttribute))).Select(member => $"requires {member.Name}"),
+            .. type.GetMembers(All).Where(member => member is not Type && member.IsDefined(typeof(RequiredMemberAttribute)))
+                .Select(member => $"requires {member.Name}"),
         ]);
     }
 

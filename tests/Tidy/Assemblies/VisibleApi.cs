@@ -23,7 +23,8 @@ internal static class VisibleApi
     private static IEnumerable<VisibleSymbol> SymbolsOf(string library)
     {
         ILookup<string, XElement> comments =
-            XDocument.Load(Path.Combine(AppContext.BaseDirectory, $"{library}.xml")).Descendants("member").ToLookup(member => (string)member.Attribute("name")!);
+            XDocument.Load(Path.Combine(AppContext.BaseDirectory, $"{library}.xml"))
+                .Descendants("member").ToLookup(member => (string)member.Attribute("name")!);
         return from symbol in Below(Application.SourceModule.ReferencedAssemblySymbols.Single(assembly => assembly.Name == library).GlobalNamespace)
                let id = symbol.GetDocumentationCommentId()!
                select new VisibleSymbol(id, symbol, comments[id].FirstOrDefault());

@@ -69,7 +69,8 @@ internal static partial class EtcdErrors
             case DEngineException rejection:
                 // The status code does not distinguish an exceeded quota from a request that is too large.
                 if (rejection.IsQuotaOrShare) RequestNotes.Of(context)?.Outcome = RequestOutcomes.Of(rejection);
-                return new RpcException(Translate(rejection, node, context).Status, new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(rejection.Message) } });
+                return new RpcException(Translate(rejection, node, context).Status,
+                    new Metadata { { DetailTrailer, Encoding.UTF8.GetBytes(rejection.Message) } });
             case OperationCanceledException or ObjectDisposedException or IOException when node.Stopping.IsCancellationRequested:
                 return Stopped();
             case StorageDamagedException corruption:

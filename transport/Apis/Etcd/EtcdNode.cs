@@ -50,6 +50,7 @@ internal sealed class EtcdNode(NodeHandle handle, HttpRequestLimits limits, ILog
     {
         NodeParts parts = handle.Parts ?? throw EtcdErrors.Own(StatusCode.Unavailable, handle.Progress.Reason);
         if (parts.View.Leader is null && RequiresLeader(context)) throw EtcdErrors.NoLeader();
-        return new EtcdCall(parts, parts.Store.ClientFor(Callers.OfEtcd(context, parts.Authentication), followsEtcd, mayWatch ? context.Connection.Id : null), this);
+        return new EtcdCall(
+            parts, parts.Store.ClientFor(Callers.OfEtcd(context, parts.Authentication), followsEtcd, mayWatch ? context.Connection.Id : null), this);
     }
 }

@@ -17,7 +17,8 @@ internal static class ProtoFiles
         return
         [
             KV.Descriptor, Watch.Descriptor, Lease.Descriptor, Cluster.Descriptor, Maintenance.Descriptor, Auth.Descriptor, Rpc.Locks.Lock.Descriptor,
-            Rpc.Elections.Election.Descriptor, Grpc.Health.V1.Health.Descriptor, Rpc.Rust.RaftClientService.Descriptor, Rpc.Rust.ClusterManagementService.Descriptor,
+            Rpc.Elections.Election.Descriptor, Grpc.Health.V1.Health.Descriptor,
+            Rpc.Rust.RaftClientService.Descriptor, Rpc.Rust.ClusterManagementService.Descriptor,
         ];
     });
 

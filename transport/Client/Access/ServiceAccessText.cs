@@ -1,6 +1,8 @@
 namespace DEngine.Store;
 
-/// <summary>A <see cref="ServiceAccess"/> as the command line, the HTTP API and the audit log write it: <c>all</c>, or a list such as <c>commands,events</c>.</summary>
+/// <summary>
+/// A <see cref="ServiceAccess"/> as the command line, the HTTP API and the audit log write it: <c>all</c>, or a list such as <c>commands,events</c>.
+/// </summary>
 internal static class ServiceAccessText
 {
     public const string Allowed = "commands, queries, events, inspect or all, or a comma-separated list of these";

@@ -52,19 +52,24 @@ public sealed class StoreAuth
         SetPasswordAsync(new(AccessAction.ChangePassword, name), password, cancellationToken).AsTask();
 
     /// <summary>Deletes a user. The user's tokens are revoked, and its sessions and watches end.</summary>
-    public Task DeleteUserAsync(string name, CancellationToken cancellationToken = default) => ChangeAsync(new(AccessAction.DeleteUser, name), cancellationToken);
+    public Task DeleteUserAsync(string name, CancellationToken cancellationToken = default) =>
+        ChangeAsync(new(AccessAction.DeleteUser, name), cancellationToken);
 
     /// <summary>Grants a role to a user. The role <c>root</c> does not need to be added first.</summary>
-    public Task GrantRoleAsync(string user, string role, CancellationToken cancellationToken = default) => ChangeAsync(new(AccessAction.GrantRole, user, role), cancellationToken);
+    public Task GrantRoleAsync(string user, string role, CancellationToken cancellationToken = default) =>
+        ChangeAsync(new(AccessAction.GrantRole, user, role), cancellationToken);
 
     /// <summary>Revokes a role from a user.</summary>
-    public Task RevokeRoleAsync(string user, string role, CancellationToken cancellationToken = default) => ChangeAsync(new(AccessAction.RevokeRole, user, role), cancellationToken);
+    public Task RevokeRoleAsync(string user, string role, CancellationToken cancellationToken = default) =>
+        ChangeAsync(new(AccessAction.RevokeRole, user, role), cancellationToken);
 
     /// <summary>Adds a role that has no permissions.</summary>
-    public Task AddRoleAsync(string name, CancellationToken cancellationToken = default) => ChangeAsync(new(AccessAction.AddRole, Role: name), cancellationToken);
+    public Task AddRoleAsync(string name, CancellationToken cancellationToken = default) =>
+        ChangeAsync(new(AccessAction.AddRole, Role: name), cancellationToken);
 
     /// <summary>Deletes a role, and revokes it from all users.</summary>
-    public Task DeleteRoleAsync(string name, CancellationToken cancellationToken = default) => ChangeAsync(new(AccessAction.DeleteRole, Role: name), cancellationToken);
+    public Task DeleteRoleAsync(string name, CancellationToken cancellationToken = default) =>
+        ChangeAsync(new(AccessAction.DeleteRole, Role: name), cancellationToken);
 
     /// <summary>Grants a role a permission on a key or range. It replaces the role's existing permission on the same key or range.</summary>
     public Task GrantPermissionAsync(string role, KeyRange keys, KeyAccess access, CancellationToken cancellationToken = default) =>
@@ -83,7 +88,8 @@ public sealed class StoreAuth
     /// <param name="access">The operations that the role may perform.</param>
     /// <param name="message">The name of one command, query or event, or null for all of the service's messages.</param>
     /// <param name="cancellationToken">A token that cancels the wait for the result.</param>
-    public Task GrantServicePermissionAsync(string role, string service, ServiceAccess access, string? message = null, CancellationToken cancellationToken = default) =>
+    public Task GrantServicePermissionAsync(
+        string role, string service, ServiceAccess access, string? message = null, CancellationToken cancellationToken = default) =>
         ChangeAsync(new(AccessAction.GrantServicePermission, Role: role) { Service = PermissionOf(service, access, message) }, cancellationToken);
 
     /// <summary>
@@ -156,7 +162,8 @@ public sealed class StoreAuth
     internal static PasswordHash Hash(string password, int iterations)
     {
         if (OpenSsl.IsMissing) throw new InvalidRequestException($"Nothing was done: {OpenSsl.Needed("hashing a password")}.");
-        if (PasswordText.IsMisread(password)) throw new InvalidRequestException($"The password {PasswordText.Misread}. Save the file or variable that it comes from as UTF-8.");
+        if (PasswordText.IsMisread(password))
+            throw new InvalidRequestException($"The password {PasswordText.Misread}. Save the file or variable that it comes from as UTF-8.");
         return Encoding.UTF8.GetBytes(password) is { Length: > 0 and <= PasswordHash.PasswordBytesMax } bytes
             ? PasswordHash.Of(bytes, RandomNumberGenerator.GetBytes(PasswordHash.SaltBytes), iterations)
             : throw new InvalidRequestException(

@@ -6,7 +6,8 @@ namespace DEngine.Analyzers;
 /// <summary>Helper methods with which the analyzers inspect a call and its arguments.</summary>
 internal static class Arguments
 {
-    public static bool IsInDEngineNamespace(this ISymbol symbol) => symbol.ContainingNamespace is { Name: "DEngine", ContainingNamespace.IsGlobalNamespace: true };
+    public static bool IsInDEngineNamespace(this ISymbol symbol) =>
+        symbol.ContainingNamespace is { Name: "DEngine", ContainingNamespace.IsGlobalNamespace: true };
 
     public static IOperation WithoutConversions(this IOperation value)
     {

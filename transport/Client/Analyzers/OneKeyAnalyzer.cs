@@ -36,7 +36,8 @@ public sealed class OneKeyAnalyzer : DiagnosticAnalyzer
         IOperation? user = conversion.Parent;
         while (user is IConversionOperation or IArgumentOperation) user = user.Parent;
         string? call = (user as IInvocationOperation)?.TargetMethod.Name;
-        if (call is "GetRangeAsync" or "ScanAllAsync" or "DeleteRangeAsync" or "DeleteAllAsync" or "PlanRevertAsync" || EndsInSlash(conversion.Operand.Origin()))
+        if (call is "GetRangeAsync" or "ScanAllAsync" or "DeleteRangeAsync" or "DeleteAllAsync" or "PlanRevertAsync"
+            || EndsInSlash(conversion.Operand.Origin()))
             context.ReportDiagnostic(Diagnostic.Create(Rule, conversion.Syntax.GetLocation(), call ?? "A KeyRange", conversion.Syntax.ToString()));
     }
 

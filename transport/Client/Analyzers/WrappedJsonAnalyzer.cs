@@ -32,7 +32,8 @@ public sealed class WrappedJsonAnalyzer : DiagnosticAnalyzer
     private static void Analyze(OperationAnalysisContext context)
     {
         IMethodSymbol method = ((IInvocationOperation)context.Operation).TargetMethod;
-        if (method is not { TypeArguments.Length: 1, Name: "PutJsonAsync" or "PutJson" or "CompareAndSwapJsonAsync" or "UpdateJsonAsync" or "Json" } || !method.IsInDEngineNamespace()) return;
+        if (method is not { TypeArguments.Length: 1, Name: "PutJsonAsync" or "PutJson" or "CompareAndSwapJsonAsync" or "UpdateJsonAsync" or "Json" }
+            || !method.IsInDEngineNamespace()) return;
         ITypeSymbol written = method.TypeArguments[0];
         string? remedy = written.Name == "JsonEntry" && written.IsInDEngineNamespace() ? "Pass its Value"
             : written is { Name: "Task" or "ValueTask", ContainingNamespace.Name: "Tasks" } ? "Await it first"

@@ -33,7 +33,8 @@ internal sealed class ConnectionChanges
     /// <summary>The maximum number of queued changes. If the handler falls further behind, the oldest are dropped.</summary>
     private const int WaitingMax = 256;
 
-    private readonly Channel<ConnectionChange> _waiting = Channel.CreateBounded<ConnectionChange>(new BoundedChannelOptions(WaitingMax) { FullMode = BoundedChannelFullMode.DropOldest });
+    private readonly Channel<ConnectionChange> _waiting =
+        Channel.CreateBounded<ConnectionChange>(new BoundedChannelOptions(WaitingMax) { FullMode = BoundedChannelFullMode.DropOldest });
     private readonly Dictionary<string, ConnectionChange> _last = [];
 
     public ConnectionChanges(Action<ConnectionChange> handler) =>

@@ -15,9 +15,11 @@ internal static class DirectDialer
     public static async Call<(DirectStream Wire, Stream Frames, ServerHello Answer)> ConnectAsync(
         string host, int port, ClientHello hello, ConnectionOptions options, CancellationToken cancellationToken) =>
         (await TcpDialer.RaceAsync(
-            host, port, options, TimerThread.Shared, (target, lost) => DedicatedThread.RunAsync(() => Attempt(target, host, hello, options, lost)), cancellationToken)).Answer;
+            host, port, options, TimerThread.Shared,
+            (target, lost) => DedicatedThread.RunAsync(() => Attempt(target, host, hello, options, lost)), cancellationToken)).Answer;
 
-    private static (Socket, (DirectStream, Stream, ServerHello)) Attempt(IPEndPoint target, string host, ClientHello hello, ConnectionOptions options, CancellationToken lost)
+    private static (Socket, (DirectStream, Stream, ServerHello)) Attempt(
+        IPEndPoint target, string host, ClientHello hello, ConnectionOptions options, CancellationToken lost)
     {
         Socket socket = TcpDialer.SocketFor(target);
         var wire = new DirectStream(socket);

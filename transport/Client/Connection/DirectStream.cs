@@ -51,7 +51,8 @@ internal sealed class DirectStream(Socket socket) : Stream
 
     public override int Read(byte[] buffer, int offset, int count) => Receive(buffer.AsSpan(offset, count), CancellationToken.None);
 
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => new(Receive(buffer.Span, cancellationToken));
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+        new(Receive(buffer.Span, cancellationToken));
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
@@ -113,7 +114,8 @@ internal sealed class DirectStream(Socket socket) : Stream
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (!socket.Poll(cancellationToken.CanBeCanceled ? CancellableWait : LongWait, SelectMode.SelectRead) && !socket.Poll(TimeSpan.Zero, SelectMode.SelectError)) continue;
+            if (!socket.Poll(cancellationToken.CanBeCanceled ? CancellableWait : LongWait, SelectMode.SelectRead)
+                && !socket.Poll(TimeSpan.Zero, SelectMode.SelectError)) continue;
             int count = socket.Receive(buffer, SocketFlags.None, out SocketError error);
             if (error != SocketError.WouldBlock) return Checked(count, error);
         }

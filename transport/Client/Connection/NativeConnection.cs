@@ -252,7 +252,8 @@ internal sealed class NativeConnection : IAsyncDisposable
             int frameLength = FrameWalk.LengthAt(reader.Buffer, at);
             var handler = new ResponseHandler(_receiver);
             DecodeError rejected = MessageDecoder.DecodeClientResponse(reader.Buffer.AsSpan(at, frameLength), ref handler);
-            if (rejected == DecodeError.UnexpectedKind && _store is not null) rejected = MessageDecoder.DecodeStoreResponse(reader.Buffer.AsSpan(at, frameLength), _store);
+            if (rejected == DecodeError.UnexpectedKind && _store is not null)
+                rejected = MessageDecoder.DecodeStoreResponse(reader.Buffer.AsSpan(at, frameLength), _store);
             if (rejected != DecodeError.None) return $"a response could not be decoded ({rejected})";
             at += frameLength;
         }

@@ -42,7 +42,8 @@ internal static class TcpDialer
         async Task<T> OpenAndHandshakeAsync(Socket socket, CancellationToken lost)
         {
             Stream stream = options.Tls is { } tls
-                ? await WithinTimeoutAsync(options, TimeProvider.System, deadline => tls.SecureAsync(new MovableStream(socket), host, deadline), lost).ConfigureAwait(false)
+                ? await WithinTimeoutAsync(options, TimeProvider.System, deadline => tls.SecureAsync(new MovableStream(socket), host, deadline), lost)
+                    .ConfigureAwait(false)
                 : new NetworkStream(socket, ownsSocket: true);
             try
             {

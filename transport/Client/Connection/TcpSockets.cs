@@ -78,7 +78,8 @@ internal static class TcpSockets
     /// problem is.
     /// </summary>
     public static string ReasonOf(Exception error) =>
-        IsUnresolved(error) ? "its name cannot be resolved" : error is IOException { InnerException: SocketException cause } and not TlsException ? cause.Message : error.Message;
+        IsUnresolved(error) ? "its name cannot be resolved"
+            : error is IOException { InnerException: SocketException cause } and not TlsException ? cause.Message : error.Message;
 
     public static bool IsUnresolved(Exception error) =>
         error is SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData or SocketError.NoRecovery };
@@ -130,7 +131,9 @@ internal static class TcpSockets
             HelloStatus status = Handshake.Parse(buffer.AsSpan(0, received + count), out ServerHello? serverHello, out int length);
             if (status is not (HelloStatus.Ok or HelloStatus.NeedMore)) throw new IOException("the server at this address is not a DEngine node");
             int end = serverHello is null ? received + count : length;
-            received += plain is null ? count : await plain.ReceiveAsync(buffer.AsMemory(received..end), SocketFlags.None, cancellationToken).ConfigureAwait(false);
+            received += plain is null
+                ? count
+                : await plain.ReceiveAsync(buffer.AsMemory(received..end), SocketFlags.None, cancellationToken).ConfigureAwait(false);
             if (serverHello is not null && received == end) return serverHello;
         }
     }

@@ -111,7 +111,8 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
 
     private async IAsyncEnumerable<Observation> FollowAsync(Observation seen, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        KeyWatch watch = await client.OpenWatchAsync(queue.Keys, new KeyWatchOptions { FromRevision = seen.Revision + 1 }, cancellationToken).ConfigureAwait(false);
+        KeyWatch watch =
+            await client.OpenWatchAsync(queue.Keys, new KeyWatchOptions { FromRevision = seen.Revision + 1 }, cancellationToken).ConfigureAwait(false);
         await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)watch).ConfigureAwait(false);
         if (!await IsOfThisHistoryAsync(seen, cancellationToken).ConfigureAwait(false)) throw StoreErrors.HistoryChanged();
         await foreach (WatchBatch batch in watch.WithCancellation(cancellationToken).ConfigureAwait(false))
@@ -151,7 +152,8 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
             {
                 return await ReadAsync(revision, cancellationToken).ConfigureAwait(false);
             }
-            catch (DEngineException error) when (TransientErrors.IsTransientForRead(error) && error is not NotReadyException && Stopwatch.GetElapsedTime(start) < OutageMax)
+            catch (DEngineException error)
+                when (TransientErrors.IsTransientForRead(error) && error is not NotReadyException && Stopwatch.GetElapsedTime(start) < OutageMax)
             {
                 await Task.Delay(TransientErrors.RetryDelay, cancellationToken).ConfigureAwait(false);
             }
@@ -161,7 +163,11 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     /// <summary>Reads the leader at a revision, where 0 means the current one. Every node that has reached a revision returns the same result for it.</summary>
     private async Call<Observation> ReadAsync(long revision, CancellationToken cancellationToken)
     {
-        RangeOptions options = LockQueue.Owner with { Revision = revision, Consistency = revision == 0 ? ReadConsistency.Linearizable : ReadConsistency.Eventual };
+        RangeOptions options = LockQueue.Owner with
+        {
+            Revision = revision,
+            Consistency = revision == 0 ? ReadConsistency.Linearizable : ReadConsistency.Eventual,
+        };
         RangeResult page = await Call.Of(client.GetRangeAsync(queue.Keys, options, cancellationToken));
         if (page.Entries is [var owner]) queue.ThrowUnlessContender(owner);
         return new Observation(page.Entries is [var leader] ? leader : null, page.Revision);

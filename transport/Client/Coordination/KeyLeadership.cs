@@ -33,7 +33,8 @@ public sealed class KeyLeadership : IAsyncDisposable
     /// <summary>Changes the value that the election's leader publishes, such as its address, without a new election.</summary>
     /// <exception cref="KeyLockLostException">The leadership has ended. Nothing was written.</exception>
     /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
-    public ValueTask ProclaimAsync(StoreBytes value, CancellationToken cancellationToken = default) => new(_owner.SetValueAsync(value, cancellationToken).AsTask());
+    public ValueTask ProclaimAsync(StoreBytes value, CancellationToken cancellationToken = default) =>
+        new(_owner.SetValueAsync(value, cancellationToken).AsTask());
 
     /// <summary>
     /// Resigns the leadership, so that the next candidate is elected. Never throws, and waits at most 5 seconds. During an outage, the resignation continues in

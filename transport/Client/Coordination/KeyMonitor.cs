@@ -85,7 +85,8 @@ internal sealed class KeyMonitor
         try
         {
             Array.ForEach(followed, Add);
-            using CancellationTokenRegistration leaving = cancellationToken.UnsafeRegister((_, token) => outcome.Fail(new OperationCanceledException(token)), null);
+            using CancellationTokenRegistration leaving =
+                cancellationToken.UnsafeRegister((_, token) => outcome.Fail(new OperationCanceledException(token)), null);
 
             // A watch needs the thread pool, so read the keys while the pool is blocked.
             using IDisposable? blocked = isWatched ? PoolProbe.WhileBlocked(() => Array.ForEach(followed, ReadSoon)) : null;
@@ -104,7 +105,8 @@ internal sealed class KeyMonitor
     }
 
     private static NotReadyException Unconfirmed(FollowedKey key) => new(
-        $"The key \"{new KeyValueEntry(key.Key, default, 0).KeyText}\" could not be read for {key.Lease.TimeToLive.TotalSeconds:0.###} s, so it may have been deleted. "
+        $"The key \"{new KeyValueEntry(key.Key, default, 0).KeyText}\" could not be read for {key.Lease.TimeToLive.TotalSeconds:0.###} s, "
+            + "so it may have been deleted. "
         + (key.ReadError?.Message ?? "No up-to-date response was received. Check the cluster's health."));
 
     /// <summary>Groups the due keys into read requests. Callers that monitor the same key share one slot in a request.</summary>

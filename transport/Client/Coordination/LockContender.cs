@@ -29,7 +29,9 @@ internal sealed class LockContender : IAsyncDisposable
         (_store, _queue, _lease, Key, Loss) = (new StoreCaller(client), queue, lease, queue.KeyOf(lease), new Loss(lease.Loss));
         (_monitor, _ownsLease) = (KeyMonitor.Of(client), ownsLease);
         _turn = lease.Turns.Take(queue.Name, out _endTurn);
-        _leaving = new Lazy<Task>(() => ownsLease ? lease.DisposeAsync().AsTask() : Call.After(DeleteKeyAsync().AsTask(), KeyLease.DisposalTimeMax, lease.Time).AsTask());
+        _leaving = new Lazy<Task>(() => ownsLease
+            ? lease.DisposeAsync().AsTask()
+            : Call.After(DeleteKeyAsync().AsTask(), KeyLease.DisposalTimeMax, lease.Time).AsTask());
     }
 
     public string Key { get; }

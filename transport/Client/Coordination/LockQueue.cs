@@ -51,5 +51,6 @@ internal readonly struct LockQueue
     public byte[] KeyOf(long lease) => [.. Keys.Start.Span, .. Encoding.ASCII.GetBytes(Hex(lease))];
 
     /// <summary>Formats a lease ID in hexadecimal with a sign, as etcd's clients do.</summary>
-    private static string Hex(long lease) => lease < 0 ? "-" + (-lease).ToString("x", CultureInfo.InvariantCulture) : lease.ToString("x", CultureInfo.InvariantCulture);
+    private static string Hex(long lease) =>
+        lease < 0 ? "-" + (-lease).ToString("x", CultureInfo.InvariantCulture) : lease.ToString("x", CultureInfo.InvariantCulture);
 }

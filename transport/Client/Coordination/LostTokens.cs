@@ -20,7 +20,8 @@ internal static class LostTokens
     /// <summary>The token sources that wait to be canceled. The lock on this queue also guards the thread counts.</summary>
     private static readonly Queue<(CancellationTokenSource Source, long Since)> Waiting = [];
 
-    private static readonly ITimer Timer = TimerThread.Shared.CreateTimer(static _ => CancelOverdue(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    private static readonly ITimer Timer =
+        TimerThread.Shared.CreateTimer(static _ => CancelOverdue(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     private static int _threads;
     private static int _busyThreads;
 
@@ -105,7 +106,8 @@ internal static class LostTokens
     {
         lock (Waiting)
         {
-            if (_busyThreads == ThreadsMax && Waiting.TryPeek(out (CancellationTokenSource Source, long Since) first) && Stopwatch.GetElapsedTime(first.Since) >= WaitMax)
+            if (_busyThreads == ThreadsMax && Waiting.TryPeek(out (CancellationTokenSource Source, long Since) first)
+                && Stopwatch.GetElapsedTime(first.Since) >= WaitMax)
             {
                 // This cancels the token here, and runs its callbacks on the thread pool. Their exceptions are ignored.
                 while (Waiting.TryDequeue(out first)) _ = Call.After(first.Source.CancelAsync());

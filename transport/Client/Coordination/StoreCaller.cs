@@ -21,10 +21,12 @@ internal readonly struct StoreCaller(IKeyValueClient client)
         ? own.Calls.TryRenewLeaseAsync(id, cancellationToken)
         : Call.Map(CallAsync((store, token) => store.RenewLeaseAsync(id, token), cancellationToken), static renewed => (bool?)(renewed is not null));
 
-    private static async Call<T> CallDecoratorAsync<T>(IKeyValueClient decorator, Func<IKeyValueClient, CancellationToken, ValueTask<T>> call, CancellationToken cancellationToken)
+    private static async Call<T> CallDecoratorAsync<T>(
+        IKeyValueClient decorator, Func<IKeyValueClient, CancellationToken, ValueTask<T>> call, CancellationToken cancellationToken)
     {
         var relay = new CancellationTokenSource();
-        using CancellationTokenRegistration relaying = cancellationToken.UnsafeRegister(static source => _ = ((CancellationTokenSource)source!).CancelAsync(), relay);
+        using CancellationTokenRegistration relaying =
+            cancellationToken.UnsafeRegister(static source => _ = ((CancellationTokenSource)source!).CancelAsync(), relay);
         try
         {
             return await Call.Of(await Call.Of(DedicatedThread.RunAsync(() => call(decorator, relay.Token).AsTask())));

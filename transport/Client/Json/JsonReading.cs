@@ -11,7 +11,12 @@ namespace DEngine;
 /// <param name="Type">The type's contract, made as lenient as possible.</param>
 internal sealed record JsonReading(JsonTypeInfo Type)
 {
-    private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip, MaxDepth = int.MaxValue };
+    private static readonly JsonDocumentOptions Lenient = new()
+    {
+        AllowTrailingCommas = true,
+        CommentHandling = JsonCommentHandling.Skip,
+        MaxDepth = int.MaxValue,
+    };
 
     public static JsonReading Of(JsonTypeInfo type)
     {

@@ -21,7 +21,8 @@ public static class JsonStoreExtensions
     /// <summary>Serializes a value as JSON, and stores it under a key with a lease or a time to live (TTL).</summary>
     /// <inheritdoc cref="StoreExtensions.PutAsync(IKeyValueClient, StoreBytes, StoreBytes, PutOptions, CancellationToken)"/>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
-    public static ValueTask<long> PutJsonAsync<T>(this IKeyValueClient client, StoreBytes key, T value, PutOptions options, CancellationToken cancellationToken = default) =>
+    public static ValueTask<long> PutJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, T value, PutOptions options, CancellationToken cancellationToken = default) =>
         client.PutJsonAsync(key, value, Of<T>(), options, cancellationToken);
 
     /// <summary>Serializes a value as JSON, and stores it under a key with a lease or a time to live (TTL).</summary>
@@ -33,7 +34,8 @@ public static class JsonStoreExtensions
 
     /// <summary>Serializes a value as JSON, and stores it under a key.</summary>
     /// <inheritdoc cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>
-    public static ValueTask<long> PutJsonAsync<T>(this IKeyValueClient client, StoreBytes key, T value, JsonTypeInfo<T> type, CancellationToken cancellationToken = default) =>
+    public static ValueTask<long> PutJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, T value, JsonTypeInfo<T> type, CancellationToken cancellationToken = default) =>
         StoreShortcuts.PutAsync(client, key, StoreBytes.Json(value, type), cancellationToken);
 
     /// <summary>Serializes a value as JSON, and stores it under a key.</summary>
@@ -51,7 +53,8 @@ public static class JsonStoreExtensions
 
     /// <summary>Reads a key and deserializes its value from JSON. Returns null if the key does not exist.</summary>
     /// <exception cref="JsonException">The stored value cannot be deserialized as the requested type. The message names the key.</exception>
-    public static ValueTask<JsonEntry<T>?> GetJsonAsync<T>(this IKeyValueClient client, StoreBytes key, JsonTypeInfo<T> type, CancellationToken cancellationToken = default) =>
+    public static ValueTask<JsonEntry<T>?> GetJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, JsonTypeInfo<T> type, CancellationToken cancellationToken = default) =>
         JsonClientExtensions.ReadAsync(client, key, type, consistency: null, cancellationToken);
 
     /// <inheritdoc cref="GetJsonAsync{T}(IKeyValueClient, StoreBytes, JsonTypeInfo{T}, CancellationToken)"/>
@@ -76,7 +79,8 @@ public static class JsonStoreExtensions
     /// <paramref name="expected"/>, an entry that you read earlier. If <paramref name="expected"/> is null, the key must not exist.
     /// </summary>
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
-        this IKeyValueClient client, StoreBytes key, JsonEntry<T>? expected, T value, JsonTypeInfo<T> type, PutOptions options, CancellationToken cancellationToken = default) =>
+        this IKeyValueClient client, StoreBytes key, JsonEntry<T>? expected, T value,
+        JsonTypeInfo<T> type, PutOptions options, CancellationToken cancellationToken = default) =>
         client.CompareAndSwapAsync(key, expected?.Stored.Value, StoreBytes.Json(value, type), options, cancellationToken);
 
     /// <inheritdoc cref="CompareAndSwapJsonAsync{T}(IKeyValueClient, StoreBytes, JsonEntry{T}, T, JsonTypeInfo{T}, PutOptions, CancellationToken)"/>
@@ -91,6 +95,7 @@ public static class JsonStoreExtensions
     /// </summary>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
-        this IKeyValueClient client, StoreBytes key, JsonEntry<T>? expected, T value, JsonSerializerOptions json, CancellationToken cancellationToken = default) =>
+        this IKeyValueClient client, StoreBytes key, JsonEntry<T>? expected, T value,
+        JsonSerializerOptions json, CancellationToken cancellationToken = default) =>
         StoreShortcuts.CompareAndSwapAsync(client, key, expected?.Stored.Value, StoreBytes.Json(value, json), cancellationToken);
 }

@@ -44,7 +44,8 @@ internal sealed class EventQueues
         {
             EventPosition asked = first.Value.After;
             EventResponse response = await EventResponse.AskAsync(channel, asked, TimeSpan.Zero, CancellationToken.None).ConfigureAwait(false);
-            foreach (LinkedListNode<Reader> place in places.Where(place => response.Error is not null || response.Page?.Serves(asked, place.Value.After) == true))
+            foreach (LinkedListNode<Reader> place in places.Where(
+                place => response.Error is not null || response.Page?.Serves(asked, place.Value.After) == true))
             {
                 lock (_gate) place.List?.Remove(place);
                 place.Value.Response.SetResult(response);

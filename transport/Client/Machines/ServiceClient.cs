@@ -38,18 +38,21 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
         return SendOnceAsync(command, idempotencyKey, cancellationToken);
     }
 
-    public async ValueTask<TResult> QueryAsync<TResult>(IQuery<TResult> query, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
+    public async ValueTask<TResult> QueryAsync<TResult>(
+        IQuery<TResult> query, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(query);
         string name = NameOf(query);
-        ServiceResponse response = await channel.ReadAsync(new ServiceRead.Query(Name, name, Write(name, query)), consistency, cancellationToken).ConfigureAwait(false);
+        ServiceResponse response =
+            await channel.ReadAsync(new ServiceRead.Query(Name, name, Write(name, query)), consistency, cancellationToken).ConfigureAwait(false);
         return ReplyJsonReader.Read(((ServiceResponse.Result)response).Json.Span, ContractOf<TResult>())!;
     }
 
     public async ValueTask<EventPosition> GetNewestPositionAsync(CancellationToken cancellationToken = default) =>
         ((ServiceResponse.Events)await channel.ReadAsync(new ServiceRead.Newest(Name), consistency: null, cancellationToken).ConfigureAwait(false)).Page.Newest;
 
-    public async IAsyncEnumerable<ServiceEvent> ReadEventsAsync(EventPosition after = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<ServiceEvent> ReadEventsAsync(
+        EventPosition after = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(after.Number, nameof(after));
         for (bool isCaughtUp = false; ;)

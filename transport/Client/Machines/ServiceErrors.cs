@@ -12,7 +12,8 @@ internal static class ServiceErrors
     public static void CheckLength(string message, int bytes, int bytesMax)
     {
         if (bytes > bytesMax)
-            throw new InvalidRequestException($"{message} has {bytes} bytes as JSON; at most {bytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge);
+            throw new InvalidRequestException(
+                $"{message} has {bytes} bytes as JSON; at most {bytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge);
     }
 
     /// <exception cref="InvalidRequestException">The text cannot be an idempotency key.</exception>

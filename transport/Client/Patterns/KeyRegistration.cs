@@ -28,7 +28,8 @@ public static class KeyRegistrationExtensions
     /// Registers a key that exists while this process is running. The key is deleted when the registration is disposed, or expires 10 seconds after its last
     /// renewal if the process dies.
     /// </summary>
-    public static ValueTask<KeyRegistration> RegisterAsync(this IKeyValueClient client, StoreBytes key, StoreBytes value, CancellationToken cancellationToken = default) =>
+    public static ValueTask<KeyRegistration> RegisterAsync(
+        this IKeyValueClient client, StoreBytes key, StoreBytes value, CancellationToken cancellationToken = default) =>
         client.RegisterAsync(key, value, KeyRegistration.TimeToLiveDefault, cancellationToken);
 }
 

@@ -38,11 +38,13 @@ public static class KeyViewExtensions
 
     /// <inheritdoc cref="OpenJsonViewAsync{T}(IKeyValueClient, string, CancellationToken)"/>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
-    public static ValueTask<KeyView<T>> OpenJsonViewAsync<T>(this IKeyValueClient client, string prefix, JsonSerializerOptions json, CancellationToken cancellationToken = default) =>
+    public static ValueTask<KeyView<T>> OpenJsonViewAsync<T>(
+        this IKeyValueClient client, string prefix, JsonSerializerOptions json, CancellationToken cancellationToken = default) =>
         client.OpenViewAsync(prefix, StoredJson.ReaderOf<T>(json), cancellationToken);
 
     /// <inheritdoc cref="OpenJsonViewAsync{T}(IKeyValueClient, string, CancellationToken)"/>
-    public static ValueTask<KeyView<T>> OpenJsonViewAsync<T>(this IKeyValueClient client, string prefix, JsonTypeInfo<T> type, CancellationToken cancellationToken = default) =>
+    public static ValueTask<KeyView<T>> OpenJsonViewAsync<T>(
+        this IKeyValueClient client, string prefix, JsonTypeInfo<T> type, CancellationToken cancellationToken = default) =>
         client.OpenViewAsync(prefix, entry => entry.Json(type), cancellationToken);
 }
 
@@ -98,7 +100,8 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     /// </summary>
     public Exception? Error => _error ?? _following.Stall ?? StuckRead;
 
-    private NotReadyException? StuckRead => Volatile.Read(ref _readingSince) is not 0 and var since && Stopwatch.GetElapsedTime(since) >= RestartingWorker.StallMax
+    private NotReadyException? StuckRead =>
+        Volatile.Read(ref _readingSince) is not 0 and var since && Stopwatch.GetElapsedTime(since) >= RestartingWorker.StallMax
         ? new("The view is not being updated: the function that converts its values has not returned for several seconds. That function must not block.")
         : null;
 
@@ -148,7 +151,8 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
             // A write that changed none of the view's keys has no event, and unrequested progress notifications are infrequent.
             delay ??= Task.Delay(ProgressRequestDelay, CancellationToken.None);
             if (delay.IsCompleted) progressRequest ??= JoinProgressRequest();
-            ObjectDisposedException.ThrowIf(!await _following.UntilAsync(Task.WhenAny(changed, progressRequest ?? delay), cancellationToken).ConfigureAwait(false), this);
+            ObjectDisposedException.ThrowIf(
+                !await _following.UntilAsync(Task.WhenAny(changed, progressRequest ?? delay), cancellationToken).ConfigureAwait(false), this);
         }
     }
 
@@ -161,7 +165,8 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     public void Dispose() => _ = _following.StopAsync();
 
     /// <inheritdoc cref="RestartingWorker.StartAsync"/>
-    internal Task StartAsync(bool isPatient, CancellationToken cancellationToken) => _following.StartAsync(_client, FollowAsync, OnFailed, isPatient, cancellationToken);
+    internal Task StartAsync(bool isPatient, CancellationToken cancellationToken) =>
+        _following.StartAsync(_client, FollowAsync, OnFailed, isPatient, cancellationToken);
 
     private static InvalidRequestException RestoredDuringWait(long revision) => new(
         $"The cluster was restored, or dropped log entries after a majority of the voters lost data, while the view waited for revision {revision}. "
@@ -174,7 +179,8 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         await _client.GetRangeAsync(_keys, new RangeOptions { Limit = 1, KeysOnly = true }, cancellationToken).ConfigureAwait(false);
         var handle = new WatchHandle();
         KeyViewState<T> state = KeyViewState<T>.Empty;
-        await foreach ((IReadOnlyList<KeyEvent> events, long revision, bool more) in RangeFollower.FollowAsync(_client, _keys, handle, cancellationToken).ConfigureAwait(false))
+        await foreach ((IReadOnlyList<KeyEvent> events, long revision, bool more) in RangeFollower.FollowAsync(
+            _client, _keys, handle, cancellationToken).ConfigureAwait(false))
         {
             state = Apply(state, events, Math.Max(state.Revision, revision));
             if (more) continue;
@@ -220,7 +226,8 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         }
     }
 
-    private KeyViewState<T> Apply(KeyViewState<T> state, IEnumerable<KeyEvent> changes, long revision) => state.With(changes, revision, _keys.Start.Length, _read, _onError);
+    private KeyViewState<T> Apply(KeyViewState<T> state, IEnumerable<KeyEvent> changes, long revision) =>
+        state.With(changes, revision, _keys.Start.Length, _read, _onError);
 
     private T Timed(Func<KeyValueEntry, T> read, KeyValueEntry entry)
     {

@@ -58,7 +58,8 @@ public sealed class KeyViewState<T> : IReadOnlyDictionary<string, T>
     /// <summary>Returns the state that results from applying the changes.</summary>
     internal KeyViewState<T> With(IEnumerable<KeyEvent> changes, long revision, int prefixBytes, Func<KeyValueEntry, T> read, Action<Exception>? onUnreadable)
     {
-        (ImmutableSortedDictionary<string, T>.Builder values, ImmutableSortedDictionary<string, Exception>.Builder unreadable) = (_values.ToBuilder(), _unreadable.ToBuilder());
+        (ImmutableSortedDictionary<string, T>.Builder values, ImmutableSortedDictionary<string, Exception>.Builder unreadable) =
+            (_values.ToBuilder(), _unreadable.ToBuilder());
         foreach ((KeyEventType type, KeyValueEntry entry, _) in changes)
         {
             ReadOnlySpan<byte> bytes = entry.Key.Span[prefixBytes..];

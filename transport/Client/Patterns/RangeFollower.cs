@@ -23,6 +23,7 @@ internal static class RangeFollower
             yield return (Array.ConvertAll(page, static entry => new KeyEvent(KeyEventType.Put, entry)), watch.StartRevision, More: true);
 
         yield return ([], watch.StartRevision, More: false);
-        await foreach (WatchBatch batch in watch.WithCancellation(cancellationToken).ConfigureAwait(false)) yield return (batch.Events, batch.Revision, batch.More);
+        await foreach (WatchBatch batch in watch.WithCancellation(cancellationToken).ConfigureAwait(false))
+            yield return (batch.Events, batch.Revision, batch.More);
     }
 }

@@ -33,7 +33,8 @@ internal sealed class RestartingWorker
 
     /// <summary>The reason why the work is not progressing, in cases where the work cannot report that itself, or null if no such reason is known.</summary>
     public Exception? Stall =>
-        _stopping.IsCancellationRequested ? new ObjectDisposedException(null, "This view or registration has been disposed of, and no longer follows the store.")
+        _stopping.IsCancellationRequested
+            ? new ObjectDisposedException(null, "This view or registration has been disposed of, and no longer follows the store.")
         : _pool is { IsStalled: true } ? new NotReadyException(
             "Thread pool starvation: work has been queued for several seconds, so this KeyView or KeyRegistration is not tracking the store. "
             + "Find the code that blocks the application's thread pool threads.")
@@ -45,7 +46,8 @@ internal sealed class RestartingWorker
     /// <param name="onFailed">Receives the exception that an attempt has thrown.</param>
     /// <param name="isPatient">Whether startup keeps retrying through an outage, and fails only on a rejection.</param>
     /// <param name="cancellationToken">Cancels the wait for startup.</param>
-    public async Task StartAsync(IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed, bool isPatient, CancellationToken cancellationToken)
+    public async Task StartAsync(
+        IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed, bool isPatient, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         _pool = PoolProbe.ForStalls(StallMax);
@@ -121,7 +123,8 @@ internal sealed class RestartingWorker
                 if (_stopping.IsCancellationRequested) break;
                 onFailed(error);
                 bool isOver = error is ObjectDisposedException || HasStopped(client);
-                if (isOver || !(IsInvalidated(error) || (isPatient && TransientErrors.IsTransientForIdempotentWrite(error)))) isOver |= _started.TrySetException(error);
+                if (isOver || !(IsInvalidated(error) || (isPatient && TransientErrors.IsTransientForIdempotentWrite(error))))
+                    isOver |= _started.TrySetException(error);
                 if (isOver) break;
                 if (TransientErrors.IsTransientForCurrentRead(error) && pause > PauseInOutageMax) pause = PauseInOutageMax;
             }

@@ -28,7 +28,8 @@ public static class UpdateExtensions
     /// <returns>The revision of the write.</returns>
     /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     public static async ValueTask<long> UpdateAsync(
-        this IKeyValueClient client, StoreBytes key, Func<KeyValueEntry?, StoreBytes> update, PutOptions? options, CancellationToken cancellationToken = default)
+        this IKeyValueClient client, StoreBytes key, Func<KeyValueEntry?, StoreBytes> update,
+        PutOptions? options, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(update);
@@ -42,7 +43,8 @@ public static class UpdateExtensions
 
                 // Compare by value, because a restored cluster may assign the same revision to a different write.
                 ConditionalResult swap = await client.CompareAndSwapAsync(
-                    key, present?.Value, update(present), options ?? (present is null ? PutOptions.Default : KeepingLease), cancellationToken).ConfigureAwait(false);
+                    key, present?.Value, update(present), options ?? (present is null ? PutOptions.Default : KeepingLease), cancellationToken)
+                        .ConfigureAwait(false);
                 if (swap.Succeeded) return swap.Revision;
             }
             catch (DEngineException error) when (isInTurn && TransientErrors.IsTransientForIdempotentWrite(error))
@@ -56,7 +58,8 @@ public static class UpdateExtensions
     }
 
     /// <inheritdoc cref="UpdateAsync(IKeyValueClient, StoreBytes, Func{KeyValueEntry?, StoreBytes}, PutOptions, CancellationToken)"/>
-    public static ValueTask<long> UpdateAsync(this IKeyValueClient client, StoreBytes key, Func<KeyValueEntry?, StoreBytes> update, CancellationToken cancellationToken = default) =>
+    public static ValueTask<long> UpdateAsync(
+        this IKeyValueClient client, StoreBytes key, Func<KeyValueEntry?, StoreBytes> update, CancellationToken cancellationToken = default) =>
         client.UpdateAsync(key, update, options: null, cancellationToken);
 
     /// <summary>
@@ -67,7 +70,8 @@ public static class UpdateExtensions
     /// <exception cref="JsonException">The stored value cannot be deserialized as the requested type. Nothing was written.</exception>
     /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     public static async ValueTask<T> UpdateJsonAsync<T>(
-        this IKeyValueClient client, StoreBytes key, Func<T?, T> update, JsonTypeInfo<T> type, PutOptions? options, CancellationToken cancellationToken = default)
+        this IKeyValueClient client, StoreBytes key, Func<T?, T> update, JsonTypeInfo<T> type,
+        PutOptions? options, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(update);
         T written = default!;
@@ -87,7 +91,8 @@ public static class UpdateExtensions
 
     /// <inheritdoc cref="UpdateJsonAsync{T}(IKeyValueClient, StoreBytes, Func{T, T}, JsonTypeInfo{T}, PutOptions, CancellationToken)"/>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
-    public static ValueTask<T> UpdateJsonAsync<T>(this IKeyValueClient client, StoreBytes key, Func<T?, T> update, CancellationToken cancellationToken = default) =>
+    public static ValueTask<T> UpdateJsonAsync<T>(
+        this IKeyValueClient client, StoreBytes key, Func<T?, T> update, CancellationToken cancellationToken = default) =>
         client.UpdateJsonAsync(key, update, Of<T>(), cancellationToken);
 
     /// <inheritdoc cref="UpdateJsonAsync{T}(IKeyValueClient, StoreBytes, Func{T, T}, JsonTypeInfo{T}, PutOptions, CancellationToken)"/>

@@ -17,7 +17,8 @@ internal static class OpenSsl
 
     /// <summary>Returns a clause for an error message, which says that the given purpose needs OpenSSL.</summary>
     public static string Needed(string purpose) =>
-        $"{purpose} needs OpenSSL, and libssl.so.3 cannot be loaded. Install OpenSSL 3 (the package libssl3 or openssl-libs), or set {VersionVariable}=4 for OpenSSL 4";
+        $"{purpose} needs OpenSSL, and libssl.so.3 cannot be loaded. "
+        + $"Install OpenSSL 3 (the package libssl3 or openssl-libs), or set {VersionVariable}=4 for OpenSSL 4";
 
     private static bool FindMissing()
     {

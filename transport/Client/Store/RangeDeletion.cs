@@ -23,7 +23,8 @@ internal static class RangeDeletion
     /// that.
     /// </summary>
     /// <returns>The result, and the remaining range, which is null if no keys are left.</returns>
-    public static async Call<(DeleteResult Piece, KeyRange? Left)> FirstAsync(IKeyValueClient client, KeyRange keys, int limit, CancellationToken cancellationToken)
+    public static async Call<(DeleteResult Piece, KeyRange? Left)> FirstAsync(
+        IKeyValueClient client, KeyRange keys, int limit, CancellationToken cancellationToken)
     {
         RangeOptions first = new() { KeysOnly = true, Limit = limit, Consistency = Consistency.Linearizable };
         RangeResult page = await Call.Of(client.GetRangeAsync(keys, first, cancellationToken));

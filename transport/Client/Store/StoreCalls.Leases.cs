@@ -16,7 +16,8 @@ internal sealed partial class StoreCalls
 
     private RenewalBatcher? _renewals;
 
-    private RenewalBatcher Renewals => _renewals ?? LazyInitializer.EnsureInitialized(ref _renewals, () => new RenewalBatcher(SendRenewalsAsync, TimerThread.Shared));
+    private RenewalBatcher Renewals =>
+        _renewals ?? LazyInitializer.EnsureInitialized(ref _renewals, () => new RenewalBatcher(SendRenewalsAsync, TimerThread.Shared));
 
     public async Call<LeaseInfo> GrantLeaseAsync(TimeSpan timeToLive, long id, CancellationToken cancellationToken)
     {

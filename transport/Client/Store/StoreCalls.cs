@@ -6,7 +6,9 @@ using DEngine.Threads;
 
 namespace DEngine.Store;
 
-/// <summary>Ranges, transactions, leases and watches over a channel. Each request is checked here before it is sent. See <see cref="IKeyValueClient"/>.</summary>
+/// <summary>
+/// Ranges, transactions, leases and watches over a channel. Each request is checked here before it is sent. See <see cref="IKeyValueClient"/>.
+/// </summary>
 internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
 {
     private static readonly StoreQuery.Ranges Nothing = new([]);
@@ -46,7 +48,8 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         ThrowIf(rules.Validate(transaction));
         CommandBuffer command = new StoreCommand.Transact(transaction).Encode();
         if (command.Length > rules.TransactionBytesMax)
-            throw new InvalidRequestException($"The transaction has {command.Length} bytes; at most {rules.TransactionBytesMax} are allowed.", ErrorCodes.TooLarge);
+            throw new InvalidRequestException(
+                $"The transaction has {command.Length} bytes; at most {rules.TransactionBytesMax} are allowed.", ErrorCodes.TooLarge);
         if (transaction.IsReadOnly) return await EvaluateAsync(transaction, consistency, memory, cancellationToken);
 
         var outcome = new TxnOutcome(transaction, await ExecuteAsync(command, cancellationToken));
@@ -114,7 +117,8 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     /// Reads the missing pages. Each read specifies its revision, so any node that has reached that revision returns the same result, and needs no quorum for
     /// it.
     /// </summary>
-    private async Call<List<RangeResult>> ReadPagesAsync(TxnOutcome outcome, List<RangeResult> pages, IResponseMemory? memory, CancellationToken cancellationToken)
+    private async Call<List<RangeResult>> ReadPagesAsync(
+        TxnOutcome outcome, List<RangeResult> pages, IResponseMemory? memory, CancellationToken cancellationToken)
     {
         for (long bytes = 0; pages.Count < outcome.Reads.Count;)
         {
@@ -125,7 +129,8 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
             var query = new StoreQuery.Ranges([.. outcome.Reads.Skip(pages.Count)]) { Memory = memory };
             StoreResponse response = await QueryAsync(query, ReadConsistency.Eventual, cancellationToken);
             pages.AddRange(response.Pages);
-            if (pages.Count < outcome.Reads.Count) bytes += response.Pages.Sum(static page => page.Entries.Sum(static entry => (long)entry.Key.Length + entry.Value.Length));
+            if (pages.Count < outcome.Reads.Count)
+                bytes += response.Pages.Sum(static page => page.Entries.Sum(static entry => (long)entry.Key.Length + entry.Value.Length));
         }
 
         return pages;

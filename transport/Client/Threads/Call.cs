@@ -66,7 +66,8 @@ internal static class Call
     {
         var source = new CallSource<bool>();
         _ = task.ContinueWith(
-            ended => source.Complete(ended.Exception is null && !ended.IsCanceled), CancellationToken.None, TaskContinuationOptions.HideScheduler, InlineScheduler.Scheduler);
+            ended => source.Complete(ended.Exception is null && !ended.IsCanceled),
+            CancellationToken.None, TaskContinuationOptions.HideScheduler, InlineScheduler.Scheduler);
         return source.Call;
     }
 

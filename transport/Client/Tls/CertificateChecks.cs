@@ -23,7 +23,8 @@ internal static class CertificateChecks
     /// Returns whether the certificate is a member's. It must list both usages explicitly, because a certificate that lists none is valid for anything, and may
     /// be a client's.
     /// </summary>
-    public static bool IsMember(X509Certificate2 certificate) => UsagesOf(certificate) is var usages && usages.Contains(ServerUsage) && usages.Contains(ClientUsage);
+    public static bool IsMember(X509Certificate2 certificate) =>
+        UsagesOf(certificate) is var usages && usages.Contains(ServerUsage) && usages.Contains(ClientUsage);
 
     /// <summary>Returns the subject's common name, or null unless the subject has exactly one.</summary>
     public static string? CommonNameOf(X509Certificate2 certificate) => Decode(() => certificate.SubjectName.EnumerateRelativeDistinguishedNames()
@@ -31,7 +32,8 @@ internal static class CertificateChecks
         .ToArray() is [var only] ? only.GetSingleElementValue() : null);
 
     /// <summary>Checks that a server certificate's names can be decoded. The names in a client certificate are never read, so they may be anything.</summary>
-    public static string? CheckNames(X509Certificate2 certificate) => UsagesOf(certificate).Contains(ServerUsage) && NamesOf(certificate) is null ? UnreadableNames : null;
+    public static string? CheckNames(X509Certificate2 certificate) =>
+        UsagesOf(certificate).Contains(ServerUsage) && NamesOf(certificate) is null ? UnreadableNames : null;
 
     public static string? CheckMemberUsages(X509Certificate2 certificate) =>
         IsMember(certificate) ? null : "is not a member certificate: its extended key usage must include both serverAuth and clientAuth";
@@ -58,7 +60,8 @@ internal static class CertificateChecks
 
     /// <summary>Makes untrusted text safe to display, by shortening it and keeping it on one line.</summary>
     public static string Show(string text) =>
-        string.Concat(text.Take(ShownCharactersMax).Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?')) + (text.Length > ShownCharactersMax ? "..." : "");
+        string.Concat(text.Take(ShownCharactersMax).Select(c => c is >= ' ' and <= '~' || char.IsLetter(c) ? c : '?'))
+            + (text.Length > ShownCharactersMax ? "..." : "");
 
     public static string Show(DateTime time) => time.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
 

@@ -33,7 +33,8 @@ internal sealed class CertificateFiles(string? authorityPath, string? certificat
         PemFile?[] files = [.. _paths.Select(path => path is null ? null : PemFile.Read(path))];
         string content = string.Concat(files.Select(file => Convert.ToHexString(SHA256.HashData(file?.Bytes ?? []))));
         if (_loaded is { } loaded && loaded.Content == content) return loaded.Set;
-        if (_rejected is { } rejected && rejected.Content == content && Stopwatch.GetElapsedTime(rejected.At) < RetryInterval) throw new IOException(rejected.Reason);
+        if (_rejected is { } rejected && rejected.Content == content && Stopwatch.GetElapsedTime(rejected.At) < RetryInterval)
+            throw new IOException(rejected.Reason);
         try
         {
             _loaded = (content, CertificateSet.Parse(files[0], files[1], files[2], KeyPassword.Of(files[3], passwordVariable)));

@@ -9,12 +9,14 @@ namespace DEngine.Tls;
 /// <param name="Faults">The combined errors of all the certificates.</param>
 internal sealed record CertificatePath(IReadOnlyList<X509Certificate2> Certificates, X509ChainStatusFlags Faults)
 {
-    private const X509ChainStatusFlags Foreign = X509ChainStatusFlags.UntrustedRoot | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid;
+    private const X509ChainStatusFlags Foreign = X509ChainStatusFlags.UntrustedRoot
+        | X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.NotSignatureValid;
 
     public bool IsAnchored => (Faults & Foreign) == 0;
 
     /// <summary>The problem as a sentence without a subject, like those of <see cref="CertificateChecks"/>, or null if the certificate is valid.</summary>
-    public string? Problem => (IsAnchored ? TimeProblem ?? UsageProblem : null) ?? TrustProblem ?? (Faults == X509ChainStatusFlags.NoError ? null : $"is not valid ({Faults})");
+    public string? Problem =>
+        (IsAnchored ? TimeProblem ?? UsageProblem : null) ?? TrustProblem ?? (Faults == X509ChainStatusFlags.NoError ? null : $"is not valid ({Faults})");
 
     /// <summary>The problem if the certificate does not come from a trusted CA, or comes from one that may not issue it. Otherwise, null.</summary>
     public string? TrustProblem =>

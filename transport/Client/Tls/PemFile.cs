@@ -59,7 +59,8 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
     public string PrivateKey(KeyPassword password)
     {
         List<Block> blocks = Blocks();
-        Block key = blocks.Find(block => block.Label is "PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY" or EncryptedPkcs8) ?? throw Lacks("private key", blocks);
+        Block key = blocks.Find(block => block.Label is "PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY" or EncryptedPkcs8)
+            ?? throw Lacks("private key", blocks);
         (string label, byte[]? plain) = key switch
         {
             { Label: EncryptedPkcs8 } => ("PRIVATE KEY", EncryptedKeys.DecryptPkcs8(key.Data, password.Text ?? "")),

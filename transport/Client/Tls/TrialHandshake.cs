@@ -36,7 +36,11 @@ internal static class TrialHandshake
         };
         using BlockingCollection<byte> toServer = [], toClient = [];
         ConcurrentQueue<Exception> failures = new();
-        Thread server = new(() => Play(new Wire(toServer, toClient), stream => stream.AuthenticateAsServer(asServer), failures)) { IsBackground = true, Name = "dengine TLS trial" };
+        Thread server = new(() => Play(new Wire(toServer, toClient), stream => stream.AuthenticateAsServer(asServer), failures))
+        {
+            IsBackground = true,
+            Name = "dengine TLS trial",
+        };
         server.Start();
         Play(new Wire(toClient, toServer), stream => stream.AuthenticateAsClient(asClient), failures);
         server.Join();

@@ -68,7 +68,8 @@ internal static class TrustAnchors
         if (top < 0) return null;
 
         // The anchor needs no issuer. Without one OpenSSL skips its dates, and calls the signature of a lone certificate invalid.
-        X509ChainStatusFlags ignoredFlags = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot | (top == 0 ? X509ChainStatusFlags.NotSignatureValid : 0);
+        X509ChainStatusFlags ignoredFlags = X509ChainStatusFlags.PartialChain
+            | X509ChainStatusFlags.UntrustedRoot | (top == 0 ? X509ChainStatusFlags.NotSignatureValid : 0);
         X509ChainStatusFlags faults = CertificatePath.FaultsOf(elements[..top].SelectMany(element => element.ChainElementStatus))
             | (CertificatePath.FaultsOf(elements[top].ChainElementStatus) & ~ignoredFlags)
             | (CertificateChecks.CheckTime(anchor) is null ? X509ChainStatusFlags.NoError : X509ChainStatusFlags.NotTimeValid);

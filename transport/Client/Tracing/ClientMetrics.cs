@@ -41,7 +41,8 @@ internal sealed class ClientMetrics : IDisposable
     /// <summary>Measures the duration of a call that has just been started, and returns the same call.</summary>
     public Call<T> Time<T>(string operation, long start, Call<T> call)
     {
-        _ = call.AsTask().ContinueWith(ended => Record(operation, start, ended), CancellationToken.None, TaskContinuationOptions.RunContinuationsAsynchronously, TaskScheduler.Default);
+        _ = call.AsTask().ContinueWith(ended => Record(operation, start, ended), CancellationToken.None,
+            TaskContinuationOptions.RunContinuationsAsynchronously, TaskScheduler.Default);
         return call;
     }
 

@@ -6,7 +6,10 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Tracing;
 
-/// <summary>The spans of clients and nodes; docs/reference/metrics.md lists them. Without a listener they cost nothing. No tag may hold a key, a value or an error's message.</summary>
+/// <summary>
+/// The spans of clients and nodes; docs/reference/metrics.md lists them. Without a listener they cost nothing.
+/// No tag may hold a key, a value or an error's message.
+/// </summary>
 internal static class EngineActivities
 {
     public const string SourceName = "DEngine", Write = "dengine.write", Read = "dengine.read";

@@ -25,7 +25,8 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
         List<string> folders = [.. Pages(address.Folder + prefix.Split('*')[0]).SelectMany(static page => page.CommonPrefixes ?? []).Distinct()];
         return
             from folder in folders
-            where folder.AsSpan(address.Folder.Length).Count('-') == 2 && folder.AsSpan(address.Folder.Length).Contains(prefix.TrimStart('*'), StringComparison.Ordinal)
+            where folder.AsSpan(address.Folder.Length).Count('-') == 2
+                && folder.AsSpan(address.Folder.Length).Contains(prefix.TrimStart('*'), StringComparison.Ordinal)
             from page in Pages(folder)
             from file in page.S3Objects ?? []
             where file.Key != folder
@@ -49,8 +50,16 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
         string? token = null;
         do
         {
-            var request = new ListObjectsV2Request { BucketName = address.Bucket, Prefix = prefix, Delimiter = "/", MaxKeys = limits.PageFiles, ContinuationToken = token };
-            ListObjectsV2Response page = _session.Call("s3:ListBucket", clients => clients.Standard.ListObjectsV2Async(request), outlastsSilence: token is not null);
+            var request = new ListObjectsV2Request
+            {
+                BucketName = address.Bucket,
+                Prefix = prefix,
+                Delimiter = "/",
+                MaxKeys = limits.PageFiles,
+                ContinuationToken = token,
+            };
+            ListObjectsV2Response page =
+                _session.Call("s3:ListBucket", clients => clients.Standard.ListObjectsV2Async(request), outlastsSilence: token is not null);
 
             // A listing that ends early would make an older point look like the last one.
             if (page.IsTruncated is not { } hasMore || (hasMore && (string.IsNullOrEmpty(page.NextContinuationToken) || page.NextContinuationToken == token)))
@@ -64,7 +73,12 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
     /// <returns>The keys that may still exist. Deleting such a key individually either succeeds or reports the reason.</returns>
     private string[] DeleteTogether(string[] keys)
     {
-        var request = new DeleteObjectsRequest { BucketName = address.Bucket, Quiet = true, Objects = [.. keys.Select(static key => new KeyVersion { Key = key })] };
+        var request = new DeleteObjectsRequest
+        {
+            BucketName = address.Bucket,
+            Quiet = true,
+            Objects = [.. keys.Select(static key => new KeyVersion { Key = key })],
+        };
         try
         {
             return _session.Call(DeletePermission, async clients =>

@@ -33,7 +33,8 @@ internal sealed class S3Clients : IDisposable
         Region = address.Region ?? Variable("AWS_REGION") ?? Variable("AWS_DEFAULT_REGION")
             ?? (FallbackRegionFactory.GetRegionEndpoint(includeInstanceMetadata: Endpoint is null) ?? RegionEndpoint.USEast1).SystemName;
         X509ChainPolicy? trust = Endpoint?.Scheme == Uri.UriSchemeHttp ? null : ReadTrust();
-        (_standardConnections, _completionConnections) = (new(limits.InactivityTimeout, limits.InactivityTimeout, trust, Proxy), new(limits.InactivityTimeout, limits.CompletionInactivityTimeout, trust, Proxy));
+        (_standardConnections, _completionConnections) = (new(limits.InactivityTimeout, limits.InactivityTimeout, trust, Proxy),
+            new(limits.InactivityTimeout, limits.CompletionInactivityTimeout, trust, Proxy));
         (Standard, MultipartCompletion) = (CreateClient(_standardConnections), CreateClient(_completionConnections));
     }
 

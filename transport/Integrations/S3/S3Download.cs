@@ -96,7 +96,13 @@ internal sealed class S3Download : Stream
 
     private async Task<GetObjectResponse> ResumeAsync(S3Clients clients)
     {
-        var request = new GetObjectRequest { BucketName = _session.Address.Bucket, Key = _key, EtagToMatch = _version, ByteRange = new ByteRange($"bytes={_received}-") };
+        var request = new GetObjectRequest
+        {
+            BucketName = _session.Address.Bucket,
+            Key = _key,
+            EtagToMatch = _version,
+            ByteRange = new ByteRange($"bytes={_received}-"),
+        };
         GetObjectResponse rest = await clients.Standard.GetObjectAsync(request).ConfigureAwait(false);
         if (rest.ContentLength == _length - _received && rest.ETag == _version) return rest;
         rest.Dispose();

@@ -37,7 +37,8 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
             return new S3Failure(
                 $"The TLS connection to {call.Server} failed: {tls.Message.TrimEnd('.')}. "
                 + "If you use a private certificate authority (CA), set AWS_CA_BUNDLE to its PEM file.");
-        if (error is AmazonServiceException rejection && (rejection.StatusCode >= HttpStatusCode.Ambiguous || !string.IsNullOrEmpty(rejection.ErrorCode))) return OfRejection(rejection, call);
+        if (error is AmazonServiceException rejection && (rejection.StatusCode >= HttpStatusCode.Ambiguous || !string.IsNullOrEmpty(rejection.ErrorCode)))
+            return OfRejection(rejection, call);
         string cause = Find<SocketException>(error)?.Message
             ?? (Find<IOException>(error) is null ? $"the response is not a valid S3 response ({error.GetType().Name})" : "the connection was lost");
         return new S3Failure(
@@ -64,7 +65,9 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
         // If there is no S3 error code, the SDK's message is the whole response body.
         string code = rejection.ErrorCode ?? "";
         bool isOfS3 = code.Length > 0 && code != rejection.StatusCode.ToString() && !rejection.Message.Contains('<', StringComparison.Ordinal);
-        string words = isOfS3 ? Hide($"{code}: {rejection.Message.TrimEnd('.')}", call.Credentials.SecretKey, call.Credentials.Token) : $"HTTP {(int)rejection.StatusCode}";
+        string words = isOfS3
+            ? Hide($"{code}: {rejection.Message.TrimEnd('.')}", call.Credentials.SecretKey, call.Credentials.Token)
+            : $"HTTP {(int)rejection.StatusCode}";
         (string advice, S3FailureKind kind) = (code, (int)rejection.StatusCode) switch
         {
             ("NoSuchKey", _) => ("The object does not exist.", S3FailureKind.NoFile),
@@ -96,7 +99,8 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
     private static string KmsAdvice(string permission) => permission switch
     {
         S3Download.Permission => " If the bucket encrypts with a KMS key, they also need kms:Decrypt on that key.",
-        S3Upload.Permission => " If the bucket encrypts with a KMS key, they also need kms:GenerateDataKey on that key, and kms:Decrypt for a file that is uploaded in parts.",
+        S3Upload.Permission =>
+            " If the bucket encrypts with a KMS key, they also need kms:GenerateDataKey on that key, and kms:Decrypt for a file that is uploaded in parts.",
         _ => "",
     };
 

@@ -21,7 +21,9 @@ internal sealed record S3Limits
     /// <summary>The maximum number of files in one page of a listing.</summary>
     public int PageFiles { get; init; } = 1000;
 
-    /// <summary>The maximum number of files that one call deletes. It is low enough for a slow server to respond within <see cref="InactivityTimeout"/>.</summary>
+    /// <summary>
+    /// The maximum number of files that one call deletes. It is low enough for a slow server to respond within <see cref="InactivityTimeout"/>.
+    /// </summary>
     public int BatchFiles { get; init; } = 100;
 
     /// <summary>

@@ -37,7 +37,9 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
             }
             catch (Exception error) when (error is not (S3Failure or OutOfMemoryException))
             {
-                S3Failure failure = _isDisposed ? Closed() : S3Failure.OfCall(error, new S3CallContext(address.Bucket, clients, credentials, permission, limits.InactivityTimeout));
+                S3Failure failure = _isDisposed
+                    ? Closed()
+                    : S3Failure.OfCall(error, new S3CallContext(address.Bucket, clients, credentials, permission, limits.InactivityTimeout));
                 failure.IsAfterSuccess = _hasSucceeded;
                 bool isTransient = failure.Kind is S3FailureKind.Transient or S3FailureKind.Busy or S3FailureKind.Skewed
                     || (failure.Kind == S3FailureKind.Silent && outlastsSilence);

@@ -110,8 +110,8 @@ public sealed partial class EmbeddedEngine
     /// <param name="giveUp">The IDs of permanently lost nodes that have longer logs. A longer log is discarded only if its node is listed here.</param>
     /// <param name="cancellationToken">A token that cancels the wait.</param>
     /// <exception cref="InvalidRequestException">
-    /// This node is not recovering or is not a recognized member (see <see cref="EngineStatus.MembershipState"/>), a longer log would be discarded, or the cluster
-    /// would continue with an empty store (see <see cref="AcceptEmptyStoreAsync"/>). Nothing was changed.
+    /// This node is not recovering or is not a recognized member (see <see cref="EngineStatus.MembershipState"/>), a longer log would be
+    /// discarded, or the cluster would continue with an empty store (see <see cref="AcceptEmptyStoreAsync"/>). Nothing was changed.
     /// </exception>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
     public Task<LossAcceptance> AcceptLossAsync(IEnumerable<uint>? giveUp = null, CancellationToken cancellationToken = default) =>

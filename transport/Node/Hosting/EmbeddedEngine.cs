@@ -45,8 +45,8 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     public bool IsLeader => Parts.View.IsLeader;
 
     /// <summary>
-    /// Gets, without waiting, whether the cluster recognizes this node as a member and, if not, why (see <see cref="EngineStatus.MembershipState"/>). Unless the value
-    /// is "member", an eventually consistent read may return arbitrarily stale data, or no data.
+    /// Gets, without waiting, whether the cluster recognizes this node as a member and, if not, why (see <see cref="EngineStatus.MembershipState"/>).
+    /// Unless the value is "member", an eventually consistent read may return arbitrarily stale data, or no data.
     /// </summary>
     public string MembershipState => Parts.View.Standing;
 

@@ -53,7 +53,8 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
 
     /// <summary>Gets the running node with the specified ID. IDs start at 1.</summary>
     /// <exception cref="InvalidOperationException">The node is stopped.</exception>
-    public EmbeddedEngine this[uint node] => _engines[IndexOf(node)] ?? throw new InvalidOperationException($"Node {node} is stopped. Call StartNodeAsync({node}) first.");
+    public EmbeddedEngine this[uint node] =>
+        _engines[IndexOf(node)] ?? throw new InvalidOperationException($"Node {node} is stopped. Call StartNodeAsync({node}) first.");
 
     /// <summary>Starts a cluster, and waits until every node is ready.</summary>
     /// <param name="nodes">The number of nodes, which is 1 or greater.</param>
@@ -93,7 +94,8 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
             ThrowIfFailed();
             IReadOnlyList<EmbeddedEngine> running = Running;
             if (running.Count == 0) throw new InvalidOperationException("No node is running. Call StartNodeAsync first.");
-            Readiness[] states = await Task.WhenAll(running.Select(engine => engine.Parts.Readiness.GetStoreReadinessAsync(cancellationToken))).ConfigureAwait(false);
+            Readiness[] states =
+                await Task.WhenAll(running.Select(engine => engine.Parts.Readiness.GetStoreReadinessAsync(cancellationToken))).ConfigureAwait(false);
             if (running.FirstOrDefault(engine => engine.IsLeader) is { } leader && states.All(state => state.Leader?.NodeId == leader.NodeId)) return leader;
             if (TimeProvider.System.GetElapsedTime(began) < WaitTimeout) continue;
             throw new TimeoutException("The nodes have not agreed on a leader within a minute. "

@@ -110,7 +110,8 @@ public sealed partial class EngineMetrics : IDisposable
         _ = _meter.CreateObservableCounter(
             "dengine_refused_writes_total", () => _loop?.Counters.RefusedWrites ?? 0, null, "Write attempts that were neither proposed nor forwarded");
         _ = _meter.CreateObservableGauge("dengine_has_leader", () => _loop?.Counters.Leader.IsNone == false ? 1 : 0, null, "1 while this node knows a leader");
-        _ = _meter.CreateObservableCounter("dengine_leader_changes_total", () => Interlocked.Read(ref _leaderChanges), null, "Terms in which this node has known a leader");
+        _ = _meter.CreateObservableCounter("dengine_leader_changes_total",
+            () => Interlocked.Read(ref _leaderChanges), null, "Terms in which this node has known a leader");
         _ = _meter.CreateObservableGauge("dengine_is_member", () => _loop?.Counters.Standing == DirectoryStanding.Member ? 1 : 0, null,
             "0 if this node was removed, or the cluster does not recognize its data directory");
         _ = _meter.CreateObservableGauge("dengine_is_removed", () => _loop?.Counters.Standing == DirectoryStanding.Removed ? 1 : 0, null,
@@ -396,7 +397,8 @@ public sealed partial class EngineMetrics : IDisposable
         group series by (series.Method, series.Outcome) into alike
         select new Measurement<long>(
             alike.Sum(static series => series.Count),
-            new("face", RequestSummary.NameOf(alike.Key.Method.FrontEnd)), new("method", alike.Key.Method.Name), new("outcome", RequestSummary.NameOf(alike.Key.Outcome)));
+            new("face", RequestSummary.NameOf(alike.Key.Method.FrontEnd)),
+            new("method", alike.Key.Method.Name), new("outcome", RequestSummary.NameOf(alike.Key.Outcome)));
 
     private IEnumerable<Measurement<long>> ObserveDialFailures() =>
         DialFailures.Select(static failures => new Measurement<long>(failures.Value, new KeyValuePair<string, object?>("member", failures.Key)));

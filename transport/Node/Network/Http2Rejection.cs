@@ -43,7 +43,8 @@ internal static class Http2Rejection
         // section 8.1).
         byte[] response =
         [
-            .. Frame(Settings, Acknowledge, 0, []), .. GoAwayAfter(request, NoError, []), .. Frame(Headers, EndHeaders, request, fields), .. Frame(Data, EndStream, request, json),
+            .. Frame(Settings, Acknowledge, 0, []), .. GoAwayAfter(request, NoError, []),
+            .. Frame(Headers, EndHeaders, request, fields), .. Frame(Data, EndStream, request, json),
             .. (buffer[4] & EndStream) == 0 ? Frame(ResetStream, 0, request, [0, 0, 0, NoError]) : [],
         ];
         await stream.WriteAsync(response, deadline).ConfigureAwait(false);

@@ -16,7 +16,8 @@ internal static class PlainHttp
         "This node is embedded in an application and has no HTTP API. Nothing was done. Enable the API with AddDEngineHttpApi() or WithHttpApi() from the "
         + "DEngine.AspNetCore package, or call the equivalent EmbeddedEngine method, such as GetStatusAsync or ReplaceMemberAsync (docs/guides/embedding.md).");
 
-    public static readonly ReadOnlyMemory<byte> NoConnectionSlot = CreateResponse("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded, $"Nothing was done. {PortConnectionSlots.RejectionMessage}");
+    public static readonly ReadOnlyMemory<byte> NoConnectionSlot =
+        CreateResponse("429 Too Many Requests\r\nRetry-After: 1", ErrorCodes.Overloaded, $"Nothing was done. {PortConnectionSlots.RejectionMessage}");
 
     public static readonly ReadOnlyMemory<byte> LongHead = CreateResponse("431 Request Header Fields Too Large", ErrorCodes.TooLarge,
         "The request headers are too large: the metrics port accepts at most 4 KiB. Omit cookies and tokens, which this port ignores.");
@@ -75,7 +76,10 @@ internal static class PlainHttp
     private static byte[] CreateResponse(string status, string code, string message) => CreateResponse(status, Body(code, message));
 
     private static byte[] CreateResponse(string status, byte[] body) =>
-        [.. Encoding.UTF8.GetBytes($"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n"), .. body];
+    [
+        .. Encoding.UTF8.GetBytes($"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n"),
+        .. body,
+    ];
 
     private static byte[] Body(string code, string message) => Encoding.UTF8.GetBytes($"{{\"error\":\"{code}\",\"message\":\"{message}\"}}\n");
 }

@@ -94,6 +94,7 @@ internal sealed class StartingPort : IAsyncDisposable
             ? ("200 OK", "{\"status\":\"alive\"}\n")
             : ("503 Service Unavailable\r\nRetry-After: 1", $"{{\"error\":\"{ErrorCodes.NotReady}\",\"message\":\"{_reason()}\"}}\n");
         return Encoding.ASCII.GetBytes(
-            $"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n{(method == "GET" ? body : "")}");
+            $"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: "
+                + $"close\r\n\r\n{(method == "GET" ? body : "")}");
     }
 }

@@ -28,7 +28,8 @@ public sealed partial class TcpPort
     }
 
     /// <summary>Serves a TLS connection. Returns true if the HTTP server has taken it over.</summary>
-    private async Task<bool> ServeTlsAsync(TlsAcceptor acceptor, Socket socket, IPAddress source, bool isForClient, byte[] buffer, CancellationTokenSource deadline)
+    private async Task<bool> ServeTlsAsync(
+        TlsAcceptor acceptor, Socket socket, IPAddress source, bool isForClient, byte[] buffer, CancellationTokenSource deadline)
     {
         TlsConnection? tls = null;
         bool handedOn = false;
@@ -49,11 +50,13 @@ public sealed partial class TcpPort
                 RejectTls(source, isPeer ? TlsFault.NoMember : TlsFault.Certificate, isPeer ? $"{Sender(hello)}: {rejection}" : rejection);
                 if (tls is { IsHttp2: true, OffersHttp1: true })
                 {
-                    await Http2Rejection.RespondUnauthorizedAsync(tls.Stream, tls.Received, PlainHttp.BadCertificateBody(rejection), deadline.Token).ConfigureAwait(false);
+                    await Http2Rejection.RespondUnauthorizedAsync(tls.Stream, tls.Received,
+                        PlainHttp.BadCertificateBody(rejection), deadline.Token).ConfigureAwait(false);
                 }
                 else
                 {
-                    byte[] serverHello = isNative ? TlsRejection.Write(rejection) : tls.IsHttp2 ? Http2Rejection.GoAway(rejection) : PlainHttp.BadCertificate(rejection);
+                    byte[] serverHello = isNative ? TlsRejection.Write(rejection)
+                        : tls.IsHttp2 ? Http2Rejection.GoAway(rejection) : PlainHttp.BadCertificate(rejection);
                     await RespondAsync(tls, serverHello, buffer, deadline.Token).ConfigureAwait(false);
                 }
             }
@@ -83,10 +86,12 @@ public sealed partial class TcpPort
         Func<TlsConnection, bool>? http = _services.HttpsConnections;
         tls = tls with { MayBeMember = _services.AdmitsPeers };
         if (http is not null && isForClient) return http(tls);
-        if (http is not null && PlainHttp.IsHealthCheck(tls.Received.Span)) return await _slots.OnHealthCheckAsync(tls.Socket).ConfigureAwait(false) && http(tls);
+        if (http is not null && PlainHttp.IsHealthCheck(tls.Received.Span))
+            return await _slots.OnHealthCheckAsync(tls.Socket).ConfigureAwait(false) && http(tls);
         if (http is not null && TryKeepConnection(tls.Socket)) return http(tls);
         if (http is null) Reject(source, "it sent an HTTP request, but this embedded node has no HTTP API");
-        ReadOnlyMemory<byte> serverHello = tls.IsHttp2 ? Http2Rejection.GoAway(http is null ? "the node has no HTTP API" : "the node has reached its connection limit")
+        ReadOnlyMemory<byte> serverHello = tls.IsHttp2
+            ? Http2Rejection.GoAway(http is null ? "the node has no HTTP API" : "the node has reached its connection limit")
             : http is null ? PlainHttp.NoApi
             : PlainHttp.NoConnectionSlot;
         await RespondAsync(tls, serverHello, buffer, deadline).ConfigureAwait(false);

@@ -105,7 +105,8 @@ public sealed partial class TcpPort : IAsyncDisposable
 
     /// <summary>The owner and the address of each of the <see cref="ClientConnections"/>.</summary>
     internal IEnumerable<(Owner Owner, string Origin)> ClientOwners =>
-        _slots.ClientSockets.Select(ConnectionAuthentication.Of).OfType<ConnectionAuthentication>().Select(static authentication => (authentication.Owner, authentication.Origin));
+        _slots.ClientSockets.Select(ConnectionAuthentication.Of).OfType<ConnectionAuthentication>()
+            .Select(static authentication => (authentication.Owner, authentication.Origin));
 
     /// <summary>Binds and listens, so that connections wait until the port is started. <c>[::]</c> also accepts IPv4, even on a machine without IPv6.</summary>
     /// <exception cref="SocketException">The address is in use, or does not belong to this machine.</exception>
@@ -251,14 +252,17 @@ public sealed partial class TcpPort : IAsyncDisposable
     /// <summary>Serves a connection. Returns true if the HTTP server has taken the socket over.</summary>
     private async Task<bool> ServeAsync(Socket socket, IPAddress source, bool isForClient)
     {
-        using var deadline = new CancellationTokenSource(isForClient || ConnectionAuthentication.Of(socket) is { IsUnauthenticated: true } ? _options.HelloTimeout : _options.MemberHelloTimeout);
+        using var deadline = new CancellationTokenSource(isForClient || ConnectionAuthentication.Of(socket) is { IsUnauthenticated: true }
+            ? _options.HelloTimeout
+            : _options.MemberHelloTimeout);
         byte[] buffer = new byte[Handshake.HelloBytesMax];
         if (await PeekFirstByteAsync(socket, buffer.AsMemory(0, 1), deadline.Token).ConfigureAwait(false) is not { } first) return false;
 
         // This applies to HTTP too, because the web server counts what the operating system has buffered as read, and would wait for minutes on a client that
         // reads nothing.
         if (isForClient || first is Handshake.FirstByte or TlsHandshake) TcpSockets.Prepare(socket, _options);
-        if (_services.Tls is { } tls && first == TlsHandshake) return await ServeTlsAsync(tls, socket, source, isForClient, buffer, deadline).ConfigureAwait(false);
+        if (_services.Tls is { } tls && first == TlsHandshake)
+            return await ServeTlsAsync(tls, socket, source, isForClient, buffer, deadline).ConfigureAwait(false);
         if (_services.Tls is { AllowsClearText: false })
         {
             await RejectClearTextAsync(socket, source, buffer, deadline.Token).ConfigureAwait(false);
@@ -364,7 +368,8 @@ public sealed partial class TcpPort : IAsyncDisposable
 
         deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         await Task.Yield();
-        using Stream stream = _services.Clients.Loop.Adopt(tls?.Stream ?? new NetworkStream(socket, ownsSocket: true), isPeer: hello!.Role != ConnectionRole.Client);
+        using Stream stream =
+            _services.Clients.Loop.Adopt(tls?.Stream ?? new NetworkStream(socket, ownsSocket: true), isPeer: hello!.Role != ConnectionRole.Client);
         string? fault = await RunAcceptedAsync(socket, stream, source, name, hello!, serverHello, buffer.AsMemory(length..received)).ConfigureAwait(false);
         if (fault is not null) Reject(source, fault);
     }
@@ -379,7 +384,8 @@ public sealed partial class TcpPort : IAsyncDisposable
             if (!isForClient && !TryKeepConnection(socket)) return false;
 
             // An older client can be rejected reliably only during the handshake.
-            if (certificateName is not null) authentication?.OnRequest(Caller.From(authentication.Origin, certificateName: certificateName), mayLogIn: version >= Handshake.CausesVersion);
+            if (certificateName is not null)
+                authentication?.OnRequest(Caller.From(authentication.Origin, certificateName: certificateName), mayLogIn: version >= Handshake.CausesVersion);
             return authentication is not { IsRejected: true };
         }
 

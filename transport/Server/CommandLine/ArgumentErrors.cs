@@ -78,7 +78,8 @@ internal static class ArgumentErrors
     /// <summary>Detects a value that is attached to a flag. The parser would read <c>scan --json=1</c> as a scan of the prefix 1.</summary>
     private static string? FlagWithValue(Command command, IReadOnlyList<string> arguments) => arguments.TakeWhile(argument => argument != "--")
         .Select(argument => argument.Split(['=', ':'], 2))
-        .Where(parts => parts.Length == 2 && !bool.TryParse(parts[1], out _) && command.Options.Any(option => option is Option<bool> && option.Name == parts[0]))
+        .Where(
+            parts => parts.Length == 2 && !bool.TryParse(parts[1], out _) && command.Options.Any(option => option is Option<bool> && option.Name == parts[0]))
         .Select(parts => $"{parts[0]} does not take a value, but was given {ScreenText.Quote(parts[1])}")
         .FirstOrDefault();
 

@@ -80,7 +80,8 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
     }
 
     /// <summary>Returns the timeout, or null if the option was omitted.</summary>
-    public TimeSpan? GivenTimeout(ParseResult parsed) => parsed.GetResult(_timeout) is { Implicit: false } ? TimeSpan.FromSeconds(parsed.GetValue(_timeout)) : null;
+    public TimeSpan? GivenTimeout(ParseResult parsed) =>
+        parsed.GetResult(_timeout) is { Implicit: false } ? TimeSpan.FromSeconds(parsed.GetValue(_timeout)) : null;
 
     /// <summary>Connects to the same cluster over the native protocol.</summary>
     /// <param name="parsed">The command's arguments.</param>
@@ -102,7 +103,9 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
         };
         try
         {
-            return new DEngineClient(hasLimits ? options : options with { KeyBytesMax = int.MaxValue, ValueBytesMax = int.MaxValue, TxnOperationsMax = LimitsOptions.TxnOpsCeiling });
+            return new DEngineClient(hasLimits
+                ? options
+                : options with { KeyBytesMax = int.MaxValue, ValueBytesMax = int.MaxValue, TxnOperationsMax = LimitsOptions.TxnOpsCeiling });
         }
         catch (ArgumentException e) when (credentials is not null)
         {

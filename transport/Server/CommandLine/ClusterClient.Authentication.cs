@@ -19,7 +19,8 @@ internal sealed partial class ClusterClient
     private async Task<ClusterReply> SendAsync(
         HttpMethod method, string path, byte[]? json, bool mayRetry, Action<ReadOnlyMemory<byte>>? receive, CancellationToken cancellationToken)
     {
-        if (Credentials is not null && !_hasLoggedIn && await LogInAsync(Credentials, cancellationToken).ConfigureAwait(false) is { } rejection) return rejection;
+        if (Credentials is not null && !_hasLoggedIn && await LogInAsync(Credentials, cancellationToken).ConfigureAwait(false) is { } rejection)
+            return rejection;
 
         // A request that is rejected because of its token has had no effect.
         ClusterReply reply = await SendCoreAsync(method, path, json, mayRetry, receive, cancellationToken).ConfigureAwait(false);

@@ -197,7 +197,8 @@ internal sealed partial class ClusterClient : IDisposable
     {
         if (timeout * 2 > _connectTime)
             _connectTime = timeout * 2;
-        return new(_endpoints, (endpoint, path) => TryAsync(endpoint, HttpMethod.Get, path, null, Dialing.Tls is null ? timeout : timeout * 1.75, null, cancellationToken));
+        return new(_endpoints,
+            (endpoint, path) => TryAsync(endpoint, HttpMethod.Get, path, null, Dialing.Tls is null ? timeout : timeout * 1.75, null, cancellationToken));
     }
 
     /// <summary>
@@ -208,7 +209,8 @@ internal sealed partial class ClusterClient : IDisposable
     {
         if (!await survey.IsWorthAskingAsync(endpoint).ConfigureAwait(false))
             return TimeSpan.Zero;
-        bool isLocal = path.Split('?')[0] is "/cluster" or TopApi.Path or "/accept-loss" or LoginPath or "/machines/show" or "/machines/state" or "/machines/log"
+        bool isLocal = path.Split('?')[0] is "/cluster" or TopApi.Path or "/accept-loss"
+            or LoginPath or "/machines/show" or "/machines/state" or "/machines/log"
             || path.Contains("consistency=eventual", StringComparison.OrdinalIgnoreCase);
         if (isLocal || !await survey.LacksLeaderAsync(endpoint).ConfigureAwait(false))
             return _timeout;
@@ -221,7 +223,8 @@ internal sealed partial class ClusterClient : IDisposable
         if (Waits)
             return;
         if (await survey.AreAllUnreachableAsync().ConfigureAwait(false))
-            throw await FailureAsync(survey, "the cluster could not be reached: start it, correct --endpoints or the certificates, or add --wait").ConfigureAwait(false);
+            throw await FailureAsync(survey, "the cluster could not be reached: start it, correct --endpoints or the certificates, or add --wait")
+                .ConfigureAwait(false);
         if (now < ConnectingTime)
             return;
         if (await survey.MissingMajorityAsync().ConfigureAwait(false) is { } missing)

@@ -100,7 +100,9 @@ internal sealed class ClusterSurvey
         return voters.Length - unavailable.Length >= majority
             ? null
             : $"the cluster has no quorum: {majority} of {voters.Length} voters must be running, and node {view.NodeId} is missing "
-                + string.Join(", ", unavailable.Select(voter => string.IsNullOrEmpty(voter.Address) ? $"node {voter.Id} (no address: list it in initial_cluster)" : $"node {voter.Id} at {voter.Address}"))
+                + string.Join(", ", unavailable.Select(voter => string.IsNullOrEmpty(voter.Address)
+                    ? $"node {voter.Id} (no address: list it in initial_cluster)"
+                    : $"node {voter.Id} at {voter.Address}"))
                 + $". {advice}; if they are permanently lost, see `dengine recover`{ifRunning}";
 
         bool IsDown(MemberResponseBody voter) => voter.Problem == EngineMember.Unreachable || SignOf(voter)?.Attempt.End == TryEnd.Broken;
@@ -124,7 +126,9 @@ internal sealed class ClusterSurvey
         if (ready.Reply is not { Status: HttpStatusCode.ServiceUnavailable } rejection || ClusterClient.ReadError(rejection).Error != ErrorCodes.NotReady)
             return new ProbeResult(ready, null);
         Attempt view = await get(endpoint, "/cluster?view=own").ConfigureAwait(false);
-        return new ProbeResult(ready, view.Reply is { Status: HttpStatusCode.OK } seen ? JsonSerializer.Deserialize(seen.Body, ApiJson.Default.ClusterResponseBody) : null)
+        return new ProbeResult(ready, view.Reply is { Status: HttpStatusCode.OK } seen
+            ? JsonSerializer.Deserialize(seen.Body, ApiJson.Default.ClusterResponseBody)
+            : null)
         {
             IsUnavailable = view.Reply is { Status: HttpStatusCode.ServiceUnavailable },
         };

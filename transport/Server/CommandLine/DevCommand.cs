@@ -59,7 +59,14 @@ internal sealed class DevCommand(Terminal terminal)
         ClusterMember member = new() { Id = 1, Address = host + address[colon..] };
         ConfigurationResult configuration = ConfigurationLoader.Check(new DEngineOptions
         {
-            Cluster = { NodeId = 1, ListenAddress = address, InitialCluster = [member], DbRootDir = Path.Combine(directory, "db"), LogDir = Path.Combine(directory, "logs") },
+            Cluster =
+            {
+                NodeId = 1,
+                ListenAddress = address,
+                InitialCluster = [member],
+                DbRootDir = Path.Combine(directory, "db"),
+                LogDir = Path.Combine(directory, "logs"),
+            },
         });
         if (configuration.Options is not { } options)
             return terminal.Fail(ExitCode.UsageError, string.Join('\n', configuration.Mistakes));

@@ -26,10 +26,16 @@ internal sealed class ReadyCommand(Terminal terminal)
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         string text = parsed.GetValue(_address)!;
-        if (!ConnectionString.TryParseEndpoints(text, out IReadOnlyList<NodeAddress>? addresses, out string? parseError)) return terminal.Fail(ExitCode.UsageError, parseError);
+        if (!ConnectionString.TryParseEndpoints(text, out IReadOnlyList<NodeAddress>? addresses, out string? parseError))
+            return terminal.Fail(ExitCode.UsageError, parseError);
         if (addresses is not [var address] || text.StartsWith("https:", StringComparison.OrdinalIgnoreCase))
-            return terminal.Fail(ExitCode.UsageError, "`dengine ready` checks a single node and does not support TLS; to check a cluster, use `dengine cluster`");
-        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = ResponseTimeout, MaxResponseContentBufferSize = ResponseBytesMax };
+            return terminal.Fail(ExitCode.UsageError,
+                "`dengine ready` checks a single node and does not support TLS; to check a cluster, use `dengine cluster`");
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false })
+        {
+            Timeout = ResponseTimeout,
+            MaxResponseContentBufferSize = ResponseBytesMax,
+        };
         try
         {
             using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{address}/readyz"), cancellationToken).ConfigureAwait(false);

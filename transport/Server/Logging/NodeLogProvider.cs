@@ -43,7 +43,8 @@ internal sealed class NodeLogProvider(LineWriter lines, LogLevel minimum) : ILog
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
             // Kestrel logs these warnings whenever a client disconnects in the middle of a body, or is disconnected because it does not read.
-            if (exception is InvalidOperationException { Message: "Reading is already in progress." } or SocketException { SocketErrorCode: SocketError.TimedOut }
+            if (exception is InvalidOperationException { Message: "Reading is already in progress." }
+                or SocketException { SocketErrorCode: SocketError.TimedOut }
                 && category.Contains("Kestrel", StringComparison.Ordinal))
                 logLevel = LogLevel.Trace;
             if (!IsEnabled(logLevel))

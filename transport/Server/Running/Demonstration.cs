@@ -75,7 +75,8 @@ internal sealed class Demonstration(TextWriter output) : IAsyncDisposable
                 _ = await other.Client.PutAsync("failover", "done", ct).ConfigureAwait(false);
                 if (other.Leader is { } next && next.NodeId != leader.NodeId)
                 {
-                    PrintStep("4. Fail over", $"Node {next.NodeId} is the new leader (term {next.Term}). A write succeeds {Since(start)} after the shutdown began.");
+                    PrintStep(
+                        "4. Fail over", $"Node {next.NodeId} is the new leader (term {next.Term}). A write succeeds {Since(start)} after the shutdown began.");
                     await stopping.WaitAsync(ct).ConfigureAwait(false);
                     return next;
                 }

@@ -105,7 +105,8 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         Task<Task> ending = Task.WhenAny(signal.Arrived, _fatal.Task);
         ServiceNotifier? manager = ServiceNotifier.FromEnvironment(terminal.Variable, log);
         if (manager is not null) await manager.ReportStartAsync(engine, ending).ConfigureAwait(false);
-        if (ReadyMessage is not null && await Task.WhenAny(ending, engine.WaitReadyAsync()).ConfigureAwait(false) is { IsCompletedSuccessfully: true } && !ending.IsCompleted)
+        if (ReadyMessage is not null
+            && await Task.WhenAny(ending, engine.WaitReadyAsync()).ConfigureAwait(false) is { IsCompletedSuccessfully: true } && !ending.IsCompleted)
             terminal.Out.WriteLine(ReadyMessage());
         Task ended = await ending.ConfigureAwait(false);
         manager?.ReportStop();

@@ -26,7 +26,8 @@ internal static partial class TraceExport
     /// <returns>The provider to dispose at shutdown, or null if nothing is exported. An invalid variable does not prevent the node from serving.</returns>
     public static IDisposable? Start(uint node, ILogger log)
     {
-        if (Variable(Endpoint) is "" || Variable("OTEL_TRACES_EXPORTER") is "none" || Variable("OTEL_SDK_DISABLED").Equals("true", StringComparison.OrdinalIgnoreCase)) return null;
+        if (Variable(Endpoint) is "" || Variable("OTEL_TRACES_EXPORTER") is "none"
+            || Variable("OTEL_SDK_DISABLED").Equals("true", StringComparison.OrdinalIgnoreCase)) return null;
 
         // The library would silently use its defaults if these values are invalid.
         if (!Uri.TryCreate(Variable(Endpoint), UriKind.Absolute, out Uri? collector) || collector.Scheme is not ("http" or "https"))
@@ -69,10 +70,12 @@ internal static partial class TraceExport
             OtlpExporterOptions options = ReadOptions();
             BatchExportProcessorOptions<Activity> batch = options.BatchExportProcessorOptions;
             TracerProvider provider = Sdk.CreateTracerProviderBuilder()
-                .SetResourceBuilder(ResourceBuilder.CreateEmpty().AddService("dengine", serviceInstanceId: $"{node}").AddTelemetrySdk().AddEnvironmentVariableDetector())
+                .SetResourceBuilder(
+                    ResourceBuilder.CreateEmpty().AddService("dengine", serviceInstanceId: $"{node}").AddTelemetrySdk().AddEnvironmentVariableDetector())
                 .AddSource(EngineActivities.SourceName)
                 .AddProcessor(_ => new BatchActivityExportProcessor(
-                    new Exporter(options, collector, log), batch.MaxQueueSize, batch.ScheduledDelayMilliseconds, batch.ExporterTimeoutMilliseconds, batch.MaxExportBatchSize))
+                    new Exporter(options, collector, log), batch.MaxQueueSize, batch.ScheduledDelayMilliseconds,
+                    batch.ExporterTimeoutMilliseconds, batch.MaxExportBatchSize))
                 .Build();
             LogExporting(log, collector);
             return provider;

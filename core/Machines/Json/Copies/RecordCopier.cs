@@ -3,7 +3,9 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace DEngine.Core.StateMachine.Json;
 
-/// <summary>The part of a <see cref="ValueCopier"/> that builds a record from the copies of its members, with the calls that the serializer would make.</summary>
+/// <summary>
+/// The part of a <see cref="ValueCopier"/> that builds a record from the copies of its members, with the calls that the serializer would make.
+/// </summary>
 /// <param name="json">The contract of the record.</param>
 /// <param name="parts">The record's properties, in the order in which they are written.</param>
 /// <param name="constructor">The constructor, or null if the serializer passes no constructor arguments.</param>

@@ -115,7 +115,8 @@ internal sealed class CallQueue
     }
 
     /// <summary>
-    /// Returns a rejected outcome to propose to the log again, or null if none is due. The proposal ends with <see cref="OnEnded"/> or <see cref="OnRejected"/>.
+    /// Returns a rejected outcome to propose to the log again, or null if none is due.
+    /// The proposal ends with <see cref="OnEnded"/> or <see cref="OnRejected"/>.
     /// </summary>
     public TriedCall? NextOffer(TimeSpan now) => _rejected.Next(now);
 

@@ -8,7 +8,8 @@ namespace DEngine.Core.StateMachine.Services;
 internal delegate CommandOutcome ResultRunner(KeptCommand ended, in ApplyContext context);
 
 /// <summary>One type of call that a service can make.</summary>
-internal sealed class CallType(string name, MessageFormat request, MessageFormat responseFormat, ResultRunner run) : MessageType(name, MessageRole.Call, request, responseFormat)
+internal sealed class CallType(string name, MessageFormat request, MessageFormat responseFormat, ResultRunner run)
+    : MessageType(name, MessageRole.Call, request, responseFormat)
 {
     private const int ErrorLengthMax = 1000;
 
@@ -37,10 +38,12 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
         call.EndAs(CallOutcome.Failed, Encoding.UTF8.GetBytes(error[..Math.Min(error.Length, ErrorLengthMax)]));
 
     /// <exception cref="NotSupportedException">The response is too long, or would not deserialize to the same value on every node.</exception>
-    public ServiceCommand.EndCall EndWithResponse(PendingCall call, object? given) => call.EndAs(CallOutcome.Answered, ReplyFormat!.WriteKept(given, "answer", isStrict: true));
+    public ServiceCommand.EndCall EndWithResponse(PendingCall call, object? given) =>
+        call.EndAs(CallOutcome.Answered, ReplyFormat!.WriteKept(given, "answer", isStrict: true));
 
     /// <inheritdoc cref="ExpiringCalls.In"/>
-    public IEnumerable<PendingCall>[] ExpiringIn(ServiceCore service) => GiveUpTimeout is null ? [] : (Queue?.Expiring ?? _expiringWithoutQueue).In(service, Name);
+    public IEnumerable<PendingCall>[] ExpiringIn(ServiceCore service) =>
+        GiveUpTimeout is null ? [] : (Queue?.Expiring ?? _expiringWithoutQueue).In(service, Name);
 
     /// <summary>
     /// Returns how long it is until a call is given up: zero or less if it is due, and null if it has no deadline. A call from an earlier term gets a grace

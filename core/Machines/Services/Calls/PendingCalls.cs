@@ -31,7 +31,8 @@ internal sealed class PendingCalls
     public static IComparer<CallId> ByAge { get; } = Comparer<CallId>.Create(CompareAge);
 
     public static PendingCalls Empty { get; } = new(
-        ImmutableSortedDictionary.Create<string, PendingCall>(StringComparer.Ordinal), ImmutableSortedSet.Create<PendingCall>(Comparer<PendingCall>.Create(Compare)), 0);
+        ImmutableSortedDictionary.Create<string, PendingCall>(StringComparer.Ordinal),
+        ImmutableSortedSet.Create<PendingCall>(Comparer<PendingCall>.Create(Compare)), 0);
 
     public int Count => _inOrder.Count;
 
@@ -69,7 +70,9 @@ internal sealed class PendingCalls
     private static int Compare(PendingCall one, PendingCall other) =>
         string.CompareOrdinal(one.Message, other.Message) is not 0 and var byType ? byType : CompareAge(one.Id, other.Id);
 
-    private static int CompareAge(CallId one, CallId other) => one.Index != other.Index ? one.Index.CompareTo(other.Index) : string.CompareOrdinal(one.Key, other.Key);
+    private static int CompareAge(CallId one, CallId other) =>
+        one.Index != other.Index ? one.Index.CompareTo(other.Index) : string.CompareOrdinal(one.Key, other.Key);
 
-    private int PlaceAfter(string message, CallId id) => _inOrder.IndexOf(new PendingCall(id, default, message, [])) is var place && place >= 0 ? place + 1 : ~place;
+    private int PlaceAfter(string message, CallId id) =>
+        _inOrder.IndexOf(new PendingCall(id, default, message, [])) is var place && place >= 0 ? place + 1 : ~place;
 }

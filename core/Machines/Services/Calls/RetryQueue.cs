@@ -56,7 +56,8 @@ internal sealed class RetryQueue(int downFailures)
             _dueBySuccessLikelihood.Add(first);
         }
 
-        Invariant.Holds(_dueByTime.Count == _dueBySuccessLikelihood.Count, "a due call is in both sorted sets (U12)", _dueByTime.Count, _dueBySuccessLikelihood.Count);
+        Invariant.Holds(_dueByTime.Count == _dueBySuccessLikelihood.Count,
+            "a due call is in both sorted sets (U12)", _dueByTime.Count, _dueBySuccessLikelihood.Count);
         if ((_isTurnOfDueLongest ? _dueByTime : _dueBySuccessLikelihood).Min is not { } next) return null;
         Remove(next);
         return next;

@@ -31,7 +31,8 @@ internal sealed class IgnoredMembers
     public bool Has(JsonPropertyInfo property, JsonElement value, JsonTypeInfo owner)
     {
         if (property.IsRequired || property.AssociatedParameter is { IsMemberInitializer: false }) return false;
-        JsonObjectCreationHandling creation = property.ObjectCreationHandling ?? owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling;
+        JsonObjectCreationHandling creation = property.ObjectCreationHandling
+            ?? owner.PreferredPropertyObjectCreationHandling ?? owner.Options.PreferredObjectCreationHandling;
         bool isComputed = property is { Set: null, AssociatedParameter: null } && creation != JsonObjectCreationHandling.Populate;
         return isComputed || value.ValueKind == JsonValueKind.Null || !_named.Contains(property.Name);
     }

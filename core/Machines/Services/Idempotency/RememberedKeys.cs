@@ -55,7 +55,8 @@ internal sealed record RememberedKeys
     public IEnumerable<(string Caller, long Bytes)> BytesByOwner =>
         Owners.Reverse().Select(static own => (own.Owner[(own.Owner.IndexOf(':', StringComparison.Ordinal) + 1)..].TrimEnd('\n'), own.Bytes));
 
-    private ImmutableSortedDictionary<string, RememberedKey> ByKey { get; init; } = ImmutableSortedDictionary.Create<string, RememberedKey>(StringComparer.Ordinal);
+    private ImmutableSortedDictionary<string, RememberedKey> ByKey { get; init; } =
+        ImmutableSortedDictionary.Create<string, RememberedKey>(StringComparer.Ordinal);
 
     private ImmutableList<RememberedKey> InOrder { get; init; } = [];
 
@@ -104,7 +105,8 @@ internal sealed record RememberedKeys
         RememberedKey? IfOld(RememberedKey key) => time - key.Time >= bounds.AgeMin ? key : null;
     }
 
-    private bool IsShareUsedUp(Owned own, IdempotencyBounds bounds) => OwnerShare.IsUsedUp(own.Bytes, (long)bounds.BytesMax + (bounds.BytesMax / ReserveShare) - Bytes);
+    private bool IsShareUsedUp(Owned own, IdempotencyBounds bounds) =>
+        OwnerShare.IsUsedUp(own.Bytes, (long)bounds.BytesMax + (bounds.BytesMax / ReserveShare) - Bytes);
 
     /// <summary>Returns the keys of the owner that is named in the first line of a key.</summary>
     private Owned OwnedWith(string key)
@@ -121,7 +123,8 @@ internal sealed record RememberedKeys
     }
 
     private RememberedKeys Changed(
-        Owned before, ImmutableQueue<RememberedKey> ownKeys, long moreBytes, ImmutableSortedDictionary<string, RememberedKey> byKey, ImmutableList<RememberedKey> inOrder)
+        Owned before, ImmutableQueue<RememberedKey> ownKeys, long moreBytes,
+        ImmutableSortedDictionary<string, RememberedKey> byKey, ImmutableList<RememberedKey> inOrder)
     {
         var after = new Owned(before.Owner, before.Bytes + moreBytes, ownKeys);
         return this with

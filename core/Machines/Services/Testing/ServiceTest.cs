@@ -103,7 +103,8 @@ public sealed class ServiceTest<TState>
         if (idempotencyKey is not null && !ServiceCommand.IsKey(idempotencyKey))
             throw new ArgumentException($"An idempotency key must be 1 to {ServiceCommand.KeyBytesMax} bytes of valid Unicode.", nameof(idempotencyKey));
         MessageType type = TypeOf(command, MessageRole.Command);
-        ServiceReply reply = Log.Apply(new ServiceCommand.Call(type.Name, idempotencyKey ?? "", type.Format.Write(command, "command"), IsRemote: false), Caller);
+        ServiceReply reply =
+            Log.Apply(new ServiceCommand.Call(type.Name, idempotencyKey ?? "", type.Format.Write(command, "command"), IsRemote: false), Caller);
         return reply.Status == ServiceStatus.Ok ? (TReply)type.ReplyFormat!.Read(reply.Body.Span)!
             : throw new ArgumentException("This idempotency key was already used for a different command.", nameof(idempotencyKey));
     }
@@ -116,7 +117,8 @@ public sealed class ServiceTest<TState>
         ArgumentNullException.ThrowIfNull(query);
         var type = (QueryType)TypeOf(query, MessageRole.Query);
         object asked = type.Format.ReadPlain(type.Format.Write(query, "query", isStrict: false))!;
-        return (TResult)type.ReplyFormat!.ReadPlain(type.ReplyFormat.WritePlain(type.Run(asked, new QueryContext { Caller = Caller, Time = Time, UtcNow = UtcNow })))!;
+        return (TResult)type.ReplyFormat!.ReadPlain(
+            type.ReplyFormat.WritePlain(type.Run(asked, new QueryContext { Caller = Caller, Time = Time, UtcNow = UtcNow })))!;
     }
 
     /// <summary>Advances the test clock. Timers fire and external calls time out along the way, each at its own due time.</summary>
@@ -207,7 +209,8 @@ public sealed class ServiceTest<TState>
     private MessageType TypeOf(object message, MessageRole role) => Core.Messages.Find(message.GetType()) is { } type && type.Role == role ? type
         : throw new ArgumentException(Core.Messages.DescribeUnknown(message.GetType().Name, isRemote: false), nameof(message));
 
-    private PendingCall CallOf(string key) => Core.Applied.PendingCalls.Find(key ?? throw new ArgumentNullException(nameof(key))) ?? throw new ArgumentException(
+    private PendingCall CallOf(string key) =>
+        Core.Applied.PendingCalls.Find(key ?? throw new ArgumentNullException(nameof(key))) ?? throw new ArgumentException(
         $"No call with the key \"{key}\" is pending. "
         + $"Pending calls (up to 10): [{string.Join(", ", Core.Applied.PendingCalls.All.Take(10).Select(static call => call.Id.Key))}].", nameof(key));
 }

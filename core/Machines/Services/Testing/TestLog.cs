@@ -118,7 +118,8 @@ internal sealed class TestLog : IStateMachineObserver
         : ServiceCore.Adopt(service)!;
 
     private TimeSpan Checked(TimeSpan time) =>
-        time >= TimeSpan.Zero && time.Ticks % Millisecond.Ticks == 0 && time < EntryStamp.TimeMax - Now.Elapsed && time.TotalMilliseconds < EntryDate.MsMax - Now.DateMs ? time
+        time >= TimeSpan.Zero && time.Ticks % Millisecond.Ticks == 0 && time < EntryStamp.TimeMax - Now.Elapsed
+            && time.TotalMilliseconds < EntryDate.MsMax - Now.DateMs ? time
         : throw new ArgumentOutOfRangeException(nameof(time), time,
             "The time must be zero or more, in whole milliseconds, and must not advance the clock beyond the maximum that a cluster supports.");
 
@@ -133,7 +134,9 @@ internal sealed class TestLog : IStateMachineObserver
         if (left <= TimeSpan.Zero) return Now;
 
         // The date is held at the target time, so only a delay can be due.
-        return left <= reach || (left == reach + Millisecond && new DueEntries(Core, aim with { Elapsed = aim.Elapsed + Millisecond }).Left <= TimeSpan.Zero) ? Now.Add(left) : null;
+        return left <= reach || (left == reach + Millisecond && new DueEntries(Core, aim with { Elapsed = aim.Elapsed + Millisecond }).Left <= TimeSpan.Zero)
+            ? Now.Add(left)
+            : null;
     }
 
     private ApplyContext NextContext() =>

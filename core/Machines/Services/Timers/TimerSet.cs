@@ -29,7 +29,8 @@ internal sealed class TimerSet
     private readonly ImmutableSortedSet<PendingTimer> _delayed;
     private readonly ImmutableSortedSet<PendingTimer> _dated;
 
-    private TimerSet(ImmutableSortedDictionary<string, PendingTimer> byKey, ImmutableSortedSet<PendingTimer> delayed, ImmutableSortedSet<PendingTimer> dated, long nextSequence) =>
+    private TimerSet(ImmutableSortedDictionary<string, PendingTimer> byKey,
+        ImmutableSortedSet<PendingTimer> delayed, ImmutableSortedSet<PendingTimer> dated, long nextSequence) =>
         (_byKey, _delayed, _dated, NextSequence) = (byKey, delayed, dated, nextSequence);
 
     public static TimerSet Empty { get; } = EmptyAt(nextSequence: 0);
@@ -44,7 +45,8 @@ internal sealed class TimerSet
     /// <summary>The timers that follow the date, in the order in which they fire.</summary>
     public IReadOnlyList<PendingTimer> Dated => _dated;
 
-    public static TimerSet EmptyAt(long nextSequence) => new(ImmutableSortedDictionary.Create<string, PendingTimer>(StringComparer.Ordinal), None, None, nextSequence);
+    public static TimerSet EmptyAt(long nextSequence) =>
+        new(ImmutableSortedDictionary.Create<string, PendingTimer>(StringComparer.Ordinal), None, None, nextSequence);
 
     /// <summary>Returns the timer that fires next, provided that the date does not jump, or null if there is none.</summary>
     public PendingTimer? NextAt(ServiceTime now) => Earlier(_delayed.Min, _dated.Min, now);
@@ -52,7 +54,8 @@ internal sealed class TimerSet
     /// <summary>Returns all timers in the order in which they fire, provided that the date does not jump.</summary>
     public IEnumerable<PendingTimer> InOrderAt(ServiceTime now)
     {
-        for ((int delayed, int dated) = (0, 0); Earlier(At(_delayed, delayed), At(_dated, dated), now) is { } next; _ = next.IsDated ? dated++ : delayed++) yield return next;
+        for ((int delayed, int dated) = (0, 0); Earlier(At(_delayed, delayed), At(_dated, dated), now) is { } next; _ = next.IsDated ? dated++ : delayed++)
+            yield return next;
 
         static PendingTimer? At(ImmutableSortedSet<PendingTimer> timers, int place) => place < timers.Count ? timers[place] : null;
     }

@@ -148,7 +148,8 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     {
         if (!_hasFloors) return;
         DiskFloors floors = Floors;
-        Invariant.Holds(floors.AdmittedData <= floors.WaitingData, "the log accepts a put that its node has admitted (D7)", floors.AdmittedData, floors.WaitingData);
+        Invariant.Holds(floors.AdmittedData <= floors.WaitingData,
+            "the log accepts a put that its node has admitted (D7)", floors.AdmittedData, floors.WaitingData);
         Invariant.Holds(floors.Deletions <= floors.WaitingData, "a disk that accepts a put also accepts a deletion (D7)", floors.Deletions, floors.WaitingData);
         (batch.FullBelow, batch.LeavesFree) = (floors.NewData, floors.AdmittedData);
         batch.IsBesideSnapshot = isSaving;

@@ -89,7 +89,8 @@ internal sealed class FullDisks(RaftNode raft, INetwork network, MessageSender s
     /// Returns whether the other voters with free space are a majority. Below feature level 0.3, followers send no notices, so the absence of one proves
     /// nothing.
     /// </summary>
-    private bool HasQuorumWithoutLeader() => raft.Membership.Level >= FeatureLevel.Third && raft.Membership.IsQuorum(node => node != raft.Id && HasFreeSpace(node));
+    private bool HasQuorumWithoutLeader() =>
+        raft.Membership.Level >= FeatureLevel.Third && raft.Membership.IsQuorum(node => node != raft.Id && HasFreeSpace(node));
 
     private bool LacksQuorumWithFreeSpace() => raft.Membership.IsQuorum(IsReachable) && !raft.Membership.IsQuorum(HasFreeSpace);
 

@@ -30,10 +30,13 @@ internal sealed class DeletionCost
     public static DeletionCost Of(ReadOnlySpan<byte> command, StoreEngine present, long bytesMax, bool areLeasesPaid)
     {
         var cost = new DeletionCost(present, bytesMax);
-        cost.Bytes = KeyValueCommand.TryRead(command, out KeyValueCommand simple) ? StoreSize.DeletionBytesOf(simple.Key.Length) : present.Parser.Read(command) switch
+        cost.Bytes = KeyValueCommand.TryRead(command, out KeyValueCommand simple)
+            ? StoreSize.DeletionBytesOf(simple.Key.Length)
+            : present.Parser.Read(command) switch
         {
             StoreCommand.Transact transact => cost.Add(0, transact.Transaction),
-            StoreCommand.Revoke revoke when !areLeasesPaid && present.Leases.Find(revoke.Id) is { } lease => cost.AddRange(0, lease.Keys.Select(static key => key.Length)),
+            StoreCommand.Revoke revoke when !areLeasesPaid && present.Leases.Find(revoke.Id) is { } lease =>
+                cost.AddRange(0, lease.Keys.Select(static key => key.Length)),
             _ => 0,
         };
         return cost;

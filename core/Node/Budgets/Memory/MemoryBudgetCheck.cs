@@ -91,13 +91,15 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     {
         get
         {
-            long bound = !options.Store.YieldsToBudget ? options.Store.HistoryBytesMax : IsLeftToClient ? options.Store.ClientHistoryBytesMax : HaveAllPages() switch
+            long bound = !options.Store.YieldsToBudget ? options.Store.HistoryBytesMax
+                : IsLeftToClient ? options.Store.ClientHistoryBytesMax : HaveAllPages() switch
             {
                 true => options.Store.PagedHistoryBytesMax,
                 false => options.Store.HistoryBytesMax,
 
                 // A failover must not discard the existing history, but history must not grow beyond what an unreachable member can hold either.
-                null => Math.Clamp(_knownHistoryBytes, options.Store.HistoryBytesMax, Math.Max(options.Store.HistoryBytesMax, options.Store.PagedHistoryBytesMax)),
+                null =>
+                    Math.Clamp(_knownHistoryBytes, options.Store.HistoryBytesMax, Math.Max(options.Store.HistoryBytesMax, options.Store.PagedHistoryBytesMax)),
             };
             if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return bound;
             if (bound == 0) bound = long.MaxValue;
@@ -124,7 +126,8 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     }
 
     private bool AreFollowersOutgrown => _voters.Exists(static voter => voter.IsOutgrown)
-        && !raft.Membership.IsQuorum(node => node == raft.Id || raft.Membership.IsWitness(node) || _voters.Exists(voter => voter.Peer == node && !voter.IsOutgrown));
+        && !raft.Membership.IsQuorum(
+            node => node == raft.Id || raft.Membership.IsWitness(node) || _voters.Exists(voter => voter.Peer == node && !voter.IsOutgrown));
 
     /// <summary>
     /// Whether a higher size limit replaces the default one for history, because a client does its own compaction. That applies only with pages, because
@@ -174,7 +177,8 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
         _hasPages[from] = notice.HasPages;
         if (!IsDataVoter(from)) return;
         _voters.RemoveAll(voter => voter.Peer == from);
-        _voters.Add(new Voter(from, new MemoryBudget(notice.Bytes) { DataBytes = notice.DataBytes, CountsValues = notice.CountsValues }, notice.IsOutgrown, now));
+        _voters.Add(
+            new Voter(from, new MemoryBudget(notice.Bytes) { DataBytes = notice.DataBytes, CountsValues = notice.CountsValues }, notice.IsOutgrown, now));
     }
 
     /// <summary>Rejects a command that does not fit, or returns how much memory it takes.</summary>
@@ -272,7 +276,8 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// it up when the data needs it.
     /// </summary>
     private long HistoryBytesIn(MemoryBudget budget, StoreEngine engine) => budget.HistoryBytes
-        + (options.Store.YieldsToBudget && !IsLeftToClient ? 0 : Math.Max(0, budget.DataBytes - DataBytesIn(budget, engine))) + (budget.CountsValues ? 0 : engine.Keys.HistorySize.ValueBytes);
+        + (options.Store.YieldsToBudget && !IsLeftToClient ? 0 : Math.Max(0, budget.DataBytes - DataBytesIn(budget, engine)))
+        + (budget.CountsValues ? 0 : engine.Keys.HistorySize.ValueBytes);
 
     /// <summary>
     /// Returns whether history exceeds its limit by more than a burst. The newest revision is never compacted, so only a further write can end a burst that one
@@ -311,7 +316,9 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// </summary>
     private bool HasCapacity(MemoryBudget budget, StoreEngine engine, StoreSize growth) =>
         (budget.BytesOf(growth) == 0 && options.Snapshots.IsEnabled)
-        || DataBytesIn(budget, engine) + budget.BytesOf(ledger.Growth + _inherited.Growth + growth) <= (ReferenceEquals(budget, Budget) ? DataBytesMax : budget.DataBytes);
+        || DataBytesIn(budget, engine) + budget.BytesOf(ledger.Growth + _inherited.Growth + growth) <= (ReferenceEquals(budget, Budget)
+            ? DataBytesMax
+            : budget.DataBytes);
 
     /// <summary>Returns the bytes that count as data under a budget. Without snapshots, the part of the log that exceeds its share also counts.</summary>
     private long DataBytesIn(MemoryBudget budget, StoreEngine engine) =>

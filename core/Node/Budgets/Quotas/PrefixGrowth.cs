@@ -33,7 +33,8 @@ internal sealed class PrefixGrowth(QuotaTable quotas, StoreEngine present)
         foreach (TxnOperation operation in operations)
         {
             if (operation is PutOperation { Options.KeepValue: false } put) AddPut(put.Key.Span, put.Value.Length);
-            if (operation is Txn transaction) AddLarger(new PrefixGrowth(quotas, present).Add(transaction.Success), new PrefixGrowth(quotas, present).Add(transaction.Failure));
+            if (operation is Txn transaction)
+                AddLarger(new PrefixGrowth(quotas, present).Add(transaction.Success), new PrefixGrowth(quotas, present).Add(transaction.Failure));
         }
 
         return this;
@@ -43,7 +44,8 @@ internal sealed class PrefixGrowth(QuotaTable quotas, StoreEngine present)
     {
         foreach (PrefixQuota prefix in success.ByPrefix.Keys.Union(failure.ByPrefix.Keys))
         {
-            ((long Keys, long Bytes) one, (long Keys, long Bytes) other) = (success.ByPrefix.GetValueOrDefault(prefix), failure.ByPrefix.GetValueOrDefault(prefix));
+            ((long Keys, long Bytes) one, (long Keys, long Bytes) other) =
+                (success.ByPrefix.GetValueOrDefault(prefix), failure.ByPrefix.GetValueOrDefault(prefix));
             Add(prefix, Math.Max(one.Keys, other.Keys), Math.Max(one.Bytes, other.Bytes));
         }
     }
@@ -51,7 +53,9 @@ internal sealed class PrefixGrowth(QuotaTable quotas, StoreEngine present)
     private void AddPut(ReadOnlySpan<byte> key, int valueBytes)
     {
         if (quotas.Covering(key) is not { } longest) return;
-        (long keys, long bytes) = present.Keys.Live.Find(key) is { } current ? (0, Math.Max(0, valueBytes - current.ValueLength)) : (1, (long)key.Length + valueBytes);
+        (long keys, long bytes) = present.Keys.Live.Find(key) is { } current
+            ? (0, Math.Max(0, valueBytes - current.ValueLength))
+            : (1, (long)key.Length + valueBytes);
         for (PrefixQuota? prefix = longest; prefix is not null; prefix = quotas.Enclosing(prefix)) Add(prefix, keys, bytes);
     }
 

@@ -72,7 +72,8 @@ internal sealed class WritesInFlight(Applier applier, RaftLog log, StoreEngine p
     public void OnCounted() => _ceilings = null;
 
     /// <summary>Returns the command at an index. Its body is empty if the entry is not a command, or is a retry of one that has been applied.</summary>
-    private UnwrappedCommand CommandAt(long index) => new UnwrappedCommand(log[index]) is var command && !applier.HasApplied(command.Envelope) ? command : default;
+    private UnwrappedCommand CommandAt(long index) =>
+        new UnwrappedCommand(log[index]) is var command && !applier.HasApplied(command.Envelope) ? command : default;
 
     private void Add(long index)
     {

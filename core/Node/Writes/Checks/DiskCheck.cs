@@ -10,7 +10,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Writes;
 
 /// <summary>Rejects new data when a disk is nearly full, and reserves the remaining space for writes that free space. See <see cref="DiskFloors"/>.</summary>
-internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers, PendingWriteTracker ledger, bool hasStore, MachineManager? machines) : IWriteCheck
+internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers, PendingWriteTracker ledger, bool hasStore, MachineManager? machines)
+    : IWriteCheck
 {
     /// <summary>Checks a write against the free space. The command is parsed only when the disk is nearly full, which keeps a normal put cheap.</summary>
     public WriteCheckResult Check(in Write write, TimeSpan now)
@@ -19,7 +20,8 @@ internal sealed class DiskCheck(RaftNode raft, FreeSpace space, FullDisks peers,
         long growthBytes = Math.Max(ledger.Bytes * (space.HasDeferredWrites ? 3 : 1), space.BytesReservedForTruncations() + write.Bytes);
         if (!space.BlocksGrowth(growthBytes)) return default;
         NodeId full = space.IsOwnDiskFull(growthBytes) ? raft.Id : peers.FullVoter;
-        if (space.BlocksDeletions(ledger.Bytes, now) || !hasStore) return new Rejection(CommandStatus.StorageFull, RejectionCause.DiskExhausted) { Node = full };
+        if (space.BlocksDeletions(ledger.Bytes, now) || !hasStore)
+            return new Rejection(CommandStatus.StorageFull, RejectionCause.DiskExhausted) { Node = full };
         return AddsData(write.Command) ? new Rejection(CommandStatus.StorageFull, RejectionCause.DiskFull) { Node = full } : null;
     }
 

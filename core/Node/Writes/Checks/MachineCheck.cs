@@ -23,5 +23,6 @@ internal sealed class MachineCheck(NodeId id, Applier applier, MachineTimer time
     private Rejection? RejectionByGate(in UnwrappedCommand command, TimeSpan now) =>
         machines?.RejectionOf(command.Classified, now, machines.Feeds.SenderOf(command.Payload), applier.Access.UserOf(command.Marked));
 
-    private Rejection? RejectionByCode(in Write write) => write.JsonCheck is { HasPassed: true } ? null : timer.RejectionOf(applier, write.Command, write.Machine);
+    private Rejection? RejectionByCode(in Write write) =>
+        write.JsonCheck is { HasPassed: true } ? null : timer.RejectionOf(applier, write.Command, write.Machine);
 }

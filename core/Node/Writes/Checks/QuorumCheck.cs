@@ -11,7 +11,8 @@ namespace DEngine.Core.Writes;
 internal sealed class QuorumCheck(RaftNode raft, INetwork network) : IWriteCheck
 {
     /// <summary>Whether this node and the voters that it is connected to form a majority.</summary>
-    public bool IsConnected => raft.Membership.ReachedByQuorum((raft.Id, network), static (own, voter) => voter == own.Id || own.network.IsConnected(voter) ? 1 : 0) > 0;
+    public bool IsConnected =>
+        raft.Membership.ReachedByQuorum((raft.Id, network), static (own, voter) => voter == own.Id || own.network.IsConnected(voter) ? 1 : 0) > 0;
 
     public WriteCheckResult Check(in Write write, TimeSpan now) => raft.TakesProposals && IsConnected ? null : Rejection.NoLeader;
 }

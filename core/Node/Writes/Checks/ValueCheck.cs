@@ -6,7 +6,8 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Writes;
 
 /// <summary>On a leader without peers, makes a write wait until the values that it reads are in memory. See <see cref="ValueGate"/>.</summary>
-internal sealed class ValueCheck(RaftNode raft, Applier applier, ServingCondition condition, PendingWriteTracker ledger, StoreMaintenance? store, PageManager? pages) : IWriteCheck
+internal sealed class ValueCheck(
+    RaftNode raft, Applier applier, ServingCondition condition, PendingWriteTracker ledger, StoreMaintenance? store, PageManager? pages) : IWriteCheck
 {
     /// <summary>Whether checking the first queued write again would have no effect.</summary>
     public bool IsClosed => Gate?.IsClosed(IsStoreSettled) == true;
@@ -37,8 +38,8 @@ internal sealed class ValueCheck(RaftNode raft, Applier applier, ServingConditio
     public void OnDecided() => pages?.Gate.Open();
 
     /// <summary>
-    /// Holds the values of a proposed write until its entry is applied. The gate keeps them, and not the <see cref="PendingWriteTracker"/>, because the entry must be
-    /// applied even if its leader loses its term in the meantime.
+    /// Holds the values of a proposed write until its entry is applied.
+    /// The gate keeps them, and not the <see cref="PendingWriteTracker"/>, because the entry must be applied even if its leader loses its term in the meantime.
     /// </summary>
     public void OnProposed(long index, in WriteCost cost)
     {

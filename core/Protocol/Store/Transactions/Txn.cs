@@ -88,7 +88,8 @@ public sealed class Txn : TxnOperation
     /// Creates an operation that sets a key to a value serialized as JSON with the specified type metadata. The key is detached from its current lease, unless
     /// the options specify that lease or keep it.
     /// </summary>
-    public static TxnOperation PutJson<T>(StoreBytes key, T value, JsonTypeInfo<T> type, PutOptions? options = null) => Put(key, StoreBytes.Json(value, type), options);
+    public static TxnOperation PutJson<T>(StoreBytes key, T value, JsonTypeInfo<T> type, PutOptions? options = null) =>
+        Put(key, StoreBytes.Json(value, type), options);
 
     /// <summary>
     /// Creates an operation that sets a key to a value serialized as JSON with the default serializer options, using reflection. The key is detached from its
@@ -102,7 +103,8 @@ public sealed class Txn : TxnOperation
     /// unless the options specify that lease or keep it.
     /// </summary>
     [RequiresUnreferencedCode(JsonTypes.NeedsReflection), RequiresDynamicCode(JsonTypes.NeedsReflection)]
-    public static TxnOperation PutJson<T>(StoreBytes key, T value, JsonSerializerOptions json, PutOptions? options = null) => Put(key, StoreBytes.Json(value, json), options);
+    public static TxnOperation PutJson<T>(StoreBytes key, T value, JsonSerializerOptions json, PutOptions? options = null) =>
+        Put(key, StoreBytes.Json(value, json), options);
 
     /// <summary>Creates an operation that deletes a key or a range of keys.</summary>
     /// <param name="keys">The key or range to delete.</param>

@@ -58,10 +58,12 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
     };
 
     /// <summary>Returns whether a command that <see cref="ForLog"/> accepts is a transaction that is too long for releases before 0.5.</summary>
-    public static bool NeedsFifthLevel(StoreCommand? command) => command is StoreCommand.Transact transact && BelowFifthLevel.ValidateShape(transact.Transaction) is not null;
+    public static bool NeedsFifthLevel(StoreCommand? command) =>
+        command is StoreCommand.Transact transact && BelowFifthLevel.ValidateShape(transact.Transaction) is not null;
 
     public RequestError? Validate(Txn transaction) => ValidateShape(transaction) ?? (!WriteConflicts.AreIn(transaction) ? null
-        : new(RequestErrorKind.DuplicateKey, "A transaction branch puts the same key twice, or both puts and deletes it. A key can change only once per revision."));
+        : new(RequestErrorKind.DuplicateKey,
+            "A transaction branch puts the same key twice, or both puts and deletes it. A key can change only once per revision."));
 
     /// <summary>Runs all checks except the one for a key that is written twice, which a parsed transaction has already passed.</summary>
     public RequestError? ValidateShape(Txn transaction)
@@ -88,7 +90,8 @@ internal sealed class TxnRules(int keyBytesMax, int valueBytesMax, int operation
     {
         int longest = Math.Max(transaction.Conditions.Length, Math.Max(transaction.Success.Length, transaction.Failure.Length));
         parts += transaction.Conditions.Length + transaction.Success.Length + transaction.Failure.Length;
-        if (depth > StoreLimits.DepthMax) return new(RequestErrorKind.TooManyOperations, $"Transactions can be nested at most {StoreLimits.DepthMax} levels deep.");
+        if (depth > StoreLimits.DepthMax)
+            return new(RequestErrorKind.TooManyOperations, $"Transactions can be nested at most {StoreLimits.DepthMax} levels deep.");
         if (longest > operationsLeft || parts > PartsMax)
         {
             return new(RequestErrorKind.TooManyOperations,

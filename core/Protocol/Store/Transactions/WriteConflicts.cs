@@ -1,8 +1,8 @@
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>
-/// Finds a key that one run of a transaction could put twice, or put and delete. The two branches of a transaction exclude each other, so they may write the same
-/// keys. It sorts the writes of each branch, and goes through them once.
+/// Finds a key that one run of a transaction could put twice, or put and delete.
+/// The two branches of a transaction exclude each other, so they may write the same keys. It sorts the writes of each branch, and goes through them once.
 /// </summary>
 internal static class WriteConflicts
 {
@@ -18,7 +18,9 @@ internal static class WriteConflicts
         if (branch.Length < 2) return false;
         List<Write> writes = new(branch.Length);
         for (int owner = 0; owner < branch.Length; owner++) Gather(branch[owner], owner, writes);
-        writes.Sort(static (left, right) => left.Start.Span.SequenceCompareTo(right.Start.Span) is not 0 and var order ? order : left.IsPut.CompareTo(right.IsPut));
+        writes.Sort(static (left, right) => left.Start.Span.SequenceCompareTo(right.Start.Span) is not 0 and var order
+            ? order
+            : left.IsPut.CompareTo(right.IsPut));
 
         // Among the deletions so far, track the one that reaches furthest, and the furthest one that belongs to a different operation.
         (Write? put, Write? furthest, Write? runnerUp) = (null, null, null);

@@ -34,7 +34,8 @@ internal readonly record struct EntryHeader(LogPosition Position, uint PayloadBy
             if (header.Stamp.Time > timeMax) return DecodeError.InvalidField;
             if (header.Stamp.Time < time) return DecodeError.EntriesOutOfOrder;
             if (header.Kind > byte.MaxValue || !Enum.IsDefined((EntryKind)header.Kind)) return DecodeError.InvalidField;
-            if ((EntryKind)header.Kind is EntryKind.Noop or EntryKind.Omitted && header.PayloadBytes != 0 && !header.IsDatedNoop) return DecodeError.InvalidField;
+            if ((EntryKind)header.Kind is EntryKind.Noop or EntryKind.Omitted && header.PayloadBytes != 0 && !header.IsDatedNoop)
+                return DecodeError.InvalidField;
             remaining -= header.PayloadBytes;
             if (remaining < 0) return DecodeError.Truncated;
             last = header.Position;

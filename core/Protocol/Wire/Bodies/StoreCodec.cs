@@ -70,7 +70,8 @@ internal static class StoreCodec
     public static void Write(FieldWriter fields, StoreResponse response)
     {
         fields.Byte((byte)response.Status).Number(response.AppliedIndex).Number(response.StoreRevision).Number(response.CompactRevision)
-            .Flags(response.More || response.Access is { OmitsServices: true }, response.Reply is not null, response.Access is not null, response.Time is not null);
+            .Flags(response.More || response.Access is { OmitsServices: true },
+                response.Reply is not null, response.Access is not null, response.Time is not null);
         response.Reply?.Write(fields);
         response.Access?.Write(fields);
         if (response.Time is { } time) fields.Byte((byte)time.Kind).Numbers(time.Revision, time.EarlierMs, time.LaterMs);
@@ -83,7 +84,8 @@ internal static class StoreCodec
     public static StoreResponse? TryReadResponse(ReadOnlyMemory<byte> bytes)
     {
         var fields = new FieldReader(bytes);
-        var response = new StoreResponse((StoreStatus)fields.Byte((byte)StoreStatus.UpgradeRequired), fields.Number(min: 0), fields.Number(min: 0), fields.Number(min: 0));
+        var response =
+            new StoreResponse((StoreStatus)fields.Byte((byte)StoreStatus.UpgradeRequired), fields.Number(min: 0), fields.Number(min: 0), fields.Number(min: 0));
         FieldFlags flags = fields.Flags(4);
         response = response with
         {
@@ -111,7 +113,14 @@ internal static class StoreCodec
         var fields = new FieldReader(bytes);
         FieldFlags flags = fields.Flags(4);
         KeyRange keys = fields.Range();
-        var options = new KeyWatchOptions { WithPrevious = flags[0], SkipPuts = flags[1], SkipDeletes = flags[2], WithProgress = flags[3], FromRevision = fields.Number(min: 0) };
+        var options = new KeyWatchOptions
+        {
+            WithPrevious = flags[0],
+            SkipPuts = flags[1],
+            SkipDeletes = flags[2],
+            WithProgress = flags[3],
+            FromRevision = fields.Number(min: 0),
+        };
         var request = new WatchRequest(keys, options) { Offset = (int)fields.Number(0, int.MaxValue) };
         return fields.IsComplete ? request : null;
     }
@@ -134,10 +143,12 @@ internal static class StoreCodec
         return fields.IsComplete ? batch : null;
     }
 
-    private static RangeQuery ReadRange(FieldReader fields) => new(fields.Range(), fields.Options()) { BeforeStep = (int)fields.Number(0, RangeQuery.WholeRevision) };
+    private static RangeQuery ReadRange(FieldReader fields) =>
+        new(fields.Range(), fields.Options()) { BeforeStep = (int)fields.Number(0, RangeQuery.WholeRevision) };
 
     private static TimeResponse ReadTime(FieldReader fields) =>
-        new((TimeResultKind)fields.Byte((byte)TimeResultKind.Future), fields.Number(min: 0), fields.Number(0, EntryDate.MsMax), fields.Number(0, EntryDate.MsMax));
+        new((TimeResultKind)fields.Byte((byte)TimeResultKind.Future), fields.Number(min: 0),
+            fields.Number(0, EntryDate.MsMax), fields.Number(0, EntryDate.MsMax));
 
     private static KeyEvent ReadEvent(FieldReader fields)
     {
@@ -149,7 +160,12 @@ internal static class StoreCodec
         fields.Bytes(entry.Key.Span).Bytes(entry.Value.Span).Number(entry.Revision).Number(entry.CreateRevision).Number(entry.Version).Number(entry.Lease);
 
     private static KeyValueEntry ReadEntry(FieldReader fields) =>
-        new(fields.Bytes(), fields.Bytes(), fields.Number(min: 0)) { CreateRevision = fields.Number(min: 0), Version = fields.Number(min: 0), Lease = fields.Number() };
+        new(fields.Bytes(), fields.Bytes(), fields.Number(min: 0))
+        {
+            CreateRevision = fields.Number(min: 0),
+            Version = fields.Number(min: 0),
+            Lease = fields.Number(),
+        };
 
     private static void Write(FieldWriter fields, RangeResult page)
     {

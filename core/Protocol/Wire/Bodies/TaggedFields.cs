@@ -15,7 +15,8 @@ internal ref struct TaggedFields(ReadOnlySpan<byte> bytes)
     /// <summary>Whether no bytes are left over. Check it after reading the last field.</summary>
     public readonly bool IsComplete => _rest.IsEmpty;
 
-    public static void Write(ref BodyWriter body, byte tag, scoped ReadOnlySpan<byte> value) => body.Byte(tag).UInt16(checked((ushort)value.Length)).Bytes(value);
+    public static void Write(ref BodyWriter body, byte tag, scoped ReadOnlySpan<byte> value) =>
+        body.Byte(tag).UInt16(checked((ushort)value.Length)).Bytes(value);
 
     /// <summary>Reads the next field. Returns false at the end, or if the field is truncated.</summary>
     public bool TryNext(out byte tag, out ReadOnlySpan<byte> value)

@@ -69,7 +69,8 @@ public sealed class EmptiedFounderTests
     [InlineData("new 1 2 3", false, 0, false)]
     [InlineData("new 1w 2 3", false, 0, false)]
     [InlineData("new 1w 2 3", false, 5, true)]
-    public void Without_bootstrap_an_empty_voter_votes_for_no_first_leader_but_a_witness_votes_for_a_restored_node(string members, bool bootstrap, ulong backup, bool votes)
+    public void Without_bootstrap_an_empty_voter_votes_for_no_first_leader_but_a_witness_votes_for_a_restored_node(
+        string members, bool bootstrap, ulong backup, bool votes)
     {
         RaftNode node = Start(members, bootstrap);
         node.OnGreeting(N2, StampOf(2) with { History = new HistoryId(backup, 0, 0) }, TimeSpan.Zero);

@@ -125,7 +125,8 @@ public sealed class OwnDirectoryTests
     [InlineData("1 2 3", 0, 2, DirectoryStanding.Removed)]
     [InlineData("1 2 3", 999, 1, DirectoryStanding.Member)]
     [InlineData("2 3", 0, 1, DirectoryStanding.Removed)]
-    public void A_notice_excludes_a_node_if_it_is_newer_than_the_log_or_the_log_does_not_list_the_node(string members, ulong known, long at, DirectoryStanding standing)
+    public void A_notice_excludes_a_node_if_it_is_newer_than_the_log_or_the_log_does_not_list_the_node(
+        string members, ulong known, long at, DirectoryStanding standing)
     {
         var n1 = new ScriptedRaft(members, log: [Noop(1, 1)]);
         n1.Raft.OnIdentityNotice(N2, new IdentityNotice(1, new NodeIdentity(known), default, new LogPosition(1, at)), n1.Now);

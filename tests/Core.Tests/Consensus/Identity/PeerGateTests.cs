@@ -17,7 +17,8 @@ public sealed class PeerGateTests
         DirectoryStamp foreign = StampOf(2) with { History = new HistoryId(0, 8, 8) };
         Assert.Equal(SenderCheckResult.OtherHistory, Check(foreign));
         Assert.Equal(SenderCheckResult.Admitted, Check(foreign with { Directory = default }));
-        Assert.Equal(SenderCheckResult.Admitted, _gate.CheckSender(N2, foreign, StampOf(1) with { Directory = default }, default, false, default, false, default));
+        Assert.Equal(SenderCheckResult.Admitted,
+            _gate.CheckSender(N2, foreign, StampOf(1) with { Directory = default }, default, false, default, false, default));
         Assert.Equal((0, default), (_gate.Changes, _gate.StampOf(N2)));
     }
 

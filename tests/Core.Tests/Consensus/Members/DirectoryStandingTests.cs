@@ -62,7 +62,8 @@ public sealed class DirectoryStandingTests
         DirectoryStamp reported = own with { Directory = new NodeIdentity(2) };
         var member = new Member(N2, MembershipRole.Voter, reported.Directory);
         foreach (DirectoryStamp stamp in (DirectoryStamp[])[reported, default])
-            Assert.Equal(SenderCheckResult.Admitted, gate.CheckSender(N2, stamp, own, member, isResponse: true, reported.Incarnation, hasLeader: false, TimeSpan.Zero));
+            Assert.Equal(SenderCheckResult.Admitted,
+                gate.CheckSender(N2, stamp, own, member, isResponse: true, reported.Incarnation, hasLeader: false, TimeSpan.Zero));
 
         Assert.Equal(reported, gate.StampOf(N2));
     }

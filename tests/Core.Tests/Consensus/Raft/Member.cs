@@ -224,7 +224,8 @@ internal sealed partial class Member
         if (_hardState.Term < _snapshot.Last.Term) _hardState = new HardState(_snapshot.Last.Term, NodeId.None);
         var random = DeterministicRandom.For(7, Id.Value);
         return new RaftNode(
-            Id, _cluster.Membership, _cluster.Options with { KnownLevel = Level }, _hardState, log, random, _cluster.Now, _snapshot, _cluster.Snapshots, _recovery,
+            Id, _cluster.Membership, _cluster.Options with { KnownLevel = Level },
+            _hardState, log, random, _cluster.Now, _snapshot, _cluster.Snapshots, _recovery,
             BeginIncarnation(), committed: _committed = Math.Min(_committed, log.LastIndex));
     }
 

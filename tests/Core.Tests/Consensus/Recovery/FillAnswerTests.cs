@@ -25,7 +25,8 @@ public sealed class FillAnswerTests
     public void A_response_has_an_entry_however_small_the_limit_or_names_the_preceding_position(long from, long bytesMax, int count, long termBefore)
     {
         List<Entry> entries = [];
-        Assert.True(LogFill.TryCreateResponse(new FillRequest(new LogPosition(3, 8), from), new RaftLog(), Pieces, bytesMax, entries, out LogPosition previous));
+        Assert.True(
+            LogFill.TryCreateResponse(new FillRequest(new LogPosition(3, 8), from), new RaftLog(), Pieces, bytesMax, entries, out LogPosition previous));
         Assert.Equal((count, termBefore, 7L - count), (entries.Count, previous.Term, previous.Index));
     }
 

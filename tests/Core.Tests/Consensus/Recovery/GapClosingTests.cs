@@ -67,7 +67,8 @@ public sealed class GapClosingTests
     public void A_piece_provides_an_entry_that_the_log_has_compacted()
     {
         List<Entry> entries = [];
-        Assert.True(LogFill.TryCreateResponse(new FillRequest(At(1, 3), 1), new RaftLog(start: At(1, 3)), [new LogPiece(Entries(2, 1, 1))], 1000, entries, out _));
+        Assert.True(
+            LogFill.TryCreateResponse(new FillRequest(At(1, 3), 1), new RaftLog(start: At(1, 3)), [new LogPiece(Entries(2, 1, 1))], 1000, entries, out _));
         Assert.Equal(At(1, 2), Assert.Single(entries).Position);
     }
 

@@ -56,7 +56,8 @@ public sealed class NodeRecoveryTests
     [InlineData("2:3", "1:1 1:2 1:3", 0, "0:0 to 1:3")]
     [InlineData("2:3", "1:1 3:2", 0, "0:0 to 3:2")]
     [InlineData("1:1 2:3", "1:2 1:3 1:4", 2, "1:1 to 1:4")]
-    public void A_log_that_differs_from_the_newest_snapshot_is_trusted_and_used_with_the_previous_snapshot(string snapshots, string log, long droppedBefore, string kept) =>
+    public void A_log_that_differs_from_the_newest_snapshot_is_trusted_and_used_with_the_previous_snapshot(
+        string snapshots, string log, long droppedBefore, string kept) =>
         Assert.Equal($"{kept}, None, remove 2:3", Start(snapshots, log, Intact with { DroppedBefore = droppedBefore }));
 
     [Theory]
@@ -67,7 +68,8 @@ public sealed class NodeRecoveryTests
     [InlineData("2:2 2:3", "1:1 1:2 1:3", 0, RecoveryReason.None)]
     [InlineData("!1:1 2:3", "1:2 1:3", 0, RecoveryReason.None)]
     [InlineData("2:3", "1:1 1:2 1:3", 0, RecoveryReason.UnsyncedLost)]
-    public void A_log_that_is_overtaken_or_not_usable_without_the_newest_snapshot_is_restarted_after_it(string snapshots, string log, long droppedBefore, RecoveryReason found) =>
+    public void A_log_that_is_overtaken_or_not_usable_without_the_newest_snapshot_is_restarted_after_it(
+        string snapshots, string log, long droppedBefore, RecoveryReason found) =>
         Assert.Equal($"2:3 to 2:3, {found}, restart behind 3, sync", Start(snapshots, log, Intact with { DroppedBefore = droppedBefore, Recovery = found }));
 
     [Theory]

@@ -39,7 +39,8 @@ public sealed class LogWorkScheduleTests : IDisposable
     [InlineData(false, 0, 8)]
     [InlineData(false, 3, 3)]
     [InlineData(false, 20, 8)]
-    public void The_next_step_is_due_with_the_next_sync_or_the_next_free_space_check_of_a_device_with_a_limit(bool isBoundless, int flushSeconds, int? dueSeconds)
+    public void The_next_step_is_due_with_the_next_sync_or_the_next_free_space_check_of_a_device_with_a_limit(
+        bool isBoundless, int flushSeconds, int? dueSeconds)
     {
         _log.IsBoundless = isBoundless;
         LogWork work = Written(Options with { Flush = flushSeconds == 0 ? null : new FlushLimits(5, flushSeconds * Second, 9) });

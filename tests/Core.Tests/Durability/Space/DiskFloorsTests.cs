@@ -33,7 +33,8 @@ public sealed class DiskFloorsTests
             LowMarginBytes: sizes[6]);
 
     [Property(MaxTest = 1000)]
-    public Property A_disk_that_rejects_new_data_still_admits_deletions() => ForAll(floors => floors.Deletions < floors.WaitingData && floors.WaitingData < floors.NewData);
+    public Property A_disk_that_rejects_new_data_still_admits_deletions() =>
+        ForAll(floors => floors.Deletions < floors.WaitingData && floors.WaitingData < floors.NewData);
 
     [Property(MaxTest = 1000)]
     public Property The_log_writes_what_its_node_has_admitted() =>

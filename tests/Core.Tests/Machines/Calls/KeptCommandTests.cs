@@ -88,7 +88,12 @@ public sealed class KeptCommandTests
         Send(new Offer("sale"));
         Send(new Break(true));
         var context = new ApplyContext(10, Time: TimeSpan.FromHours(1)) { Level = FeatureLevel.Fourth, Version = 1, DateMs = 1 };
-        foreach (ServiceCommand entry in new ServiceCommand[] { new ServiceCommand.Fire(), EntryOf(new Order(1)), EntryOf(new Offer("dated", Date: DateTimeOffset.MaxValue)) })
+        foreach (ServiceCommand entry in new ServiceCommand[]
+        {
+            new ServiceCommand.Fire(),
+            EntryOf(new Order(1)),
+            EntryOf(new Offer("dated", Date: DateTimeOffset.MaxValue)),
+        })
         {
             var reply = new ArrayBufferWriter<byte>();
             _log.Core.Apply(context, entry.EncodeBody(), reply);

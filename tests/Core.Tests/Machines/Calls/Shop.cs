@@ -39,7 +39,8 @@ internal sealed class Shop : ReplicatedService<Books>
         });
         AddCall<Charge, Receipt>((books, charge, result, _) => books.IsBroken ? throw new KeyNotFoundException() : books with
         {
-            Results = books.Results.Add($"{charge.Order} {result.Outcome} {(result.Outcome == CallOutcome.Answered ? result.Answer.Number : result.Error)}".Trim()),
+            Results =
+                books.Results.Add($"{charge.Order} {result.Outcome} {(result.Outcome == CallOutcome.Answered ? result.Answer.Number : result.Error)}".Trim()),
         }).GiveUpAfter(CallTimeout);
         AddCommand<Offer, bool>((books, offer, context) =>
         {
@@ -57,5 +58,6 @@ internal sealed class Shop : ReplicatedService<Books>
         AddQuery<Asker, string>((_, _, context) => $"{context.Caller} at {context.Time}");
     }
 
-    protected override Books OnVersionRaised(Books state, int previousVersion, ApplyContext context) => state with { Results = state.Results.Add($"raised from {previousVersion}") };
+    protected override Books OnVersionRaised(Books state, int previousVersion, ApplyContext context) =>
+        state with { Results = state.Results.Add($"raised from {previousVersion}") };
 }

@@ -31,7 +31,8 @@ public sealed partial class GeneratedContextTests
     [Fact]
     public void Reflection_and_the_context_both_reject_an_unnamed_enum_value_with_an_explanation() => Assert.All([null, Options], options => Assert.Contains(
         "an enum value without a name",
-        Assert.Throws<NotSupportedException>(() => Format(options).WriteReply(new([new("Emma", (3, 7), (Genre)77)]), FeatureLevel.Newest, isStrict: true)).Message,
+        Assert.Throws<NotSupportedException>(
+            () => Format(options).WriteReply(new([new("Emma", (3, 7), (Genre)77)]), FeatureLevel.Newest, isStrict: true)).Message,
         StringComparison.Ordinal));
 
     private static JsonFormat<Loans> Format(JsonSerializerOptions? options) => Documents.Format(new Loans([]), version: 1, options);

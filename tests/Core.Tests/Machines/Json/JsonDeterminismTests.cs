@@ -85,7 +85,8 @@ public sealed class JsonDeterminismTests
         var state = ImmutableList.Create(prices, prices.Add("empty", Ordinal).Add("many", Ordinal.Union(Enumerable.Range(0, 5000).Select(i => $"k{i}"))));
         var format = Format(state.Clear(), version);
         var back = format.Copy(state);
-        Assert.All([back[0].KeyComparer, back[1].KeyComparer, back[1]["empty"].KeyComparer, back[1]["many"].KeyComparer], order => Assert.Same(StringComparer.Ordinal, order));
+        Assert.All([back[0].KeyComparer, back[1].KeyComparer, back[1]["empty"].KeyComparer, back[1]["many"].KeyComparer],
+            order => Assert.Same(StringComparer.Ordinal, order));
         Assert.Equal(state[1]["many"], back[1]["many"]);
         Assert.Empty(format.Warnings());
     }
@@ -126,7 +127,11 @@ public sealed class JsonDeterminismTests
         {
             JsonFormat<T> format = Format(state);
             format.Pieces(state);
-            foreach (string message in new[] { Assert.Single(format.Warnings()), Assert.Throws<NotSupportedException>(() => Format(state, version: 1)).Message })
+            foreach (string message in new[]
+            {
+                Assert.Single(format.Warnings()),
+                Assert.Throws<NotSupportedException>(() => Format(state, version: 1)).Message,
+            })
             {
                 Assert.Contains(cause, message, StringComparison.Ordinal);
                 Assert.Contains(cure, message, StringComparison.Ordinal);
@@ -138,7 +143,8 @@ public sealed class JsonDeterminismTests
     public void A_versioned_machine_rejects_machine_dependent_values_in_a_later_state_and_in_a_command()
     {
         ImmutableList<Box<DateTime>> later = [Local];
-        Assert.Contains("state[].Value is a DateTime", Assert.Throws<CaptureFailedException>(() => Format(later.Clear(), 1).Pieces(later)).Message, StringComparison.Ordinal);
+        Assert.Contains("state[].Value is a DateTime",
+            Assert.Throws<CaptureFailedException>(() => Format(later.Clear(), 1).Pieces(later)).Message, StringComparison.Ordinal);
         Assert.Contains("command.Value is a DateTime", RejectionReason(Local), StringComparison.Ordinal);
         Assert.Contains("command has another order in each process", RejectionReason(ImmutableHashSet.Create("a")), StringComparison.Ordinal);
     }
@@ -146,7 +152,8 @@ public sealed class JsonDeterminismTests
     [Fact]
     public void The_error_for_a_command_of_an_unnamed_derived_type_names_the_attribute_to_add()
     {
-        Assert.Contains("[JsonDerivedType(typeof(TheDerivedType), \"a-name\")] on Unnamed", RejectionReason<Unnamed>(new Unnamed.Kind()), StringComparison.Ordinal);
+        Assert.Contains("[JsonDerivedType(typeof(TheDerivedType), \"a-name\")] on Unnamed",
+            RejectionReason<Unnamed>(new Unnamed.Kind()), StringComparison.Ordinal);
         Assert.Contains(")] on HalfNamed", RejectionReason(new Box<HalfNamed>(new HalfNamed.Second())), StringComparison.Ordinal);
     }
 

@@ -121,7 +121,8 @@ public sealed class NativeRulesTests
         Assert.False(HasReleasedShape(new Priced()));
 
         static bool HasReleasedShape<T>(T state) =>
-            new ServiceState<T>(state, null, Rules(version: 1)).Shape == new ServiceState<T>(state, null, Rules(version: 1) with { SimulatesNativeAot = false }).Shape;
+            new ServiceState<T>(state, null, Rules(version: 1)).Shape == new ServiceState<T>(
+                state, null, Rules(version: 1) with { SimulatesNativeAot = false }).Shape;
     }
 
     [Theory]

@@ -124,7 +124,8 @@ public sealed partial class StreamingTests
         return dice.Below(4) switch
         {
             0 => new Branch([.. nodes]),
-            1 => new Table(nodes.Index().ToImmutableSortedDictionary(item => $"<{item.Index}>", item => item.Item), [.. nodes.Select((_, i) => (DayOfWeek)(i % 7))]),
+            1 => new Table(nodes.Index().ToImmutableSortedDictionary(item => $"<{item.Index}>", item => item.Item),
+                [.. nodes.Select((_, i) => (DayOfWeek)(i % 7))]),
             2 => new Row([.. nodes], ImmutableQueue.CreateRange(nodes.Select((_, i) => i / 4m))),
             _ => new Row(null, []),
         };

@@ -70,7 +70,8 @@ public sealed partial class MemberDefaultsTests
         ((IDescribedStateMachine)new Holder<TState>(initial, json)).FindDefaults();
 
     internal sealed record Everything(
-        decimal Price = -1.50m, double Ratio = 0.1, float Odd = float.NaN, long Debt = -5, string Text = "I\n", string? None = null, char Sign = 'x', bool IsOpen = true,
+        decimal Price = -1.50m, double Ratio = 0.1, float Odd = float.NaN, long Debt = -5,
+        string Text = "I\n", string? None = null, char Sign = 'x', bool IsOpen = true,
         Size Size = Size.Large, Size? Maybe = Size.Large, DayOfWeek Day = default,
         Guid Id = default, TimeSpan Wait = default, DateTime At = default, decimal Free = default);
 

@@ -43,7 +43,8 @@ public sealed class KeyOwnerTests
     }
 
     /// <returns>The number of keys that were accepted before the first rejection.</returns>
-    private int Flood(string user, int seconds, FeatureLevel level) => Enumerable.Range(0, 10_000).TakeWhile(_ => TrySend(user, seconds, level) is not null).Count();
+    private int Flood(string user, int seconds, FeatureLevel level) =>
+        Enumerable.Range(0, 10_000).TakeWhile(_ => TrySend(user, seconds, level) is not null).Count();
 
     private string? TrySend(string user, int seconds, FeatureLevel level)
     {

@@ -167,7 +167,8 @@ internal sealed class AddressedCluster
         public void Send(NodeId target, ReadOnlySpan<byte> frame)
         {
             Sent.Add((target, FrameFormat.KindOf(frame)));
-            if (IsConnected(target) && _cluster._hosts[target].CanRead(frame)) _cluster._frames.Enqueue((this, _stamp, _cluster._hosts[target], frame.ToArray()));
+            if (IsConnected(target) && _cluster._hosts[target].CanRead(frame))
+                _cluster._frames.Enqueue((this, _stamp, _cluster._hosts[target], frame.ToArray()));
         }
 
         public bool IsConnected(NodeId peer) => ConnectedAt(peer) is not null;

@@ -36,7 +36,8 @@ public sealed class AdminRequestDecisionTests
         desk.Leader.ReceiveFrom(3);
         desk.Ask();
         desk.Ask();
-        Assert.Equal([OrderStatus.NotHeard, OrderStatus.Begun, OrderStatus.Busy], desk.Leader.EventsOf<OrderAnswered>().Select(reported => reported.Answer.Status));
+        Assert.Equal([OrderStatus.NotHeard, OrderStatus.Begun, OrderStatus.Busy],
+            desk.Leader.EventsOf<OrderAnswered>().Select(reported => reported.Answer.Status));
         Assert.Equal(N3, desk.Leader.Raft.TransferTarget);
         Assert.Empty(desk.Leader.Take<JoinProbe>());
     }
@@ -172,7 +173,8 @@ public sealed class AdminRequestDecisionTests
     [InlineData(2, "n2:1", OrderStatus.Done, false)]
     [InlineData(3, "new:1", OrderStatus.WasRemoved, true)]
     [InlineData(4, "new:1", OrderStatus.NotHeard, false)]
-    public void A_node_neither_moves_a_member_nor_rejoins_by_itself_and_the_leader_reports_the_attempt(uint id, string address, OrderStatus status, bool isReported)
+    public void A_node_neither_moves_a_member_nor_rejoins_by_itself_and_the_leader_reports_the_attempt(
+        uint id, string address, OrderStatus status, bool isReported)
     {
         var desk = new Desk("1 2 3!", MemberOrder.JoinSelf(new NodeId(id), address));
         if (id > 1) desk.Leader.Admits(id, Wiped, MessageKind.OrderRequest);
@@ -211,7 +213,8 @@ public sealed class AdminRequestDecisionTests
             (Leader, _request) = (leader, request);
             var addresses = new AddressBook(leader.Raft, leader, nonMemberRetention: Ms(20_000));
             addresses.Refresh(leader.Now);
-            Server = new AdminRequestServer(leader.Raft, addresses, new LeaderServices(leader.Raft, default), new MessageSender(leader.Raft, leader), firstToken: 100);
+            Server = new AdminRequestServer(leader.Raft, addresses, new LeaderServices(leader.Raft, default),
+                new MessageSender(leader.Raft, leader), firstToken: 100);
         }
 
         public ScriptedRaft Leader { get; }

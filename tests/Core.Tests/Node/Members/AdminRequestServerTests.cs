@@ -164,7 +164,8 @@ public sealed class AdminRequestServerTests
             Turn();
             var network = new LoneNode();
             _server = new AdminRequestServer(
-                Raft, new AddressBook(Raft, network, TimeSpan.FromMinutes(1)), new LeaderServices(Raft, default), new MessageSender(Raft, network), firstToken: 100);
+                Raft, new AddressBook(Raft, network, TimeSpan.FromMinutes(1)),
+                new LeaderServices(Raft, default), new MessageSender(Raft, network), firstToken: 100);
         }
 
         public Cluster Cluster { get; }

@@ -83,7 +83,8 @@ public sealed class CallerTests
         Assert.DoesNotContain(CommandStatus.Applied, _cluster[2].Commands);
 
         Open((MarkOf("admin") with { Kind = CallerKind.SessionOwner }).ToArray());
-        _cluster[3].Node.SubmitOperation(1, CallerMark.Trusted.Before(new StoreCommand.Grant(0, 60_000).Encode().Span), _cluster.Now + TimeSpan.FromSeconds(5), _cluster.Now);
+        _cluster[3].Node.SubmitOperation(1, CallerMark.Trusted.Before(new StoreCommand.Grant(0, 60_000).Encode().Span),
+            _cluster.Now + TimeSpan.FromSeconds(5), _cluster.Now);
         _cluster.Run(seconds: 1);
         Assert.Equal(before + 2, _cluster[1].Node.Sessions);
         Assert.Equal([OperationOutcome.Applied], _cluster[3].Operations);

@@ -92,7 +92,8 @@ public sealed class PreferredLeaderTests
     [InlineData(3)]
     public void A_transfer_request_suspends_the_preference_for_the_configured_time(uint target)
     {
-        var cluster = AddressedCluster.With(voters: 3, (_, options) => options with { PreferredLeaders = [N1], PreferenceSuspension = TimeSpan.FromMinutes(1) });
+        var cluster =
+            AddressedCluster.With(voters: 3, (_, options) => options with { PreferredLeaders = [N1], PreferenceSuspension = TimeSpan.FromMinutes(1) });
         if (target == 1) Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 1, MemberOrder.Transfer(N2)).Answer.Status);
         MemberOrder request = target == 0 ? MemberOrder.StepDown(NodeId.None) : MemberOrder.Transfer(new NodeId(target));
         Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 2, request).Answer.Status);
@@ -154,5 +155,6 @@ public sealed class PreferredLeaderTests
     private static PreferenceStatus StatusOf(AddressedCluster cluster, NodeId member) =>
         cluster[LeaderOf(cluster).Value].Node.Preference.StatusOf(member, cluster.Now).Status;
 
-    private static int Attempts(AddressedCluster cluster) => new uint[] { 1, 2, 3 }.Sum(id => cluster[id].Events.Count(happened => happened is MovingToPreferredLeader));
+    private static int Attempts(AddressedCluster cluster) =>
+        new uint[] { 1, 2, 3 }.Sum(id => cluster[id].Events.Count(happened => happened is MovingToPreferredLeader));
 }

@@ -130,7 +130,8 @@ internal sealed class TimedCluster
 
         public List<CommandStatus> Commands { get; } = [];
 
-        public static CommandBuffer Work(int number, byte applyMs, byte checkMs = 0) => CommandBuffer.Copy([.. Prefix, applyMs, checkMs, .. BitConverter.GetBytes(number)]);
+        public static CommandBuffer Work(int number, byte applyMs, byte checkMs = 0) =>
+            CommandBuffer.Copy([.. Prefix, applyMs, checkMs, .. BitConverter.GetBytes(number)]);
 
         public Call[] Burst(int count, byte applyMs, byte checkMs = 0, long fence = 0) =>
             [.. Enumerable.Range(0, count).Select(number => Submit(Work(number, applyMs, checkMs), fence))];

@@ -14,7 +14,8 @@ namespace DEngine.Core.Tests.Nodes;
 public sealed class QuotaCheckTests
 {
     private readonly ScriptedNode _leader = new(
-        members: new Membership(ScriptedNode.Voters(3).Members.ToArray(), level: FeatureLevel.Fifth), change: start => start with { StateMachine = new KeyValueStore() });
+        members: new Membership(ScriptedNode.Voters(3).Members.ToArray(), level: FeatureLevel.Fifth),
+        change: start => start with { StateMachine = new KeyValueStore() });
 
     private readonly ulong _session;
     private ulong _token;
@@ -80,7 +81,8 @@ public sealed class QuotaCheckTests
 
     private void Limit(long keys) => Submit(QuotaCommand.Encode(new Quota(QuotaKind.Prefix, "a/") { Keys = keys }).Fill(0, 0, 0));
 
-    private ReadOnlyMemory<byte> PayloadOf(string key, ulong sequence) => new StoreCommand.Transact(Txn.Do(Txn.Put(key, "v"))).Encode().Fill(_session, sequence, 0);
+    private ReadOnlyMemory<byte> PayloadOf(string key, ulong sequence) =>
+        new StoreCommand.Transact(Txn.Do(Txn.Put(key, "v"))).Encode().Fill(_session, sequence, 0);
 
     private RejectionCause? Put(string key, ulong sequence) => Submit(PayloadOf(key, sequence));
 

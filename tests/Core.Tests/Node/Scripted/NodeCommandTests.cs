@@ -91,7 +91,8 @@ public sealed class NodeCommandTests
     {
         ScriptedNode node = Following(options: Usual with { PendingWritesMax = 4 });
         for (ulong token = 1; token <= 5; token++) node.Submit(token);
-        for (ulong token = 6; token <= 7; token++) node.Node.SubmitCommand(token, EntryKind.Command, new StoreCommand.Renew([7]).Encode().Fill(1, token, 1), node.Now);
+        for (ulong token = 6; token <= 7; token++)
+            node.Node.SubmitCommand(token, EntryKind.Command, new StoreCommand.Renew([7]).Encode().Fill(1, token, 1), node.Now);
         Assert.Equal([(5, CommandStatus.Overloaded), (7, CommandStatus.Overloaded)], node.Commands);
     }
 

@@ -96,7 +96,8 @@ public sealed class NodeTransferTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_leader_hands_over_for_a_long_read_only_if_the_read_makes_no_progress(bool goesOn) => Assert.Equal(!goesOn, GivesUpOnDisk(Sending().Leader, goesOn));
+    public void A_leader_hands_over_for_a_long_read_only_if_the_read_makes_no_progress(bool goesOn) =>
+        Assert.Equal(!goesOn, GivesUpOnDisk(Sending().Leader, goesOn));
 
     /// <summary>A leader that waits for its disk to read the five bytes of its snapshot for node 3.</summary>
     private static (ScriptedNode Leader, SnapshotRequest.Read Read) Sending()

@@ -183,7 +183,8 @@ public sealed class WriteGatheringTests
     private void Commit(long index)
     {
         if (index == 0) return;
-        foreach (uint peer in (uint[])[2, 3]) _leader.Receive(peer, new AppendAccepted(_leader.Raft.Term, _leader.Raft.Log[index].Position, _leader.Raft.Round));
+        foreach (uint peer in (uint[])[2, 3])
+            _leader.Receive(peer, new AppendAccepted(_leader.Raft.Term, _leader.Raft.Log[index].Position, _leader.Raft.Round));
         _leader.Pump();
     }
 }

@@ -84,7 +84,8 @@ internal static class RaftLogProperty
         }
         catch (StorageDamagedException rejection)
         {
-            Holds(!isIncomplete && rejection.Message.StartsWith($"Log entries {snapshot.Index + 1} to {first.Index - 1} are missing", StringComparison.Ordinal));
+            Holds(
+                !isIncomplete && rejection.Message.StartsWith($"Log entries {snapshot.Index + 1} to {first.Index - 1} are missing", StringComparison.Ordinal));
             return;
         }
 

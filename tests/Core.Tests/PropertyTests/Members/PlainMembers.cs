@@ -45,10 +45,12 @@ internal sealed record PlainMembers(Member[] Members, HistoryId History, Feature
     public static AcceptedLoss[] GenerateLosses(TestDice dice) =>
         [.. Enumerable.Range(1, dice.OneOf(0, 0, 1, 2)).Select(term => new AcceptedLoss(term, new LogPosition(term, dice.Between(1, 9))))];
 
-    public static Incarnation GenerateIncarnation(TestDice dice) => new((uint)dice.Below(4), (uint)dice.Below(2), FeatureLevel.From((ushort)dice.OneOf(0, 1, 1, 1, 2)));
+    public static Incarnation GenerateIncarnation(TestDice dice) =>
+        new((uint)dice.Below(4), (uint)dice.Below(2), FeatureLevel.From((ushort)dice.OneOf(0, 1, 1, 1, 2)));
 
     public static Member GenerateMember(TestDice dice, NodeId id, int roles) => new(
-        id, (MembershipRole)dice.Below(roles), new NodeIdentity((ulong)dice.Below(3)), GenerateIncarnation(dice), (MemberAttributes)dice.OneOf(0, 0, 0, 1, 2, 4, 6),
+        id, (MembershipRole)dice.Below(roles), new NodeIdentity((ulong)dice.Below(3)),
+        GenerateIncarnation(dice), (MemberAttributes)dice.OneOf(0, 0, 0, 1, 2, 4, 6),
         dice.OneIn(2) ? null : new string('a', dice.OneOf(1, 2, 3, AddressBytesMax)));
 
     public bool IsQuorum(Func<NodeId, bool> agrees) => 2 * Voters.Count(agrees) > Voters.Length && 2 * OldVoters.Count(agrees) > OldVoters.Length;

@@ -40,7 +40,8 @@ internal sealed record CorruptedLog(Entry[] Path, int SnapshotIndex, Entry[][] P
         LogPosition anchor = request.Anchor;
         RaftLog log = LogTree.LogOf(Path, SnapshotIndex);
         List<Entry> entries = [default];
-        bool hasResponse = LogFill.TryCreateResponse(request, log, Array.ConvertAll(Pieces, piece => new LogPiece(piece)), bytesMax, entries, out LogPosition previous);
+        bool hasResponse =
+            LogFill.TryCreateResponse(request, log, Array.ConvertAll(Pieces, piece => new LogPiece(piece)), bytesMax, entries, out LogPosition previous);
         long[] floors = LogLeadsTo(anchor) ? [SnapshotIndex + 1]
             : anchor.Index == 1 && Pieces.Any(piece => piece[0].Position == anchor) ? [1]
             : [.. PiecesLeadingTo(anchor).Select(piece => piece[0].Index)];

@@ -100,7 +100,8 @@ internal static class JoiningProperty
         Same("the members", LogTree.MembersOf(log), start.Members);
         Same("term and vote", found.HardState.Term < used.Id.Last.Term ? new HardState(used.Id.Last.Term, NodeId.None) : found.HardState, start.HardState);
         LogRecovery reported = start.Storage;
-        Same("why a start recovers, and what is committed", (reason, isLost ? 0 : Math.Min(found.Committed, log.Length)), (reported.Recovery, reported.Committed));
+        Same("why a start recovers, and what is committed",
+            (reason, isLost ? 0 : Math.Min(found.Committed, log.Length)), (reported.Recovery, reported.Committed));
         Same("the pieces that others may ask for", (found.Pieces?.Count ?? 0) + (isCut ? 1 : 0), reported.Pieces?.Count ?? 0);
         Same("whether a gap may be filled", !isLost && !isCut && found.Behind?[0].Index > start.Log.FirstIndex, reported.MayBeFilled);
         IEnumerable<string> problems = corrupted.Select(snapshot => FoundStorage.CorruptionOf(snapshot.Id)).Append(found.Damage).Where(text => text.Length > 0);

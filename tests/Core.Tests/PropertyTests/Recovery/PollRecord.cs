@@ -29,9 +29,12 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
             List<PollResponse> responses = members[i].Id == LoneNode.Self ? [new PollResponse(Asked, own())] : _responses[i];
 
             // What a node held before its disk was corrupted still counts.
-            LogPosition held = responses.Skip(responses.FindLastIndex(response => response.Notice.Reason != RecoveryReason.Damaged)).Select(response => response.Notice.Last)
+            LogPosition held = responses.Skip(responses.FindLastIndex(response => response.Notice.Reason != RecoveryReason.Damaged))
+                .Select(response => response.Notice.Last)
                 .DefaultIfEmpty().Max();
-            standings[i] = responses is [.., var newest] ? new MemberStatus(members[i], Asked - newest.Question, newest.Notice, held) : new MemberStatus(members[i]);
+            standings[i] = responses is [.., var newest]
+                ? new MemberStatus(members[i], Asked - newest.Question, newest.Notice, held)
+                : new MemberStatus(members[i]);
         }
 
         return standings;
@@ -40,7 +43,8 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
     public void Add(NodeId from, long question, RecoveryNotice reported)
     {
         int at = Array.FindIndex(members, member => member.Id == from);
-        if (at >= 0 && question <= Asked && _responses[at].TrueForAll(earlier => earlier.Question <= question)) _responses[at].Add(new PollResponse(question, reported));
+        if (at >= 0 && question <= Asked && _responses[at].TrueForAll(earlier => earlier.Question <= question))
+            _responses[at].Add(new PollResponse(question, reported));
     }
 
     public void OnLeader()

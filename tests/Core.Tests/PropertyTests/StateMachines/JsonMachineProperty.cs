@@ -24,7 +24,8 @@ internal static class JsonMachineProperty
         for (int round = 0; round < Rounds; round++)
         {
             var command =
-                new Setting(dice.Below(2), dice.OneOf<int?>(null, 0, 1), dice.OneOf(0, 1, double.NaN), dice.OneOf(null, "", "a"), new(dice.Below(2)), dice.Below(2));
+                new Setting(dice.Below(2), dice.OneOf<int?>(null, 0, 1), dice.OneOf(0, 1, double.NaN),
+                    dice.OneOf(null, "", "a"), new(dice.Below(2)), dice.Below(2));
             byte[] bytes = machine.Encode(command);
             CheckEncoding(command, bytes);
             TryBytes(machine, bytes, dice);

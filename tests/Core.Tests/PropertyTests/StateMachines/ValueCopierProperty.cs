@@ -26,10 +26,18 @@ internal static class ValueCopierProperty
         new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault },
         new() { NumberHandling = JsonNumberHandling.WriteAsString },
         new() { Converters = { new Rounding() } },
-        new() { Converters = { JsonMetadataServices.StringConverter, JsonMetadataServices.DecimalConverter, JsonMetadataServices.GetUnsupportedTypeConverter<Guid>() } },
+        new() { Converters =
+        {
+            JsonMetadataServices.StringConverter,
+            JsonMetadataServices.DecimalConverter,
+            JsonMetadataServices.GetUnsupportedTypeConverter<Guid>(),
+        } },
     ];
 
-    private static readonly string[] Texts = ["a", " ", "\\", "u", "D", "\\uD800", "\"", "\b", "\0", "/", "<", "é", "\ud800", "\udc00", "😀", "\uffff", "\u2028"];
+    private static readonly string[] Texts =
+    [
+        "a", " ", "\\", "u", "D", "\\uD800", "\"", "\b", "\0", "/", "<", "é", "\ud800", "\udc00", "😀", "\uffff", "\u2028",
+    ];
 
     [Flags]
     private enum Color
@@ -70,7 +78,8 @@ internal static class ValueCopierProperty
             () => Check(dice, GenerateText(dice)),
             () => Check(dice, (char)bits),
             () => Check(dice, new Pair<long, Int128>(bits, (Int128)bits << 64)),
-            () => Check(dice, new decimal(dice.OneOf(0, 100, (int)bits), dice.OneOf(0, (int)(bits >> 32)), dice.OneOf(0, -1), dice.OneIn(2), (byte)dice.Below(29))),
+            () => Check(
+                dice, new decimal(dice.OneOf(0, 100, (int)bits), dice.OneOf(0, (int)(bits >> 32)), dice.OneOf(0, -1), dice.OneIn(2), (byte)dice.Below(29))),
             () => Check(dice, dice.OneOf(BitConverter.Int64BitsToDouble(bits), double.NegativeInfinity)),
             () => Check(dice, dice.OneOf(BitConverter.Int32BitsToSingle((int)bits), -0f, float.PositiveInfinity)),
             () => Check(dice, dice.OneOf(BitConverter.Int16BitsToHalf((short)bits), Half.NegativeZero, Half.NegativeInfinity)),
@@ -113,14 +122,16 @@ internal static class ValueCopierProperty
         dice.Among(generators)();
     }
 
-    private static string GenerateText(TestDice dice) => dice.OneIn(8) ? null! : string.Concat(Enumerable.Range(0, dice.Below(5)).Select(_ => dice.Among(Texts)));
+    private static string GenerateText(TestDice dice) =>
+        dice.OneIn(8) ? null! : string.Concat(Enumerable.Range(0, dice.Below(5)).Select(_ => dice.Among(Texts)));
 
     /// <summary>Caches formats, because creating one takes milliseconds.</summary>
     private static class Formats<T>
     {
         private static readonly ConcurrentDictionary<(int, JsonStrictness, bool), (JsonFormat<T>, ValueCopier)> Known = new();
 
-        public static (JsonFormat<T>, ValueCopier) Of(int options, JsonStrictness strictness, bool isNative) => Known.GetOrAdd((options, strictness, isNative), _ =>
+        public static (JsonFormat<T>, ValueCopier) Of(int options, JsonStrictness strictness, bool isNative) =>
+            Known.GetOrAdd((options, strictness, isNative), _ =>
         {
             var format = new JsonFormat<T>(Options[options], new JsonRules(new JsonWarnings(), IsStrict: true) { SimulatesNativeAot = isNative }, strictness);
             return (format, new ValueCopier(format.Exact));

@@ -7,10 +7,12 @@ public sealed class AuthenticationBackoffTests
     private readonly AuthenticationBackoff _backoff = new();
 
     [Fact]
-    public void A_rejected_password_is_retried_with_backoff_and_never_given_up() => Assert.Equal([0, 1, 3, 7, 15, 31, 47], SecondsOfTries(_backoff.OnRejected, seconds: 60));
+    public void A_rejected_password_is_retried_with_backoff_and_never_given_up() =>
+        Assert.Equal([0, 1, 3, 7, 15, 31, 47], SecondsOfTries(_backoff.OnRejected, seconds: 60));
 
     [Fact]
-    public void A_password_that_an_overloaded_node_did_not_check_is_retried_every_second() => Assert.Equal([0, 1, 2, 3], SecondsOfTries(_backoff.OnOverloaded, seconds: 4));
+    public void A_password_that_an_overloaded_node_did_not_check_is_retried_every_second() =>
+        Assert.Equal([0, 1, 2, 3], SecondsOfTries(_backoff.OnOverloaded, seconds: 4));
 
     [Fact]
     public void Successful_authentication_resets_the_backoff()

@@ -101,7 +101,8 @@ public sealed class MalformedBodyTests
         [
             MessageKind.ForwardedCommand, MessageKind.ForwardedResult, MessageKind.ClientCommand, MessageKind.ClientGet,
             MessageKind.ClientResult, MessageKind.ClientGetResult, MessageKind.SnapshotChunk, MessageKind.StateChunk,
-            MessageKind.ClientQuery, MessageKind.ClientWatch, MessageKind.ClientEntry, MessageKind.ClientAnswer, MessageKind.ClientWatchBatch, MessageKind.ClientWatchEnd,
+            MessageKind.ClientQuery, MessageKind.ClientWatch, MessageKind.ClientEntry,
+            MessageKind.ClientAnswer, MessageKind.ClientWatchBatch, MessageKind.ClientWatchEnd,
             MessageKind.ClientLogin, MessageKind.ValueRequest, MessageKind.ValueAnswer,
         ];
         foreach (Sample sample in GoldenFramesTests.Samples.Where(sample => !open.Contains(sample.Kind)))

@@ -17,7 +17,8 @@ public sealed class LeasePermissionTests
     [Fact]
     public void Puts_and_renewals_cost_no_more_as_a_lease_of_two_prefixes_grows()
     {
-        StoreCommand puts = new StoreCommand.Transact(Txn.Do(Enumerable.Range(0, 128).Select(i => Txn.Put($"services/new{i}", "v", new PutOptions { Lease = Id }))));
+        StoreCommand puts =
+            new StoreCommand.Transact(Txn.Do(Enumerable.Range(0, 128).Select(i => Txn.Put($"services/new{i}", "v", new PutOptions { Lease = Id }))));
         foreach (StoreCommand command in (StoreCommand[])[puts, Renewal]) Assert.Equal(Comparisons(command, keys: 10), Comparisons(command, keys: 20_000));
     }
 
@@ -32,7 +33,13 @@ public sealed class LeasePermissionTests
             for (long i = random.Next(6); i >= 0; i--)
             {
                 (byte[] start, byte[] end) = (Generate(ref random), Generate(ref random));
-                KeyRange range = random.Next(6) switch { 0 => KeyRange.Key(start), 1 => KeyRange.From(start), 2 => KeyRange.Prefix(start), _ => KeyRange.Between(start, end) };
+                KeyRange range = random.Next(6) switch
+                {
+                    0 => KeyRange.Key(start),
+                    1 => KeyRange.From(start),
+                    2 => KeyRange.Prefix(start),
+                    _ => KeyRange.Between(start, end),
+                };
                 if (range.Contains(start)) ranges.Add(range);
             }
 
@@ -46,7 +53,8 @@ public sealed class LeasePermissionTests
         Assert.Equal(2, results.Count);
     }
 
-    private static byte[] Generate(ref DeterministicRandom random) => random.Chance(0.5) ? [(byte)random.Next(5)] : [(byte)random.Next(5), (byte)random.Next(2)];
+    private static byte[] Generate(ref DeterministicRandom random) =>
+        random.Chance(0.5) ? [(byte)random.Next(5)] : [(byte)random.Next(5), (byte)random.Next(2)];
 
     private static UserPermissions Writer(IEnumerable<KeyRange> ranges) =>
         new(isRoot: false, [new StoreRole("writer", [.. ranges.Select(static keys => new KeyPermission(keys, KeyAccess.Write))])]);

@@ -27,7 +27,10 @@ public sealed class ServiceAuthorizationTests
 
     public ServiceAuthorizationTests()
     {
-        AccessCommand[] setup = [.. RootAccount.Requiring, new(AccessAction.AddUser, "ada"), new(AccessAction.AddRole, Role: Guest), new(AccessAction.GrantRole, "ada", Guest)];
+        AccessCommand[] setup =
+        [
+            .. RootAccount.Requiring, new(AccessAction.AddUser, "ada"), new(AccessAction.AddRole, Role: Guest), new(AccessAction.GrantRole, "ada", Guest),
+        ];
         foreach (AccessCommand command in setup) Assert.Equal(AccessStatus.Ok, Change(command));
         (_ada, _root) = (new(CallerKind.User, State.FindUser("ada")!.LoginId), new(CallerKind.User, State.FindUser("root")!.LoginId));
         _level = FeatureLevel.Fourth;
@@ -165,7 +168,8 @@ public sealed class ServiceAuthorizationTests
     public void Permissions_on_services_count_against_the_limit_of_users_and_roles()
     {
         byte[] key = new byte[AccessFields.StateBytesMax - State.Bytes.Length - 10];
-        AccessState full = State.After(new(AccessAction.GrantPermission, Role: Guest) { Keys = KeyRange.Key(key), Access = KeyAccess.Read }, 100, out AccessStatus first);
+        AccessState full =
+            State.After(new(AccessAction.GrantPermission, Role: Guest) { Keys = KeyRange.Key(key), Access = KeyAccess.Read }, 100, out AccessStatus first);
         _ = full.After(new(AccessAction.GrantServicePermission, Role: Guest) { Service = new(Book, ServiceAccess.All) }, 101, out AccessStatus second);
         Assert.Equal((AccessStatus.Ok, AccessStatus.Full), (first, second));
     }
@@ -193,7 +197,8 @@ public sealed class ServiceAuthorizationTests
         using SnapshotCapture capture = _replicas[0].Applier.Capture(level: _level);
         using SnapshotRestore restore = copy.BeginRestore();
         restore.BackupLevel = _level;
-        for (var piece = new ArrayBufferWriter<byte>(); capture.WriteNext(piece, out SnapshotSection section); piece.Clear()) restore.Read(section, piece.WrittenSpan);
+        for (var piece = new ArrayBufferWriter<byte>(); capture.WriteNext(piece, out SnapshotSection section); piece.Clear())
+            restore.Read(section, piece.WrittenSpan);
         copy.Restore(restore, capture.Last);
         _replicas.Add((copy, service));
     }
@@ -201,7 +206,8 @@ public sealed class ServiceAuthorizationTests
     private AccessStatus Grant(ServiceAccess access, string message = "") =>
         Change(new(AccessAction.GrantServicePermission, Role: Guest) { Service = new(Book, access, message) });
 
-    private AccessStatus Revoke(string message = "") => Change(new(AccessAction.RevokeServicePermission, Role: Guest) { Service = new(Book, ServiceAccess.None, message) });
+    private AccessStatus Revoke(string message = "") =>
+        Change(new(AccessAction.RevokeServicePermission, Role: Guest) { Service = new(Book, ServiceAccess.None, message) });
 
     private AccessStatus Change(AccessCommand command) => (AccessStatus)StoreReply.TryRead(Send(CallerMark.Trusted, command.Encode()))!.Detail;
 
@@ -216,7 +222,10 @@ public sealed class ServiceAuthorizationTests
     private byte[] Send(CallerMark caller, CommandBuffer command)
     {
         ReadOnlyMemory<byte> payload = (caller == default ? command : caller.Before(command.Span)).Fill(0, 0, 0);
-        var entry = new Entry(new LogPosition(1, _replicas[0].Applier.AppliedIndex + 1), EntryKind.Command, payload) { Stamp = new EntryStamp(default, _level) };
+        var entry = new Entry(new LogPosition(1, _replicas[0].Applier.AppliedIndex + 1), EntryKind.Command, payload)
+        {
+            Stamp = new EntryStamp(default, _level),
+        };
         var replies = new List<byte[]>();
         foreach ((Applier applier, _) in _replicas)
         {

@@ -27,7 +27,8 @@ public sealed class OverwriteTests
         for (int step = 0; step < 20_000; step++)
         {
             // These keys are prefixes of each other, end in zeros, or differ only far beyond the part that a node stores.
-            string key = folder + string.Concat(Enumerable.Range(0, (int)random.Between(0, 4)).Select(_ => random.Between(0, 2) switch { 0 => "\0", 1 => "b", _ => "long" }));
+            string key = folder
+                + string.Concat(Enumerable.Range(0, (int)random.Between(0, 4)).Select(_ => random.Between(0, 2) switch { 0 => "\0", 1 => "b", _ => "long" }));
             Assert.Equal(published.GetValueOrDefault(key), _store.TryGet(Encoding.UTF8.GetBytes(key), out KeyValueRecord? record) ? record.ModifyRevision : 0);
             if (random.Chance(0.1) && applied.Remove(key)) Apply(KeyValueCommand.Delete(Encoding.UTF8.GetBytes(key)));
             else applied[key] = Put(key);
@@ -83,7 +84,8 @@ public sealed class OverwriteTests
             for (long i = 0, last = 0; i < Reads; i++)
             {
                 long revision = RevisionOf("a"u8);
-                Assert.True(revision % 4 == 0 && revision >= last && RevisionOf("b"u8) % 4 == 3, "a read shows a published state, and no older one than before");
+                Assert.True(revision % 4 == 0 && revision >= last && RevisionOf("b"u8) % 4 == 3,
+                    "a read shows a published state, and no older one than before");
                 last = revision;
                 if (i % 16 != 0) continue;
                 KeyValueView view = _store.View();

@@ -29,8 +29,10 @@ public sealed class ArchiveInspectionTests : IDisposable
         await File.WriteAllBytesAsync(fulls[0], (await File.ReadAllBytesAsync(fulls[0]))[..^1]);
         File.Delete(runs[^2]);
         AssertNames(await VerifyAsync(), fulls[0], runs[0], runs[1], $"{FirstOf(runs[^2]):D12}-*.log");
-        Assert.Contains(await ReadAsync(new ArchivedChangeFilter { FromRevision = FirstOf(runs[^2]) }), static change => change.Kind == ArchivedChangeKind.Missing);
-        Assert.Contains(Path.GetFileName(fulls[0]), (await Assert.ThrowsAsync<InvalidDataException>(() => ReadAsync(filter: null))).Message, StringComparison.Ordinal);
+        Assert.Contains(await ReadAsync(new ArchivedChangeFilter { FromRevision = FirstOf(runs[^2]) }),
+            static change => change.Kind == ArchivedChangeKind.Missing);
+        Assert.Contains(Path.GetFileName(fulls[0]),
+            (await Assert.ThrowsAsync<InvalidDataException>(() => ReadAsync(filter: null))).Message, StringComparison.Ordinal);
 
         Array.ForEach(fulls, File.Delete);
         Assert.Contains((await VerifyAsync()).Findings, static finding => finding is { Kind: ArchiveFindingKind.NoFullBackup, IsFailure: true });
@@ -39,7 +41,8 @@ public sealed class ArchiveInspectionTests : IDisposable
         {
             ArchiveFinding[] faults = [.. report.Findings.Where(static finding => finding.Kind is ArchiveFindingKind.Damaged or ArchiveFindingKind.Missing)];
             Assert.Equal(files.Length, faults.Length);
-            Assert.All(files, file => Assert.Contains(faults, fault => fault.IsFailure && fault.Message.Contains(Path.GetFileName(file), StringComparison.Ordinal)));
+            Assert.All(
+                files, file => Assert.Contains(faults, fault => fault.IsFailure && fault.Message.Contains(Path.GetFileName(file), StringComparison.Ordinal)));
         }
     }
 
@@ -53,7 +56,8 @@ public sealed class ArchiveInspectionTests : IDisposable
         Assert.Equal((true, expired.Length - 1), (report.IsSound, report.DeletedFiles));
 
         report = await VerifyAsync(new Meanwhile(() => File.Delete(runs[^2])));
-        Assert.Contains(report.Findings, finding => finding is { Kind: ArchiveFindingKind.Missing, IsFailure: true } && finding.LastRevision == LastOf(runs[^2]));
+        Assert.Contains(
+            report.Findings, finding => finding is { Kind: ArchiveFindingKind.Missing, IsFailure: true } && finding.LastRevision == LastOf(runs[^2]));
     }
 
     [Fact]
@@ -110,7 +114,8 @@ public sealed class ArchiveInspectionTests : IDisposable
         ArchivedChange[] all = await ReadAsync(filter: null);
         string[] expected =
         [
-            "Put a/1", "Put a/2", "Put b", "Delete a/1", "Delete a/2", "Put held", "Revoke held", "Access adds the user ada", "Command a command for sum", "Put brief",
+            "Put a/1", "Put a/2", "Put b", "Delete a/1", "Delete a/2", "Put held",
+            "Revoke held", "Access adds the user ada", "Command a command for sum", "Put brief",
             "Expire brief", "Put last",
         ];
         Assert.Equal(expected, all.Select(Show));
@@ -132,7 +137,8 @@ public sealed class ArchiveInspectionTests : IDisposable
         using var archive = new BackupArchive(_place.Path) { ScratchDirectory = scratch };
         Assert.Equal("k0", (await archive.ReadChangesAsync().FirstAsync()).KeyText);
         using var interruption = new CancellationTokenSource();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => archive.VerifyAsync(history: null, new Meanwhile(interruption.Cancel), interruption.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => archive.VerifyAsync(history: null, new Meanwhile(interruption.Cancel), interruption.Token));
         Assert.Empty(Directory.GetFileSystemEntries(scratch));
     }
 

@@ -50,7 +50,8 @@ public sealed class ArchiveMaintenanceTests : IDisposable
         await File.WriteAllBytesAsync(corrupted, new byte[new FileInfo(corrupted).Length]);
 
         // The leader reads the run when it has enough of them to merge.
-        for (int runs = 0; runs < 60 && _place.FilesOf("*.snap").Length < 2; runs++) await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "later"));
+        for (int runs = 0; runs < 60 && _place.FilesOf("*.snap").Length < 2; runs++)
+            await _place.UntilArchivedAsync(await cluster.Any.Client.PutAsync("k", "later"));
         await cluster.UntilLoggedAsync("is corrupted");
         Assert.StartsWith("k=later", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
     }
@@ -87,7 +88,8 @@ public sealed class ArchiveMaintenanceTests : IDisposable
         await cluster.UntilLoggedAsync("is only known to reach");
         await _place.UntilArchivedAsync(await (await cluster.StartNodeAsync(1)).Client.PutAsync("k", "after"));
         using var archive = new BackupArchive(_place.Path);
-        Assert.Contains((await archive.VerifyAsync()).Findings, hole => hole.Kind == ArchiveFindingKind.Gap && hole.FirstRevision <= lost && lost <= hole.LastRevision);
+        Assert.Contains((await archive.VerifyAsync()).Findings,
+            hole => hole.Kind == ArchiveFindingKind.Gap && hole.FirstRevision <= lost && lost <= hole.LastRevision);
         Assert.Contains(await archive.ReadChangesAsync().ToArrayAsync(), change => change.Kind == ArchivedChangeKind.Gap && change.Revision <= lost);
         await cluster.UntilLoggedAsync("were removed from the log before they were archived");
     }
@@ -206,7 +208,8 @@ public sealed class ArchiveMaintenanceTests : IDisposable
         Assert.StartsWith("k=monthly", await _place.DescribeAsync(new RestorePoint { Revision = spans[0].FirstRevision }), StringComparison.Ordinal);
         Assert.StartsWith("k=kept", await _place.DescribeAsync(point: null), StringComparison.Ordinal);
         Assert.Empty((await archive.VerifyAsync()).Findings);
-        RestorePointException rejection = await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { Revision = last.Revision - 1 }));
+        RestorePointException rejection =
+            await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { Revision = last.Revision - 1 }));
         Assert.Contains("have expired", rejection.Message, StringComparison.Ordinal);
     }
 

@@ -79,10 +79,13 @@ public sealed class ArchiveRestoreTests : IDisposable
         }
 
         Assert.StartsWith("a=1", await _place.DescribeAsync(new RestorePoint { At = second.LastTime.AddMilliseconds(-1) }), StringComparison.Ordinal);
-        Assert.Equal(await _place.SaveAsync(new RestorePoint { Revision = second.LastRevision - 1 }), await _place.SaveAsync(new RestorePoint { At = second.LastTime.AddMilliseconds(-1) }));
-        RestorePointException late = await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { At = second.LastTime.AddHours(1) }));
+        Assert.Equal(await _place.SaveAsync(new RestorePoint { Revision = second.LastRevision - 1 }),
+            await _place.SaveAsync(new RestorePoint { At = second.LastTime.AddMilliseconds(-1) }));
+        RestorePointException late =
+            await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { At = second.LastTime.AddHours(1) }));
         Assert.Equal(second.LastRevision, late.Nearest!.Revision);
-        RestorePointException early = await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { At = first.FirstTime.AddHours(-1) }));
+        RestorePointException early =
+            await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(new RestorePoint { At = first.FirstTime.AddHours(-1) }));
         Assert.Equal(first.FirstRevision, early.Nearest!.Revision);
     }
 
@@ -104,7 +107,8 @@ public sealed class ArchiveRestoreTests : IDisposable
             foreach (byte[] corrupted in new[] { changed, sound[..^1], [], [.. sound, 0] })
             {
                 await File.WriteAllBytesAsync(file, corrupted);
-                Assert.Contains(Path.GetFileName(file), (await Assert.ThrowsAsync<InvalidDataException>(() => _place.SaveAsync(point))).Message, StringComparison.Ordinal);
+                Assert.Contains(Path.GetFileName(file),
+                    (await Assert.ThrowsAsync<InvalidDataException>(() => _place.SaveAsync(point))).Message, StringComparison.Ordinal);
             }
 
             await File.WriteAllBytesAsync(file, sound);
@@ -112,8 +116,10 @@ public sealed class ArchiveRestoreTests : IDisposable
 
         string run = _place.FilesOf("*.log")[0];
         File.Delete(run);
-        Assert.Contains($"{Path.GetFileName(run)[..12]}-*.log", (await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(point))).Message, StringComparison.Ordinal);
-        Assert.Contains("are missing", (await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(point: null))).Message, StringComparison.Ordinal);
+        Assert.Contains($"{Path.GetFileName(run)[..12]}-*.log",
+            (await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(point))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "are missing", (await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(point: null))).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -128,7 +134,8 @@ public sealed class ArchiveRestoreTests : IDisposable
         await _place.UntilArchivedAsync(revision, span => span.History == ofOne);
 
         foreach (RestorePoint point in new RestorePoint[] { new(), new() { Revision = revision }, new() { Revision = revision + 1000 } })
-            Assert.Contains("several clusters", (await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(point))).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "several clusters", (await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(point))).Message, StringComparison.Ordinal);
         Assert.StartsWith("owner=one", await _place.DescribeAsync(new RestorePoint { History = ofOne }), StringComparison.Ordinal);
         Assert.StartsWith("owner=two", await _place.DescribeAsync(new RestorePoint { History = ofTwo }), StringComparison.Ordinal);
     }

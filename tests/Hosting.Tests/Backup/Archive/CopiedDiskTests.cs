@@ -37,7 +37,8 @@ public sealed class CopiedDiskTests : IDisposable
         await _place.UntilArchivedAsync(onlyInCopy, span => span.History != own);
 
         foreach (RestorePoint point in new RestorePoint[] { new(), new() { Revision = onlyInCopy } })
-            Assert.Contains($"--lineage {own}", (await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(point))).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                $"--lineage {own}", (await Assert.ThrowsAsync<RestorePointException>(() => _place.SaveAsync(point))).Message, StringComparison.Ordinal);
         Assert.StartsWith("who=original", await _place.DescribeAsync(new() { History = own }), StringComparison.Ordinal);
         Assert.StartsWith("who=original", await _place.DescribeAsync(new() { Revision = before }), StringComparison.Ordinal);
     }

@@ -47,7 +47,8 @@ public sealed class MachineReplayTests : IDisposable
         })
         {
             ReplayDifference found = Replay(() => new Hall(change), () => new Hall()).Difference!;
-            Assert.Equal((kind, found.Revision, "Book", "{\"Seat\":13}"), (found.Kind, found.FirstRevision, found.Command!.Message, $"{found.Command.Command}"));
+            Assert.Equal((kind, found.Revision, "Book", "{\"Seat\":13}"),
+                (found.Kind, found.FirstRevision, found.Command!.Message, $"{found.Command.Command}"));
             Assert.Contains(today, found.Today, StringComparison.Ordinal);
             Assert.Contains(before, found.Before, StringComparison.Ordinal);
             Assert.Contains($"revision {found.Revision}", found.ToString(), StringComparison.Ordinal);
@@ -68,7 +69,8 @@ public sealed class MachineReplayTests : IDisposable
         Assert.IsType<InvalidDataException>(halt.Exception);
 
         using var archive = new BackupArchive(_place.Path);
-        Assert.Contains($"\"{Name}\"", Assert.Throws<ArgumentException>(() => new MachineReplay(archive, "mistyped", () => new Hall()).Run()).Message, StringComparison.Ordinal);
+        Assert.Contains($"\"{Name}\"",
+            Assert.Throws<ArgumentException>(() => new MachineReplay(archive, "mistyped", () => new Hall()).Run()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -118,7 +120,8 @@ public sealed class MachineReplayTests : IDisposable
             await engine.Service(Name).SendAsync(new Book(1));
             await Assert.ThrowsAsync<UnknownOutcomeException>(() => engine.Service(Name).SendAsync(new Book(666)).AsTask());
             long poison = (await engine.GetRecentCommandsAsync(Name))[^1].Index;
-            await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => engine.SkipCommandAsync(Name, poison)) is null && engine.Metrics.HaltedStateMachines == 0);
+            await EngineCluster.UntilAsync(
+                async () => await Record.ExceptionAsync(() => engine.SkipCommandAsync(Name, poison)) is null && engine.Metrics.HaltedStateMachines == 0);
             await engine.Service(Name).SendAsync(new Book(2));
         });
 

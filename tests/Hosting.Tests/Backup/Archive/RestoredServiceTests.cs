@@ -79,7 +79,8 @@ public sealed class RestoredServiceTests : IDisposable
             await _place.UntilArchivedAsync(await PayAsync(engine));
         }
 
-        Assert.Contains("\"till\" needs version 1 of its code: the application applies 1 command", await LogOfRestoreAsync(point: null), StringComparison.Ordinal);
+        Assert.Contains("\"till\" needs version 1 of its code: the application applies 1 command",
+            await LogOfRestoreAsync(point: null), StringComparison.Ordinal);
         using var archive = new BackupArchive(_place.Path);
         Assert.Equal([Name], (await archive.VerifyAsync()).UncheckedStateMachines);
     }
@@ -106,7 +107,8 @@ public sealed class RestoredServiceTests : IDisposable
         return Assert.Single(await engine.GetStateMachinesAsync()).Problem!;
     }
 
-    private static Task AdoptAsync(EmbeddedEngine engine) => EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => engine.AdoptStateAsync(Name, 1)) is null);
+    private static Task AdoptAsync(EmbeddedEngine engine) =>
+        EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => engine.AdoptStateAsync(Name, 1)) is null);
 
     private async Task UntilComparedAsync(long revision)
     {

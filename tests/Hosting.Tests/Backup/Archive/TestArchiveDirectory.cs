@@ -12,7 +12,8 @@ internal sealed class TestArchiveDirectory : IDisposable
 
     public string Path { get; }
 
-    public string[] FilesOf(string pattern) => Directory.Exists(Path) ? [.. Directory.GetFiles(Path, pattern, SearchOption.AllDirectories).Order(StringComparer.Ordinal)] : [];
+    public string[] FilesOf(string pattern) =>
+        Directory.Exists(Path) ? [.. Directory.GetFiles(Path, pattern, SearchOption.AllDirectories).Order(StringComparer.Ordinal)] : [];
 
     public void Configure(DEngineOptions options) => options.Backup = new BackupOptions { To = Path, IntervalSecs = 1 };
 
@@ -29,7 +30,8 @@ internal sealed class TestArchiveDirectory : IDisposable
     public async Task<RestorableSpan> UntilArchivedAsync(long revision, Func<RestorableSpan, bool>? isWanted = null)
     {
         RestorableSpan? found = null;
-        await EngineCluster.UntilAsync(async () => (found = (await ListAsync()).LastOrDefault(span => span.LastRevision >= revision && isWanted?.Invoke(span) != false)) is not null);
+        await EngineCluster.UntilAsync(
+            async () => (found = (await ListAsync()).LastOrDefault(span => span.LastRevision >= revision && isWanted?.Invoke(span) != false)) is not null);
         return found!;
     }
 

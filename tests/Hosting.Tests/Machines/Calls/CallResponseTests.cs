@@ -147,7 +147,8 @@ public sealed class CallResponseTests
     internal sealed class Shop : AnyShop
     {
         public Shop(TimeSpan timeout)
-            : base(version: 2) => Charges = AddCall<Charge, Receipt>((results, charge, result, _) => results.Add($"{charge.Order} {result.Outcome}")).GiveUpAfter(timeout);
+            : base(version: 2) =>
+                Charges = AddCall<Charge, Receipt>((results, charge, result, _) => results.Add($"{charge.Order} {result.Outcome}")).GiveUpAfter(timeout);
 
         public CallRegistration Charges { get; }
     }

@@ -32,10 +32,12 @@ public sealed class CallTests : IDisposable
         });
         for (int order = 0; order <= 20; order++) await cluster.Running[0].Service(Name).SendAsync(new Order(order));
         string[] results = await ResultsAsync(cluster, 20);
-        Assert.Equal((19, 1), (results.Count(result => result.EndsWith("paid", StringComparison.Ordinal)), results.Count(result => result == "1 Failed declined")));
+        Assert.Equal(
+            (19, 1), (results.Count(result => result.EndsWith("paid", StringComparison.Ordinal)), results.Count(result => result == "1 Failed declined")));
 
         StateMachineDetails details = null!;
-        await Waiting.UntilAsync(async () => (details = await (await cluster.WaitForLeaderAsync()).GetStateMachineAsync(Name)).CallHandlers[0].Problem is not null);
+        await Waiting.UntilAsync(
+            async () => (details = await (await cluster.WaitForLeaderAsync()).GetStateMachineAsync(Name)).CallHandlers[0].Problem is not null);
         Assert.Contains("dengine machine give-up shop", details.CallHandlers[0].Problem, StringComparison.Ordinal);
         Assert.Equal(("invoice/0", "IOException: No route\nto the bank."), (Assert.Single(details.Calls).Key, details.Calls[0].LastFailure));
 
@@ -96,7 +98,8 @@ public sealed class CallTests : IDisposable
         await cluster.Running[0].Service(Name).SendAsync(new Order(1));
 
         await Waiting.UntilAsync(() => Measure(cluster.Running[0], "dengine_late_call_outcomes_total") == 1);
-        await Waiting.UntilAsync(() => _loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory).Any(line => line.Contains("\"invoice/1\" of \"shop\" had already ended", StringComparison.Ordinal)));
+        await Waiting.UntilAsync(() => _loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory)
+            .Any(line => line.Contains("\"invoice/1\" of \"shop\" had already ended", StringComparison.Ordinal)));
         Assert.Equal(["1 Unknown"], await ResultsAsync(cluster, 1));
     }
 
@@ -105,11 +108,13 @@ public sealed class CallTests : IDisposable
     {
         await using var nodes = new EngineCluster(1);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Services.AddDEngine(options => options.Cluster = nodes.OptionsOf(1).Cluster).AddDEngineService<FragileShop>(Name).AddCallHandler<Charge, Cashier>(concurrency: 2);
+        builder.Services.AddDEngine(options => options.Cluster = nodes.OptionsOf(1).Cluster)
+            .AddDEngineService<FragileShop>(Name).AddCallHandler<Charge, Cashier>(concurrency: 2);
         builder.Services.AddHealthChecks().AddDEngineHealthCheck();
         using IHost host = builder.Build();
         await host.StartAsync();
-        (EmbeddedEngine engine, HealthCheckService health) = (host.Services.GetRequiredService<EmbeddedEngine>(), host.Services.GetRequiredService<HealthCheckService>());
+        (EmbeddedEngine engine, HealthCheckService health) =
+            (host.Services.GetRequiredService<EmbeddedEngine>(), host.Services.GetRequiredService<HealthCheckService>());
         _isBroken = true;
         await engine.Service(Name).SendAsync(new Order(1));
         await engine.Service(Name).SendAsync(new RemindAt(DateTimeOffset.UtcNow.AddMilliseconds(200)));
@@ -133,7 +138,8 @@ public sealed class CallTests : IDisposable
     [Fact]
     public async Task Calls_without_a_handler_wait_and_are_reported()
     {
-        await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, new EngineServices { StateMachines = { [Name] = () => new Shop(Timeout.InfiniteTimeSpan) } });
+        await using EmbeddedTestCluster cluster =
+            await LoggedCluster.StartAsync(1, new EngineServices { StateMachines = { [Name] = () => new Shop(Timeout.InfiniteTimeSpan) } });
         await cluster.Running[0].Service(Name).SendAsync(new Order(1));
         Assert.Contains("AddCallHandler", Assert.Single((await cluster.Running[0].GetStateMachineAsync(Name)).CallHandlers).Problem, StringComparison.Ordinal);
     }
@@ -190,10 +196,12 @@ public sealed class CallTests : IDisposable
             });
             AddTimer<Remind>((results, _, _) => Note(results, "reminded"));
             AddCall<Charge, string>((results, charge, result, _) =>
-                Note(results, $"{charge.Order} {result.Outcome} {(result.Outcome == CallOutcome.Answered ? result.Answer : result.Error)}".Trim())).GiveUpAfter(timeout);
+                Note(results, $"{charge.Order} {result.Outcome} {(result.Outcome == CallOutcome.Answered ? result.Answer : result.Error)}".Trim()))
+                    .GiveUpAfter(timeout);
             AddQuery<Results, ImmutableList<string>>((results, _) => results);
 
-            ImmutableList<string> Note(ImmutableList<string> results, string line) => isFragile && _isBroken ? throw new KeyNotFoundException() : results.Add(line);
+            ImmutableList<string> Note(ImmutableList<string> results, string line) =>
+                isFragile && _isBroken ? throw new KeyNotFoundException() : results.Add(line);
         }
     }
 }

@@ -67,7 +67,8 @@ public sealed class BlockedCallTests
         Exception? outcome = await Record.ExceptionAsync(() => adding.WaitAsync(EngineCluster.WaitLimit));
         _released.SetResult();
         Assert.True(member == "Apply" ? outcome is UnknownOutcomeException : outcome is not TimeoutException, $"{outcome}");
-        Assert.Contains(lines, line => line.Contains($"{member} of the state machine \"ledger\"", StringComparison.Ordinal) && line.Contains("stopping without waiting for it", StringComparison.Ordinal));
+        Assert.Contains(lines, line => line.Contains($"{member} of the state machine \"ledger\"", StringComparison.Ordinal)
+            && line.Contains("stopping without waiting for it", StringComparison.Ordinal));
         Assert.DoesNotContain(lines, line => line.Contains("The disk is not responding", StringComparison.Ordinal));
         await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.StartNodeAsync(1)) is null);
     }

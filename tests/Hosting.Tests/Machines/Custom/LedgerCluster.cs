@@ -8,7 +8,8 @@ internal static class LedgerCluster
 
     public static async Task<EngineCluster> StartAsync(int nodes, Func<Ledger> create, int snapshotEntries = SnapshotEntries)
     {
-        var cluster = new EngineCluster(nodes, options => (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries) = (snapshotEntries, 0))
+        var cluster = new EngineCluster(
+            nodes, options => (options.Snapshot.MaxLogEntriesBeforeSnapshot, options.Snapshot.RetainedLogEntries) = (snapshotEntries, 0))
         {
             StateMachines = { ["ledger"] = create },
             RequestTimeout = EngineCluster.WaitLimit,
@@ -22,7 +23,8 @@ internal static class LedgerCluster
         for (int i = 0; i < records; i++) await engine.StateMachine<Ledger>().ProposeBytesAsync(BitConverter.GetBytes(bytes));
     }
 
-    public static async Task<int> CountAsync(this EmbeddedEngine engine) => await engine.StateMachine<Ledger>().ReadAsync(Consistency.Linearizable, ledger => ledger.IntactCount);
+    public static async Task<int> CountAsync(this EmbeddedEngine engine) =>
+        await engine.StateMachine<Ledger>().ReadAsync(Consistency.Linearizable, ledger => ledger.IntactCount);
 
     /// <summary>Writes to the store until the node has a snapshot of everything that it has applied so far.</summary>
     public static async Task SaveAsync(this EmbeddedEngine engine)

@@ -78,14 +78,17 @@ public sealed class StateMachineMistakeTests
         await using EngineCluster cluster = await LedgerCluster.StartAsync(1, () => new Ledger());
         await cluster.Any.AddAsync(30, 300_000);
         await cluster.Any.SaveAsync();
-        cluster.Any.StateMachine<Ledger>().Local.OnCall = member => _ = member != nameof(Ledger.Apply) ? member : throw new IOException("The scratch disk is full.");
+        cluster.Any.StateMachine<Ledger>().Local.OnCall = member => _ = member != nameof(Ledger.Apply)
+            ? member
+            : throw new IOException("The scratch disk is full.");
         await Assert.ThrowsAsync<UnknownOutcomeException>(() => cluster.Any.AddAsync(1));
         for (int i = 0; i < 2; i++) await cluster.Any.SaveAsync();
 
         // The node looks for the state in the older snapshot first. A save that is still running may delete that file.
         await EngineCluster.UntilAsync(() => Record.Exception(() =>
         {
-            using var older = new FileStream(Directory.GetFiles(cluster.DirectoryOf(1), "*.snap").Order().SkipLast(1).First(), FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+            using var older = new FileStream(Directory.GetFiles(cluster.DirectoryOf(1), "*.snap").Order().SkipLast(1).First(),
+                FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
             older.Position = older.Length / 2;
             older.Write(new byte[1_000_000]);
         }) is null);

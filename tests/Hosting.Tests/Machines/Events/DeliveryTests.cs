@@ -29,7 +29,10 @@ public sealed class DeliveryTests
     public async Task An_orderly_stop_records_the_call_that_it_has_waited_for()
     {
         // This mail is in flight, and succeeds although its token is cancelled.
-        await using var cluster = new TheatreCluster { OnMail = mail => mail.Seat == 2 ? Task.WhenAny(Task.Delay(Timeout.Infinite, mail.Token)) : Task.CompletedTask };
+        await using var cluster = new TheatreCluster
+        {
+            OnMail = mail => mail.Seat == 2 ? Task.WhenAny(Task.Delay(Timeout.Infinite, mail.Token)) : Task.CompletedTask,
+        };
         await cluster.StartAsync(1);
         await cluster.BuyAsync(1, 2, 3);
         await cluster.UntilCalledAsync(2);
@@ -69,7 +72,8 @@ public sealed class DeliveryTests
         await cluster.Seats.SendAsync(new BuyLater(100, DelayMs: 1500));
         await Assert.ThrowsAsync<StorageFullException>(() => cluster.BuyAsync([.. Enumerable.Range(1, 20)]));
         await Waiting.UntilAsync(async () => (await cluster.Seats.QueryAsync(new Sales())).Contains(100));
-        Assert.True(TheatreCluster.Measure(cluster.Any, "dengine_stored_events_bytes") > TheatreCluster.Measure(cluster.Any, "dengine_stored_events_limit_bytes"));
+        Assert.True(
+            TheatreCluster.Measure(cluster.Any, "dengine_stored_events_bytes") > TheatreCluster.Measure(cluster.Any, "dengine_stored_events_limit_bytes"));
 
         cluster.OnMail = _ => Task.CompletedTask;
         await cluster.UntilRecordedAsync();
@@ -86,7 +90,9 @@ public sealed class DeliveryTests
         await Assert.ThrowsAsync<StorageFullException>(() => cluster.BuyAsync([.. Enumerable.Range(1, 20)]));
         IReadOnlyList<int> sold = await cluster.Seats.QueryAsync(new Sales());
 
-        cluster.OnMail = mail => mail.Seat < 100 ? cluster.Seats.SendAsync(new Buy(mail.Seat + 100), mail.Context.IdempotencyKey, mail.Token).AsTask() : Task.CompletedTask;
+        cluster.OnMail = mail => mail.Seat < 100
+            ? cluster.Seats.SendAsync(new Buy(mail.Seat + 100), mail.Context.IdempotencyKey, mail.Token).AsTask()
+            : Task.CompletedTask;
         await cluster.UntilRecordedAsync();
         Assert.Equal([.. sold, .. sold.Select(seat => seat + 100)], await cluster.Seats.QueryAsync(new Sales()));
     }

@@ -18,7 +18,8 @@ public sealed class HostedHandlerTests
     public async Task Each_event_has_its_own_scope_and_a_handler_that_keeps_failing_degrades_health_and_blocks_no_other()
     {
         await using var cluster = new EngineCluster(1);
-        using IHost host = Build(cluster, 1, services => services.AddDEngineService<Theatre>("seats").AddEventHandler<Sold, Mailer>().AddEventHandler<Counted, Counter>());
+        using IHost host =
+            Build(cluster, 1, services => services.AddDEngineService<Theatre>("seats").AddEventHandler<Sold, Mailer>().AddEventHandler<Counted, Counter>());
         IServiceClient seats = host.Services.GetRequiredKeyedService<IServiceClient>("seats");
         HealthCheckService health = host.Services.GetRequiredService<HealthCheckService>();
         await host.StartAsync();
@@ -42,7 +43,8 @@ public sealed class HostedHandlerTests
     public async Task The_clients_of_a_handler_write_only_while_its_node_leads()
     {
         await using var cluster = new EngineCluster(2, EngineCluster.Quick);
-        IHost[] hosts = [.. Enumerable.Range(1, 2).Select(node => Build(cluster, node, services => services.AddDEngineService<Theatre>("seats").AddEventHandler<Sold, Mailer>()))];
+        IHost[] hosts = [.. Enumerable.Range(1, 2)
+            .Select(node => Build(cluster, node, services => services.AddDEngineService<Theatre>("seats").AddEventHandler<Sold, Mailer>()))];
         await Task.WhenAll(hosts.Select(host => host.StartAsync()));
         EmbeddedEngine engine = hosts[0].Services.GetRequiredService<EmbeddedEngine>();
         await engine.Service("seats").SendAsync(new Buy(1));
@@ -80,7 +82,8 @@ public sealed class HostedHandlerTests
         static async Task AssertRejectedAsync(string name, StoredEventOptions events, string advice)
         {
             var services = new EngineServices { StateMachines = { ["seats"] = () => new Theatre() }, Events = { [name] = events } };
-            Assert.Contains(advice, (await Assert.ThrowsAsync<InvalidOperationException>(() => LoggedCluster.StartAsync(1, services))).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                advice, (await Assert.ThrowsAsync<InvalidOperationException>(() => LoggedCluster.StartAsync(1, services))).Message, StringComparison.Ordinal);
         }
     }
 

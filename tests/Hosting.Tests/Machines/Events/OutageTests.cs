@@ -25,7 +25,8 @@ public sealed class OutageTests
             {
                 ["orders"] = HandledBy((asked, key, token) => Node.Service("payments").SendAsync(new Ask(asked.Id), key, token).AsTask()),
                 ["payments"] = HandledBy((asked, key, token) => _isDown ? throw new IOException() : asked.Id < 0 ? Task.CompletedTask
-                    : respondsByProposal ? Node.StateMachine<JsonDesk>().ProposeAsync(0, token).AsTask() : Node.Service("orders").SendAsync(new Done(), key, token).AsTask()),
+                    : respondsByProposal ? Node.StateMachine<JsonDesk>().ProposeAsync(0, token).AsTask()
+                    : Node.Service("orders").SendAsync(new Done(), key, token).AsTask()),
             },
             RequestTimeout = Waiting.Limit,
         });

@@ -9,7 +9,10 @@ public sealed class StuckHandlerTests
     [Fact]
     public async Task An_event_that_keeps_failing_is_reported_and_a_skip_at_any_node_skips_it_alone()
     {
-        await using var cluster = new TheatreCluster { OnMail = mail => mail.Seat is 2 or 3 ? throw new FormatException("No such address.") : Task.CompletedTask };
+        await using var cluster = new TheatreCluster
+        {
+            OnMail = mail => mail.Seat is 2 or 3 ? throw new FormatException("No such address.") : Task.CompletedTask,
+        };
         await cluster.StartAsync(3);
         await SecuredCluster.SecureAsync(cluster.Any);
         await cluster.BuyAsync(1, 2, 3, 4);
@@ -18,13 +21,18 @@ public sealed class StuckHandlerTests
         EmbeddedEngine leader = cluster.Nodes.Running.MaxBy(engine => Measure(engine, "dengine_handler_failures_total"))!;
         Assert.InRange(Measure(leader, "dengine_handler_failures_total"), 5, 12);
         Assert.Equal(3, Measure(leader, "dengine_handler_pending_events"));
-        Assert.Equal((stuck, "FormatException: No such address."), leader.Parts.Handlers.LastFailureOf(Name, "Mailer:Sold") is { } last ? (last.Position, last.Error) : default);
+        Assert.Equal((stuck, "FormatException: No such address."), leader.Parts.Handlers.LastFailureOf(Name, "Mailer:Sold") is { } last
+            ? (last.Position, last.Error)
+            : default);
         Assert.Single(cluster.LinesWith($"dengine machine skip-event seats Mailer:Sold {stuck}"));
         Assert.Single(cluster.LinesWith($"[Node {leader.NodeId}] The event handler Mailer:Sold of \"seats\" failed on event"));
         Assert.Contains(cluster.Calls, mail => mail.Context.Attempt == 5);
 
         EmbeddedEngine other = cluster.Nodes.Running.First(engine => engine != leader);
-        EventPosition[] wrong = [default, stuck with { Number = stuck.Number + 1 }, stuck with { Number = stuck.Number + 2 }, stuck with { History = 1 }, new(99)];
+        EventPosition[] wrong =
+        [
+            default, stuck with { Number = stuck.Number + 1 }, stuck with { Number = stuck.Number + 2 }, stuck with { History = 1 }, new(99),
+        ];
         foreach (EventPosition position in wrong) await Assert.ThrowsAsync<InvalidRequestException>(() => other.SkipEventAsync(Name, "Mailer:Sold", position));
         await Assert.ThrowsAsync<InvalidRequestException>(() => other.SkipEventAsync("stalls", "Mailer:Sold", stuck));
         var unknown = await Assert.ThrowsAsync<InvalidRequestException>(() => other.SkipEventAsync(Name, "Postman", stuck));

@@ -114,7 +114,8 @@ internal sealed class TheatreCluster : IAsyncDisposable
         return entries.Distinct().Single()!.Value;
     }
 
-    public string[] LinesWith(string text) => [.. Loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory).Where(line => line.Contains(text, StringComparison.Ordinal))];
+    public string[] LinesWith(string text) =>
+        [.. Loggers.LinesOf(DEngine.Engine.EngineLog.EngineCategory).Where(line => line.Contains(text, StringComparison.Ordinal))];
 
     public async ValueTask DisposeAsync()
     {

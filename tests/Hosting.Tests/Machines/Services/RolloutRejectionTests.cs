@@ -41,7 +41,8 @@ public sealed class RolloutRejectionTests
             EmbeddedEngine engine = await cluster.StartNodeAsync(node);
             EmbeddedEngine leading = await cluster.LeaderAsync();
             await EngineCluster.UntilAsync(async () =>
-                (await leading.GetStateMachinesAsync()).Single(machine => machine.Name == "till").Members.Any(member => member.NodeId == node && member.Version == 2));
+                (await leading.GetStateMachinesAsync())
+                    .Single(machine => machine.Name == "till").Members.Any(member => member.NodeId == node && member.Version == 2));
             return engine;
         }
     }

@@ -130,8 +130,16 @@ public sealed partial class ServiceCallTests
     [Fact]
     public async Task The_error_for_a_command_that_a_stuck_handler_blocks_names_the_handler()
     {
-        StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, token) => Task.Delay(Timeout.Infinite, token));
-        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.WaitLimit };
+        StoredEventOptions events = new StoredEventOptions
+        {
+            BytesMax = 2000,
+        }.AddHandler<Bought>("Mailer", (_, _, token) => Task.Delay(Timeout.Infinite, token));
+        var services = new EngineServices
+        {
+            StateMachines = { ["shop"] = () => new Shop() },
+            Events = { ["shop"] = events },
+            RequestTimeout = EngineCluster.WaitLimit,
+        };
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, services);
         await using DEngineClient client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60000");
         await client.Service("shop").SendAsync(new Buy("tea", Paper: 3000));
@@ -142,8 +150,16 @@ public sealed partial class ServiceCallTests
     [Fact]
     public async Task A_command_that_is_not_exposed_reveals_nothing_about_a_stuck_handler_to_a_remote_caller()
     {
-        StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, token) => Task.Delay(Timeout.Infinite, token));
-        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.WaitLimit };
+        StoredEventOptions events = new StoredEventOptions
+        {
+            BytesMax = 2000,
+        }.AddHandler<Bought>("Mailer", (_, _, token) => Task.Delay(Timeout.Infinite, token));
+        var services = new EngineServices
+        {
+            StateMachines = { ["shop"] = () => new Shop() },
+            Events = { ["shop"] = events },
+            RequestTimeout = EngineCluster.WaitLimit,
+        };
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, services);
         await using DEngineClient client = DEngineClient.Connect($"{cluster.Endpoints[0]},requestTimeout=60000");
         await client.Service("shop").SendAsync(new Buy("tea", Paper: 3000));
@@ -163,12 +179,18 @@ public sealed partial class ServiceCallTests
     public async Task A_slow_handler_is_never_reported_as_a_full_disk()
     {
         StoredEventOptions events = new StoredEventOptions { BytesMax = 2000 }.AddHandler<Bought>("Mailer", (_, _, _) => Task.CompletedTask);
-        var services = new EngineServices { StateMachines = { ["shop"] = () => new Shop() }, Events = { ["shop"] = events }, RequestTimeout = EngineCluster.WaitLimit };
+        var services = new EngineServices
+        {
+            StateMachines = { ["shop"] = () => new Shop() },
+            Events = { ["shop"] = events },
+            RequestTimeout = EngineCluster.WaitLimit,
+        };
         await using EmbeddedTestCluster cluster = await LoggedCluster.StartAsync(1, services);
         for (int rejections = 0, sent = 0; rejections < 20 && sent < 2000; sent++)
         {
             if (await Record.ExceptionAsync(async () => await cluster[1].Service("shop").SendAsync(new Buy("tea", Paper: 1800))) is not { } rejection) continue;
-            Assert.Contains("limit of 2000 bytes, because the handler Mailer:Bought", Assert.IsType<StorageFullException>(rejection).Message, StringComparison.Ordinal);
+            Assert.Contains("limit of 2000 bytes, because the handler Mailer:Bought",
+                Assert.IsType<StorageFullException>(rejection).Message, StringComparison.Ordinal);
             rejections++;
         }
     }
@@ -181,7 +203,8 @@ public sealed partial class ServiceCallTests
         EmbeddedEngine witness = cluster.Engines[2]!;
         await EngineCluster.UntilAsync(() => witness.Metrics.IsWitness);
         await AssertRejectedAsync(witness.Service("shop").SendAsync(new Buy("tea")), ErrorCodes.NotReady, "witness");
-        await AssertRejectedAsync(witness.Service("shop").QueryAsync(new CountOf("tea"), Protocol.Messages.ReadConsistency.Eventual), ErrorCodes.NotReady, "witness");
+        await AssertRejectedAsync(
+            witness.Service("shop").QueryAsync(new CountOf("tea"), Protocol.Messages.ReadConsistency.Eventual), ErrorCodes.NotReady, "witness");
         await Assert.ThrowsAsync<NotReadyException>(() => witness.Service("shop").TakeAsync(1));
 
         await using DEngineClient client = cluster.ClientAt(3);
@@ -248,7 +271,10 @@ public sealed partial class ServiceCallTests
     [Fact]
     public async Task An_embedded_caller_uses_the_JSON_options_of_the_service()
     {
-        await using var cluster = new EngineCluster(1) { StateMachines = { ["shop"] = () => new Shop(json: new() { PropertyNamingPolicy = JsonNamingPolicy.KebabCaseUpper }) } };
+        await using var cluster = new EngineCluster(1)
+        {
+            StateMachines = { ["shop"] = () => new Shop(json: new() { PropertyNamingPolicy = JsonNamingPolicy.KebabCaseUpper }) },
+        };
         IServiceClient shop = (await cluster.StartNodeAsync(1)).Service("shop");
         Assert.Equal(new Receipt(1), await shop.SendAsync(new Buy("tea")));
         Assert.Equal(1, await shop.QueryAsync(new CountOf("tea")));

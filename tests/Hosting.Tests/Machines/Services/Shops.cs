@@ -17,7 +17,12 @@ internal static class Shops
 
     /// <summary>A client that first connects to one node, and discovers the others.</summary>
     public static DEngineClient ClientAt(this EngineCluster cluster, int node) =>
-        new(new DEngineClientOptions { Endpoints = [cluster.EndpointOf(node)], RequestTimeout = EngineCluster.WaitLimit, SilenceTimeout = EngineCluster.WaitLimit });
+        new(new DEngineClientOptions
+        {
+            Endpoints = [cluster.EndpointOf(node)],
+            RequestTimeout = EngineCluster.WaitLimit,
+            SilenceTimeout = EngineCluster.WaitLimit,
+        });
 
     public static Task<List<ServiceEvent>> TakeAsync(this IServiceClient service, int count, EventPosition after = default) =>
         service.ReadEventsAsync(after).Take(count).ToListAsync().AsTask().WaitAsync(EngineCluster.WaitLimit);

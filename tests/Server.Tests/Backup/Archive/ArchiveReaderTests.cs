@@ -21,7 +21,8 @@ public sealed class ArchiveReaderTests
     {
         const int Quick = 8;
         ArchiveFile[] order =
-            [.. Enumerable.Range(1, 100).Select(index => ArchiveFile.Full(default, new ArchivePoint(new LogPosition(1, index), default, 1, 0)) with { Bytes = bytes })];
+            [.. Enumerable.Range(1, 100)
+                .Select(index => ArchiveFile.Full(default, new ArchivePoint(new LogPosition(1, index), default, 1, 0)) with { Bytes = bytes })];
         using SlowArchive place = new([.. order.Select(static file => file.Name)], Quick);
         using ReadAheadArchive archive = new(place, order) { BytesMax = 10_000 };
         foreach (ArchiveFile file in order[..Quick]) Assert.Single(archive.Read(file.Name));

@@ -164,7 +164,8 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
             {
                 await File.WriteAllBytesAsync(file, [.. sound[..at], (byte)~sound[at], .. sound[(at + 1)..]]);
                 Assert.Contains(
-                    (await archive.VerifyAsync()).Findings, finding => finding.IsFailure && finding.Message.Contains(Path.GetFileName(file), StringComparison.Ordinal));
+                    (await archive.VerifyAsync()).Findings,
+                    finding => finding.IsFailure && finding.Message.Contains(Path.GetFileName(file), StringComparison.Ordinal));
                 if (file == ArchivedFiles[^1]) await Assert.ThrowsAsync<InvalidDataException>(() => archive.SaveAsync(Stream.Null));
             }
 

@@ -66,7 +66,10 @@ public sealed class EncryptedFileTests : IDisposable
         ArchiveKey[] keys = [.. KeyFile.Add(Keys).Keys];
         (string first, string second) = (keys[0].ToLine(), keys[1].ToLine());
         string[] texts =
-            [$"{first}\r\n{second}\r\n\r\n", $"{first}\r{second}", $"# old\n\t{first} # until May\n\n{second.ToUpperInvariant()} \n# end", $"{first}\n\uFEFF{second} "];
+        [
+            $"{first}\r\n{second}\r\n\r\n", $"{first}\r{second}",
+            $"# old\n\t{first} # until May\n\n{second.ToUpperInvariant()} \n# end", $"{first}\n\uFEFF{second} ",
+        ];
         foreach (string text in texts)
         {
             foreach (Encoding encoding in (Encoding[])[new UTF8Encoding(false), Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode])

@@ -84,7 +84,8 @@ public sealed class AuthImportTests : IDisposable
         await PermitAsync("jobs", PermissionType.Write, "log", "");
         foreach ((string user, string role) in new[] { ("root", "root"), ("backup", "readers"), ("worker", "jobs"), ("robot", "jobs") })
         {
-            _ = await auth.UserAddAsync(new() { Name = user, Password = user == "robot" ? "" : $"{user}-pw", Options = new() { NoPassword = user == "robot" } });
+            _ = await auth.UserAddAsync(
+                new() { Name = user, Password = user == "robot" ? "" : $"{user}-pw", Options = new() { NoPassword = user == "robot" } });
             _ = await auth.UserGrantRoleAsync(new() { User = user, Role = role });
         }
 
@@ -95,7 +96,8 @@ public sealed class AuthImportTests : IDisposable
     }
 
     private static async Task<string[]> UsersOfAsync(EmbeddedEngine engine) =>
-        [.. (await engine.Client.Auth.ListUsersAsync()).Select(user => $"{user.Name}: {string.Join(' ', user.Roles)}, {(user.HasPassword ? "password" : "no password")}")];
+        [.. (await engine.Client.Auth.ListUsersAsync())
+            .Select(user => $"{user.Name}: {string.Join(' ', user.Roles)}, {(user.HasPassword ? "password" : "no password")}")];
 
     private static Task<Session> RunAsync(EmbeddedEngine engine, params string[] arguments) =>
         Session.Run([.. arguments, "--endpoints", engine.Options.Cluster.ListenAddress, "--timeout", "60"]);
@@ -113,7 +115,8 @@ public sealed class AuthImportTests : IDisposable
         Assert.Contains(
             "3 users have no password, because etcd does not export passwords: 'backup', 'robot', 'worker'", import.Error, StringComparison.Ordinal);
         await using EmbeddedEngine engine = await RestoreAsync();
-        Assert.Equal(["backup: readers, no password", "robot: jobs, no password", "root: root, password", "worker: jobs, no password"], await UsersOfAsync(engine));
+        Assert.Equal(
+            ["backup: readers, no password", "robot: jobs, no password", "root: root, password", "worker: jobs, no password"], await UsersOfAsync(engine));
         Assert.Equal((2, 2), (await GetAsync(engine), await GetAsync(engine, "--user", "worker:worker-pw")));
         Assert.Equal(0, await GetAsync(engine, "--user", "root:root-pw"));
 
@@ -137,7 +140,8 @@ public sealed class AuthImportTests : IDisposable
 
     private async Task<EmbeddedEngine> RestoreAsync()
     {
-        Session restore = await Session.Run("snapshot", "restore", Path.Combine(_directory.Path, "etcd.snap"), "--data-dir", Path.Combine(_directory.Path, "1"));
+        Session restore =
+            await Session.Run("snapshot", "restore", Path.Combine(_directory.Path, "etcd.snap"), "--data-dir", Path.Combine(_directory.Path, "1"));
         Assert.True(restore.ExitCode == 0, restore.Error);
         return await EmbeddedEngine.StartInDirectoryAsync(_directory.Path, new EngineServices { RequestTimeout = Waiting.Limit }.WithHttpApi());
     }

@@ -21,7 +21,8 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
     {
         long revision = await node.Engine.Client.PutAsync("foo", "bar");
 
-        CallResponse response = await Gateway.PostAsync("/v3beta/kv/range", "{'key':'Zm9v','rangeEnd':'Zm9w','limit':'5','sort_target':3,'revision':null,'unknown':[1]}");
+        CallResponse response =
+            await Gateway.PostAsync("/v3beta/kv/range", "{'key':'Zm9v','rangeEnd':'Zm9w','limit':'5','sort_target':3,'revision':null,'unknown':[1]}");
 
         Assert.EndsWith(
             $"'kvs':[{{'key':'Zm9v','create_revision':'{revision}','mod_revision':'{revision}','version':'1','value':'YmFy'}}],'count':'1'}}", response.Text(),

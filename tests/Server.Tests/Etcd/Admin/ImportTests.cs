@@ -37,16 +37,19 @@ public sealed class ImportTests : IDisposable
         IKeyValueClient store = engine.Client;
         Assert.Equal(
             all.GetProperty("kvs").EnumerateArray().Select(key =>
-                (Text(key, "key"), Text(key, "value"), Number(key, "create_revision"), Number(key, "mod_revision"), Number(key, "version"), Number(key, "lease"))),
+                (Text(key, "key"), Text(key, "value"), Number(key, "create_revision"),
+                    Number(key, "mod_revision"), Number(key, "version"), Number(key, "lease"))),
             await store.ScanAllAsync(KeyRange.All).Select(key =>
-                (Convert.ToBase64String(key.Key.Span), Convert.ToBase64String(key.Value.Span), key.CreateRevision, key.Revision, key.Version, key.Lease)).ToArrayAsync());
+                (Convert.ToBase64String(key.Key.Span), Convert.ToBase64String(key.Value.Span), key.CreateRevision, key.Revision, key.Version, key.Lease))
+                    .ToArrayAsync());
         Assert.Equal([(-7L, 600.0), (8L, 900.0)], await store.ListLeasesAsync().Select(lease => (lease.Id, lease.TimeToLive.TotalSeconds)).ToArrayAsync());
 
         // A watcher that has seen all of etcd's changes continues. One that lacks the last change must not miss it silently.
         Assert.True(await store.RevokeLeaseAsync(-7));
         WatchBatch next = await store.WatchAsync(KeyRange.All, new() { FromRevision = revision + 1 }).FirstAsync();
         Assert.Equal((true, KeyEventType.Delete, "\0"), (next.Revision > revision, next.Events[0].Type, Assert.Single(next.Events).Entry.KeyText));
-        _ = await Assert.ThrowsAsync<RevisionCompactedException>(async () => await store.WatchAsync(KeyRange.All, new() { FromRevision = revision }).FirstAsync());
+        _ = await Assert.ThrowsAsync<RevisionCompactedException>(
+            async () => await store.WatchAsync(KeyRange.All, new() { FromRevision = revision }).FirstAsync());
 
         static string Put(int key) => $"{{'request_put':{{'key':'{Convert.ToBase64String([(byte)key])}'}}}}";
 

@@ -19,7 +19,8 @@ public sealed class MaintenanceTests(GatewayNode node) : IClassFixture<GatewayNo
     [InlineData("maintenance/transfer-leadership", "{'targetID':9}", "etcdserver: bad leader transferee")]
     [InlineData("maintenance/hashkv", "{'revision':99999}", "etcdserver: mvcc: required revision is a future revision")]
     public async Task A_rejection_has_etcds_message_where_there_is_one(string path, string json, string text) =>
-        Assert.StartsWith(text, await node.Gateway.RejectionAsync(path, json.Replace("SELF", node.Address, StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.StartsWith(
+            text, await node.Gateway.RejectionAsync(path, json.Replace("SELF", node.Address, StringComparison.Ordinal)), StringComparison.Ordinal);
 
     [Fact]
     public async Task A_hash_changes_with_the_keys_and_stays_for_its_revision()
@@ -66,7 +67,13 @@ public sealed class MaintenanceTests(GatewayNode node) : IClassFixture<GatewayNo
         ClusterMember learner = new() { Id = 26, Address = address, Role = MemberRole.Learner, Status = MemberStatus.Active };
         DEngineOptions options = new()
         {
-            Cluster = { NodeId = 26, ListenAddress = address, DbRootDir = directory.Path, InitialCluster = [new() { Id = 1, Address = cluster.Endpoints[0] }, learner] },
+            Cluster =
+            {
+                NodeId = 26,
+                ListenAddress = address,
+                DbRootDir = directory.Path,
+                InitialCluster = [new() { Id = 1, Address = cluster.Endpoints[0] }, learner],
+            },
         };
         await using EmbeddedEngine joining = await EmbeddedEngine.StartAsync(options, new EngineServices().WithEtcdApi());
         _ = await joining.WaitReadyAsync().WaitAsync(GatewayClient.WaitLimit);
@@ -81,7 +88,8 @@ public sealed class MaintenanceTests(GatewayNode node) : IClassFixture<GatewayNo
         Assert.Equal("26", (await second.CallAsync("maintenance/status")).GetProperty("leader").GetString());
         Assert.Equal(await HashAsync(first, revision), await HashAsync(second, revision));
         _ = await second.CallAsync("cluster/member/remove", "{'ID':1}");
-        Assert.Equal("26", Assert.Single((await second.CallAsync("cluster/member/list")).GetProperty("members").EnumerateArray()).GetProperty("ID").GetString());
+        Assert.Equal(
+            "26", Assert.Single((await second.CallAsync("cluster/member/list")).GetProperty("members").EnumerateArray()).GetProperty("ID").GetString());
         await RealCluster.UntilAsync(async () => (await first.GetAsync("/health")).Code == 503);
         Assert.Equal((200, 200), ((await first.GetAsync("/livez")).Code, (await second.GetAsync("/health")).Code));
     }

@@ -71,7 +71,8 @@ public sealed class RustClientTests(GatewayNode node) : IClassFixture<GatewayNod
     public async Task A_read_and_a_scan_are_not_bound_by_the_size_of_a_transaction_or_a_page()
     {
         string[] keys = [.. Enumerable.Range(0, 10_100).Select(number => $"/many/{number:d5}")];
-        long[] revisions = await Task.WhenAll(keys.Chunk(128).Select(async some => (await node.Engine.Client.CommitAsync(Txn.Do(some.Select(key => Txn.Put(key, "v"))))).Revision));
+        long[] revisions = await Task.WhenAll(
+            keys.Chunk(128).Select(async some => (await node.Engine.Client.CommitAsync(Txn.Do(some.Select(key => Txn.Put(key, "v"))))).Revision));
 
         ScanResponse scan = await Client.HandleClientScanAsync(new() { Prefix = Of("/many/") }, deadline: Deadline);
         ClientResponse read = await Client.HandleClientReadAsync(new() { Keys = { keys[..300].Select(Of) } }, deadline: Deadline);
@@ -90,14 +91,16 @@ public sealed class RustClientTests(GatewayNode node) : IClassFixture<GatewayNod
         Assert.True(await SucceedsAsync(new() { Insert = new() { Key = Of("/seen/a"), Value = Of("1"), TtlSecs = 1 } }));
 
         WatchResponse[] events = await watch.ResponseStream.ReadAllAsync().Where(seen => seen.EventType != Kind.Progress).Take(2).ToArrayAsync();
-        Assert.Equal([(Kind.Put, "1", ""), (Kind.Delete, "", "1")], events.Select(seen => (seen.EventType, seen.Value.ToStringUtf8(), seen.PrevValue.ToStringUtf8())));
+        Assert.Equal([(Kind.Put, "1", ""), (Kind.Delete, "", "1")],
+            events.Select(seen => (seen.EventType, seen.Value.ToStringUtf8(), seen.PrevValue.ToStringUtf8())));
         Assert.True(events[0].Revision < events[1].Revision);
     }
 
     [Fact]
     public async Task A_client_finds_the_leader_and_the_members()
     {
-        ClusterMembership cluster = await new ClusterManagementService.ClusterManagementServiceClient(_channel).GetClusterMetadataAsync(new(), deadline: Deadline);
+        ClusterMembership cluster = await new ClusterManagementService.ClusterManagementServiceClient(_channel)
+            .GetClusterMetadataAsync(new(), deadline: Deadline);
         using AsyncServerStreamingCall<MembershipSnapshot> members = Client.WatchMembership(new(), deadline: Deadline);
 
         NodeMeta leader = Assert.Single(cluster.Nodes);
@@ -107,5 +110,6 @@ public sealed class RustClientTests(GatewayNode node) : IClassFixture<GatewayNod
 
     private static ByteString Of(string text) => ByteString.CopyFrom(text, Encoding.UTF8);
 
-    private async Task<bool> SucceedsAsync(Command command) => (await Client.HandleClientWriteAsync(new() { Command = command }, deadline: Deadline)).WriteResult.Succeeded;
+    private async Task<bool> SucceedsAsync(Command command) =>
+        (await Client.HandleClientWriteAsync(new() { Command = command }, deadline: Deadline)).WriteResult.Succeeded;
 }

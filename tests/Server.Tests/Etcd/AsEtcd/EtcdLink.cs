@@ -18,7 +18,11 @@ internal sealed class EtcdLink : IDisposable
     /// <param name="flags">The arguments.</param>
     /// <param name="variables">Environment variables, each as NAME=VALUE.</param>
     public RealNode Start(string[] flags, params string[] variables) =>
-        RealNode.Run(["env", .. Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(IsEtcds).Select(name => $"--unset={name}"), .. variables, PathOf("etcd"), .. flags]);
+        RealNode.Run(
+        [
+            "env", .. Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(IsEtcds).Select(name => $"--unset={name}"),
+            .. variables, PathOf("etcd"), .. flags,
+        ]);
 
     /// <summary>Starts with the flags of Kubernetes' integration tests, which put the socket in the data directory.</summary>
     public RealNode StartAsKubernetesDoes() => Start([

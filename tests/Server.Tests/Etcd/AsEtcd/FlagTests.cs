@@ -67,7 +67,8 @@ public sealed partial class FlagTests : IDisposable
     public void Limits_and_durability_become_settings()
     {
         DEngineOptions options = Read(
-            "--quota-backend-bytes 8589934592 --max-request-bytes=10485760 --auth-token-ttl=60 --experimental-watch-progress-notify-interval=1m30s --unsafe-no-fsync").Settings.Options;
+            "--quota-backend-bytes 8589934592 --max-request-bytes=10485760 --auth-token-ttl=60 "
+                + "--experimental-watch-progress-notify-interval=1m30s --unsafe-no-fsync").Settings.Options;
 
         Assert.Equal(
             (8L << 30, 10 << 20, 60, 90_000, PersistenceStrategy.MemFirst),
@@ -89,7 +90,8 @@ public sealed partial class FlagTests : IDisposable
 
     [Fact]
     public void Revisions_are_counted_at_the_pace_of_etcd() => Assert.Equal(
-        TimeSpan.FromMinutes(5), EngineSettings.ToNode(Read("--auto-compaction-mode=revision --auto-compaction-retention=9").Settings.Options).Store.HistoryRevisionsInterval);
+        TimeSpan.FromMinutes(5),
+        EngineSettings.ToNode(Read("--auto-compaction-mode=revision --auto-compaction-retention=9").Settings.Options).Store.HistoryRevisionsInterval);
 
     [Fact]
     public void The_minimum_TLS_version_becomes_a_setting() => Assert.Equal(
@@ -145,7 +147,8 @@ public sealed partial class FlagTests : IDisposable
         string[] rows = [.. EtcdFlags.All.GroupBy(flag => (flag.Treatment, flag.Note)).Select(row =>
             $"| {string.Join(", ", row.Select(Show))} | {row.Key.Treatment.ToString().ToLowerInvariant()} | {row.Key.Note} |")];
 
-        string[] shown = [.. File.ReadLines(Path.Combine(root, "docs", "reference", "etcd-flags.md")).Where(line => line.StartsWith("| `--", StringComparison.Ordinal))];
+        string[] shown =
+            [.. File.ReadLines(Path.Combine(root, "docs", "reference", "etcd-flags.md")).Where(line => line.StartsWith("| `--", StringComparison.Ordinal))];
         Assert.True(rows.SequenceEqual(shown), $"The table on the page has to be:\n{string.Join('\n', rows)}");
 
         static string Show(EtcdFlag flag) => $"`--{flag.Name}`{(flag is { IsSwitch: false, Neutral.Length: > 0 } ? $" unless `{flag.Neutral}`" : "")}";

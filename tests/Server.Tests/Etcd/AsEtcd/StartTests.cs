@@ -36,8 +36,10 @@ public sealed class StartTests : IDisposable
         using GatewayClient again = await HealthyAsync(second, _addresses[1]);
 
         Assert.Equal("1", (await again.CallAsync("kv/range", Key)).GetProperty("count").GetString());
-        Assert.Equal($"http://{_addresses[1]}", (await again.CallAsync("cluster/member/list")).GetProperty("members")[0].GetProperty("clientURLs")[0].GetString());
-        Assert.StartsWith($"etcd Version: {(await again.GetAsync("/version")).Field("etcdserver")}\n", await _etcd.AskAsync("--version"), StringComparison.Ordinal);
+        Assert.Equal($"http://{_addresses[1]}",
+            (await again.CallAsync("cluster/member/list")).GetProperty("members")[0].GetProperty("clientURLs")[0].GetString());
+        Assert.StartsWith($"etcd Version: {(await again.GetAsync("/version")).Field("etcdserver")}\n",
+            await _etcd.AskAsync("--version"), StringComparison.Ordinal);
         Assert.Equal(0, await second.TerminateAsync());
         Assert.DoesNotContain(" warn ", second.Output, StringComparison.Ordinal);
 
@@ -108,7 +110,8 @@ public sealed class StartTests : IDisposable
         using GatewayClient clear = new(_addresses[0]);
 
         Assert.Equal((HttpStatusCode.Unauthorized, 400), (rejected.StatusCode, (await clear.PostAsync("/v3/kv/range", Key)).Code));
-        Assert.Equal(0, (await Session.Run(["put", "key", "value", "--endpoints", $"https://{_addresses[0]}", "--timeout", "60", .. files.ClientArguments])).ExitCode);
+        Assert.Equal(
+            0, (await Session.Run(["put", "key", "value", "--endpoints", $"https://{_addresses[0]}", "--timeout", "60", .. files.ClientArguments])).ExitCode);
     }
 
     /// <summary>
@@ -126,7 +129,12 @@ public sealed class StartTests : IDisposable
         using var authority = X509CertificateLoader.LoadCertificateFromFile(files.Authority);
         using SocketsHttpHandler handler = new();
         handler.SslOptions.ClientCertificates = [certificate];
-        handler.SslOptions.CertificateChainPolicy = new() { TrustMode = X509ChainTrustMode.CustomRootTrust, CustomTrustStore = { authority }, RevocationMode = X509RevocationMode.NoCheck };
+        handler.SslOptions.CertificateChainPolicy = new()
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            CustomTrustStore = { authority },
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
         using HttpClient http = new(handler) { BaseAddress = new Uri($"https://{_addresses[0]}") };
         Assert.Equal(HttpStatusCode.OK, await PostAsync("auth/user/add", """{"name":"root","password":"secret"}"""));
         _ = await PostAsync("auth/role/add", """{"name":"root"}""");
@@ -196,7 +204,8 @@ public sealed class StartTests : IDisposable
     public async Task All_rejected_flags_are_reported_together_and_no_directory_is_created()
     {
         await AssertRejectedAsync(
-            _etcd.Start(["--data-dir", _etcd.Data, "--listen-client-urls", $"http://{_addresses[0]}", "--wal-dir", "wal", "--cert-fil=x"], "ETCD_AUTO_TLS=true"),
+            _etcd.Start(
+                ["--data-dir", _etcd.Data, "--listen-client-urls", $"http://{_addresses[0]}", "--wal-dir", "wal", "--cert-fil=x"], "ETCD_AUTO_TLS=true"),
             "--wal-dir is not supported", "'--cert-fil' is not a known etcd flag", "ETCD_AUTO_TLS is not supported");
 
         Assert.False(Path.Exists(_etcd.Data));

@@ -22,7 +22,8 @@ public sealed class EtcdctlAdminTests
         {
             long revision = await ctl.PutAsync("key", "value");
             JsonElement[] members = [.. (await atFirst.JsonAsync("member list")).GetProperty("members").EnumerateArray()];
-            Assert.Equal(cluster.Addresses.Select(address => $"http://{address}").Order(), members.Select(member => $"{member.GetProperty("clientURLs")[0]}").Order());
+            Assert.Equal(cluster.Addresses.Select(address => $"http://{address}").Order(),
+                members.Select(member => $"{member.GetProperty("clientURLs")[0]}").Order());
             Assert.Equal([true, true, true], Each(await atFirst.JsonAsync("endpoint health --cluster"), "health").Select(health => health.GetBoolean()));
 
             JsonElement[] hashes = Each(await ctl.JsonAsync($"endpoint hashkv --rev={revision}"), "HashKV");
@@ -75,7 +76,8 @@ public sealed class EtcdctlAdminTests
         Assert.Equal("key value", await new Etcdctl(cluster.Addresses[3]).RepeatAsync("get key"));
 
         await ctl.RunAsync("member remove 3");
-        Assert.Equal([1, 2], (await ctl.JsonAsync("member list")).GetProperty("members").EnumerateArray().Select(member => member.GetProperty("ID").GetInt32()));
+        Assert.Equal(
+            [1, 2], (await ctl.JsonAsync("member list")).GetProperty("members").EnumerateArray().Select(member => member.GetProperty("ID").GetInt32()));
         Assert.Contains("member not found", await ctl.FailAsync("member remove 3"), StringComparison.Ordinal);
     }
 

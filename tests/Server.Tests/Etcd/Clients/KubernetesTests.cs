@@ -123,7 +123,9 @@ public sealed class KubernetesTests(ITestOutputHelper output)
         TxnRequest write = new()
         {
             Compare = { new Compare { Key = get.Key, Target = Compare.Types.CompareTarget.Mod, ModRevision = revision } },
-            Success = { deletes ? new() { RequestDeleteRange = new() { Key = get.Key } } : new RequestOp { RequestPut = new() { Key = get.Key, Value = value, Lease = lease } } },
+            Success = { deletes
+                ? new() { RequestDeleteRange = new() { Key = get.Key } }
+                : new RequestOp { RequestPut = new() { Key = get.Key, Value = value, Lease = lease } } },
             Failure = { new RequestOp { RequestRange = get } },
         };
         Etcdserverpb.TxnResponse response = await client.TxnAsync(write, deadline: Deadline);

@@ -27,7 +27,8 @@ public sealed class LibraryTests
 
         // The library connects to the first endpoint that responds.
         int leader = await cluster.LeaderAsync();
-        string endpoints = string.Join(',', cluster.Addresses.OrderBy(address => address != cluster.Addresses[leader - 1]).Select(address => $"http://{address}"));
+        string endpoints =
+            string.Join(',', cluster.Addresses.OrderBy(address => address != cluster.Addresses[leader - 1]).Select(address => $"http://{address}"));
         using EtcdClient client = new(endpoints, configureChannelOptions: options => options.Credentials = ChannelCredentials.Insecure);
         ConcurrentQueue<string> seen = [];
 

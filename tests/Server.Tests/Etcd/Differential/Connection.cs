@@ -60,7 +60,8 @@ internal sealed class GrpcConnection(string address) : Connection
 
         async Task SendAsync()
         {
-            await foreach (WatchRequest request in requests.WithCancellation(cancellationToken)) await call.RequestStream.WriteAsync(request, cancellationToken);
+            await foreach (WatchRequest request in requests.WithCancellation(cancellationToken))
+                await call.RequestStream.WriteAsync(request, cancellationToken);
         }
     }
 
@@ -70,7 +71,10 @@ internal sealed class GrpcConnection(string address) : Connection
 /// <summary>The gateway's responses are compared as received, so that the spelling of names and numbers counts.</summary>
 internal sealed class JsonConnection(string address) : Connection
 {
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 }) { BaseAddress = new($"http://{address}/v3/") };
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 })
+    {
+        BaseAddress = new($"http://{address}/v3/"),
+    };
 
     public override async Task<JsonObject> CallAsync(IMessage request)
     {

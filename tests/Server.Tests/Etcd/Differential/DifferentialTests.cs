@@ -31,7 +31,8 @@ public sealed class DifferentialTests(ITestOutputHelper output)
     [TheoryWith("etcd")]
     [MemberData(nameof(Seeds))]
     [Trait("Size", "Long")]
-    public Task Random_requests_of_many_seeds_get_the_same_responses_as_from_etcd(string protocol, int seed, int nodes) => CompareAsync(protocol, seed, nodes, steps: 2500);
+    public Task Random_requests_of_many_seeds_get_the_same_responses_as_from_etcd(string protocol, int seed, int nodes) =>
+        CompareAsync(protocol, seed, nodes, steps: 2500);
 
     private async Task CompareAsync(string protocol, int seed, int nodes, int steps)
     {
@@ -44,7 +45,8 @@ public sealed class DifferentialTests(ITestOutputHelper output)
         foreach ((string outcome, int count) in comparison.Outcomes) output.WriteLine($"{count,6} {outcome}");
         IReadOnlyList<string> found = comparison.Disagreements;
         if (found.Count > 0)
-            Assert.Fail($"{found.Count} answers differ. The shortest and the last:\n{string.Join('\n', found.OrderBy(text => text.Length).Take(12).Union(found.TakeLast(2)))}");
+            Assert.Fail($"{found.Count} answers differ. The shortest and the last:\n"
+                + $"{string.Join('\n', found.OrderBy(text => text.Length).Take(12).Union(found.TakeLast(2)))}");
 
         // A run in which nearly everything is rejected would agree too.
         string[] needed = ["PutRequest: done", "RangeRequest: done", "TxnRequest: done", "Watch: events"];

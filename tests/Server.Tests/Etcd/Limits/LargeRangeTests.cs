@@ -13,10 +13,12 @@ public sealed class LargeRangeTests(GrpcNode node) : IClassFixture<GrpcNode>
     public async Task A_delete_of_too_many_keys_is_rejected_with_the_reason_and_advice()
     {
         foreach (int[] some in Enumerable.Range(0, StoreLimits.KeysPerRevisionMax + 1).Chunk(128 * 16))
-            await Task.WhenAll(some.Chunk(128).Select(async keys => await node.Engine.Client.CommitAsync(Txn.Do(keys.Select(static key => Txn.Put($"many/{key}", ""))))));
+            await Task.WhenAll(
+                some.Chunk(128).Select(async keys => await node.Engine.Client.CommitAsync(Txn.Do(keys.Select(static key => Txn.Put($"many/{key}", ""))))));
         RangeRequest all = Prefix("many/");
 
-        RpcException rejection = await Assert.ThrowsAsync<RpcException>(() => node.Keys.DeleteRangeAsync(new() { Key = all.Key, RangeEnd = all.RangeEnd }).ResponseAsync);
+        RpcException rejection =
+            await Assert.ThrowsAsync<RpcException>(() => node.Keys.DeleteRangeAsync(new() { Key = all.Key, RangeEnd = all.RangeEnd }).ResponseAsync);
 
         Assert.Equal(StatusCode.InvalidArgument, rejection.StatusCode);
         Assert.Matches(
@@ -33,7 +35,8 @@ public sealed class LargeRangeTests(GrpcNode node) : IClassFixture<GrpcNode>
             await large.PutAsync("p/a", "short");
             await large.Engine.Client.PutAsync("p/b", new byte[StoreLimits.PageBytesMax]);
             await large.PutAsync("p/c", "short");
-            using GrpcChannel channel = GrpcChannel.ForAddress($"http://{large.Channel.Target}", new() { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false } });
+            using GrpcChannel channel = GrpcChannel.ForAddress($"http://{large.Channel.Target}",
+                new() { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false } });
 
             RangeResponse range = await new KV.KVClient(channel).RangeAsync(Prefix("p/"), deadline: Deadline);
 

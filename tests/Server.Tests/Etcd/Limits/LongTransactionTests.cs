@@ -24,7 +24,8 @@ public sealed class LongTransactionTests
             [
                 keys => node.Engine.Client.CommitAsync(Txn.Do(keys.Select(key => Txn.Put(key, "v")))).AsTask(),
                 keys => native.CommitAsync(Txn.Do(keys.Select(key => Txn.Put(key, "v")))).AsTask(),
-                keys => node.Keys.TxnAsync(new TxnRequest { Success = { keys.Select(key => new RequestOp { RequestPut = new() { Key = Utf8(key) } }) } }).ResponseAsync,
+                keys => node.Keys.TxnAsync(
+                    new TxnRequest { Success = { keys.Select(key => new RequestOp { RequestPut = new() { Key = Utf8(key) } }) } }).ResponseAsync,
                 keys => PostAsync("/txn", keys.Select(key => new { put = new { key, value = "v" } })),
                 keys => PostAsync("/v3/kv/txn", keys.Select(key => new { request_put = new { key = Utf8(key).ToBase64() } })),
             ];
@@ -38,7 +39,8 @@ public sealed class LongTransactionTests
                 Assert.Equal([false, .. keys[1..^1].Select(_ => true)], read.Responses.Select(response => response.Entry is not null));
             }
 
-            await Assert.ThrowsAsync<InvalidRequestException>(async () => await native.CommitAsync(Txn.Do(Enumerable.Repeat(Txn.Get("key"), OperationsMax + 1))));
+            await Assert.ThrowsAsync<InvalidRequestException>(
+                async () => await native.CommitAsync(Txn.Do(Enumerable.Repeat(Txn.Get("key"), OperationsMax + 1))));
 
             async Task PostAsync(string path, IEnumerable<object> success)
             {

@@ -98,7 +98,8 @@ public sealed class OvertakenResponseTests : IAsyncLifetime
     private async Task<GrpcNode> StartAsync(StateMachineKind store)
     {
         // Views may retain an eighth of this memory: half of the keys, and not all of them.
-        _node = new() { Configure = options => (options.Backpressure.MaxPendingWriteBytes, options.Memory.MaxBytes, options.Storage.StateMachine) = (1 << 20, 96 << 20, store) };
+        _node = new() { Configure = options =>
+            (options.Backpressure.MaxPendingWriteBytes, options.Memory.MaxBytes, options.Storage.StateMachine) = (1 << 20, 96 << 20, store) };
         await _node.InitializeAsync();
         foreach (int[] numbers in Enumerable.Range(0, Keys).Chunk(100))
             await Client.CommitAsync(Txn.Do([.. numbers.Select(static number => Txn.Put(KeyOf(number), $"{number}".PadRight(400, 'v')))]));
@@ -110,7 +111,8 @@ public sealed class OvertakenResponseTests : IAsyncLifetime
     {
         for (int step = 0; step < 4; step++)
         {
-            IEnumerable<string> keys = Enumerable.Range(0, 100).Select(_ => KeyOf(_random.Next(200) * (Keys / 200)) + (_random.Next(5) == 0 ? "new" : "")).Distinct();
+            IEnumerable<string> keys = Enumerable.Range(0, 100)
+                .Select(_ => KeyOf(_random.Next(200) * (Keys / 200)) + (_random.Next(5) == 0 ? "new" : "")).Distinct();
             await Client.CommitAsync(Txn.Do([.. keys.Select(key => _random.Next(2) == 0 ? Txn.Delete(key) : Txn.Put(key, "changed"))]));
         }
 

@@ -82,7 +82,9 @@ public sealed class StreamedResponseTests : IAsyncLifetime
         RangeResponse response = await _node.Keys.RangeAsync(range, deadline: Deadline);
 
         IEnumerable<KeyValueEntry> matching = all.Where(entry => entry.Revision >= range.MinModRevision);
-        IEnumerable<KeyValueEntry> sorted = descends ? matching.OrderByDescending(SortKey, StringComparer.Ordinal) : matching.OrderBy(SortKey, StringComparer.Ordinal);
+        IEnumerable<KeyValueEntry> sorted = descends
+            ? matching.OrderByDescending(SortKey, StringComparer.Ordinal)
+            : matching.OrderBy(SortKey, StringComparer.Ordinal);
         Assert.Equal((limit > 0, 12_000), (response.More, response.Count));
         Assert.Equal(sorted.Take(limit > 0 ? limit : all.Count).Select(DEngine.Etcd.Services.Keys.ResponseBuilder.KeyValueOf), response.Kvs);
 
@@ -116,7 +118,8 @@ public sealed class StreamedResponseTests : IAsyncLifetime
         DEngine.Etcd.Rpc.TxnResponse response = asJson ? await PostAsync("/v3/kv/txn", request) : await _node.Keys.TxnAsync(request);
 
         Assert.Equal(before.Kvs[0], response.Responses[0].ResponsePut.PrevKv);
-        Assert.Equal(["", ValueOf(1, 100_000), ValueOf(2, 100_000)], response.Responses[1].ResponseTxn.Responses[0].ResponseRange.Kvs.Select(static entry => entry.Value.ToStringUtf8()));
+        Assert.Equal(["", ValueOf(1, 100_000), ValueOf(2, 100_000)],
+            response.Responses[1].ResponseTxn.Responses[0].ResponseRange.Kvs.Select(static entry => entry.Value.ToStringUtf8()));
         Assert.Empty(response.Responses[1].ResponseTxn.Responses[1].ResponseRange.Kvs);
         Assert.Equal(before.Kvs.Skip(1), response.Responses[2].ResponseDeleteRange.PrevKvs);
     }
@@ -211,7 +214,8 @@ public sealed class StreamedResponseTests : IAsyncLifetime
 
     private async Task FillAsync(int keys, int bytes, long lease = 0)
     {
-        for (int number = 0; number < keys; number++) await _node.Engine.Client.PutAsync($"long/{number}", ValueOf(number, bytes), new PutOptions { Lease = lease });
+        for (int number = 0; number < keys; number++)
+            await _node.Engine.Client.PutAsync($"long/{number}", ValueOf(number, bytes), new PutOptions { Lease = lease });
     }
 
     private async Task<DEngine.Etcd.Rpc.TxnResponse> PostAsync(string path, IMessage request)

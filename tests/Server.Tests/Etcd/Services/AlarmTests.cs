@@ -44,5 +44,6 @@ public sealed class AlarmTests : IAsyncLifetime
         await Processes.RealCluster.UntilAsync(async () => await AlarmsAsync() is []);
     }
 
-    private async Task<AlarmType[]> AlarmsAsync() => [.. (await new Maintenance.MaintenanceClient(_node.Channel).AlarmAsync(new())).Alarms.Select(static alarm => alarm.Alarm)];
+    private async Task<AlarmType[]> AlarmsAsync() =>
+        [.. (await new Maintenance.MaintenanceClient(_node.Channel).AlarmAsync(new())).Alarms.Select(static alarm => alarm.Alarm)];
 }

@@ -66,12 +66,14 @@ public sealed class CoordinationServiceTests(GrpcNode node) : IClassFixture<Grpc
 
         LeaderKey first = (await elections.CampaignAsync(new CampaignRequest { Name = name.Name, Lease = await node.GrantAsync(), Value = Utf8("a") })).Leader;
         Assert.Equal(Utf8("a"), (await NextAsync(observer.ResponseStream)).Kv.Value);
-        using AsyncUnaryCall<CampaignResponse> second = elections.CampaignAsync(new CampaignRequest { Name = name.Name, Value = Utf8("c") }, deadline: Deadline);
+        using AsyncUnaryCall<CampaignResponse> second =
+            elections.CampaignAsync(new CampaignRequest { Name = name.Name, Value = Utf8("c") }, deadline: Deadline);
         await elections.ProclaimAsync(new ProclaimRequest { Leader = first, Value = Utf8("b") });
         Assert.Equal(Utf8("b"), (await NextAsync(observer.ResponseStream)).Kv.Value);
         await elections.ResignAsync(new ResignRequest { Leader = first });
         Assert.Equal((await second).Leader.Key, (await NextAsync(observer.ResponseStream)).Kv.Key);
-        await AssertRejectedAsync(StatusCode.Unknown, "election: not leader", () => elections.ProclaimAsync(new ProclaimRequest { Leader = first }).ResponseAsync);
+        await AssertRejectedAsync(StatusCode.Unknown, "election: not leader",
+            () => elections.ProclaimAsync(new ProclaimRequest { Leader = first }).ResponseAsync);
     }
 
     private Task UntilQueuedAsync(string name, long keys) => RealCluster.UntilAsync(async () => (await node.Keys.RangeAsync(Prefix(name + "/"))).Count == keys);

@@ -53,7 +53,8 @@ public sealed class GrpcNode : IAsyncLifetime
     {
         _cluster = await LoggedCluster.StartAsync(1, new EngineServices().WithEtcdApi(), Configure);
         Channel = GrpcChannel.ForAddress(
-            $"http://{_cluster.Endpoints[0]}", new GrpcChannelOptions { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false } });
+            $"http://{_cluster.Endpoints[0]}",
+            new GrpcChannelOptions { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false } });
     }
 
     public async Task DisposeAsync()

@@ -12,7 +12,8 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Fact]
     public async Task Health_and_reflection_are_served()
     {
-        Assert.Equal(HealthCheckResponse.Types.ServingStatus.Serving, (await new Health.HealthClient(node.Channel).CheckAsync(new HealthCheckRequest())).Status);
+        Assert.Equal(HealthCheckResponse.Types.ServingStatus.Serving,
+            (await new Health.HealthClient(node.Channel).CheckAsync(new HealthCheckRequest())).Status);
         using AsyncDuplexStreamingCall<ServerReflectionRequest, ServerReflectionResponse> reflection =
             new ServerReflection.ServerReflectionClient(node.Channel).ServerReflectionInfo(deadline: Deadline);
         await reflection.RequestStream.WriteAsync(new ServerReflectionRequest { ListServices = "" });
@@ -70,7 +71,8 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
             await auth.AddUserAsync("root", password: null);
             await auth.GrantRoleAsync("root", "root");
             await auth.EnableAsync();
-            await AssertRejectedAsync(StatusCode.InvalidArgument, "etcdserver: user name is empty", () => guarded.Keys.RangeAsync(Prefix("secret")).ResponseAsync);
+            await AssertRejectedAsync(StatusCode.InvalidArgument, "etcdserver: user name is empty",
+                () => guarded.Keys.RangeAsync(Prefix("secret")).ResponseAsync);
         }
         finally
         {
@@ -82,5 +84,6 @@ public sealed class GrpcServerTests(GrpcNode node) : IClassFixture<GrpcNode>
     public async Task Authenticate_reports_that_authentication_is_not_enabled() => await AssertRejectedAsync(
         StatusCode.FailedPrecondition,
         "etcdserver: authentication is not enabled",
-        () => new DEngine.Etcd.Rpc.Auth.AuthClient(node.Channel).AuthenticateAsync(new AuthenticateRequest { Name = "root", Password = "secret" }).ResponseAsync);
+        () =>
+            new DEngine.Etcd.Rpc.Auth.AuthClient(node.Channel).AuthenticateAsync(new AuthenticateRequest { Name = "root", Password = "secret" }).ResponseAsync);
 }

@@ -68,12 +68,15 @@ public sealed class KeyValueServiceTests(GrpcNode node) : IClassFixture<GrpcNode
         await node.Engine.Client.CommitAsync(Txn.Do(Txn.Delete(KeyRange.Prefix("sorted/1"))));
 
         await ExpectAsync(new() { SortOrder = SortOrder.Descend, Limit = 10_100 }, Enumerable.Reverse(matching));
-        await ExpectAsync(new() { SortTarget = SortTarget.Mod, SortOrder = SortOrder.Descend, Limit = 10_001 }, matching.OrderByDescending(static entry => entry.ModRevision));
+        await ExpectAsync(new() { SortTarget = SortTarget.Mod, SortOrder = SortOrder.Descend, Limit = 10_001 },
+            matching.OrderByDescending(static entry => entry.ModRevision));
         await ExpectAsync(new() { SortTarget = SortTarget.Create, Limit = 10_200 }, matching.OrderBy(static entry => entry.CreateRevision));
-        await ExpectAsync(new() { SortTarget = SortTarget.Value, Limit = long.MaxValue }, matching.OrderBy(static entry => entry.Value.ToStringUtf8(), StringComparer.Ordinal));
+        await ExpectAsync(new() { SortTarget = SortTarget.Value, Limit = long.MaxValue },
+            matching.OrderBy(static entry => entry.Value.ToStringUtf8(), StringComparer.Ordinal));
         await ExpectAsync(
             new() { SortTarget = SortTarget.Value, KeysOnly = true, Limit = 10_050 },
-            matching.OrderBy(static entry => entry.Value.ToStringUtf8(), StringComparer.Ordinal).Select(static entry => new KeyValue(entry) { Value = Utf8("") }));
+            matching.OrderBy(static entry => entry.Value.ToStringUtf8(), StringComparer.Ordinal)
+                .Select(static entry => new KeyValue(entry) { Value = Utf8("") }));
 
         async Task ExpectAsync(RangeRequest range, IEnumerable<KeyValue> inOrder)
         {

@@ -26,7 +26,8 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         foreach ((int at, WatchResponse progress) in seen.Index().Where(response => response.Item.WatchId == -1))
         {
             long[] before = [.. seen.Take(at).SelectMany(response => response.Events).Select(change => change.Kv.ModRevision).Order()];
-            Assert.Equal(revisions.Where(revision => revision <= progress.Header.Revision).Order().SelectMany(revision => Enumerable.Repeat(revision, 3)), before);
+            Assert.Equal(
+                revisions.Where(revision => revision <= progress.Header.Revision).Order().SelectMany(revision => Enumerable.Repeat(revision, 3)), before);
         }
     }
 
@@ -81,7 +82,8 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     {
         const int Revisions = 300;
         RangeRequest keys = Prefix("joined/");
-        RequestOp[] puts = [.. "abc".Select(name => new RequestOp { RequestPut = new() { Key = Utf8($"joined/{name}"), Value = Utf8(new string('v', 2500)) } })];
+        RequestOp[] puts =
+            [.. "abc".Select(name => new RequestOp { RequestPut = new() { Key = Utf8($"joined/{name}"), Value = Utf8(new string('v', 2500)) } })];
         List<long> revisions = [];
         using WatchCall stream = node.OpenStream();
 
@@ -93,10 +95,12 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
         List<WatchResponse> seen = [];
         while (seen.Sum(response => response.Events.Count) < Revisions * puts.Length) seen.Add(await NextAsync(stream.ResponseStream));
 
-        Assert.Equal(revisions.SelectMany(revision => puts.Select(_ => revision)), seen.SelectMany(response => response.Events).Select(change => change.Kv.ModRevision));
+        Assert.Equal(revisions.SelectMany(revision => puts.Select(_ => revision)),
+            seen.SelectMany(response => response.Events).Select(change => change.Kv.ModRevision));
         Assert.Contains(seen, response => response.Events.Count > puts.Length);
         Assert.All(seen, response =>
-            Assert.Equal((0, response.Events[^1].Kv.ModRevision, true), (response.Events.Count % puts.Length, response.Header.Revision, response.CalculateSize() <= 1 << 20)));
+            Assert.Equal((0, response.Events[^1].Kv.ModRevision, true),
+                (response.Events.Count % puts.Length, response.Header.Revision, response.CalculateSize() <= 1 << 20)));
 
         // The first write may still belong to the backlog.
         await node.PutAsync("joined/a", "caught up");

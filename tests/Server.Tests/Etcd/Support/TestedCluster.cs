@@ -104,7 +104,8 @@ internal abstract class TestedCluster : IDisposable
     {
         foreach (int node in Running)
         {
-            await Waiting.UntilAsync(async () => await TryAsync(node, ServesAsync) || NodeOf(node).HasExited, () => $"node {node} does not serve: {NodeOf(node).Output}");
+            await Waiting.UntilAsync(async () => await TryAsync(node, ServesAsync) || NodeOf(node).HasExited,
+                () => $"node {node} does not serve: {NodeOf(node).Output}");
             Assert.False(NodeOf(node).HasExited, $"node {node} has ended: {NodeOf(node).Output}");
         }
     }

@@ -54,7 +54,8 @@ internal sealed class EtcdFrontEnd(IEtcdWire wire, string? user, string? passwor
 
     public async ValueTask<ConditionalResult> CompareAndSwapAsync(Bytes key, Bytes? expected, Bytes value, CancellationToken cancellationToken = default)
     {
-        TxnResult result = await CommitAsync(Txn.If(expected is { } known ? Txn.Value(key).Is(known) : Txn.Absent(key)).Then(Txn.Put(key, value)), null, cancellationToken);
+        TxnResult result =
+            await CommitAsync(Txn.If(expected is { } known ? Txn.Value(key).Is(known) : Txn.Absent(key)).Then(Txn.Put(key, value)), null, cancellationToken);
         return new ConditionalResult(result.Succeeded, result.Revision);
     }
 
@@ -85,14 +86,16 @@ internal sealed class EtcdFrontEnd(IEtcdWire wire, string? user, string? passwor
         return revision;
     }
 
-    public async IAsyncEnumerable<WatchBatch> WatchAsync(KeyRange keys, KeyWatchOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<WatchBatch> WatchAsync(
+        KeyRange keys, KeyWatchOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         options ??= new();
         WatchCreateRequest request = new() { Key = StartOf(keys), RangeEnd = EndOf(keys), StartRevision = options.FromRevision, PrevKv = options.WithPrevious };
         if (options.SkipPuts) request.Filters.Add(WatchCreateRequest.Types.FilterType.Noput);
         if (options.SkipDeletes) request.Filters.Add(WatchCreateRequest.Types.FilterType.Nodelete);
         await using IAsyncEnumerator<WatchResponse> responses = wire
-            .CallAsync<WatchResponse>(("Watch", "Watch", "watch"), new Rpc.WatchRequest { CreateRequest = request }, await AuthenticateAsync(), cancellationToken).GetAsyncEnumerator(cancellationToken);
+            .CallAsync<WatchResponse>(("Watch", "Watch", "watch"), new Rpc.WatchRequest { CreateRequest = request },
+                await AuthenticateAsync(), cancellationToken).GetAsyncEnumerator(cancellationToken);
         while (await TranslatedAsync(responses.MoveNextAsync()))
         {
             WatchResponse response = responses.Current;
@@ -114,7 +117,8 @@ internal sealed class EtcdFrontEnd(IEtcdWire wire, string? user, string? passwor
 
     public async ValueTask<LeaseInfo> GrantLeaseAsync(TimeSpan timeToLive, long id = 0, CancellationToken cancellationToken = default)
     {
-        LeaseGrantResponse lease = await CallAsync<LeaseGrantResponse>(("Lease", "LeaseGrant", "lease/grant"), new LeaseGrantRequest { ID = id, TTL = (long)timeToLive.TotalSeconds });
+        LeaseGrantResponse lease =
+            await CallAsync<LeaseGrantResponse>(("Lease", "LeaseGrant", "lease/grant"), new LeaseGrantRequest { ID = id, TTL = (long)timeToLive.TotalSeconds });
         return LeaseOf(lease.ID, lease.TTL, lease.TTL);
     }
 
@@ -130,7 +134,8 @@ internal sealed class EtcdFrontEnd(IEtcdWire wire, string? user, string? passwor
     }
 
     public async ValueTask<LeaseInfo?> GetLeaseAsync(long id, bool withKeys = false, CancellationToken cancellationToken = default) =>
-        await CallAsync<LeaseTimeToLiveResponse>(("Lease", "LeaseTimeToLive", "lease/timetolive"), new LeaseTimeToLiveRequest { ID = id, Keys = withKeys }) is { TTL: >= 0 } lease
+        await CallAsync<LeaseTimeToLiveResponse>(("Lease", "LeaseTimeToLive", "lease/timetolive"),
+            new LeaseTimeToLiveRequest { ID = id, Keys = withKeys }) is { TTL: >= 0 } lease
             ? LeaseOf(lease.ID, lease.GrantedTTL, lease.TTL) with { Keys = [.. lease.Keys.Select(key => key.Memory)] }
             : null;
 
@@ -202,7 +207,8 @@ internal sealed class EtcdFrontEnd(IEtcdWire wire, string? user, string? passwor
                 IgnoreValue = options.KeepValue,
             },
         },
-        DeleteOperation delete => new() { RequestDeleteRange = new() { Key = StartOf(delete.Keys), RangeEnd = EndOf(delete.Keys), PrevKv = delete.WithPrevious } },
+        DeleteOperation delete =>
+            new() { RequestDeleteRange = new() { Key = StartOf(delete.Keys), RangeEnd = EndOf(delete.Keys), PrevKv = delete.WithPrevious } },
         GetOperation get => new() { RequestRange = Of(get.Keys, get.Options, consistency) },
         Txn nested => new() { RequestTxn = Of(nested, consistency) },
         _ => throw new NotSupportedException("etcd has no put with a time to live"),
@@ -211,7 +217,8 @@ internal sealed class EtcdFrontEnd(IEtcdWire wire, string? user, string? passwor
     private static KeyValueEntry EntryOf(KeyValue entry) =>
         new(entry.Key.Memory, entry.Value.Memory, entry.ModRevision) { CreateRevision = entry.CreateRevision, Version = entry.Version, Lease = entry.Lease };
 
-    private static TxnResult ResultOf(Rpc.TxnResponse result, long revision) => new(result.Succeeded, revision, [.. result.Responses.Select(response => response switch
+    private static TxnResult ResultOf(Rpc.TxnResponse result, long revision) =>
+        new(result.Succeeded, revision, [.. result.Responses.Select(response => response switch
     {
         { ResponsePut: { } put } => new TxnResponse(TxnResponseKind.Put, put.PrevKv is null ? [] : [EntryOf(put.PrevKv)]),
         { ResponseDeleteRange: { } delete } => new TxnResponse(TxnResponseKind.Delete, [.. delete.PrevKvs.Select(EntryOf)]) { Deleted = delete.Deleted },
@@ -235,7 +242,8 @@ internal sealed class EtcdFrontEnd(IEtcdWire wire, string? user, string? passwor
         catch (RpcException error)
         {
             (StatusCode status, string text) = (error.StatusCode, error.Status.Detail);
-            throw new InvalidRequestException(text, Codes.GetValueOrDefault((status, text)) ?? (status, text.StartsWith("dengine: ", StringComparison.Ordinal)) switch
+            throw new InvalidRequestException(text,
+                Codes.GetValueOrDefault((status, text)) ?? (status, text.StartsWith("dengine: ", StringComparison.Ordinal)) switch
             {
                 (StatusCode.InvalidArgument, true) => ErrorCodes.InvalidRequest,
                 (StatusCode.Unavailable, true) => ErrorCodes.NotReady,
@@ -245,8 +253,10 @@ internal sealed class EtcdFrontEnd(IEtcdWire wire, string? user, string? passwor
     }
 
     private async Task<T> CallAsync<T>((string Service, string Method, string Path) route, IMessage request)
-        where T : class, IMessage<T>, new() => await TranslatedAsync(wire.CallAsync<T>(route, request, await AuthenticateAsync(), CancellationToken.None).SingleAsync());
+        where T : class, IMessage<T>, new() =>
+            await TranslatedAsync(wire.CallAsync<T>(route, request, await AuthenticateAsync(), CancellationToken.None).SingleAsync());
 
     private async Task<string?> AuthenticateAsync() => user is null ? null : _token ??= (await TranslatedAsync(wire.CallAsync<AuthenticateResponse>(
-        ("Auth", "Authenticate", "auth/authenticate"), new AuthenticateRequest { Name = user, Password = password }, null, CancellationToken.None).SingleAsync())).Token;
+        ("Auth", "Authenticate", "auth/authenticate"), new AuthenticateRequest { Name = user, Password = password }, null, CancellationToken.None)
+            .SingleAsync())).Token;
 }

@@ -18,7 +18,8 @@ internal interface IEtcdWire
 internal sealed class GrpcWire(string address) : IEtcdWire, IDisposable
 {
     private readonly GrpcChannel _channel = GrpcChannel.ForAddress(
-        $"http://{address}", new GrpcChannelOptions { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false }, DisposeHttpClient = true });
+        $"http://{address}",
+        new GrpcChannelOptions { MaxReceiveMessageSize = null, HttpHandler = new SocketsHttpHandler { UseProxy = false }, DisposeHttpClient = true });
 
     public async IAsyncEnumerable<T> CallAsync<T>(
         (string Service, string Method, string Path) route, IMessage request, string? token, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -28,7 +29,8 @@ internal sealed class GrpcWire(string address) : IEtcdWire, IDisposable
         Marshaller<IMessage> messages = new(message => message.ToByteArray(), new MessageParser<T>(() => new()).ParseFrom);
         using AsyncServerStreamingCall<IMessage> call = _channel.CreateCallInvoker().AsyncServerStreamingCall(
             new Method<IMessage, IMessage>(MethodType.ServerStreaming, $"etcdserverpb.{route.Service}", route.Method, messages, messages), null,
-            new CallOptions(token is null ? [] : [new Metadata.Entry("token", token)], DateTime.UtcNow + (2 * RealCluster.WaitLimit), cancellationToken), request);
+            new CallOptions(token is null ? [] : [new Metadata.Entry("token", token)], DateTime.UtcNow + (2 * RealCluster.WaitLimit), cancellationToken),
+            request);
         while (await call.ResponseStream.MoveNext(cancellationToken)) yield return (T)call.ResponseStream.Current;
     }
 

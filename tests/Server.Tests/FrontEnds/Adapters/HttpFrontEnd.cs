@@ -37,9 +37,12 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
         (long)(await PostAsync("/put", Of(key, value)))["revision"]!;
 
     public async ValueTask<KeyValueEntry?> GetAsync(Bytes key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
-        await UnlessAsync(ErrorCodes.KeyNotFound, GetAsync("/get", new(Of(key)) { ["consistency"] = NameOf(consistency) })) is { } entry ? EntryOf(entry) : null;
+        await UnlessAsync(ErrorCodes.KeyNotFound, GetAsync("/get", new(Of(key)) { ["consistency"] = NameOf(consistency) })) is { } entry
+            ? EntryOf(entry)
+            : null;
 
-    public async ValueTask<ConditionalResult> DeleteAsync(Bytes key, CancellationToken cancellationToken = default) => ConditionalOf(await PostAsync("/delete", Of(key)));
+    public async ValueTask<ConditionalResult> DeleteAsync(Bytes key, CancellationToken cancellationToken = default) =>
+        ConditionalOf(await PostAsync("/delete", Of(key)));
 
     public async ValueTask<ConditionalResult> CompareAndSwapAsync(Bytes key, Bytes? expected, Bytes value, CancellationToken cancellationToken = default) =>
         ConditionalOf(await PostAsync("/cas", new(Of(key)) { ["expected"] = expected, ["value"] = value, ["encoding"] = "base64" }));
@@ -47,7 +50,8 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
     public async ValueTask<ScanPage> ScanAsync(
         Bytes prefix, Bytes? after = null, int limit = 1000, ReadConsistency? consistency = null, CancellationToken cancellationToken = default)
     {
-        JsonNode page = await GetAsync("/scan", new() { ["prefix"] = Text(prefix), ["after"] = Text(after ?? default), ["limit"] = limit, ["consistency"] = NameOf(consistency) });
+        JsonNode page = await GetAsync(
+            "/scan", new() { ["prefix"] = Text(prefix), ["after"] = Text(after ?? default), ["limit"] = limit, ["consistency"] = NameOf(consistency) });
         return new ScanPage(EntriesOf(page["entries"]), (long)page["revision"]!, (bool)page["more"]!);
     }
 
@@ -70,7 +74,8 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
     public async ValueTask<long> CompactAsync(long revision, CancellationToken cancellationToken = default) =>
         (long)(await PostAsync("/compact", new() { ["revision"] = revision }))["compact_revision"]!;
 
-    public async IAsyncEnumerable<WatchBatch> WatchAsync(KeyRange keys, KeyWatchOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async IAsyncEnumerable<WatchBatch> WatchAsync(
+        KeyRange keys, KeyWatchOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         options ??= new();
         string query = Query(new(Of(keys))
@@ -87,7 +92,9 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
             if (status == 200 && !line.StartsWith("data: ", StringComparison.Ordinal)) continue;
             JsonNode batch = status == 200 ? Parse(null, line["data: ".Length..]) : Parse(status, line);
             yield return new WatchBatch((long)batch["revision"]!, [.. batch["events"]!.AsArray().Select(change => new KeyEvent(
-                Enum.Parse<KeyEventType>((string)change!["type"]!, ignoreCase: true), EntryOf(change), change["previous"] is { } previous ? EntryOf(previous) : null))]);
+                Enum.Parse<KeyEventType>((string)change!["type"]!, ignoreCase: true), EntryOf(change), change["previous"] is { } previous
+                    ? EntryOf(previous)
+                    : null))]);
         }
 
         throw new InvalidRequestException("the stream has ended", Cases.Unreachable);
@@ -121,7 +128,8 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
     private static string Query(Fields fields) => string.Join('&', fields.Where(field => field.Value is not (null or false or 0L))
         .Select(field => $"{field.Key}={(field.Value is true ? "true" : Uri.EscapeDataString($"{field.Value}"))}"));
 
-    private static Fields Of(KeyRange keys) => keys.IsSingleKey ? new() { ["key"] = Text(keys.Start) } : new() { ["start"] = Text(keys.Start), ["end"] = Text(keys.End) };
+    private static Fields Of(KeyRange keys) =>
+        keys.IsSingleKey ? new() { ["key"] = Text(keys.Start) } : new() { ["start"] = Text(keys.Start), ["end"] = Text(keys.End) };
 
     /// <summary>The serializer writes bytes in base64.</summary>
     private static Fields Of(KeyRange keys, Bytes value) =>
@@ -162,7 +170,12 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
 
     private static Fields Of(PutOperation put)
     {
-        Fields fields = new(Of(put.Key, put.Value)) { ["previous"] = put.Options.WithPrevious, ["keep_lease"] = put.Options.KeepLease, ["keep_value"] = put.Options.KeepValue };
+        Fields fields = new(Of(put.Key, put.Value))
+        {
+            ["previous"] = put.Options.WithPrevious,
+            ["keep_lease"] = put.Options.KeepLease,
+            ["keep_value"] = put.Options.KeepValue,
+        };
         if (put.Options.Lease != 0) fields["lease"] = $"{put.Options.Lease}";
         if (put.Options.TimeToLive is { } timeToLive) fields["ttl_secs"] = timeToLive.TotalSeconds;
         return fields;
@@ -182,10 +195,12 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
         Lease = IdOf(entry["lease"]),
     };
 
-    private static KeyValueEntry[] EntriesOf(JsonNode? entries) => entries switch { null => [], JsonArray many => [.. many.Select(entry => EntryOf(entry!))], _ => [EntryOf(entries)] };
+    private static KeyValueEntry[] EntriesOf(JsonNode? entries) =>
+        entries switch { null => [], JsonArray many => [.. many.Select(entry => EntryOf(entry!))], _ => [EntryOf(entries)] };
 
     private static TxnResult ResultOf(JsonNode result) =>
-        new((bool)result["succeeded"]!, (long)result["revision"]!, [.. result["responses"]!.AsArray().Select(response => response!.AsObject().Single()).Select(response =>
+        new((bool)result["succeeded"]!, (long)result["revision"]!,
+            [.. result["responses"]!.AsArray().Select(response => response!.AsObject().Single()).Select(response =>
             new TxnResponse(Enum.Parse<TxnResponseKind>(response.Key, ignoreCase: true), EntriesOf(response.Value!["entries"] ?? response.Value["previous"]))
             {
                 More = (bool?)response.Value["more"] ?? false,
@@ -198,7 +213,8 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
         };
 
     private static LeaseInfo LeaseOf(JsonNode lease) =>
-        new(IdOf(lease["id"]), TimeSpan.FromSeconds((double)(lease["granted_ttl_secs"] ?? lease["ttl_secs"])!), TimeSpan.FromSeconds((double)lease["ttl_secs"]!))
+        new(IdOf(lease["id"]), TimeSpan.FromSeconds((double)(lease["granted_ttl_secs"] ?? lease["ttl_secs"])!),
+            TimeSpan.FromSeconds((double)lease["ttl_secs"]!))
         {
             KeyCount = (int?)lease["key_count"],
             Keys = [.. EntriesOf(lease["keys"]).Select(entry => entry.Key)],
@@ -224,7 +240,8 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
 
     private async Task<JsonNode> PostAsync(string path, Fields body) => await CallAsync(path, JsonSerializer.Serialize(body), await AuthenticateAsync());
 
-    private async Task<string?> AuthenticateAsync() => user is null ? null : _token ??= $"Bearer {(await CallAsync("/login", JsonSerializer.Serialize(new { user, password }), null))["token"]}";
+    private async Task<string?> AuthenticateAsync() =>
+        user is null ? null : _token ??= $"Bearer {(await CallAsync("/login", JsonSerializer.Serialize(new { user, password }), null))["token"]}";
 
     private async Task<JsonNode> CallAsync(string path, string? body, string? token)
     {

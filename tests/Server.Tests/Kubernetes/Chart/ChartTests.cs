@@ -42,7 +42,8 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
             await release.AssertSucceedsAsync(upgrade);
         }
 
-        foreach (string pod in Pods) Assert.Equal("dengine:next", (string?)(await Api.GetAsync(release.PathOf($"pods/{pod}")))["spec"]!["containers"]![0]!["image"]);
+        foreach (string pod in Pods)
+            Assert.Equal("dengine:next", (string?)(await Api.GetAsync(release.PathOf($"pods/{pod}")))["spec"]!["containers"]![0]!["image"]);
         Assert.Equal([("dengine-2", 2), ("dengine-3", 2)], kubelet.Stops.Order());
         Assert.True(JsonNode.DeepEquals(certificates, await CertificatesAsync(release)));
 
@@ -314,7 +315,8 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         Task<double> LooksAsync() => Api.MetricAsync("apiserver_request_total", "resource=\"statefulsets\"", "verb=\"GET\"");
     }
 
-    private Task<JsonNode> CreateSecretAsync(Installation release, string name, params string[] files) => Api.CreateAsync(release.PathOf("secrets"), new JsonObject
+    private Task<JsonNode> CreateSecretAsync(Installation release, string name, params string[] files) =>
+        Api.CreateAsync(release.PathOf("secrets"), new JsonObject
     {
         ["metadata"] = new JsonObject { ["name"] = name },
         ["stringData"] = new JsonObject(files.Select(file => KeyValuePair.Create(file, (JsonNode?)File.ReadAllText(Path.Combine(release.Directory, file))))),

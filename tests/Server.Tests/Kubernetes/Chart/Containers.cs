@@ -43,16 +43,19 @@ internal sealed partial class Containers(ControlPlane plane, string space) : IDi
         Directory.CreateDirectory($"{root}/var/lib/dengine");
         Write($"{root}/etc/nsswitch.conf", "hosts: files\n");
         Write($"{root}/etc/hosts", string.Concat(
-            Enumerable.Range(1, 7).Select(number => $"dengine-{number}").Select(name => $"{AddressOf(name)} {name}.dengine-peers {name}.dengine-peers.{space}.svc\n")));
+            Enumerable.Range(1, 7).Select(number => $"dengine-{number}")
+                .Select(name => $"{AddressOf(name)} {name}.dengine-peers {name}.dengine-peers.{space}.svc\n")));
 
         List<string> mounts =
         [
             .. SystemDirectories.Where(Directory.Exists).SelectMany(directory => new[] { directory, directory }),
-            Path.GetDirectoryName(Path.GetFullPath(ProgramOf(container)))!, "/program", Path.GetFullPath($"{RuntimeEnvironment.GetRuntimeDirectory()}/../../.."), "/dotnet",
+            Path.GetDirectoryName(Path.GetFullPath(ProgramOf(container)))!, "/program",
+            Path.GetFullPath($"{RuntimeEnvironment.GetRuntimeDirectory()}/../../.."), "/dotnet",
         ];
         foreach (JsonNode mount in container.Each("volumeMounts"))
         {
-            (JsonNode volume, string path) = (pod["spec"]!.Each("volumes").Single(volume => (string?)volume["name"] == (string?)mount["name"]), (string)mount["mountPath"]!);
+            (JsonNode volume, string path) =
+                (pod["spec"]!.Each("volumes").Single(volume => (string?)volume["name"] == (string?)mount["name"]), (string)mount["mountPath"]!);
             if (volume["persistentVolumeClaim"] is { } claim) mounts.AddRange([await VolumeOfAsync((string)claim["claimName"]!), path]);
             else if (volume["emptyDir"] is not null) mounts.AddRange([root + path, path]);
             else await FillAsync(Directory.CreateDirectory(root + path).FullName, volume, pod);
@@ -67,13 +70,16 @@ internal sealed partial class Containers(ControlPlane plane, string space) : IDi
 
     /// <summary>The directory of a claim. A new claim of the same name gets a new one.</summary>
     public async Task<string> VolumeOfAsync(string claim) =>
-        Directory.CreateDirectory(Path.Combine(_directory.Path, $"volume-{(await Api.GetAsync($"{Namespace}/persistentvolumeclaims/{claim}")).Uid()}")).FullName;
+        Directory.CreateDirectory(
+            Path.Combine(_directory.Path, $"volume-{(await Api.GetAsync($"{Namespace}/persistentvolumeclaims/{claim}")).Uid()}")).FullName;
 
     public void Dispose() => _directory.Dispose();
 
     /// <summary>An image tagged with a release runs that release, if it has been built. Any other image runs the current binary.</summary>
     private static string ProgramOf(JsonNode container) =>
-        ReleasedTheoryAttribute.ProgramOf(((string)container["image"]!).Split(':')[^1]) is var released && File.Exists(released) ? released : RealNode.Executable;
+        ReleasedTheoryAttribute.ProgramOf(((string)container["image"]!).Split(':')[^1]) is var released && File.Exists(released)
+            ? released
+            : RealNode.Executable;
 
     private static void Write(string path, string? text)
     {

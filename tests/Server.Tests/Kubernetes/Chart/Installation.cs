@@ -45,7 +45,8 @@ internal sealed class Installation : IAsyncDisposable
     public static async Task<Installation> CreateAsync(ControlPlane plane, string space)
     {
         await plane.Server.Client.CreateAsync(
-            "/api/v1/namespaces", JsonNode.Parse($$"""{ "metadata": { "name": "{{space}}", "labels": { "pod-security.kubernetes.io/enforce": "restricted" } } }""")!);
+            "/api/v1/namespaces",
+            JsonNode.Parse($$"""{ "metadata": { "name": "{{space}}", "labels": { "pod-security.kubernetes.io/enforce": "restricted" } } }""")!);
         return new Installation(plane, space);
     }
 
@@ -154,5 +155,6 @@ internal sealed class Installation : IAsyncDisposable
         _directory.Dispose();
     }
 
-    private Task UntilNoneAsync(string collection) => UntilAsync(async () => (await _api.GetAsync(PathOf($"{collection}?labelSelector=app%3Ddengine"))).Items() is []);
+    private Task UntilNoneAsync(string collection) =>
+        UntilAsync(async () => (await _api.GetAsync(PathOf($"{collection}?labelSelector=app%3Ddengine"))).Items() is []);
 }

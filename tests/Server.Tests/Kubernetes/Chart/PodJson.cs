@@ -9,5 +9,6 @@ internal static class PodJson
     /// <summary>The items of a list that may be missing.</summary>
     public static IEnumerable<JsonNode> Each(this JsonNode item, string list) => item[list]?.AsArray().OfType<JsonNode>() ?? [];
 
-    public static int? PortOf(this JsonNode container, string name) => (int?)container.Each("ports").FirstOrDefault(port => (string?)port["name"] == name)?["containerPort"];
+    public static int? PortOf(this JsonNode container, string name) =>
+        (int?)container.Each("ports").FirstOrDefault(port => (string?)port["name"] == name)?["containerPort"];
 }

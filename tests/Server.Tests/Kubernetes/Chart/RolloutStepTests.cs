@@ -47,7 +47,8 @@ public sealed class RolloutStepTests
     }
 
     [Fact]
-    public void Pods_that_have_never_run_get_the_new_template_although_none_is_ready() => Assert.Equal("Delete 2", Choose(new PodHistory(TimeSpan.Zero), "nII", 3));
+    public void Pods_that_have_never_run_get_the_new_template_although_none_is_ready() =>
+        Assert.Equal("Delete 2", Choose(new PodHistory(TimeSpan.Zero), "nII", 3));
 
     [Fact]
     public void A_ready_pod_is_stopped_only_when_the_others_have_settled()
@@ -73,7 +74,10 @@ public sealed class RolloutStepTests
         {
             char kind = char.ToUpperInvariant(letter);
             PodPhase phase = kind switch { 'G' => PodPhase.Leaving, 'I' => PodPhase.Idle, 'N' => PodPhase.Running, _ => PodPhase.Ready };
-            return new Pod($"{place + 1}", phase, IsOutdated: letter == kind) { Node = kind is 'F' or 'L' ? new ReadyNode(voters, IsLeader: kind == 'L') : null };
+            return new Pod($"{place + 1}", phase, IsOutdated: letter == kind)
+            {
+                Node = kind is 'F' or 'L' ? new ReadyNode(voters, IsLeader: kind == 'L') : null,
+            };
         }
     }
 }

@@ -5,7 +5,9 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Kubernetes.Chart;
 
-/// <summary>One pod at the <see cref="Kubelet"/>: init containers, restarts, the readiness probe, the pause before a stop, and its status at the API server.</summary>
+/// <summary>
+/// One pod at the <see cref="Kubelet"/>: init containers, restarts, the readiness probe, the pause before a stop, and its status at the API server.
+/// </summary>
 internal sealed class RunningPod(JsonNode pod, ApiClient api, Containers containers) : IDisposable
 {
     private static readonly HttpClient Prober = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(2) };
@@ -48,7 +50,8 @@ internal sealed class RunningPod(JsonNode pod, ApiClient api, Containers contain
         }
         else if (!_isBound)
         {
-            await api.CreateAsync($"{Path}/binding", new JsonObject { ["metadata"] = new JsonObject { ["name"] = Name }, ["target"] = new JsonObject { ["name"] = "machine" } });
+            await api.CreateAsync(
+                $"{Path}/binding", new JsonObject { ["metadata"] = new JsonObject { ["name"] = Name }, ["target"] = new JsonObject { ["name"] = "machine" } });
             _isBound = true;
         }
         else if (!_isDone)
@@ -117,7 +120,8 @@ internal sealed class RunningPod(JsonNode pod, ApiClient api, Containers contain
         if (_container["readinessProbe"]?["httpGet"] is not { } probe) return true;
         try
         {
-            using HttpResponseMessage response = await Prober.GetAsync(new Uri($"http://{Containers.AddressOf(Name)}:{_container.PortOf((string)probe["port"]!)}{probe["path"]}"));
+            using HttpResponseMessage response =
+                await Prober.GetAsync(new Uri($"http://{Containers.AddressOf(Name)}:{_container.PortOf((string)probe["port"]!)}{probe["path"]}"));
             return response.IsSuccessStatusCode;
         }
         catch (Exception silent) when (silent is HttpRequestException or TaskCanceledException)

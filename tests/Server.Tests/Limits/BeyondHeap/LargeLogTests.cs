@@ -35,7 +35,8 @@ public sealed class LargeLogTests
         string[] command = [.. WithHeapOf(64), RealNode.Executable];
         using ScratchDirectory directory = new();
         string backup = Path.Combine(directory.Path, "backup");
-        using RealCluster cluster = await RealCluster.StartAsync(nodes: 1, $"[storage]\nlog = '{log}'\n[raft.snapshot]\nenable = {(hasCheckpoints ? "true" : "false")}");
+        using RealCluster cluster =
+            await RealCluster.StartAsync(nodes: 1, $"[storage]\nlog = '{log}'\n[raft.snapshot]\nenable = {(hasCheckpoints ? "true" : "false")}");
         await using (DEngineClient client = new(new DEngineClientOptions { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit }))
         {
             for (int number = 0; number < Puts; number++) await client.PutAsync(KeyOf(number), ValueOf(number));

@@ -156,20 +156,23 @@ public sealed class LargeResponseTests(LargePagedStore store) : IClassFixture<La
 
         await client.PutAsync("other", ValueOf(1));
         ScanPage page = await client.ScanAsync(Encoding.UTF8.GetBytes(Prefix), Encoding.UTF8.GetBytes(KeyOf(9)));
-        TxnResult read = await client.CommitAsync(Txn.Do(Txn.Get("none"), Txn.Get(KeyRange.Prefix(Prefix), new() { OrderBy = RangeOrder.Revision, Descending = true, Limit = 2 })));
+        TxnResult read = await client.CommitAsync(
+            Txn.Do(Txn.Get("none"), Txn.Get(KeyRange.Prefix(Prefix), new() { OrderBy = RangeOrder.Revision, Descending = true, Limit = 2 })));
         WatchBatch change = await client.WatchAsync("other", new() { FromRevision = revision + 1 }).FirstAsync();
         KeyValueEntry? got = await client.GetAsync("other");
 
         Assert.Equal(
             ((int[])[10, Keys - 1, Keys - 2, 1, 1]).Select(ValueOf),
-            ((KeyValueEntry[])[page.Entries[0], .. read.Responses[1].Entries, change.Events[0].Entry, got!.Value]).Select(static entry => Encoding.UTF8.GetString(entry.Value.Span)));
+            ((KeyValueEntry[])[page.Entries[0], .. read.Responses[1].Entries, change.Events[0].Entry, got!.Value])
+                .Select(static entry => Encoding.UTF8.GetString(entry.Value.Span)));
     }
 
     private static void AssertAreFirst(int count, IEnumerable<KeyValue> entries) => Assert.Equal(
         Enumerable.Range(0, count).Select(static number => (KeyOf(number), true)),
         entries.Select(static (entry, number) => (entry.Key.ToStringUtf8(), entry.Value.ToStringUtf8() == ValueOf(number))));
 
-    private static string RangeFields() => $"\"key\":\"{GrpcNode.Prefix(Prefix).Key.ToBase64()}\",\"range_end\":\"{GrpcNode.Prefix(Prefix).RangeEnd.ToBase64()}\"";
+    private static string RangeFields() =>
+        $"\"key\":\"{GrpcNode.Prefix(Prefix).Key.ToBase64()}\",\"range_end\":\"{GrpcNode.Prefix(Prefix).RangeEnd.ToBase64()}\"";
 
     private async Task<long[]> RevisionsAsync()
     {
@@ -181,7 +184,10 @@ public sealed class LargeResponseTests(LargePagedStore store) : IClassFixture<La
     /// <summary>Completes when the headers of a successful response have arrived.</summary>
     private async Task<HttpResponseMessage> SendAsync(string path, string? body = null)
     {
-        using HttpRequestMessage request = new(body is null ? HttpMethod.Get : HttpMethod.Post, path) { Content = body is null ? null : new StringContent(body) };
+        using HttpRequestMessage request = new(body is null ? HttpMethod.Get : HttpMethod.Post, path)
+        {
+            Content = body is null ? null : new StringContent(body),
+        };
         return (await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead)).EnsureSuccessStatusCode();
     }
 
@@ -211,7 +217,8 @@ public sealed class LargeResponseTests(LargePagedStore store) : IClassFixture<La
             FrameBytesMax = FrameFormat.ClientFrameBytesMax,
         });
         FrameBuffer gets = new();
-        for (int number = 0; number < 20; number++) MessageEncoder.Write(gets, new ClientGet((ulong)number, ReadConsistency.Eventual), new(Encoding.UTF8.GetBytes(KeyOf(number))));
+        for (int number = 0; number < 20; number++)
+            MessageEncoder.Write(gets, new ClientGet((ulong)number, ReadConsistency.Eventual), new(Encoding.UTF8.GetBytes(KeyOf(number))));
         await socket.ConnectAsync(IPEndPoint.Parse(store.Cluster.Endpoints));
         await socket.SendAsync((byte[])[.. hello.AsSpan(0, helloBytes), .. gets.WrittenSpan]);
         await RealCluster.UntilAsync(() => Task.FromResult(socket.Available > 200));

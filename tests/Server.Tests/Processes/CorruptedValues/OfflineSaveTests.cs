@@ -57,7 +57,8 @@ public sealed class OfflineSaveTests : IDisposable
         Session saved = await SaveAsync(cluster);
 
         Assert.Equal(ExitCode.UsageError, saved.ExitCode);
-        Assert.All([page, $"its key is {Key}", "intact copy", "dengine snapshot restore"], part => Assert.True(saved.Error.Contains(part, StringComparison.Ordinal), saved.Error));
+        Assert.All([page, $"its key is {Key}", "intact copy", "dengine snapshot restore"],
+            part => Assert.True(saved.Error.Contains(part, StringComparison.Ordinal), saved.Error));
         Assert.Empty(Directory.GetFileSystemEntries(_directory.Path));
     }
 

@@ -56,7 +56,8 @@ public sealed class OnlineBackupTests : IAsyncLifetime
     {
         using GrpcChannel channel = GrpcChannel.ForAddress(
             $"http://{_cluster.Endpoints}", new GrpcChannelOptions { HttpHandler = new SocketsHttpHandler { UseProxy = false } });
-        using AsyncServerStreamingCall<SnapshotResponse> backup = new Maintenance.MaintenanceClient(channel).Snapshot(new SnapshotRequest(), deadline: GrpcNode.Deadline);
+        using AsyncServerStreamingCall<SnapshotResponse> backup = new Maintenance.MaintenanceClient(channel)
+            .Snapshot(new SnapshotRequest(), deadline: GrpcNode.Deadline);
 
         RpcException failure = await Assert.ThrowsAsync<RpcException>(async () => await backup.ResponseStream.ReadAllAsync().CountAsync());
 

@@ -18,7 +18,8 @@ public sealed class LastCopyTests
         foreach ((string key, string value) in new[] { ("first", "1"), ("precious", precious) })
         {
             await cluster.PutAsync(key, value);
-            await RealCluster.UntilAsync(async () => (await Session.Run("get", key, "--consistency", "eventual", "--endpoints", cluster.Addresses[1])).ExitCode == 0);
+            await RealCluster.UntilAsync(
+                async () => (await Session.Run("get", key, "--consistency", "eventual", "--endpoints", cluster.Addresses[1])).ExitCode == 0);
         }
 
         await cluster[1].KillAsync();
@@ -28,7 +29,8 @@ public sealed class LastCopyTests
         cluster.Start(1);
 
         await RealCluster.UntilAsync(async () =>
-            (await Session.Run("accept-loss", "--dry-run", "--endpoints", cluster.Addresses[0])).Error.Contains("If it is a learner, save its data", StringComparison.Ordinal));
+            (await Session.Run("accept-loss", "--dry-run", "--endpoints", cluster.Addresses[0])).Error.Contains(
+                "If it is a learner, save its data", StringComparison.Ordinal));
         await cluster[2].TerminateAsync();
         string backup = cluster.DataOf(2) + ".backup";
         Assert.Equal(0, (await Session.Run("snapshot", "save", backup, "--data-dir", cluster.DataOf(2))).ExitCode);
@@ -97,7 +99,8 @@ public sealed class LastCopyTests
             server_private_key_path = "{certs}/node-key.pem"
             """, nodes: 1);
         cluster.Start(1);
-        foreach (string step in (string[])["user add root:forgotten", "user grant-role root root", "auth enable"]) Assert.Equal(0, (await RunAsync(step)).ExitCode);
+        foreach (string step in (string[])["user add root:forgotten", "user grant-role root root", "auth enable"])
+            Assert.Equal(0, (await RunAsync(step)).ExitCode);
 
         Session changed = await RunAsync("user passwd root", "remembered\n"u8.ToArray());
 

@@ -145,7 +145,8 @@ public sealed class MissingPageTests
         cluster.Start(1);
         await cluster.LeaderAsync();
         await using DEngineClient client = ClientOf(cluster);
-        foreach (int number in corrupted) Assert.NotEqual(0, (await Session.Run("get", KeyOf(number), "--endpoints", cluster.Endpoints, "--timeout", "2")).ExitCode);
+        foreach (int number in corrupted)
+            Assert.NotEqual(0, (await Session.Run("get", KeyOf(number), "--endpoints", cluster.Endpoints, "--timeout", "2")).ExitCode);
 
         while (corrupted.Count > 0)
         {
@@ -166,7 +167,8 @@ public sealed class MissingPageTests
     private static async Task<Session> UntilAcceptedAsync(string[] arguments)
     {
         Session? response = null;
-        await RealCluster.UntilAsync(async () => !(response = await Session.Run(arguments)).Error.Contains("has not responded since", StringComparison.Ordinal));
+        await RealCluster.UntilAsync(
+            async () => !(response = await Session.Run(arguments)).Error.Contains("has not responded since", StringComparison.Ordinal));
         return response!;
     }
 }

@@ -76,7 +76,8 @@ internal static class PagedCluster
     ];
 
     /// <returns>The value, or null if the key does not exist.</returns>
-    public static async Task<string?> ValueAsync(DEngineClient client, string key) => await client.GetAsync(key) is { } entry ? Encoding.UTF8.GetString(entry.Value.Span) : null;
+    public static async Task<string?> ValueAsync(DEngineClient client, string key) =>
+        await client.GetAsync(key) is { } entry ? Encoding.UTF8.GetString(entry.Value.Span) : null;
 
     /// <summary>Returns the numbers of the keys that are missing or have the wrong value.</summary>
     public static async Task<List<int>> FindMissingAsync(RealCluster cluster)

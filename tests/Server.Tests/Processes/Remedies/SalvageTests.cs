@@ -47,7 +47,8 @@ public sealed class SalvageTests : IDisposable
         Assert.Equal((0, ""), (salvaged.ExitCode, salvaged.Error));
         Assert.Equal(
             [@"lost: $'bell\x07\x1b[2J'", $"lost: {KeyOf(0)}", "may be lost: never", $"may be old: {LastKey}"],
-            salvaged.Out.Split(Environment.NewLine).Where(static line => line.StartsWith("lost:", StringComparison.Ordinal) || line.StartsWith("may be", StringComparison.Ordinal)));
+            salvaged.Out.Split(Environment.NewLine)
+                .Where(static line => line.StartsWith("lost:", StringComparison.Ordinal) || line.StartsWith("may be", StringComparison.Ordinal)));
         Assert.Equal(files, FilesOf(_corrupted, 1));
 
         await RestoreAsync(_restored, Backup);

@@ -78,7 +78,8 @@ internal sealed record Call(long Number, CallKind Kind, Faces.FrontEnd FrontEnd,
         string what = Kind == CallKind.Watch ? $"{Texts.Of(Watch.Keys)} {Texts.Of(Watch.Options)} after {Watch.After}"
             : Request is not null ? Texts.Of(Request)
             : Lease != 0 ? $"lease {Lease} of {Duration.TotalSeconds} s" : "";
-        return $"call {Number}, {Began.TotalSeconds:0.000} to {Ended.TotalSeconds:0.000} s, {Kind} by {FrontEnd} at {(Node == 0 ? "any node" : $"node {Node}")}, "
+        return $"call {Number}, {Began.TotalSeconds:0.000} to {Ended.TotalSeconds:0.000} s, "
+            + $"{Kind} by {FrontEnd} at {(Node == 0 ? "any node" : $"node {Node}")}, "
             + $"begun after revision {Floor}: {what} => {Response.Outcome} at {Response.Revision}";
     }
 }

@@ -7,7 +7,8 @@ namespace DEngine.Server.Tests.Torture.Checking;
 /// <param name="FollowsGap">Whether earlier revisions were compacted before any watch saw them. The changes then put each existing key.</param>
 internal sealed record Observation(long Revision, IReadOnlyList<Change> Changes, TimeSpan SeenAt, bool FollowsGap)
 {
-    public override string ToString() => $"revision {Revision}, seen at {SeenAt.TotalSeconds:0.000} s{(FollowsGap ? " after a gap" : "")}: {Texts.List(Changes)}";
+    public override string ToString() =>
+        $"revision {Revision}, seen at {SeenAt.TotalSeconds:0.000} s{(FollowsGap ? " after a gap" : "")}: {Texts.List(Changes)}";
 }
 
 /// <summary>Records calls and revisions from any thread, and hands them to a checker.</summary>

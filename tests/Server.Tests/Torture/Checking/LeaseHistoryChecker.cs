@@ -29,7 +29,8 @@ internal sealed class LeaseHistoryChecker
         if (isDone && call.Began > lease.GoneAt) throw Returned(call, lease);
         if (isDone ? call.Kind != CallKind.Revoke : call.Response.Text != ErrorCodes.LeaseNotFound) return;
         OnGone(lease, call.Ended, call);
-        if (state.Rows.FirstOrDefault(row => row.Lease == call.Lease) is { } row) throw new WrongResponseException("a key outlives its lease", call, "no key", $"{row}");
+        if (state.Rows.FirstOrDefault(row => row.Lease == call.Lease) is { } row)
+            throw new WrongResponseException("a key outlives its lease", call, "no key", $"{row}");
     }
 
     public void OnWrite(Call writer)
@@ -50,7 +51,8 @@ internal sealed class LeaseHistoryChecker
     {
         if (at < lease.GoneAt) lease.GoneAt = at;
         if (at < lease.RevokedFrom && at + Rounding < lease.LivesUntil)
-            throw new WrongResponseException("a lease has ended early", evidence, $"it lives until {lease.LivesUntil.TotalSeconds:0.000} s", $"gone at {at.TotalSeconds:0.000} s");
+            throw new WrongResponseException("a lease has ended early", evidence,
+                $"it lives until {lease.LivesUntil.TotalSeconds:0.000} s", $"gone at {at.TotalSeconds:0.000} s");
     }
 
     private sealed class Lease

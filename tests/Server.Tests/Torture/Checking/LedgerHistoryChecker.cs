@@ -14,20 +14,24 @@ internal static class LedgerHistoryChecker
     /// <returns>The state that the service must have.</returns>
     public static Ledger.Head Check(IReadOnlyList<Call> calls, IReadOnlyList<LedgerEntry> entries, Tally tally)
     {
-        Dictionary<long, Call> unapplied = calls.Where(call => call.Kind == CallKind.Command && call.Response.Outcome != Outcome.Refused).ToDictionary(call => call.Number);
+        Dictionary<long, Call> unapplied = calls.Where(call => call.Kind == CallKind.Command && call.Response.Outcome != Outcome.Refused)
+            .ToDictionary(call => call.Number);
         Dictionary<long, Call> timers = [];
         List<Ledger.Head> heads = [new(0, 0, 0)];
         foreach ((long number, TimeSpan seenAt) in entries)
         {
             long count = heads.Count;
             if (!(number > 0 ? unapplied : timers).Remove(Math.Abs(number), out Call? call))
-                throw new WrongResponseException("no command explains an event", $"event {count}", "a command or timer that is neither refused nor applied before", $"{number}");
+                throw new WrongResponseException("no command explains an event", $"event {count}",
+                    "a command or timer that is neither refused nor applied before", $"{number}");
             if (number < 0 && seenAt < call.Began + call.Duration)
-                throw new WrongResponseException("a timer has fired early", call, $"{(call.Began + call.Duration).TotalSeconds:0.000} s", $"{seenAt.TotalSeconds:0.000} s");
+                throw new WrongResponseException("a timer has fired early", call,
+                    $"{(call.Began + call.Duration).TotalSeconds:0.000} s", $"{seenAt.TotalSeconds:0.000} s");
             if (number > 0 && (count <= call.Floor || (call.Response.Outcome == Outcome.Done && count != call.Response.Revision)))
                 throw new WrongResponseException("a command is out of order", call, $"the entry of its reply, above {call.Floor}", $"entry {count}");
             if (number > 0 && call.Duration > TimeSpan.Zero) timers.Add(number, call);
-            if (number < 0) tally.Add(Ledger.EchoOf(number) switch { Ledger.EchoKind.Call => Tally.Calls, Ledger.EchoKind.Date => Tally.DatedTimers, _ => Tally.Timers });
+            if (number < 0)
+                tally.Add(Ledger.EchoOf(number) switch { Ledger.EchoKind.Call => Tally.Calls, Ledger.EchoKind.Date => Tally.DatedTimers, _ => Tally.Timers });
             heads.Add(new Ledger.Head(count, Ledger.Chain(heads[^1].Hash, number), timers.Count));
         }
 
@@ -42,7 +46,8 @@ internal static class LedgerHistoryChecker
                 continue;
             }
 
-            if (call.Response.Revision < call.Floor) throw new WrongResponseException("a query is stale", call, $"{call.Floor} entries at least", call.Response.Text);
+            if (call.Response.Revision < call.Floor)
+                throw new WrongResponseException("a query is stale", call, $"{call.Floor} entries at least", call.Response.Text);
             string expected = $"{heads.ElementAtOrDefault((int)call.Response.Revision)}";
             if (call.Response.Text != expected) throw new WrongResponseException("the service has a wrong answer", call, expected, call.Response.Text);
             tally.AddChecked(call);

@@ -3,7 +3,8 @@ namespace DEngine.Server.Tests.Torture.Checking;
 /// <summary>One version of a key, with the tag of its value.</summary>
 internal sealed record Row(string Key, string Value, long Revision, long CreateRevision, long Version, long Lease)
 {
-    public static Row Of(KeyValueEntry entry) => new(entry.KeyText, Values.TagOf(entry.Value.Span), entry.Revision, entry.CreateRevision, entry.Version, entry.Lease);
+    public static Row Of(KeyValueEntry entry) =>
+        new(entry.KeyText, Values.TagOf(entry.Value.Span), entry.Revision, entry.CreateRevision, entry.Version, entry.Lease);
 
     public override string ToString() => $"{Key}={Value}@{Revision} created {CreateRevision} v{Version}{(Lease == 0 ? "" : $" lease {Lease}")}";
 }

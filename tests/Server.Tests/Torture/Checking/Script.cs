@@ -30,9 +30,16 @@ internal sealed class Script
 
     public void Wait(double seconds) => _now += TimeSpan.FromSeconds(seconds);
 
-    public void Call(CallKind kind, CallResponse response, Txn? request = null, long lease = 0, double seconds = 0, (KeyRange, KeyWatchOptions, long) watch = default)
+    public void Call(
+        CallKind kind, CallResponse response, Txn? request = null, long lease = 0, double seconds = 0, (KeyRange, KeyWatchOptions, long) watch = default)
     {
-        Call call = new(Calls.Count + 1, kind, FrontEnd.Native, 1) { Request = request, Lease = lease, Duration = TimeSpan.FromSeconds(seconds), Watch = watch };
+        Call call = new(Calls.Count + 1, kind, FrontEnd.Native, 1)
+        {
+            Request = request,
+            Lease = lease,
+            Duration = TimeSpan.FromSeconds(seconds),
+            Watch = watch,
+        };
         Calls.Add(call);
         _history.Begin(call);
         _history.End(call, response);

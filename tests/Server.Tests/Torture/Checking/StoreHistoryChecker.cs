@@ -42,7 +42,8 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
     {
         CatchUp();
         while (_waiting.TryDequeue(out Call? call)) Check(call, history.SeenThrough);
-        if (State.Rows.FirstOrDefault(row => row.Lease != 0) is { } leased) throw new WrongResponseException("a lease never ends", leased, "no key with a lease", leased.Key);
+        if (State.Rows.FirstOrDefault(row => row.Lease != 0) is { } leased)
+            throw new WrongResponseException("a lease never ends", leased, "no key with a lease", leased.Key);
     }
 
     private static void Compare(string what, object subject, string expected, string? actual)
@@ -69,7 +70,8 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
         foreach ((long revision, Call call) in _claims.Where(claim => claim.Key <= sighting.Revision).ToArray())
         {
             // Its key may have been written or deleted since, but it cannot be older.
-            if (call is { Kind: CallKind.Put, Request.Success: [PutOperation put] } && listed.Find(Encoding.UTF8.GetString(put.Key.Span)) is { } row && row.Revision < revision)
+            if (call is { Kind: CallKind.Put, Request.Success: [PutOperation put] }
+                && listed.Find(Encoding.UTF8.GetString(put.Key.Span)) is { } row && row.Revision < revision)
                 throw new WrongResponseException("an acknowledged write is lost", call, $"its key at revision {revision} or later", $"{row}");
             _claims.Remove(revision);
             tally.Add(Tally.Unjudged, "answers");
@@ -88,7 +90,8 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
         if (_claims.Remove(sighting.Revision, out Call? claimant)) return claimant;
         long? named = Values.WriterOf(sighting.Changes[0].Now?.Value);
         Call? writer = sighting.Changes is [{ Now: null, Key: var key }]
-            ? _unknown.Where(call => call is { Kind: CallKind.Delete, Request.Success: [DeleteOperation delete] } && Model.Contains(delete.Keys, key)).MinBy(call => call.Began)
+            ? _unknown.Where(call => call is { Kind: CallKind.Delete, Request.Success: [DeleteOperation delete] } && Model.Contains(delete.Keys, key))
+                .MinBy(call => call.Began)
             : _unknown.Find(call => call.Number == named);
         if (writer is null) return null;
         _unknown.Remove(writer);
@@ -98,7 +101,8 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
 
     private void CheckWrite(Call writer, Observation sighting)
     {
-        if (sighting.Revision <= writer.Floor) throw new WrongResponseException("a write is ordered too early", writer, $"a revision above {writer.Floor}", $"{sighting}");
+        if (sighting.Revision <= writer.Floor)
+            throw new WrongResponseException("a write is ordered too early", writer, $"a revision above {writer.Floor}", $"{sighting}");
         while (_waiting.TryPeek(out Call? earlier) && earlier.Ended < writer.Began) Check(_waiting.Dequeue(), sighting.Revision - 1);
         (string response, List<Change> changes) = State.Run(writer.Request!, sighting.Revision);
         if (writer.Response is { HasChanged: true, Text: { } text }) Compare("a write has a wrong answer", writer, response, text);
@@ -128,7 +132,8 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
         CallResponse response = call.Response;
         if (response.HasChanged && _claims.ContainsKey(response.Revision))
             throw new WrongResponseException("an acknowledged write is lost", call, $"events at revision {response.Revision}", "none");
-        if (response.Revision > ceiling) throw new WrongResponseException("an answer is from the future", call, $"revision {ceiling} at most", $"{response.Revision}");
+        if (response.Revision > ceiling)
+            throw new WrongResponseException("an answer is from the future", call, $"revision {ceiling} at most", $"{response.Revision}");
         if (call.Lease != 0) _leases.Check(call, State);
         if (response.HasChanged || response.Outcome == Outcome.Refused || call.Kind == CallKind.Compact) return;
         bool isKnown = call.Kind switch
@@ -136,7 +141,8 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
             CallKind.Grant or CallKind.Renew or CallKind.Revoke => true,
             CallKind.Watch => CheckBatch(call),
             CallKind.Get => CheckWithoutRevision(call, ceiling, state => state.Run(call.Request!, 0).Answer),
-            CallKind.LeaseKeys => CheckWithoutRevision(call, ceiling, state => Texts.List(state.Rows.Where(row => row.Lease == call.Lease).Select(row => row.Key))),
+            CallKind.LeaseKeys =>
+                CheckWithoutRevision(call, ceiling, state => Texts.List(state.Rows.Where(row => row.Lease == call.Lease).Select(row => row.Key))),
             _ => CheckRead(call),
         };
         if (isKnown) tally.AddChecked(call);
@@ -147,7 +153,8 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
     private bool CheckRead(Call call)
     {
         long revision = call.Response.Revision;
-        if (call.Response.Text is null || _timeline.Between(revision, call.IsLinearizable ? Math.Max(revision, call.Floor) : revision) is not { } moments) return false;
+        if (call.Response.Text is null || _timeline.Between(revision, call.IsLinearizable ? Math.Max(revision, call.Floor) : revision) is not { } moments)
+            return false;
         if (moments.Count > 1) throw new WrongResponseException("a read is stale", call, $"revision {moments[^1].Revision} at least", $"revision {revision}");
         Compare("a read has a wrong answer", call, moments[0].State.Run(call.Request!, revision).Answer, call.Response.Text);
         return true;

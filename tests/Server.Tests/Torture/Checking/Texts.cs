@@ -50,12 +50,14 @@ internal static class Texts
     public static string Of(ReadOnlyMemory<byte> key) => Encoding.UTF8.GetString(key.Span);
 
     private static string Of(TxnCondition condition) =>
-        $"{condition.Target} of {Of(condition.Keys)} {condition.Result} {(condition.Target == CompareTarget.Value ? Values.TagOf(condition.Value.Span) : condition.Number)}";
+        $"{condition.Target} of {Of(condition.Keys)} {condition.Result} "
+        + $"{(condition.Target == CompareTarget.Value ? Values.TagOf(condition.Value.Span) : condition.Number)}";
 
     /// <summary>The members of a record that are not at their default.</summary>
     private static string Differences<T>(T options, T defaults)
     {
         string[] separators = ["{ ", ", ", " }"];
-        return $"({string.Join(", ", $"{options}".Split(separators, StringSplitOptions.None).Except($"{defaults}".Split(separators, StringSplitOptions.None)))})";
+        var changed = $"{options}".Split(separators, StringSplitOptions.None).Except($"{defaults}".Split(separators, StringSplitOptions.None));
+        return $"({string.Join(", ", changed)})";
     }
 }

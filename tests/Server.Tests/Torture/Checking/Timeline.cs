@@ -33,5 +33,6 @@ internal sealed class Timeline
         return endsInGap || moments.Skip(1).Any(moment => moment.Changes is null) ? null : moments;
     }
 
-    private int IndexAt(long revision) => _moments.BinarySearch(new Moment(revision, Model.Empty, null), ByRevision) is var found && found < 0 ? ~found - 1 : found;
+    private int IndexAt(long revision) =>
+        _moments.BinarySearch(new Moment(revision, Model.Empty, null), ByRevision) is var found && found < 0 ? ~found - 1 : found;
 }

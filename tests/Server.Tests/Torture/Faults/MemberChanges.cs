@@ -65,7 +65,8 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
         Session? last = null;
         await TortureWait.UntilAsync(
             $"dengine {string.Join(' ', arguments)} is done",
-            async () => (last = await cluster.RunAdminCommandAsync(arguments)).ExitCode == 0 || (rejectionIfDone is not null && last.Error.Contains(rejectionIfDone, StringComparison.Ordinal)),
+            async () => (last = await cluster.RunAdminCommandAsync(arguments)).ExitCode == 0
+                || (rejectionIfDone is not null && last.Error.Contains(rejectionIfDone, StringComparison.Ordinal)),
             abort,
             () => last?.Error);
     }

@@ -25,7 +25,8 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
     public static IEnumerable<string> LanesOf(TorturePlan plan) => Kinds.Keys.Where(lane => lane != FullDisk || plan.WhyNoFullDisks is null);
 
     /// <summary>The faults and overlaps that a long run must have counted.</summary>
-    public static IEnumerable<(string Group, string Name)> ExpectedOf(TorturePlan plan) => LanesOf(plan).SelectMany(lane => Kinds[lane].Select(kind => (Tally.Faults, kind))
+    public static IEnumerable<(string Group, string Name)> ExpectedOf(TorturePlan plan) =>
+        LanesOf(plan).SelectMany(lane => Kinds[lane].Select(kind => (Tally.Faults, kind))
         .Concat(LanesOf(plan).Where(other => other != lane).Select(other => (Tally.Overlaps, Pair(lane, other))))).Distinct();
 
     /// <summary>Runs one lane until it is stopped, and injects at least one fault.</summary>
@@ -41,7 +42,8 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
                 if (stop.IsCancellationRequested && _struck.Contains(lane)) return;
             }
 
-            await BefallAsync(lane, Kinds[lane][turn++ % Kinds[lane].Length], random, TimeSpan.FromSeconds(Math.Min(8, pauseMax.TotalSeconds / 2) * random.NextDouble()));
+            await BefallAsync(lane, Kinds[lane][turn++ % Kinds[lane].Length], random,
+                TimeSpan.FromSeconds(Math.Min(8, pauseMax.TotalSeconds / 2) * random.NextDouble()));
         }
     }
 
@@ -84,7 +86,9 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
         }
     }
 
-    /// <summary>The leader is first half of the time. Nodes that are down or frozen are last, so that a fault overlaps another and does not wait for it.</summary>
+    /// <summary>
+    /// The leader is first half of the time. Nodes that are down or frozen are last, so that a fault overlaps another and does not wait for it.
+    /// </summary>
     private async Task<TortureNode[]> RankVictimsAsync(Random random, bool onlyVoters)
     {
         TortureNode[] nodes = [.. onlyVoters ? cluster.Voters : cluster.Nodes];

@@ -53,7 +53,8 @@ internal sealed class TortureCluster : IDisposable
     }
 
     public void Start(TortureNode node) =>
-        node.Start(node.Configure(Voters, $"bootstrap = {(_isFormed ? "false" : "true")}\n{_settings}\n[backup]\nto = '{Archive}'\ninterval_secs = 1"), RunsApplication);
+        node.Start(node.Configure(Voters, $"bootstrap = {(_isFormed ? "false" : "true")}\n{_settings}\n[backup]\nto = '{Archive}'\ninterval_secs = 1"),
+            RunsApplication);
 
     /// <summary>The configuration of a cluster of one, which adds nothing to the archive.</summary>
     public string ConfigureRestored() => Restored.Configure([Restored], $"cluster_id = 'restored'\n{_settings}");

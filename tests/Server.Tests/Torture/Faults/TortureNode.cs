@@ -93,7 +93,8 @@ internal sealed class TortureNode : IDisposable
     {
         lock (_gate)
         {
-            if (_process is { HasExited: true, Output: var reported }) throw new FindingException($"node {Id} has ended by itself: …{reported[Math.Max(0, reported.Length - 2000)..]}");
+            if (_process is { HasExited: true, Output: var reported })
+                throw new FindingException($"node {Id} has ended by itself: …{reported[Math.Max(0, reported.Length - 2000)..]}");
         }
     }
 

@@ -24,7 +24,8 @@ internal sealed class Volume : IDisposable
 
     public Task UntilMountedAsync() => _mountHolder?.UntilOutputContainsAsync("mounted") ?? Task.CompletedTask;
 
-    public Task FillAsync(long leftBytes) => Task.Factory.StartNew(() => _disk.Fill(_mountHolder!, leftBytes), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    public Task FillAsync(long leftBytes) =>
+        Task.Factory.StartNew(() => _disk.Fill(_mountHolder!, leftBytes), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     public void FreeUpSpace() => _disk.FreeUpSpace(_mountHolder!);
 

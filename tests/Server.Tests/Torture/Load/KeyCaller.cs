@@ -56,7 +56,8 @@ internal sealed class KeyCaller(Link link, History history, Observer observer, R
     {
         Call call = NewCall(CallKind.Put);
         byte[] value = new Requests(random, call.Number, observer).ValueFor(key);
-        return RecordAsync(call, Txn.Do(Txn.Put(key, value)), async () => new(true, await Store.PutAsync(Utf8(key), value.AsMemory()), [new(TxnResponseKind.Put, [])]));
+        return RecordAsync(call, Txn.Do(Txn.Put(key, value)),
+            async () => new(true, await Store.PutAsync(Utf8(key), value.AsMemory()), [new(TxnResponseKind.Put, [])]));
     }
 
     /// <summary>Sends a linearizable read, which a node serves from its own copy.</summary>
@@ -70,12 +71,15 @@ internal sealed class KeyCaller(Link link, History history, Observer observer, R
     private Call NewCall(CallKind kind) => new(history.NextNumber(), kind, link.FrontEnd, link.Node);
 
     private Task<CallResponse> GetAsync(Call call, string key, ReadConsistency consistency) => RecordAsync(call, Txn.Do(Txn.Get(key)), async () =>
-        await Store.GetAsync(Utf8(key), consistency) is { } entry ? new(true, entry.Revision, [new(TxnResponseKind.Get, [entry])]) : new(true, 0, [new(TxnResponseKind.Get, [])]));
+        await Store.GetAsync(Utf8(key), consistency) is { } entry
+            ? new(true, entry.Revision, [new(TxnResponseKind.Get, [entry])])
+            : new(true, 0, [new(TxnResponseKind.Get, [])]));
 
     private Task<CallResponse> RangeAsync(Call call, KeyRange keys, RangeOptions options) => RecordAsync(call, Txn.Do(Txn.Get(keys, options)), async () =>
     {
         RangeResult page = await Store.GetRangeAsync(keys, options);
-        return new(true, options.Revision > 0 ? options.Revision : page.Revision, [new(TxnResponseKind.Get, page.Entries) { More = page.More, Count = page.Count }]);
+        return new(true, options.Revision > 0 ? options.Revision : page.Revision,
+            [new(TxnResponseKind.Get, page.Entries) { More = page.More, Count = page.Count }]);
     });
 
     private Task<CallResponse> DeleteAsync(Call call, string key) => RecordAsync(call, Txn.Do(Txn.Delete(key)), async () =>

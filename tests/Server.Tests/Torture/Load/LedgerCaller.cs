@@ -38,12 +38,16 @@ internal sealed class LedgerCaller(Link link, History history, Random random)
         string path = $"/machines/{Ledger.ServiceName}/{message.GetType().Name}";
         (int status, string line) = await http.SendAsync(path, JsonSerializer.Serialize(message), null, CancellationToken.None).SingleAsync();
         JsonNode response = JsonNode.Parse(line)!;
-        return status == 200 ? response.Deserialize<Ledger.Head>(JsonSerializerOptions.Web)! : throw new InvalidRequestException(line, (string)response["error"]!);
+        return status == 200
+            ? response.Deserialize<Ledger.Head>(JsonSerializerOptions.Web)!
+            : throw new InvalidRequestException(line, (string)response["error"]!);
     }
 
     private Task<CallResponse> AskAsync(Call call, object message, Func<IServiceClient, ValueTask<Ledger.Head>> sendNatively) => link.AskAsync(call, async () =>
     {
-        Ledger.Head head = link.Wire is DEngineClient native ? await sendNatively(native.Service(Ledger.ServiceName)) : await PostAsync((HttpWire)link.Wire, message);
+        Ledger.Head head = link.Wire is DEngineClient native
+            ? await sendNatively(native.Service(Ledger.ServiceName))
+            : await PostAsync((HttpWire)link.Wire, message);
         return new CallResponse(Outcome.Done, $"{head}", head.Count);
     });
 

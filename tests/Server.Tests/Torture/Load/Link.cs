@@ -65,7 +65,8 @@ internal sealed class Link(FrontEnd frontEnd, int node, params string[] addresse
         catch (Exception error)
         {
             CallResponse response = ResponseOf(error)
-                ?? throw new WrongResponseException("a call has an unexpected error", call, "an answer or a refusal", $"{(error as DEngineException)?.Code} {error}");
+                ?? throw new WrongResponseException("a call has an unexpected error", call,
+                    "an answer or a refusal", $"{(error as DEngineException)?.Code} {error}");
             if (response.Text is Cases.Unreachable or "no answer") Reset();
             return response;
         }

@@ -21,7 +21,8 @@ internal sealed class Requests(Random random, long call, Observer observer)
 
     /// <summary>All keys, in ranges that each fit into one response.</summary>
     public static IEnumerable<KeyRange> Parts =>
-        Enumerable.Range(0, ColdKeys / 30).Select(part => KeyRange.Between(ColdKey(30 * part), ColdKey(30 * (part + 1)))).Append(KeyRange.Between(ColdKey(ColdKeys), All.End));
+        Enumerable.Range(0, ColdKeys / 30).Select(part => KeyRange.Between(ColdKey(30 * part), ColdKey(30 * (part + 1))))
+            .Append(KeyRange.Between(ColdKey(ColdKeys), All.End));
 
     public static string ColdKey(int number) => $"{Prefix}cold/{number:D3}";
 
@@ -122,5 +123,6 @@ internal sealed class Requests(Random random, long call, Observer observer)
     })];
 
     private TxnCondition Compare<T>(TxnField<T> field, T other)
-        where T : struct => random.Next(8) switch { 0 => field.IsNot(other), 1 => field.IsLessThan(other), 2 => field.IsGreaterThan(other), _ => field.Is(other) };
+        where T : struct =>
+            random.Next(8) switch { 0 => field.IsNot(other), 1 => field.IsLessThan(other), 2 => field.IsGreaterThan(other), _ => field.Is(other) };
 }

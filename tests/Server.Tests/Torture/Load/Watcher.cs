@@ -31,7 +31,8 @@ internal sealed class Watcher(History history, Observer observer, Random random)
             {
                 Call call = new(history.NextNumber(), CallKind.Watch, link.FrontEnd, link.Node) { Watch = (keys, options, after) };
                 history.Begin(call);
-                history.End(call, new CallResponse(Outcome.Done, Texts.List(batch.Events.Select(change => Texts.Event(batch.Revision, Change.Of(change)))), batch.Revision));
+                history.End(call,
+                    new CallResponse(Outcome.Done, Texts.List(batch.Events.Select(change => Texts.Event(batch.Revision, Change.Of(change)))), batch.Revision));
                 after = Math.Max(after, batch.Revision);
             }
         }

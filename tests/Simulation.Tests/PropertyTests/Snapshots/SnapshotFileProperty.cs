@@ -179,7 +179,8 @@ internal sealed class SnapshotFileProperty
         using SnapshotRestore restore = _machine.BeginSnapshot();
         try
         {
-            SnapshotAssert.Same((files.Load(found, restore).Checksum, restore.StateDigest), (_image.Id.Checksum, _machine.DigestOf([.. _pieces])), "what is loaded");
+            SnapshotAssert.Same((files.Load(found, restore).Checksum, restore.StateDigest),
+                (_image.Id.Checksum, _machine.DigestOf([.. _pieces])), "what is loaded");
             return LoadOutcome.Loaded;
         }
         catch (StorageDamagedException)

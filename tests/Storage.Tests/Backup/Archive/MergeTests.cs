@@ -71,7 +71,8 @@ public sealed class MergeTests : IDisposable
         Write(runs: 400);
         _place.Fault = Fault.None;
         IReadOnlyList<ArchiveFile> files = ArchiveCatalog.Read(_place).Files;
-        Assert.Equal((400, mergedFiles), (files.Count(static file => file is { Kind: ArchiveFileKind.Run, Tier: 0 }), files.Count(static file => file.Tier > 0)));
+        Assert.Equal(
+            (400, mergedFiles), (files.Count(static file => file is { Kind: ArchiveFileKind.Run, Tier: 0 }), files.Count(static file => file.Tier > 0)));
         AssertEveryEntry(Span);
 
         var survey = new ArchiveJob.Survey(Own.Root, new ArchiveTip(Own, _tip), _tip, Options.Period);
@@ -120,7 +121,8 @@ public sealed class MergeTests : IDisposable
         for (; runs > 0; runs--)
         {
             List<Entry> entries = [.. Enumerable.Range((int)_tip.Index + 1, RunEntries)
-                .Select(static index => new Entry(new LogPosition(1, index), EntryKind.Command, PayloadOf(index), new(TimeSpan.FromSeconds(index), FeatureLevel.Fifth)))];
+                .Select(static index =>
+                    new Entry(new LogPosition(1, index), EntryKind.Command, PayloadOf(index), new(TimeSpan.FromSeconds(index), FeatureLevel.Fifth)))];
             var run = new ArchiveJob.Run(Own, _tip, entries, digest: 7);
             ArchiveWork.Do(_place, run);
             _tip = run.Last;

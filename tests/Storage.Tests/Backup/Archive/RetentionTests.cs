@@ -24,13 +24,15 @@ public sealed class RetentionTests
             List<string> names = [.. Write(Older, 1, middle, random), .. Write(Own, middle, 100, random)];
             HashSet<(ArchiveHistory History, long Index)> before = PointsOf(names);
             List<string> expired = FindExpired(names, At(now), TimeSpan.FromHours(period));
-            var needed = before.Where(point => point.Index >= now - period).Append(before.Where(point => point.History == Own).MaxBy(point => point.Index)).ToHashSet();
+            var needed = before.Where(point => point.Index >= now - period)
+                .Append(before.Where(point => point.History == Own).MaxBy(point => point.Index)).ToHashSet();
 
             Assert.Subset(PointsOf(names.Except(expired.Take(random.Next(expired.Count)))), needed);
             Assert.Subset(PointsOf(names.Except(expired)), needed);
 
             // Each lineage keeps at most one full backup from before the retention period.
-            Assert.True(names.Except(expired).Select(name => ArchiveFile.TryParse(name)!).Where(file => file.Kind == ArchiveFileKind.Full && file.Last.Index < now - period)
+            Assert.True(names.Except(expired).Select(name => ArchiveFile.TryParse(name)!)
+                .Where(file => file.Kind == ArchiveFileKind.Full && file.Last.Index < now - period)
                 .GroupBy(file => file.History).All(history => history.Count() <= 1), $"seed {seed}");
             deleted += expired.Count;
         }
@@ -53,7 +55,8 @@ public sealed class RetentionTests
         for (int day = 1; day <= 200; day++)
         {
             archive.Create(ArchiveFile.Full(Own, At(day * Day)).Name).Dispose();
-            archive.Create(new ArchiveFile(Own, ArchiveFileKind.Run, ((day - 1) * Day) + 1, At(day * Day), At((day - 1) * Day).DateMs, At(day * Day).DateMs).Name).Dispose();
+            archive.Create(new ArchiveFile(Own, ArchiveFileKind.Run, ((day - 1) * Day) + 1,
+                At(day * Day), At((day - 1) * Day).DateMs, At(day * Day).DateMs).Name).Dispose();
             if (Survey(day * Day).Expired is { } prune) ArchiveWork.Do(archive, prune);
         }
 
@@ -70,7 +73,10 @@ public sealed class RetentionTests
 
         ArchiveJob.Survey Survey(int hour, int months = 4)
         {
-            var survey = new ArchiveJob.Survey(Own.Root, new ArchiveTip(Own, At(hour)), At(hour), TimeSpan.FromDays(7)) { Monthly = new MonthlyRetention(months) };
+            var survey = new ArchiveJob.Survey(Own.Root, new ArchiveTip(Own, At(hour)), At(hour), TimeSpan.FromDays(7))
+            {
+                Monthly = new MonthlyRetention(months),
+            };
             ArchiveWork.Do(archive, survey);
             return survey;
         }
@@ -86,7 +92,10 @@ public sealed class RetentionTests
     [Fact]
     public void Older_lineages_are_kept_until_the_current_one_has_a_full_backup()
     {
-        List<string> names = [.. Write(Older, 1, 50, new Random(1)), .. Write(Own, 50, 100, new Random(2)).Where(name => !name.EndsWith(".snap", StringComparison.Ordinal))];
+        List<string> names =
+        [
+            .. Write(Older, 1, 50, new Random(1)), .. Write(Own, 50, 100, new Random(2)).Where(name => !name.EndsWith(".snap", StringComparison.Ordinal)),
+        ];
         Assert.Empty(FindExpired(names, At(1000), TimeSpan.FromDays(1)));
     }
 
@@ -111,7 +120,8 @@ public sealed class RetentionTests
     public void A_clock_that_was_briefly_years_ahead_keeps_later_times_exact_and_allows_no_restore_point_beyond_the_end()
     {
         long[] dates = [At(2).DateMs, At(90_000).DateMs, At(4).DateMs, At(5).DateMs];
-        List<Entry> entries = [.. dates.Select((dateMs, i) => new Entry(At(i + 2).Position, EntryKind.Noop, EntryDate.Append([], dateMs), new(At(i + 2).Time, FeatureLevel.Fourth)))];
+        List<Entry> entries = [.. dates.Select(
+            (dateMs, i) => new Entry(At(i + 2).Position, EntryKind.Noop, EntryDate.Append([], dateMs), new(At(i + 2).Time, FeatureLevel.Fourth)))];
         var archive = new Listing([ArchiveFile.Full(Own, At(1)).Name]);
         ArchiveWork.Do(archive, new ArchiveJob.Run(Own, At(1), entries, digest: 7));
         var finder = new PointFinder(archive, ArchiveCatalog.Read(archive));
@@ -139,7 +149,9 @@ public sealed class RetentionTests
             next = Math.Min(last, tip + random.Next(1, 6));
             int from = Math.Max(first, tip - random.Next(2));
             bool isGap = random.Next(12) == 0;
-            names.Add((isGap ? ArchiveFile.Gap(history, At(tip), At(next)) : new(history, ArchiveFileKind.Run, from + 1, At(next), At(from).DateMs, At(next).DateMs)).Name);
+            names.Add((isGap
+                ? ArchiveFile.Gap(history, At(tip), At(next))
+                : new(history, ArchiveFileKind.Run, from + 1, At(next), At(from).DateMs, At(next).DateMs)).Name);
             if (random.Next(isGap ? 2 : 6) == 0) names.Add(ArchiveFile.Full(history, At(random.Next(tip + 1, next + 1))).Name);
         }
 
@@ -154,7 +166,8 @@ public sealed class RetentionTests
         for (long index = 1; index <= 100; index++)
         {
             foreach (ArchiveFile file in files.Where(file => file.FirstIndex <= index && index <= file.Last.Index))
-                if (file.Kind == ArchiveFileKind.Full || (file.Kind == ArchiveFileKind.Run && points.Contains((file.History, index - 1)))) points.Add((file.History, index));
+                if (file.Kind == ArchiveFileKind.Full || (file.Kind == ArchiveFileKind.Run && points.Contains((file.History, index - 1))))
+                    points.Add((file.History, index));
         }
 
         return points;

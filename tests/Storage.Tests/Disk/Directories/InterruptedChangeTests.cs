@@ -40,7 +40,8 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
         Run(change, undisturbed);
         string after = Contents(undisturbed);
         Assert.Equal(change == ChangeKind.Reset ? [] : [_backup], undisturbed.List().Where(name => name == OldFiles[3]).Select(undisturbed.Peek));
-        Assert.Equal(change == ChangeKind.Recover ? [.. OldFiles.Select(name => Kept + name), .. NewPages] : [], undisturbed.List().Except([.. OwnFiles, OldFiles[3]]));
+        Assert.Equal(change == ChangeKind.Recover ? [.. OldFiles.Select(name => Kept + name), .. NewPages] : [],
+            undisturbed.List().Except([.. OwnFiles, OldFiles[3]]));
         Assert.Subset(undisturbed.List().ToHashSet(), OwnFiles.ToHashSet());
 
         int rejections = 0;

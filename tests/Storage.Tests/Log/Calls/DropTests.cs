@@ -69,7 +69,8 @@ public sealed class DropTests : IDisposable
     [InlineData(8568, 3, 9216, "1")]
     [InlineData(8568, 2, 9217, "1")]
     [InlineData(8560, 3, 9217, "1")]
-    public void The_open_segment_is_dropped_if_it_is_large_and_not_needed_and_free_space_is_low_but_sufficient(int payloadBytes, long dropBefore, long free, string left)
+    public void The_open_segment_is_dropped_if_it_is_large_and_not_needed_and_free_space_is_low_but_sufficient(
+        int payloadBytes, long dropBefore, long free, string left)
     {
         _bench.Options = LogHarness.Tiny with { SegmentBytes = 1 << 16 };
         _bench.Open();

@@ -47,7 +47,8 @@ public sealed class OpeningTests : IDisposable
     [InlineData(0, 600)]
     public void A_hard_state_file_with_a_term_or_a_log_address_is_rejected_if_there_is_no_segment(long term, long reach)
     {
-        using (var copy = new HardStateFile(Disk)) copy.Open(new HardState(term, default), LogCompleteness.Whole, reach == 0 ? default : new LogAddress(1, reach));
+        using (var copy = new HardStateFile(Disk))
+            copy.Open(new HardState(term, default), LogCompleteness.Whole, reach == 0 ? default : new LogAddress(1, reach));
         Assert.Throws<StorageDamagedException>(() => _bench.Open());
     }
 

@@ -49,7 +49,8 @@ public sealed class OpenSegmentTests : IDisposable
     {
         var file = _disk.Create("old");
         file.Write(0, [.. Enumerable.Repeat((byte)0xFF, 15_000)]);
-        using var recycled = new OpenSegment(file, _segment.Header with { IsRecycled = true }, end: 4000, zeroedThrough: 15_000, LogHarness.Tiny with { SegmentBytes = 16384 });
+        using var recycled =
+            new OpenSegment(file, _segment.Header with { IsRecycled = true }, end: 4000, zeroedThrough: 15_000, LogHarness.Tiny with { SegmentBytes = 16384 });
 
         foreach (int bytes in (int[])[200, 1000, 2992, 4200]) recycled.Append(Bytes(bytes));
 

@@ -41,7 +41,8 @@ public sealed class FormatPartsTests
     [InlineData(RecoveryReason.UnsyncedLost, 7, false, false, RecoveryReason.UnsyncedLost)]
     [InlineData(RecoveryReason.Damaged, 6, false, true, RecoveryReason.Damaged)]
     [InlineData(RecoveryReason.Superseded, 6, true, true, RecoveryReason.Superseded)]
-    public void The_next_incarnation_gets_the_most_severe_recovery_reason(RecoveryReason before, long bootId, bool isCorrupted, bool hasFailed, RecoveryReason next)
+    public void The_next_incarnation_gets_the_most_severe_recovery_reason(
+        RecoveryReason before, long bootId, bool isCorrupted, bool hasFailed, RecoveryReason next)
     {
         var options = new WriteAheadLogOptions { AcknowledgesUnsynced = true, BootId = 7 };
         var incarnation = new LogIncarnation(bootId, before);

@@ -24,7 +24,8 @@ public sealed class AfterCorruptionTests
     [InlineData(4, 3, 2, true)]
     [InlineData(4, 3, 3, false)]
     [InlineData(8, 2, 2, false)]
-    public void A_snapshot_compensates_for_corruption_only_if_the_later_entries_provably_follow_it(long lost, long termBehind, long termOfSnapshot, bool isIntact)
+    public void A_snapshot_compensates_for_corruption_only_if_the_later_entries_provably_follow_it(
+        long lost, long termBehind, long termOfSnapshot, bool isIntact)
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, LogCorruptor.OneSegment))

@@ -21,7 +21,8 @@ public sealed class ReplayedCorruptionTests
     [InlineData("1:1 1:2? 1:3", "1:2", true)]
     [InlineData("|? 1:3", "1:2", true)]
     [InlineData("|? 1:3", "1:1", false)]
-    public void A_corrupted_log_is_complete_if_it_ends_in_an_entry_and_lacks_only_entries_that_the_snapshot_covers(string script, string snapshot, bool isIntact)
+    public void A_corrupted_log_is_complete_if_it_ends_in_an_entry_and_lacks_only_entries_that_the_snapshot_covers(
+        string script, string snapshot, bool isIntact)
     {
         using var log = new ScriptedSegments(script);
         Assert.Equal(isIntact, log.Replay(snapshot: EntryText.Position(snapshot)).IsComplete);

@@ -93,7 +93,8 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 |! 1:2 @ well", "1:1 1:2", false)]
     [InlineData("1:1 |! 1:2 well @", "1:1 1:2", true)]
     [InlineData("|? 1:1 well", "1:1", true)]
-    public void An_incarnation_record_applies_only_to_corruption_that_was_marked_before_it(string script, string entries, bool isCorrupted) => Check(script, entries, isCorrupted);
+    public void An_incarnation_record_applies_only_to_corruption_that_was_marked_before_it(string script, string entries, bool isCorrupted) =>
+        Check(script, entries, isCorrupted);
 
     [Theory]
     [InlineData("1:1 1:2 cut=1 damaged", "| 1:1 1:2")]
@@ -134,7 +135,8 @@ public sealed class ReplayedRecordsTests
     [InlineData("1:1 1:2? 1:3 | 1:4 drop=4=2", 3, 1)]
     [InlineData("1:1 1:2! 1:3 @ damaged | +1:2", 1, 2)]
     [InlineData("1:1 1:2! 1:3 @ damaged | well", 3, 2)]
-    public void A_segment_with_a_gap_is_kept_while_the_gap_is_open_and_is_dropped_with_the_segment_that_closed_it(string script, long firstToKeep, long lastToLeave)
+    public void A_segment_with_a_gap_is_kept_while_the_gap_is_open_and_is_dropped_with_the_segment_that_closed_it(
+        string script, long firstToKeep, long lastToLeave)
     {
         using var log = new ScriptedSegments(script);
         FilledGaps gaps = log.Replay().Gaps;

@@ -94,7 +94,8 @@ public sealed class SparseLogTests
     [InlineData("1:1 ? 2:2 seen life unseen 3:3", "1:1 | 2:2 | 3:3")]
     [InlineData("1:1 1:2 unseen life 2:3", "1:1 1:2 | 2:3")]
     [InlineData("1:1 +1:2 unseen life 2:3", "1:1 1:2 | 2:3")]
-    public void An_incarnation_confirms_the_entries_before_the_first_gap_only_if_it_saw_the_same_gaps(string script, string expected) => Check(script, expected);
+    public void An_incarnation_confirms_the_entries_before_the_first_gap_only_if_it_saw_the_same_gaps(string script, string expected) =>
+        Check(script, expected);
 
     [Theory]
     [InlineData("1:1 2:2 3:3 4:4 drop=3", "3:3 4:4")]

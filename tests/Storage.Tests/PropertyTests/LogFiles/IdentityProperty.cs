@@ -109,7 +109,8 @@ internal sealed class IdentityProperty : IDisposable
             // If both copies have the same startup count, either may be used.
             uint starts = hasLog ? copies.Max(copy => U32(copy, StartsAt)) : 0;
             byte[][] choices = hasLog ? Array.FindAll(copies, copy => U32(copy, StartsAt) == starts) : [NewCopy(generated)];
-            byte[] before = Array.Find(choices, copy => (U32(copy, InLogAt), U32(copy, ProtectsAt)) == (incarnation.InLog, incarnation.ProtectedMs)) ?? choices[0];
+            byte[] before = Array.Find(choices, copy => (U32(copy, InLogAt), U32(copy, ProtectsAt)) == (incarnation.InLog, incarnation.ProtectedMs))
+                ?? choices[0];
             CheckIncarnation(incarnation, before, nonce, isRepaired: copies.Length == 1);
         }
 

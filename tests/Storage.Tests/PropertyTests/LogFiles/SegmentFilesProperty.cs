@@ -86,7 +86,9 @@ internal static class SegmentFilesProperty
         long lastReported = 0;
         LogInspection found = LogInspection.Read(disk, (in LoggedRecord record) => lastReported = record.IsEntry ? record.Position.Index : lastReported);
         bool isRejected = found.Damage.Contains($"contains entry {index} at offset {forged.Offset}", StringComparison.Ordinal);
-        bool isRight = forged == entries[^1] ? isRejected && lastReported == index : !isRejected && lastReported == covered + 3 && found.Segments.SequenceEqual(needed);
+        bool isRight = forged == entries[^1]
+            ? isRejected && lastReported == index
+            : !isRejected && lastReported == covered + 3 && found.Segments.SequenceEqual(needed);
         if (!isRight) throw new XunitException($"a log needs {string.Join(", ", needed)}, {forged} is forged, and an inspection shows {found}");
     }
 }

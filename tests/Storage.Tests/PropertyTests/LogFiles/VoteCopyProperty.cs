@@ -93,7 +93,8 @@ internal sealed class VoteCopyProperty : IDisposable
         Half half = default;
         for (int i = 0; i < length; i++)
         {
-            if (i % 2 == 0 || _random.Chance(0.3)) half = new Half((2 * _random.Between(1, 3)) + (_random.Chance(0.75) ? i / 2 : 1 - (i / 2)), GenerateContent());
+            if (i % 2 == 0 || _random.Chance(0.3))
+                half = new Half((2 * _random.Between(1, 3)) + (_random.Chance(0.75) ? i / 2 : 1 - (i / 2)), GenerateContent());
             if (half.Content.Life % 10 == 0) half = half with { Content = half.Content with { Reach = LostReach } };
             halves[i] = half with { Content = half.Content with { Committed = i % 2 * half.Content.Committed } };
             Span<byte> target = bytes.AsSpan(i * HalfBytes, HalfBytes);

@@ -111,7 +111,9 @@ internal sealed partial class LogLifecycleProperty
     /// <summary>The hard-state file's content applies only to the exact log for which it was written (D11, Y5).</summary>
     private void CheckTrustInCopy(LogRecovery found, VoteCopy reported, LogState before, bool isCorrupted, bool mayHaveLost)
     {
-        long committed = isCorrupted || found.Recovery == RecoveryReason.Damaged ? 0 : Math.Min(reported.Committed, Math.Max(State.Last, found.DroppedBefore - 1));
+        long committed = isCorrupted || found.Recovery == RecoveryReason.Damaged
+            ? 0
+            : Math.Min(reported.Committed, Math.Max(State.Last, found.DroppedBefore - 1));
         bool isInMemory = reported.Standing is VoteCopy.WholeInMemory or VoteCopy.MayBeFilledInMemory;
         bool lackedNothing = isInMemory ? before.BootId != 0 && !mayHaveLost : reported.Standing != VoteCopy.Incomplete;
         if (found.Committed != committed || found.MayBeFilled != (before.Gap is not null && lackedNothing))

@@ -114,7 +114,8 @@ internal static class FormatProperty
         var options = new WriteAheadLogOptions { BootId = dice.Between(1, 2), AcknowledgesUnsynced = dice.Chance(0.5) };
         (bool isCorrupted, bool hasFailed) = (dice.Chance(0.3), dice.Chance(0.5));
         bool isCacheKept = incarnation.BootId == options.BootId && !hasFailed;
-        RecoveryReason cause = isCorrupted ? RecoveryReason.Damaged : incarnation.BootId == 0 || isCacheKept ? RecoveryReason.None : RecoveryReason.UnsyncedLost;
+        RecoveryReason cause = isCorrupted ? RecoveryReason.Damaged
+            : incarnation.BootId == 0 || isCacheKept ? RecoveryReason.None : RecoveryReason.UnsyncedLost;
         Holds(incarnation.Next(options, isCorrupted, hasFailed).Recovery == (cause > incarnation.Recovery ? cause : incarnation.Recovery));
     }
 

@@ -30,7 +30,8 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
         bool isReadAgain = expected.HasFoundCorruption && expected.FirstRead < expected.FirstNeeded;
         if (isReadAgain) CheckStartup(start);
         if (isReadAgain && rejection is not null) return;
-        if (replay.IsReachUncertain && (replay.TornBytes > 0 || expected.HasUnexplainedBytes || expected.IsCutShort) && !expected.IsTailLost) expected.LoseTail();
+        if (replay.IsReachUncertain && (replay.TornBytes > 0 || expected.HasUnexplainedBytes || expected.IsCutShort) && !expected.IsTailLost)
+            expected.LoseTail();
         bool mayLackNote = expected.Corruptions.Count > 0 || expected.Incarnation.Recovery == RecoveryReason.Damaged;
         bool isNoteMissing = expected.FirstRead > expected.FirstNeeded;
         string? due = isNoteMissing && !mayLackNote ? $"{SegmentName.Of(expected.FirstRead - 1)} is missing" : null;

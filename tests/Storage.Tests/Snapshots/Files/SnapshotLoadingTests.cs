@@ -166,7 +166,8 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
         Assert.Equal(["The snapshot is truncated: it ends 4 bytes after offset 136"], CorruptionsIn(bytes[..140]));
         bytes[^1] ^= 1;
         Assert.Equal(
-            ["The chunk at offset 136 (end, 8 bytes) has a checksum mismatch", "The snapshot is truncated: it ends 0 bytes after offset 156"], CorruptionsIn(bytes));
+            ["The chunk at offset 136 (end, 8 bytes) has a checksum mismatch", "The snapshot is truncated: it ends 0 bytes after offset 156"],
+            CorruptionsIn(bytes));
     }
 
     private static IReadOnlyList<string> CorruptionsIn(params byte[][] pieces)

@@ -69,7 +69,8 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
         ErrorCodes.UpgradeRequired => new ApiError(StatusCodes.Status409Conflict, e.Code, e.Message),
         ErrorCodes.LeaseNotFound or ErrorCodes.KeyNotFound => new ApiError(StatusCodes.Status404NotFound, e.Code, e.Message),
         ErrorCodes.LeaseExists or ErrorCodes.TimeUnavailable => new ApiError(StatusCodes.Status409Conflict, e.Code, e.Message),
-        ErrorCodes.Compacted or ErrorCodes.HistoryChanged => new ApiError(StatusCodes.Status410Gone, e.Code, e.Message) { CompactRevision = (e as RevisionCompactedException)?.CompactRevision },
+        ErrorCodes.Compacted or ErrorCodes.HistoryChanged =>
+            new ApiError(StatusCodes.Status410Gone, e.Code, e.Message) { CompactRevision = (e as RevisionCompactedException)?.CompactRevision },
         ErrorCodes.StorageFull => new ApiError(StatusCodes.Status507InsufficientStorage, e.Code, e.Message),
         ErrorCodes.UnknownOutcome => new ApiError(StatusCodes.Status504GatewayTimeout, e.Code, e.Message),
 

@@ -64,14 +64,16 @@ internal static class Callers
     /// <summary>Throws if <see cref="IsOverConnectionLimit"/> is true for the request.</summary>
     public static void DemandConnectionSlot(HttpContext context, NodeAuthentication? etcdAuthentication)
     {
-        if (IsOverConnectionLimit(context, etcdAuthentication)) throw new OverloadedException($"The request was not executed. {PortConnectionSlots.RejectionMessage}");
+        if (IsOverConnectionLimit(context, etcdAuthentication))
+            throw new OverloadedException($"The request was not executed. {PortConnectionSlots.RejectionMessage}");
     }
 
     /// <summary>
     /// Exchanges a password for a token. If the connection was provisionally accepted beyond the node's limit, the authenticated user determines whether it may
     /// stay.
     /// </summary>
-    public static async Task<string> LoginAsync(HttpContext context, NodeAuthentication authentication, string user, string password, CancellationToken cancellationToken)
+    public static async Task<string> LoginAsync(
+        HttpContext context, NodeAuthentication authentication, string user, string password, CancellationToken cancellationToken)
     {
         (ConnectionAuthentication? login, string origin) = (context.Features.Get<ConnectionAuthentication>(), OriginOf(context));
         login?.BeginLogin();
@@ -117,8 +119,10 @@ internal static class Callers
 
     /// <summary>Authorizes the caller as an administrator. The handler gets the result from <see cref="AdministratorOf"/>.</summary>
     /// <inheritdoc cref="AccessGate.DemandRootAsync"/>
-    public static async Task DemandRootAsync(HttpContext context, NodeAuthentication authentication, string operation, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken) =>
-        context.Items[typeof(Administrator)] = await authentication.Access.DemandRootAsync(Of(context), operation, isAuthorizedAgainByLeader, cancellationToken).ConfigureAwait(false);
+    public static async Task DemandRootAsync(
+        HttpContext context, NodeAuthentication authentication, string operation, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken) =>
+        context.Items[typeof(Administrator)] =
+            await authentication.Access.DemandRootAsync(Of(context), operation, isAuthorizedAgainByLeader, cancellationToken).ConfigureAwait(false);
 
     /// <summary>
     /// Authorizes the caller to accept a data loss, in which the users themselves may have been lost. A member's certificate is therefore also accepted while
@@ -158,7 +162,8 @@ internal static class Callers
     private static Subject? SubjectOf(HttpContext context) => context.Connection.ClientCertificate is not { } certificate ? null
         : Subjects.GetValue(certificate, static shown => new(CertificateChecks.CommonNameOf(shown), CertificateChecks.IsMember(shown)));
 
-    private static bool IsMember(HttpContext context) => SubjectOf(context) is { IsMember: true } && context.Features.Get<TlsConnection>() is not { MayBeMember: false };
+    private static bool IsMember(HttpContext context) =>
+        SubjectOf(context) is { IsMember: true } && context.Features.Get<TlsConnection>() is not { MayBeMember: false };
 
     private static string? CertificateNameOf(HttpContext context)
     {

@@ -25,7 +25,8 @@ internal sealed class ClientMonitoring(ClientHealthCheck check, CancellationToke
         return ApiResponse.WriteTextAsync(context, PrometheusText.ContentType, page.ToUtf8());
     }
 
-    private static Task WriteStatusAsync(HttpContext context, string status) => ApiResponse.WriteAsync(context, status, static (json, status) => json.WriteString("status"u8, status));
+    private static Task WriteStatusAsync(HttpContext context, string status) =>
+        ApiResponse.WriteAsync(context, status, static (json, status) => json.WriteString("status"u8, status));
 
     private async Task ReadyAsync(HttpContext context)
     {

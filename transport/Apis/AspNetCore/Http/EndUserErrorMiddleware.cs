@@ -12,7 +12,8 @@ internal sealed partial class EndUserErrorMiddleware(ILogger logger, bool showsD
         catch (DEngineException error) when (!context.Response.HasStarted)
         {
             ApiError response = ToApiError(error);
-            LogLevel level = response.Status == StatusCodes.Status500InternalServerError ? LogLevel.Error : error is InvalidRequestException { IsConfidential: false } ? LogLevel.Information : LogLevel.Warning;
+            LogLevel level = response.Status == StatusCodes.Status500InternalServerError ? LogLevel.Error
+                : error is InvalidRequestException { IsConfidential: false } ? LogLevel.Information : LogLevel.Warning;
             LogAnswered(logger, level, error, context.Request.Method, context.Request.Path.ToUriComponent(), response.Status);
             await ApiResponse.WriteErrorAsync(context, response).ConfigureAwait(false);
         }
@@ -35,8 +36,10 @@ internal sealed partial class EndUserErrorMiddleware(ILogger logger, bool showsD
         ApiError detailed = ApiError.From(error);
 
         // The end user would mistake these codes for a problem with their own credentials.
-        if (detailed.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden) detailed = new ApiError(StatusCodes.Status500InternalServerError, "internal", detailed.Message);
-        bool isVisitors = error is InvalidRequestException { IsConfidential: false } && detailed.Status is StatusCodes.Status400BadRequest or StatusCodes.Status413PayloadTooLarge;
+        if (detailed.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden)
+            detailed = new ApiError(StatusCodes.Status500InternalServerError, "internal", detailed.Message);
+        bool isVisitors = error is InvalidRequestException { IsConfidential: false }
+            && detailed.Status is StatusCodes.Status400BadRequest or StatusCodes.Status413PayloadTooLarge;
         return showsDetails || isVisitors ? detailed : detailed with { Message = PublicMessageFor(detailed.Status), Leader = null };
     }
 }

@@ -5,7 +5,8 @@ using DEngine.Network.Responses;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Formats entries and events for the HTTP API, writing each item in one step. A large entry that is already in memory is written by <see cref="JsonResponseWriter"/>
+/// Formats entries and events for the HTTP API, writing each item in one step.
+/// A large entry that is already in memory is written by <see cref="JsonResponseWriter"/>
 /// instead.
 /// </summary>
 /// <param name="wantsBase64">Whether to encode text values as base64 too.</param>

@@ -46,7 +46,12 @@ internal sealed class HandedOverConnections(ILogger logger, ByteBudget? wideMemo
         /// handler continues on the thread pool thread that read its bytes.
         /// </summary>
         private readonly SocketConnectionContextFactory _contexts = new(
-            new SocketConnectionFactoryOptions { MaxReadBufferSize = ByteBudget.FreeBytes, MaxWriteBufferSize = ByteBudget.FreeBytes, UnsafePreferInlineScheduling = true },
+            new SocketConnectionFactoryOptions
+            {
+                MaxReadBufferSize = ByteBudget.FreeBytes,
+                MaxWriteBufferSize = ByteBudget.FreeBytes,
+                UnsafePreferInlineScheduling = true,
+            },
             logger);
 
         public EndPoint EndPoint => endpoint;

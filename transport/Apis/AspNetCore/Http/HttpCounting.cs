@@ -48,10 +48,12 @@ internal sealed class HttpCounting(NodeHandle node, IEnumerable<string> routes)
     private static MethodKind KindOf(string route) => route switch
     {
         "/watch" => MethodKind.Waiting,
-        "/metrics" or "/healthz" or "/readyz" or "/primary" or "/replica" or "/health" or "/livez" or "/version" or "/cluster" or TopApi.Path => MethodKind.Probe,
+        "/metrics" or "/healthz" or "/readyz" or "/primary" or "/replica" or "/health" or "/livez" or "/version" or "/cluster" or TopApi.Path =>
+            MethodKind.Probe,
         "/ui/keys" or "/ui/history" or "/ui/leases" or "/ui/locks" => MethodKind.Timed,
         ['/', 'u', 'i'] or ['/', 'u', 'i', '/', ..] => MethodKind.Probe,
-        "/snapshot" or "/backup" or "/defrag" or "/transfer" or "/accept-loss" or "/replace" or "/upgrade" or "/join" or "/promote" or "/remove" => MethodKind.Lengthy,
+        "/snapshot" or "/backup" or "/defrag" or "/transfer" or "/accept-loss" or "/replace" or "/upgrade" or "/join" or "/promote" or "/remove" =>
+            MethodKind.Lengthy,
         ServiceApi.MessageRoute => MethodKind.Timed,
         _ => route.StartsWith("/machines/", StringComparison.Ordinal) ? MethodKind.Lengthy : MethodKind.Timed,
     };

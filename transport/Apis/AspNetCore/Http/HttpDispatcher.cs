@@ -10,7 +10,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace DEngine.Server.Http;
 
 /// <summary>Dispatches a request to its handler, and converts any exception from the handler into a response.</summary>
-internal sealed partial class HttpDispatcher(NodeHandle node, IReadOnlyDictionary<string, HttpRoute> routes, IEtcdApi? etcd, UnreadBodies unread, ILogger logger)
+internal sealed partial class HttpDispatcher(
+    NodeHandle node, IReadOnlyDictionary<string, HttpRoute> routes, IEtcdApi? etcd, UnreadBodies unread, ILogger logger)
     : IHttpApplication<DefaultHttpContext>
 {
     private readonly string _paths = string.Join(

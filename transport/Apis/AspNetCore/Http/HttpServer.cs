@@ -57,7 +57,8 @@ internal sealed class HttpServer : IAsyncDisposable
 
     /// <summary>Starts a server for the connections that a port has already accepted and counts against its limit.</summary>
     public static async Task<HttpServer> StartAsync(
-        NodeHandle node, HandedOverConnections transport, IReadOnlyDictionary<string, HttpRoute> routes, long bodyBytesMax, ILoggerFactory loggers, IEtcdApi? etcd = null)
+        NodeHandle node, HandedOverConnections transport, IReadOnlyDictionary<string, HttpRoute> routes,
+        long bodyBytesMax, ILoggerFactory loggers, IEtcdApi? etcd = null)
     {
         KestrelServerOptions options = new() { AddServerHeader = false };
         options.Limits.MaxRequestLineSize = RequestLineBytesMax;

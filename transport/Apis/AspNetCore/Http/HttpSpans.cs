@@ -28,5 +28,6 @@ internal static class HttpSpans
     }
 
     public static void End(Activity? span, int status) =>
-        span?.SetTag("http.response.status_code", status).SetStatus(status < StatusCodes.Status500InternalServerError ? ActivityStatusCode.Unset : ActivityStatusCode.Error);
+        span?.SetTag("http.response.status_code", status)
+            .SetStatus(status < StatusCodes.Status500InternalServerError ? ActivityStatusCode.Unset : ActivityStatusCode.Error);
 }

@@ -45,7 +45,8 @@ internal sealed class JsonRejectionWriter(IDuplexPipe transport, RequestNotes no
     public static ConnectionDelegate Around(ConnectionDelegate next, HttpCounting counting) => async connection =>
     {
         RequestNotes notes = new();
-        JsonRejectionWriter rejectionWriter = new(connection.Transport, notes, status => counting.OnMalformed(Callers.OriginOf((connection.RemoteEndPoint as IPEndPoint)?.Address), status));
+        JsonRejectionWriter rejectionWriter =
+            new(connection.Transport, notes, status => counting.OnMalformed(Callers.OriginOf((connection.RemoteEndPoint as IPEndPoint)?.Address), status));
         connection.Features.Set(notes);
         connection.Transport = rejectionWriter;
         connection.Features.Set(rejectionWriter);

@@ -113,7 +113,8 @@ internal sealed class JsonResponseWriter(HttpContext context, bool wantsBase64, 
         Json.Flush();
         try
         {
-            await LongResponse.OutputOf(context, pool, cancellationToken).WriteAsync(page.List, page.Count, format ?? new EntryJson(wantsBase64)).ConfigureAwait(false);
+            await LongResponse.OutputOf(context, pool, cancellationToken)
+                .WriteAsync(page.List, page.Count, format ?? new EntryJson(wantsBase64)).ConfigureAwait(false);
         }
         catch when (!context.Response.HasStarted && _body.UnflushedBytes > 0)
         {

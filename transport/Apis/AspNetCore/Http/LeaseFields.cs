@@ -36,5 +36,6 @@ internal static class LeaseFields
         json.WriteString(name, digits[..length]);
     }
 
-    public static void WriteSeconds(Utf8JsonWriter json, ReadOnlySpan<byte> name, TimeSpan time) => json.WriteNumber(name, (decimal)time.Ticks / TimeSpan.TicksPerSecond);
+    public static void WriteSeconds(Utf8JsonWriter json, ReadOnlySpan<byte> name, TimeSpan time) =>
+        json.WriteNumber(name, (decimal)time.Ticks / TimeSpan.TicksPerSecond);
 }

@@ -15,12 +15,14 @@ internal sealed class MachineReport(StateMachineDetails details, ClusterView vie
     /// <summary>Collects the report. The engine checks the caller's permissions, both here and on the leader.</summary>
     public static async Task<MachineReport> GatherAsync(HttpContext context, NodeParts parts, string name, int rowsMax, bool withState)
     {
-        StateMachineDetails details = await parts.Inspector.GetStateMachineAsync(Callers.Of(context), name, rowsMax, withState, context.RequestAborted).ConfigureAwait(false);
+        StateMachineDetails details =
+            await parts.Inspector.GetStateMachineAsync(Callers.Of(context), name, rowsMax, withState, context.RequestAborted).ConfigureAwait(false);
         if (details.Handlers.Count + details.CallHandlers.Count == 0) return new(details, parts.View, leadersHandlers: null, parts.Databases.WalBytesOf(name));
 
         // A leader that runs release 0.4.0 rejects this parameter. No call can be pending in its cluster, so it never receives it.
         string calls = details.CallHandlers.Any(static handler => handler.Pending > 0) ? $"&calls={rowsMax}" : "";
-        return new(details, parts.View, await AskLeaderAsync(context, parts.View, $"/machines/handlers?name={Uri.EscapeDataString(name)}{calls}").ConfigureAwait(false));
+        return new(details, parts.View,
+            await AskLeaderAsync(context, parts.View, $"/machines/handlers?name={Uri.EscapeDataString(name)}{calls}").ConfigureAwait(false));
     }
 
     public void WriteFields(Utf8JsonWriter json)

@@ -12,7 +12,8 @@ internal abstract class NamedFields
     /// <summary>The names that <see cref="RangeOptionsOr"/> reads.</summary>
     public static readonly string[] RangeOptionNames =
     [
-        "limit", "revision", "order", "descending", "keys_only", "count", "count_only", "min_revision", "max_revision", "min_create_revision", "max_create_revision",
+        "limit", "revision", "order", "descending", "keys_only", "count", "count_only",
+        "min_revision", "max_revision", "min_create_revision", "max_create_revision",
     ];
 
     /// <summary>Returns a field's bytes, or null if the field is absent.</summary>

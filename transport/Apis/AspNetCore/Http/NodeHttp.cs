@@ -43,7 +43,8 @@ internal sealed partial class NodeHttp : IHttpApi
             HttpRequestLimits limits = http._limits;
             http._etcd = etcd?.Invoke(http._node, limits, loggers);
             http._api = await HttpServer.StartAsync(
-                http._node, http._connections, Routes.Api(http._node, limits, options.ReadConsistency), limits.TxnBodyBytesMax, loggers, http._etcd).ConfigureAwait(false);
+                http._node, http._connections, Routes.Api(http._node, limits, options.ReadConsistency),
+                limits.TxnBodyBytesMax, loggers, http._etcd).ConfigureAwait(false);
             if (monitoring is null && !options.Monitoring.PrometheusEnabled)
                 return http;
 

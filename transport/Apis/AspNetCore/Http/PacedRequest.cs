@@ -30,7 +30,8 @@ internal sealed class PacedRequest(HttpContext context) : PipeReader, IRequestBo
         try
         {
             return Count(MinDataRate is { } rate
-                ? await ClientPace.WaitAsync(_body.ReadAsync(cancellationToken), ClientPace.TimeFor(_receivedBytes, rate) - _waited, context).ConfigureAwait(false)
+                ? await ClientPace.WaitAsync(_body.ReadAsync(cancellationToken), ClientPace.TimeFor(_receivedBytes, rate) - _waited, context)
+                    .ConfigureAwait(false)
                 : await _body.ReadAsync(cancellationToken).ConfigureAwait(false));
         }
         catch (Exception reset) when (reset is ConnectionAbortedException or IOException and not Microsoft.AspNetCore.Http.BadHttpRequestException)

@@ -32,7 +32,8 @@ internal sealed class PacedResponse(HttpContext context) : PipeWriter, IHttpResp
         _response.Writer.Advance(bytes);
     }
 
-    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) => PaceAsync(_response.Writer.FlushAsync(cancellationToken));
+    public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) =>
+        PaceAsync(_response.Writer.FlushAsync(cancellationToken));
 
     public override ValueTask<FlushResult> WriteAsync(ReadOnlyMemory<byte> source, CancellationToken cancellationToken = default)
     {

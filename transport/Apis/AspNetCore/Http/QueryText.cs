@@ -48,7 +48,8 @@ internal sealed class QueryText : NamedFields
 
     public byte[] Require(string name) => Find(name) ?? throw Invalid($"{name} is missing: add {name}=… to the query");
 
-    public override bool Flag(string name) => FindText(name) is { } text && (bool.TryParse(text, out bool flag) ? flag : throw Invalid($"{name} must be true or false"));
+    public override bool Flag(string name) =>
+        FindText(name) is { } text && (bool.TryParse(text, out bool flag) ? flag : throw Invalid($"{name} must be true or false"));
 
     protected override bool Has(string name) => Find(name) is not null;
 

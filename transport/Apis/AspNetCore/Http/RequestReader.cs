@@ -47,8 +47,10 @@ internal static class RequestReader
     ];
 
     /// <exception cref="ApiException">The body is not valid for this request. Nothing was executed.</exception>
-    public static ValueTask<RequestBody> ReadAsync(HttpContext context, RequestFields required, RequestFields optional, HttpRequestLimits limits, long bytesMax) =>
-        ReadAsync(context, limits, bytesMax, (required, optional), static (json, limits, fields) => Parse(json, fields.required, fields.required | fields.optional, limits));
+    public static ValueTask<RequestBody> ReadAsync(
+        HttpContext context, RequestFields required, RequestFields optional, HttpRequestLimits limits, long bytesMax) =>
+        ReadAsync(context, limits, bytesMax, (required, optional),
+            static (json, limits, fields) => Parse(json, fields.required, fields.required | fields.optional, limits));
 
     /// <exception cref="ApiException">The body is not a valid transaction. Nothing was executed.</exception>
     public static ValueTask<TxnRequest> ReadTxnAsync(HttpContext context, HttpRequestLimits limits) =>

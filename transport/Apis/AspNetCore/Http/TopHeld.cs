@@ -20,8 +20,10 @@ internal sealed record TopHeld(TopUse Total, TopOwner[] Owners, int Leases)
             nodes.Sum(node => node.Connections), nodes.Sum(node => node.ConnectionsMax), nodes.Sum(node => node.Watches), nodes.Sum(node => node.WatchesMax),
             nodes.Sum(node => node.Calls), nodes.Sum(node => node.CallsMax));
         IEnumerable<TopOwner> parts = nodes.SelectMany(node => node.Owners)
-            .Select(owner => new TopOwner(owner.User, owner.Address, owner.Addresses, owner.Connections, owner.Watches, Leases: 0, owner.Calls, owner.IdempotencyBytes))
-            .Concat((data?.LeasesByOwner ?? []).Select(owner => new TopOwner(owner.Key is "" ? null : owner.Key, Address: null, Addresses: null, Connections: 0, Watches: 0, owner.Value)));
+            .Select(owner =>
+                new TopOwner(owner.User, owner.Address, owner.Addresses, owner.Connections, owner.Watches, Leases: 0, owner.Calls, owner.IdempotencyBytes))
+            .Concat((data?.LeasesByOwner ?? [])
+            .Select(owner => new TopOwner(owner.Key is "" ? null : owner.Key, Address: null, Addresses: null, Connections: 0, Watches: 0, owner.Value)));
         TopOwner[] owners =
         [
             .. parts.GroupBy(owner => (owner.User, owner.Address), (name, alike) => new TopOwner(
@@ -43,11 +45,13 @@ internal sealed record TopHeld(TopUse Total, TopOwner[] Owners, int Leases)
 /// <summary>The numbers of connections, watches and HTTP/2 calls of one node or of all nodes, and their limits.</summary>
 internal sealed record TopUse(int Connections, int ConnectionsMax, int Watches, int WatchesMax, int Calls = 0, long CallsMax = 0)
 {
-    public static TopUse? Of(NodeHoldings? node) => node is null ? null : new(node.Connections, node.ConnectionsMax, node.Watches, node.WatchesMax, node.Calls, node.CallsMax);
+    public static TopUse? Of(NodeHoldings? node) =>
+        node is null ? null : new(node.Connections, node.ConnectionsMax, node.Watches, node.WatchesMax, node.Calls, node.CallsMax);
 }
 
 /// <summary>
 /// The resources of a user, with its addresses, or of an unauthenticated address. The row with neither counts the leases and idempotency keys that belong to no
 /// user.
 /// </summary>
-internal sealed record TopOwner(string? User, string? Address, string[]? Addresses, int Connections, int Watches, int Leases, int Calls = 0, long IdempotencyBytes = 0);
+internal sealed record TopOwner(
+    string? User, string? Address, string[]? Addresses, int Connections, int Watches, int Leases, int Calls = 0, long IdempotencyBytes = 0);

@@ -27,15 +27,18 @@ internal sealed record TopResponse(
         foreach (NodeLoad load in loads) keys.Add(load.Keys);
         CallerLoad[] callers = [.. loads.SelectMany(load => load.Callers).GroupBy(caller => (caller.User, caller.Address)).Select(Sum)];
         IEnumerable<CallerLoad> heavyCallers =
-            Measures.SelectMany(measure => callers.Where(caller => measure.Of(caller.Tally) > 0).OrderByDescending(caller => measure.Of(caller.Tally)).Take(measure.RowsMax));
+            Measures.SelectMany(
+                measure => callers.Where(caller => measure.Of(caller.Tally) > 0).OrderByDescending(caller => measure.Of(caller.Tally)).Take(measure.RowsMax));
         IEnumerable<PrefixTally> heavyPrefixes = Measures.SelectMany(measure => keys.Heaviest(measure.Of, measure.RowsMax));
         DataSizes? sizes = loads.Select(load => load.Data).FirstOrDefault(data => data is not null);
         return new(
             Math.Round(loads.Select(load => load.Seconds).DefaultIfEmpty().Max()),
             loads.Any(load => load.IsEstimate),
-            [.. nodes.Select(node => new TopNode(node.Member.Id, node.Member.Address, node.Load is null ? null : RatesOf(node.Load.Keys.Total), node.Problem, TopUse.Of(node.Load?.Held)))],
+            [.. nodes.Select(node => new TopNode(node.Member.Id, node.Member.Address,
+                node.Load is null ? null : RatesOf(node.Load.Keys.Total), node.Problem, TopUse.Of(node.Load?.Held)))],
             RatesOf(keys.Total),
-            InOrder(heavyCallers.Distinct().Select(caller => new TopCaller(caller.User, caller.Address, RatesOf(caller.Tally), caller.Addresses)), row => row.PerSecond),
+            InOrder(heavyCallers.Distinct().Select(caller => new TopCaller(caller.User, caller.Address, RatesOf(caller.Tally), caller.Addresses)),
+                row => row.PerSecond),
             InOrder(heavyPrefixes.Distinct().Select(row => new TopPrefix(TopKeys.Of(row), RatesOf(row.Tally))), row => row.PerSecond),
             sizes is null ? null : TopData.Of(sizes),
             TopHeld.Of([.. loads.Select(load => load.Held).OfType<NodeHoldings>()], sizes));
@@ -114,7 +117,8 @@ internal sealed record TopSize(TopKeys Keys, long Count, long Bytes);
 internal sealed record TopData(long Count, long Bytes, bool IsEstimate, TopSize[] Prefixes)
 {
     public static TopData Of(DataSizes sizes) => new(sizes.Keys, sizes.Bytes, sizes.IsEstimate,
-        [.. sizes.Prefixes.Select(row => new TopSize(TopKeys.Of(row), Math.Min(sizes.Keys, (long)Math.Round(row.Tally.Count)), Math.Min(sizes.Bytes, (long)Math.Round(row.Tally.Bytes))))]);
+        [.. sizes.Prefixes.Select(row =>
+            new TopSize(TopKeys.Of(row), Math.Min(sizes.Keys, (long)Math.Round(row.Tally.Count)), Math.Min(sizes.Bytes, (long)Math.Round(row.Tally.Bytes))))]);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

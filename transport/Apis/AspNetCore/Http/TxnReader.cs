@@ -97,7 +97,8 @@ internal static class TxnReader
     }
 
     private static TxnOperation OperationOf(JsonFields operation) =>
-        (operation.FindObject("put", PutNames), operation.FindObject("delete", DeleteNames), operation.FindObject("get", GetNames), operation.FindObject("txn", TxnNames)) switch
+        (operation.FindObject("put", PutNames), operation.FindObject("delete", DeleteNames),
+            operation.FindObject("get", GetNames), operation.FindObject("txn", TxnNames)) switch
         {
             ({ } put, null, null, null) => PutOf(put),
             (null, { } delete, null, null) => Txn.Delete(delete.RequireKeys(), delete.Flag("previous")),

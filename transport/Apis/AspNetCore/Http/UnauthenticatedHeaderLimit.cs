@@ -23,12 +23,14 @@ internal sealed class UnauthenticatedHeaderLimit(ConnectionContext connection, C
     private long _share;
 
     /// <param name="next">
-    /// The next step of the connection pipeline. The connection's transport must be a <see cref="JsonRejectionWriter"/>, which knows when a request's headers have
-    /// ended.
+    /// The next step of the connection pipeline. The connection's transport must be a <see cref="JsonRejectionWriter"/>, which knows
+    /// when a request's headers have ended.
     /// </param>
     /// <param name="memory">The budget for the large headers of all connections.</param>
     public static ConnectionDelegate Around(ConnectionDelegate next, ByteBudget memory) =>
-        connection => connection.Features.Get<ConnectionAuthentication>() is { IsUnauthenticated: true } authentication ? new UnauthenticatedHeaderLimit(connection, authentication, memory).ServeAsync(next) : next(connection);
+        connection => connection.Features.Get<ConnectionAuthentication>() is { IsUnauthenticated: true } authentication
+            ? new UnauthenticatedHeaderLimit(connection, authentication, memory).ServeAsync(next)
+            : next(connection);
 
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {

@@ -9,7 +9,8 @@ internal static class ClusterMetrics
     /// <summary>The timeout of the status query, so that a hung event loop loses only these metrics and not the whole page.</summary>
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromMilliseconds(500);
 
-    public static async Task WriteToAsync(PrometheusText page, ClusterView view, NodeReadiness nodeReadiness, PeerRoundTrips roundTrips, CancellationToken cancellationToken)
+    public static async Task WriteToAsync(
+        PrometheusText page, ClusterView view, NodeReadiness nodeReadiness, PeerRoundTrips roundTrips, CancellationToken cancellationToken)
     {
         using CancellationTokenSource timeoutSource = new(StatusTimeout);
         Task<EngineStatus> asked = view.GetStatusAsync(timeoutSource.Token);

@@ -22,5 +22,6 @@ internal static class HttpMeter
         select new Measurement<long>(alike.Sum(series => series.Count), new KeyValuePair<string, object?>("status", alike.Key));
 
     private static IEnumerable<RequestSeries> CompletedRequests(EngineMetrics node) =>
-        node.Requests.Series.Where(series => series.Method.FrontEnd is RequestFrontEnd.Http or RequestFrontEnd.Gateway && series.Status != HttpCounting.ClientLeft);
+        node.Requests.Series.Where(
+            series => series.Method.FrontEnd is RequestFrontEnd.Http or RequestFrontEnd.Gateway && series.Status != HttpCounting.ClientLeft);
 }

@@ -87,11 +87,13 @@ internal sealed class PrometheusText
 
         KeyValuePair<string, object?>[] sorted = tags.ToArray();
         Array.Sort(sorted, (a, b) => string.CompareOrdinal(a.Key, b.Key));
-        return string.Join(',', sorted.Select(t => $"{NameOf(t.Key, null, MetricKind.Gauge)}=\"{Escape(Convert.ToString(t.Value, CultureInfo.InvariantCulture))}\""));
+        return string.Join(
+            ',', sorted.Select(t => $"{NameOf(t.Key, null, MetricKind.Gauge)}=\"{Escape(Convert.ToString(t.Value, CultureInfo.InvariantCulture))}\""));
     }
 
     private static string Escape(string? value) =>
-        (value ?? "").Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
+        (value ?? "").Replace("\\", "\\\\", StringComparison.Ordinal)
+            .Replace("\"", "\\\"", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal);
 
     private void WriteHead(string name, string help, MetricKind kind) => _ = _text
         .Append("# HELP ").Append(name).Append(' ').Append(help.Replace("\\", "\\\\", StringComparison.Ordinal).ReplaceLineEndings(" ")).Append('\n')

@@ -13,6 +13,7 @@ internal static class QuotaMetrics
         page.WriteGauges("dengine_quota_used", "Quota usage of a user or a key prefix; a rate covers the last second on this node",
             [.. uses.Select(use => (LabelsOf(use), (double)use.Used))]);
 
-        string LabelsOf(QuotaUse use) => PrometheusText.Labels([new("node_id", store.Service.Node), new(RequestSummary.NameOf(use.Kind), use.Name), new("resource", use.Resource)]);
+        string LabelsOf(QuotaUse use) =>
+            PrometheusText.Labels([new("node_id", store.Service.Node), new(RequestSummary.NameOf(use.Kind), use.Name), new("resource", use.Resource)]);
     }
 }

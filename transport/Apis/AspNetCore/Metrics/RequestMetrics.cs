@@ -23,7 +23,8 @@ internal static class RequestMetrics
         // A quota rejection is delayed on purpose, and would trigger the alerts for slow requests.
         RequestSeries[] timed = [.. all.Where(series => series.Method.Kind == MethodKind.Timed && series.Outcome != RequestOutcome.Quota)];
         page.WriteDurations("dengine_request_duration_seconds", "Time from request arrival to response, excluding requests that wait by design", Durations(
-            timed, method => PrometheusText.Labels([new("node_id", node.NodeId), new("face", RequestSummary.NameOf(method.FrontEnd)), new("method", method.Name)])));
+            timed,
+            method => PrometheusText.Labels([new("node_id", node.NodeId), new("face", RequestSummary.NameOf(method.FrontEnd)), new("method", method.Name)])));
 
         RequestSeries[] grpc = [.. all.Where(series => series.Method.GrpcType is not null)];
         page.Write("grpc_server_started_total", "gRPC calls started; a unary call is counted when it completes", MetricKind.Counter,

@@ -7,7 +7,8 @@ namespace DEngine.Server.Page;
 
 /// <summary>A node's counters at one moment. The web UI derives rates, averages and markers from the differences between two samples.</summary>
 internal readonly record struct ActivitySample(
-    long AtMs, long Writes, long Reads, long Commits, double CommitSeconds, long Syncs, long TimedSyncs, double SyncSeconds, long Term, uint Leader, long SnapshotIndex,
+    long AtMs, long Writes, long Reads, long Commits, double CommitSeconds, long Syncs,
+    long TimedSyncs, double SyncSeconds, long Term, uint Leader, long SnapshotIndex,
     Dictionary<string, long>? Errors = null);
 
 /// <summary>
@@ -59,7 +60,8 @@ internal sealed class ActivityRing : IDisposable
         (long timedSyncs, double syncSeconds) = numbers.TimedSyncs;
         long reads = numbers.ReadsOf(ReadConsistency.Linearizable) + numbers.ReadsOf(ReadConsistency.Lease) + numbers.ReadsOf(ReadConsistency.Eventual);
         return new(
-            NowMs, Math.Max(replayed, numbers.AppliedIndex), reads, commits, commitSeconds, numbers.DiskSyncs, timedSyncs, syncSeconds, leader?.Term ?? numbers.Term,
+            NowMs, Math.Max(replayed, numbers.AppliedIndex), reads, commits, commitSeconds,
+            numbers.DiskSyncs, timedSyncs, syncSeconds, leader?.Term ?? numbers.Term,
             leader?.NodeId ?? 0, numbers.SnapshotIndex, ErrorsOf(numbers.Requests));
     }
 

@@ -8,7 +8,8 @@ namespace DEngine.Server.Page;
 /// <summary>Serves the web UI's lists of keys, versions, leases and locks. In each list, <c>from</c> specifies the first row.</summary>
 internal sealed class BrowseApi(NodeHandle node, HttpRequestLimits limits)
 {
-    public Task ReadableAsync(HttpContext context) => WriteAsync(context, node.Require().Store.Browsing.ReadableBy(Callers.Of(context)), PageJson.Default.KeyIntervalArray);
+    public Task ReadableAsync(HttpContext context) =>
+        WriteAsync(context, node.Require().Store.Browsing.ReadableBy(Callers.Of(context)), PageJson.Default.KeyIntervalArray);
 
     public Task KeysAsync(HttpContext context)
     {

@@ -14,7 +14,8 @@ internal sealed class TokenApi(NodeHandle node)
         if (parts.View.Leader is null) throw new ApiException(ApiError.NotReady("cannot renew the token while this node has no leader"));
         if (!parts.Authentication.Access.IsEnabled && !await parts.Authentication.Access.CatchUpAsync(context.RequestAborted).ConfigureAwait(false))
             throw new ApiException(ApiError.NotReady("cannot renew the token until this node has caught up with the leader"));
-        (string Token, TimeSpan Lifetime) renewed = (parts.Authentication.Access.RenewToken(Callers.Of(context), parts.Authentication.TokenLifetime), parts.Authentication.TokenLifetime);
+        (string Token, TimeSpan Lifetime) renewed =
+            (parts.Authentication.Access.RenewToken(Callers.Of(context), parts.Authentication.TokenLifetime), parts.Authentication.TokenLifetime);
         context.Response.Headers.CacheControl = "no-store";
         await ApiResponse.WriteAsync(context, renewed, static (json, renewed) =>
         {

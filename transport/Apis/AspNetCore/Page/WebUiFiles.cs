@@ -32,7 +32,8 @@ internal static class WebUiFiles
         byte[] content = new byte[file.Length];
         file.ReadExactly(content);
         IHeaderDictionary headers = context.Response.Headers;
-        (headers.ContentSecurityPolicy, headers.XContentTypeOptions, headers.CacheControl, headers["Referrer-Policy"]) = (Policy, "nosniff", "no-cache", "same-origin");
+        (headers.ContentSecurityPolicy, headers.XContentTypeOptions, headers.CacheControl, headers["Referrer-Policy"]) =
+            (Policy, "nosniff", "no-cache", "same-origin");
         return ApiResponse.WriteTextAsync(context, $"{MediaTypeOf(name)}; charset=utf-8", content);
     }
 

@@ -87,9 +87,11 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
     public async Task AcceptLossAsync(HttpContext context)
     {
         RequestBody body = await RequestReader.ReadAsync(
-            context, RequestFields.None, RequestFields.GiveUp | RequestFields.EmptyStore | RequestFields.DryRun, limits, limits.BodyBytesMax).ConfigureAwait(false);
+            context, RequestFields.None, RequestFields.GiveUp | RequestFields.EmptyStore | RequestFields.DryRun, limits, limits.BodyBytesMax)
+                .ConfigureAwait(false);
         var request = new PendingLossAcceptance(body.GiveUp, body.Switches.HasFlag(RequestFields.EmptyStore), body.Switches.HasFlag(RequestFields.DryRun));
-        LossAcceptance accepted = await node.Require().Losses.AcceptAsync(Callers.AdministratorOf(context), request, context.RequestAborted).ConfigureAwait(false);
+        LossAcceptance accepted =
+            await node.Require().Losses.AcceptAsync(Callers.AdministratorOf(context), request, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, accepted, static (json, accepted) =>
         {
             json.WriteNumber("node_id"u8, accepted.NodeId);
@@ -154,7 +156,8 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
         return body;
     }
 
-    private Task<bool> ExecuteAdminRequestAsync(HttpContext context, MemberOrder request) => node.Require().Members.ExecuteAsync(Callers.AdministratorOf(context), request, context.RequestAborted);
+    private Task<bool> ExecuteAdminRequestAsync(HttpContext context, MemberOrder request) =>
+        node.Require().Members.ExecuteAsync(Callers.AdministratorOf(context), request, context.RequestAborted);
 
     private async Task WriteChangedAsync(HttpContext context, MemberOrder request)
     {

@@ -23,7 +23,8 @@ internal sealed class InspectionApi(NodeHandle node)
     public async Task ShowAsync(HttpContext context)
     {
         QueryText query = new(context.Request.QueryString.Value, "name", "timers");
-        MachineReport report = await MachineReport.GatherAsync(context, node.Require(), NameIn(query), CountIn(query, "timers"), withState: true).ConfigureAwait(false);
+        MachineReport report =
+            await MachineReport.GatherAsync(context, node.Require(), NameIn(query), CountIn(query, "timers"), withState: true).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, report, static (json, report) => report.WriteFields(json)).ConfigureAwait(false);
     }
 

@@ -26,7 +26,8 @@ internal sealed class KeyValueApi(NodeHandle node, HttpRequestLimits limits, Rea
         RequestNotes.Of(context)?.Key = body.Key;
         long revision = body is { Lease: 0, TimeToLive: null }
             ? await client.PutAsync(body.Key, body.Value, context.RequestAborted).ConfigureAwait(false)
-            : await client.PutAsync(body.Key, body.Value, new PutOptions { Lease = body.Lease, TimeToLive = body.TimeToLive }, context.RequestAborted).ConfigureAwait(false);
+            : await client.PutAsync(body.Key, body.Value, new PutOptions { Lease = body.Lease, TimeToLive = body.TimeToLive }, context.RequestAborted)
+                .ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, revision, static (json, revision) => json.WriteNumber("revision"u8, revision)).ConfigureAwait(false);
     }
 
@@ -38,7 +39,8 @@ internal sealed class KeyValueApi(NodeHandle node, HttpRequestLimits limits, Rea
         (DeleteResult result, KeyRange? left) = body.Given switch
         {
             RequestFields.Key => (Counted(await client.DeleteAsync(body.Key, context.RequestAborted).ConfigureAwait(false)), default(KeyRange?)),
-            RequestFields.Prefix => (await client.DeleteRangeAsync(KeyRange.Prefix(body.Key), context.RequestAborted).ConfigureAwait(false), default(KeyRange?)),
+            RequestFields.Prefix =>
+                (await client.DeleteRangeAsync(KeyRange.Prefix(body.Key), context.RequestAborted).ConfigureAwait(false), default(KeyRange?)),
             RequestFields.Prefix | RequestFields.Limit => await RangeDeletion.FirstAsync(
                 node.Require().Store.ClientFor(Callers.Of(context), isWithinRate: true), KeyRange.Prefix(body.Key), body.Limit, context.RequestAborted),
             RequestFields.None or RequestFields.Limit => throw Invalid("""key is missing; expected {"key"} or {"prefix"}"""),
@@ -69,12 +71,14 @@ internal sealed class KeyValueApi(NodeHandle node, HttpRequestLimits limits, Rea
 
     public async Task CompactAsync(HttpContext context, IKeyValueClient client)
     {
-        RequestBody body = await RequestReader.ReadAsync(context, RequestFields.Revision, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
+        RequestBody body =
+            await RequestReader.ReadAsync(context, RequestFields.Revision, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
         await WriteCompactedAsync(context, await client.CompactAsync(body.Index, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     public async Task DefragmentAsync(HttpContext context) =>
-        await WriteCompactedAsync(context, await Defragmentation.RunAsync(Service, node.Require().View, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
+        await WriteCompactedAsync(context, await Defragmentation.RunAsync(Service, node.Require().View, context.RequestAborted).ConfigureAwait(false))
+            .ConfigureAwait(false);
 
     private static async Task WriteCompactedAsync(HttpContext context, long oldest) =>
         await ApiResponse.WriteAsync(context, oldest, static (json, oldest) => json.WriteNumber("compact_revision"u8, oldest)).ConfigureAwait(false);
@@ -132,7 +136,8 @@ internal sealed class KeyValueApi(NodeHandle node, HttpRequestLimits limits, Rea
             json.WriteNumber("revision"u8, result.Revision);
         });
 
-    private static ValueTask<RangeResult> ReadPageAsync(IKeyValueClient client, QueryText query, RangeOptions options, ResponseScope scope, CancellationToken cancellationToken)
+    private static ValueTask<RangeResult> ReadPageAsync(
+        IKeyValueClient client, QueryText query, RangeOptions options, ResponseScope scope, CancellationToken cancellationToken)
     {
         byte[] after = query.Find("after") ?? [];
         KeyRange keys = query.FindKeys() ?? KeyRange.All;

@@ -41,7 +41,8 @@ internal sealed class LeaseApi(HttpRequestLimits limits)
             body.FindText("owner") is var name && body.Flag("ownerless") == name is null
                 ? (name, body.FindLease("from") ?? long.MinValue)
                 : throw body.InvalidField("owner", name is null ? "is missing" : "cannot be combined with ownerless")).ConfigureAwait(false);
-        (int Revoked, long? NextId) piece = await OwnedLeases.RevokePieceAsync(store, Callers.Of(context), owner, fromId, context.RequestAborted).ConfigureAwait(false);
+        (int Revoked, long? NextId) piece =
+            await OwnedLeases.RevokePieceAsync(store, Callers.Of(context), owner, fromId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, piece, static (json, piece) =>
         {
             json.WriteNumber("revoked"u8, piece.Revoked);

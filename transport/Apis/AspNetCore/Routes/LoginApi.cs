@@ -13,7 +13,8 @@ internal sealed class LoginApi(NodeHandle node, HttpRequestLimits limits)
 
     public async Task LoginAsync(HttpContext context)
     {
-        (string user, string password) = await RequestReader.ReadAsync(context, limits, BodyBytesMax, 0, static (json, _, _) => Parse(json)).ConfigureAwait(false);
+        (string user, string password) =
+            await RequestReader.ReadAsync(context, limits, BodyBytesMax, 0, static (json, _, _) => Parse(json)).ConfigureAwait(false);
         string token = await Callers.LoginAsync(context, node.Require().Authentication, user, password, context.RequestAborted).ConfigureAwait(false);
         context.Response.Headers.CacheControl = "no-store";
         await ApiResponse.WriteAsync(context, token, static (json, token) => json.WriteString("token"u8, token)).ConfigureAwait(false);

@@ -34,14 +34,16 @@ internal sealed class MachinesApi(NodeHandle node, HttpRequestLimits limits)
     public async Task SkipAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name | RequestFields.Index).ConfigureAwait(false);
-        await node.Require().MachineAdmin.SkipCommandAsync(Callers.AdministratorOf(context), body.Name, body.Index, context.RequestAborted).ConfigureAwait(false);
+        await node.Require().MachineAdmin.SkipCommandAsync(Callers.AdministratorOf(context),
+            body.Name, body.Index, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.Index, static (json, index) => json.WriteNumber("index"u8, index)).ConfigureAwait(false);
     }
 
     public async Task AdoptAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name | RequestFields.NodeId).ConfigureAwait(false);
-        await node.Require().MachineAdmin.AdoptStateAsync(Callers.AdministratorOf(context), body.Name, body.NodeId, context.RequestAborted).ConfigureAwait(false);
+        await node.Require().MachineAdmin.AdoptStateAsync(Callers.AdministratorOf(context),
+            body.Name, body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
     }
 
@@ -51,21 +53,24 @@ internal sealed class MachinesApi(NodeHandle node, HttpRequestLimits limits)
         if (!EventPosition.TryParse(fields[2], out EventPosition position))
             throw new ApiException(ApiError.InvalidRequest(
                 "position must be an event position as printed by `dengine machine show`, such as 12-9f3a6c01d2e47b58, or only its number"));
-        bool isSkipped = await node.Require().HandlerAdmin.SkipEventAsync(Callers.AdministratorOf(context), fields[0], fields[1], position, context.RequestAborted).ConfigureAwait(false);
+        bool isSkipped = await node.Require().HandlerAdmin.SkipEventAsync(
+            Callers.AdministratorOf(context), fields[0], fields[1], position, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, isSkipped, static (json, isSkipped) => json.WriteBoolean("changed"u8, isSkipped)).ConfigureAwait(false);
     }
 
     public async Task RemoveHandlerAsync(HttpContext context)
     {
         string[] fields = await ReadTextsAsync(context, ["name", "handler"]).ConfigureAwait(false);
-        bool isRemoved = await node.Require().HandlerAdmin.RemoveEventHandlerAsync(Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
+        bool isRemoved = await node.Require().HandlerAdmin.RemoveEventHandlerAsync(
+            Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, isRemoved, static (json, isRemoved) => json.WriteBoolean("changed"u8, isRemoved)).ConfigureAwait(false);
     }
 
     public async Task GiveUpAsync(HttpContext context)
     {
         string[] fields = await ReadTextsAsync(context, ["name", "key"]).ConfigureAwait(false);
-        bool isGivenUp = await node.Require().CallAndTimerAdmin.GiveUpCallAsync(Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
+        bool isGivenUp = await node.Require().CallAndTimerAdmin.GiveUpCallAsync(
+            Callers.AdministratorOf(context), fields[0], fields[1], context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, isGivenUp, static (json, isGivenUp) => json.WriteBoolean("changed"u8, isGivenUp)).ConfigureAwait(false);
     }
 
@@ -84,7 +89,8 @@ internal sealed class MachinesApi(NodeHandle node, HttpRequestLimits limits)
     public async Task DropAsync(HttpContext context)
     {
         (string name, long? index) = await ReadChoiceAsync(context).ConfigureAwait(false);
-        int dropped = await node.Require().CallAndTimerAdmin.DropFailedAsync(Callers.AdministratorOf(context), name, index, context.RequestAborted).ConfigureAwait(false);
+        int dropped =
+            await node.Require().CallAndTimerAdmin.DropFailedAsync(Callers.AdministratorOf(context), name, index, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, dropped, static (json, dropped) => json.WriteNumber("dropped"u8, dropped)).ConfigureAwait(false);
     }
 
@@ -119,7 +125,8 @@ internal sealed class MachinesApi(NodeHandle node, HttpRequestLimits limits)
     private static string TextIn(JsonFields body, string name) => body.FindText(name) ?? throw body.InvalidField(name, "is missing");
 
     /// <summary>Reads a body that has exactly these fields, all of them strings.</summary>
-    private ValueTask<string[]> ReadTextsAsync(HttpContext context, string[] names) => ReadAsync(context, names, body => Array.ConvertAll(names, name => TextIn(body, name)));
+    private ValueTask<string[]> ReadTextsAsync(HttpContext context, string[] names) =>
+        ReadAsync(context, names, body => Array.ConvertAll(names, name => TextIn(body, name)));
 
     /// <summary>
     /// Reads which failed commands an admin request applies to. A null index means all of them. The body must request that explicitly, because otherwise a

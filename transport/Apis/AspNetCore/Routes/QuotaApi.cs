@@ -28,7 +28,8 @@ internal sealed class QuotaApi(NodeHandle node, HttpRequestLimits limits)
 
         // A follower gets the result before it has applied the entry. The quota is already set, so a failure to catch up is not an error.
         _ = await Store.Service.Access.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
-        await ApiResponse.WriteAsync(context, QuotaReport.Of(Store.Service).Where(use => (use.Kind, use.Name) == (quota.Kind, quota.Name)), Write).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, QuotaReport.Of(Store.Service).Where(use => (use.Kind, use.Name) == (quota.Kind, quota.Name)), Write)
+            .ConfigureAwait(false);
     }
 
     public async Task DeleteAsync(HttpContext context)

@@ -12,7 +12,8 @@ internal sealed class RoleApi(HttpRequestLimits limits)
     {
         string name = System.Text.Encoding.UTF8.GetString(new QueryText(context.Request.QueryString.Value, "role").Require("role"));
         StoreRole role = await client.Auth.GetRoleAsync(name, context.RequestAborted).ConfigureAwait(false)
-            ?? throw new InvalidRequestException($"There is no role \"{NamedFields.Shortened(name)}\". `dengine role list` shows the roles.", ErrorCodes.RoleNotFound);
+            ?? throw new InvalidRequestException(
+                $"There is no role \"{NamedFields.Shortened(name)}\". `dengine role list` shows the roles.", ErrorCodes.RoleNotFound);
         await ApiResponse.WriteAsync(context, role, Write).ConfigureAwait(false);
     }
 
@@ -32,7 +33,8 @@ internal sealed class RoleApi(HttpRequestLimits limits)
         await WriteDoneAsync(context).ConfigureAwait(false);
     }
 
-    private static Task WriteDoneAsync(HttpContext context) => ApiResponse.WriteAsync(context, true, static (json, succeeded) => json.WriteBoolean("succeeded"u8, succeeded));
+    private static Task WriteDoneAsync(HttpContext context) =>
+        ApiResponse.WriteAsync(context, true, static (json, succeeded) => json.WriteBoolean("succeeded"u8, succeeded));
 
     private static void Write(Utf8JsonWriter json, StoreRole role)
     {

@@ -42,7 +42,8 @@ internal sealed class RouteTable(NodeHandle node)
             await handler(context, ClientOf(context, store, caller)).ConfigureAwait(false);
         }
 
-        IKeyValueClient ClientOf(HttpContext context, NodeStore store, Caller caller) => store.ClientFor(caller, connection: mayWatch ? context.Connection.Id : null);
+        IKeyValueClient ClientOf(HttpContext context, NodeStore store, Caller caller) =>
+            store.ClientFor(caller, connection: mayWatch ? context.Connection.Id : null);
     }
 
     private void Add(string path, HttpRoute route, Func<HttpContext, Task> check) => _routes.Add(path, new HttpRoute(route.Method, async context =>

@@ -73,7 +73,8 @@ internal static class Routes
         routes.ForRoot("/machines/adopt", AdminRoute(machines.AdoptAsync));
         routes.ForUsers(ServiceApi.MessageRoute, Post(services.CallAsync));
         routes.ForUsers(ServiceApi.EventsRoute, Get(services.ReadEventsAsync));
-        routes.ForAnyone("/lock", NotImplemented("the HTTP API does not support locks; use 'dengine lock', or a /txn that puts a key with a lease if it is absent"));
+        routes.ForAnyone(
+            "/lock", NotImplemented("the HTTP API does not support locks; use 'dengine lock', or a /txn that puts a key with a lease if it is absent"));
         AddPage(routes, node, limits);
         return new(routes.Routes);
     }

@@ -36,7 +36,8 @@ internal sealed class ServiceApi(NodeHandle node, HttpRequestLimits limits)
         PlainMessage admitted = await gateway.AdmitAsync(request, service, message, context.RequestAborted).ConfigureAwait(false);
         byte[] json = await RequestReader.ReadAsync(context, limits, limits.ValueBytesMax, 0, static (body, _, _) => BodyOf(body)).ConfigureAwait(false);
         node.AddMembershipHeader(context);
-        if (admitted.IsQuery) await WriteReadAsync(context, await admitted.QueryAsync(json, consistency, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
+        if (admitted.IsQuery)
+            await WriteReadAsync(context, await admitted.QueryAsync(json, consistency, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
         else await WriteAsync(context, await admitted.SendAsync(json, key, context.RequestAborted).ConfigureAwait(false)).ConfigureAwait(false);
     });
 
@@ -50,7 +51,8 @@ internal sealed class ServiceApi(NodeHandle node, HttpRequestLimits limits)
         {
             null => default,
             "newest" => (await ReadPageAsync(new ServiceRead.Newest(service)).ConfigureAwait(false)).Newest,
-            var text => EventPosition.TryParse(text, out EventPosition position) ? position : throw Invalid("after must be the position of an event, or newest"),
+            var text =>
+                EventPosition.TryParse(text, out EventPosition position) ? position : throw Invalid("after must be the position of an event, or newest"),
         };
         EventPage page = await ReadPageAsync(new ServiceRead.Events(service, after, wait)).ConfigureAwait(false);
         if (page.Status != EventPageStatus.Ok) throw ServiceErrors.EventsLost(service, after, page);
@@ -73,7 +75,8 @@ internal sealed class ServiceApi(NodeHandle node, HttpRequestLimits limits)
     }
 
     /// <summary>Returns a message's JSON. An empty body is read as an empty object, because a message without members needs no body.</summary>
-    private static byte[] BodyOf(ReadOnlySequence<byte> body) => RequestReader.WithoutByteOrderMark(body) is { IsEmpty: false } json ? json.ToArray() : "{}"u8.ToArray();
+    private static byte[] BodyOf(ReadOnlySequence<byte> body) =>
+        RequestReader.WithoutByteOrderMark(body) is { IsEmpty: false } json ? json.ToArray() : "{}"u8.ToArray();
 
     private static ReadOnlyMemory<byte> JsonOf(EventPage page, string service, ServiceGateway gateway)
     {
@@ -100,7 +103,8 @@ internal sealed class ServiceApi(NodeHandle node, HttpRequestLimits limits)
         return bytes.WrittenMemory;
     }
 
-    private static Task WriteAsync(HttpContext context, ReadOnlyMemory<byte> json) => ApiResponse.WriteTextAsync(context, ApiResponse.Json, (byte[])[.. json.Span, (byte)'\n']);
+    private static Task WriteAsync(HttpContext context, ReadOnlyMemory<byte> json) =>
+        ApiResponse.WriteTextAsync(context, ApiResponse.Json, (byte[])[.. json.Span, (byte)'\n']);
 
     private static ApiException Invalid(string message) => new(ApiError.InvalidRequest(message));
 
@@ -136,7 +140,8 @@ internal sealed class ServiceApi(NodeHandle node, HttpRequestLimits limits)
         catch (ApplyFailedException thrown)
         {
             // This bypasses the dispatcher, which would log a message that may quote the caller's values.
-            await ApiResponse.WriteErrorAsync(context, new ApiError(StatusCodes.Status422UnprocessableEntity, ServiceResponse.Failure.HandlerThrew, thrown.Message)).ConfigureAwait(false);
+            await ApiResponse.WriteErrorAsync(
+                context, new ApiError(StatusCodes.Status422UnprocessableEntity, ServiceResponse.Failure.HandlerThrew, thrown.Message)).ConfigureAwait(false);
         }
         catch (EventsLostException lost)
         {

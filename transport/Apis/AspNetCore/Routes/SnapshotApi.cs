@@ -42,7 +42,8 @@ internal sealed class SnapshotApi(NodeHandle node, HttpRequestLimits limits)
             return;
         try
         {
-            await backups.WriteSnapshotAsync(Callers.AdministratorOf(context), response.BodyWriter.AsStream(), consistency, context.RequestAborted).ConfigureAwait(false);
+            await backups.WriteSnapshotAsync(Callers.AdministratorOf(context),
+                response.BodyWriter.AsStream(), consistency, context.RequestAborted).ConfigureAwait(false);
         }
         catch (CaptureFailedException failure) when (!response.HasStarted)
         {

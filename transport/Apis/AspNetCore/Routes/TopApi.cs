@@ -67,7 +67,9 @@ internal sealed class TopApi(NodeHandle node)
             using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, timeoutSource.Token).ConfigureAwait(false);
             if (!response.IsSuccessStatusCode) return (member, null, ProblemOf(response.StatusCode));
             byte[] body = await response.Content.ReadAsByteArrayAsync(timeoutSource.Token).ConfigureAwait(false);
-            return JsonSerializer.Deserialize(body, TopJson.Default.NodeLoad) is { Callers: not null, Keys: not null } load ? (member, load, null) : throw new JsonException();
+            return JsonSerializer.Deserialize(body, TopJson.Default.NodeLoad) is { Callers: not null, Keys: not null } load
+                ? (member, load, null)
+                : throw new JsonException();
         }
         catch (Exception error) when (error is HttpRequestException or OperationCanceledException or JsonException)
         {

@@ -48,6 +48,8 @@ internal static class GatewayHealth
         if (needsLeader && node.Stopping.IsCancellationRequested) return "This node is stopping.";
 
         // As for /healthz, a node with an unresolved digest mismatch does not count as alive.
-        return needsLeader || parts.View.Metrics.DoubtIndex > 0 ? (await parts.Readiness.GetReadinessAsync(cancellationToken).ConfigureAwait(false)).Reason : null;
+        return needsLeader || parts.View.Metrics.DoubtIndex > 0
+            ? (await parts.Readiness.GetReadinessAsync(cancellationToken).ConfigureAwait(false)).Reason
+            : null;
     }
 }

@@ -28,7 +28,8 @@ internal static class GatewayResponses
     /// </summary>
     public static Task WriteErrorAsync(HttpContext context, Status error, int? httpStatus = null, string? cause = null)
     {
-        if (cause is not null) context.Response.Headers[DetailHeader] = string.Concat(cause.Take(DetailLengthMax).Select(static c => c is >= ' ' and <= '~' ? c : '?'));
+        if (cause is not null)
+            context.Response.Headers[DetailHeader] = string.Concat(cause.Take(DetailLengthMax).Select(static c => c is >= ' ' and <= '~' ? c : '?'));
         int status = httpStatus ?? HttpStatusOf(error.StatusCode);
         if (status == StatusCodes.Status429TooManyRequests) context.Response.Headers.RetryAfter = "1";
         return SendAsync(context, status, json =>

@@ -46,7 +46,8 @@ internal sealed class JsonGateway
     {
         Status status = (error switch
         {
-            ApiException { Error.Code: ErrorCodes.TooLarge } or BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => EtcdErrors.TooLarge(),
+            ApiException { Error.Code: ErrorCodes.TooLarge } or BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } =>
+                EtcdErrors.TooLarge(),
             ApiException { Error.Code: ErrorCodes.Overloaded } => EtcdErrors.TooManyRequests(),
             BadHttpRequestException => EtcdErrors.Own(StatusCode.InvalidArgument, error.Message),
             _ => EtcdErrors.From(error, node, context),
@@ -66,7 +67,8 @@ internal sealed class JsonGateway
         if (method is null) throw EtcdErrors.Own(StatusCode.NotFound, $"path {path} not found in the etcd API");
         if (!HttpMethods.IsPost(request.Method)) return RejectMethodAsync(context, HttpMethods.Post);
 
-        foreach ((string name, var value) in request.Headers.Where(header => header.Key.StartsWith(MetadataPrefix, StringComparison.OrdinalIgnoreCase)).ToArray())
+        foreach ((string name, var value) in request.Headers.Where(
+            header => header.Key.StartsWith(MetadataPrefix, StringComparison.OrdinalIgnoreCase)).ToArray())
         {
             if (name.Length > MetadataPrefix.Length) _ = request.Headers.TryAdd(name[MetadataPrefix.Length..], value);
         }
@@ -107,7 +109,8 @@ internal sealed class JsonGateway
 
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
             Add(method, context => StreamAsync(context, method, async call =>
-                await handler!(await ReadAsync<TRequest>(context, method).ConfigureAwait(false), new ResponseLines<TResponse>(call), call).ConfigureAwait(false)));
+                await handler!(await ReadAsync<TRequest>(context, method).ConfigureAwait(false),
+                    new ResponseLines<TResponse>(call), call).ConfigureAwait(false)));
 
         public override void AddMethod<TRequest, TResponse>(Method<TRequest, TResponse> method, DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
             Add(method, context => StreamAsync(context, method, async call =>
@@ -117,7 +120,8 @@ internal sealed class JsonGateway
                 await handler!(requests, new ResponseLines<TResponse>(call), call).ConfigureAwait(false);
             }));
 
-        private void Add(IMethod method, Func<HttpContext, Task> serve) => Handlers.Add(method.FullName, new(serve, EtcdCounting.MethodOf(RequestFrontEnd.Gateway, method)));
+        private void Add(IMethod method, Func<HttpContext, Task> serve) =>
+            Handlers.Add(method.FullName, new(serve, EtcdCounting.MethodOf(RequestFrontEnd.Gateway, method)));
 
         /// <summary>Reads a request message. An empty body is an empty request.</summary>
         [UnconditionalSuppressMessage("Trimming", "IL2091", Justification = "A message's parser keeps its constructor.")]
@@ -160,7 +164,9 @@ internal sealed class JsonGateway
 
             // Resolving the caller marks the connection as authenticated if its token is valid.
             _ = Callers.OfEtcd(context, parts.Authentication);
-            return context.Features.Get<ConnectionAuthentication>() is { IsUnauthenticated: true } ? null : node.Limits.Held.Take(context, parts.View, parts.Authentication);
+            return context.Features.Get<ConnectionAuthentication>() is { IsUnauthenticated: true }
+                ? null
+                : node.Limits.Held.Take(context, parts.View, parts.Authentication);
         }
     }
 }

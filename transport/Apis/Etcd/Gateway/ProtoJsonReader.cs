@@ -108,7 +108,8 @@ internal static class ProtoJsonReader
             ? UnsafeByteOperations.UnsafeWrap(bytes)
             : throw Invalid($"{field.Name} must be a string in base64"),
         FieldType.String => json.ValueKind == JsonValueKind.String ? json.GetString()! : throw Invalid($"{field.Name} must be a string"),
-        FieldType.Bool => json.ValueKind is JsonValueKind.True or JsonValueKind.False ? json.GetBoolean() : throw Invalid($"{field.Name} must be true or false"),
+        FieldType.Bool =>
+            json.ValueKind is JsonValueKind.True or JsonValueKind.False ? json.GetBoolean() : throw Invalid($"{field.Name} must be true or false"),
         FieldType.Enum => EnumOf(field, json),
         FieldType.Int64 => NumberOf<long>(field, json),
         FieldType.UInt64 => NumberOf<ulong>(field, json),
@@ -127,7 +128,8 @@ internal static class ProtoJsonReader
 
     private static T NumberOf<T>(FieldDescriptor field, JsonElement json)
         where T : struct, IBinaryInteger<T>, IMinMaxValue<T> =>
-        T.TryParse(json.ValueKind == JsonValueKind.String ? json.GetString() : json.GetRawText(), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out T number)
+        T.TryParse(json.ValueKind == JsonValueKind.String ? json.GetString() : json.GetRawText(),
+            NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out T number)
             ? number
             : throw Invalid($"{field.Name} must be a whole number from {T.MinValue} to {T.MaxValue}");
 

@@ -58,7 +58,8 @@ internal static class ProtoJsonWriter
         json.WriteEndObject();
     }
 
-    private static bool IsOmitted(IMessage message, FieldDescriptor field, object value) => field.HasPresence ? !field.Accessor.HasValue(message) : IsZero(value);
+    private static bool IsOmitted(IMessage message, FieldDescriptor field, object value) =>
+        field.HasPresence ? !field.Accessor.HasValue(message) : IsZero(value);
 
     private static bool IsZero(object value) =>
         value is 0L or 0UL or 0 or 0U or false or "" or ByteString { IsEmpty: true } or IList { Count: 0 } || (value is Enum && NumberOf(value) == 0);

@@ -27,7 +27,8 @@ internal sealed partial class ClientReadRequest
     /// <summary>Returns the keys from a position in the encoded message onward, each with the position that follows it.</summary>
     public IEnumerable<(ReadOnlyMemory<byte> Key, int Next)> KeysFrom(int position)
     {
-        for (ReadOnlySequence<byte> rest = new(_encoded.AsMemory(position)); Take(ref rest, size: 1) is [var key];) yield return (key, _encoded.Length - (int)rest.Length);
+        for (ReadOnlySequence<byte> rest = new(_encoded.AsMemory(position)); Take(ref rest, size: 1) is [var key];)
+            yield return (key, _encoded.Length - (int)rest.Length);
     }
 
     private static List<ReadOnlyMemory<byte>> Take(ref ReadOnlySequence<byte> rest, int size)

@@ -32,13 +32,15 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     });
 
     /// <summary>Reads all requested keys at one revision. Keys that do not exist are omitted.</summary>
-    public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context) => RespondAsync(() => ReadAsync(request, context));
+    public override Task<ClientResponse> HandleClientRead(ClientReadRequest request, ServerCallContext context) =>
+        RespondAsync(() => ReadAsync(request, context));
 
     public override async Task<ScanResponse> HandleClientScan(ScanRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context, followsEtcd: false);
         (ResponseScope scope, RangeOptions options) = (call.ScopeOf(context), new() { Limit = StoreLimits.PageEntriesMax });
-        RangeResult page = await call.Store.GetRangeAsync(KeyRange.Prefix(request.Prefix.Memory), options, scope, context.CancellationToken).ConfigureAwait(false);
+        RangeResult page =
+            await call.Store.GetRangeAsync(KeyRange.Prefix(request.Prefix.Memory), options, scope, context.CancellationToken).ConfigureAwait(false);
         ScanResponse response = new() { Revision = (ulong)page.Revision };
         if (page.Unread is { } unread) SendFromStore(response, ScanResponse.EntriesFieldNumber, new RangeList(scope, unread.Query), context);
         else response.Entries.AddRange(page.Entries.Select(ItemMessage.PairOf));
@@ -62,19 +64,27 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
                 else if (batch.Unread is { } unread)
                     await SendFromStoreAsync(call, batch.Revision, unread, context, ending.Token).ConfigureAwait(false);
                 else if (batch.Events.Count == 0)
-                    await responseStream.WriteAsync(new() { EventType = EventKind.Progress, Revision = (ulong)batch.Revision }, ending.Token).ConfigureAwait(false);
+                    await responseStream.WriteAsync(new() { EventType = EventKind.Progress, Revision = (ulong)batch.Revision }, ending.Token)
+                        .ConfigureAwait(false);
                 foreach (KeyEvent change in batch.Events) await responseStream.WriteAsync(ItemMessage.RustEventOf(change), ending.Token).ConfigureAwait(false);
                 revision = batch.Revision;
             }
         }
         catch (DEngineException lost) when (lost.Code is ErrorCodes.Compacted or ErrorCodes.HistoryChanged)
         {
-            WatchResponse canceled = new() { Key = request.Key, EventType = EventKind.Canceled, Error = ErrorCode.WatchBufferOverflow, Revision = (ulong)(revision ?? 0) };
+            WatchResponse canceled = new()
+            {
+                Key = request.Key,
+                EventType = EventKind.Canceled,
+                Error = ErrorCode.WatchBufferOverflow,
+                Revision = (ulong)(revision ?? 0),
+            };
             await responseStream.WriteAsync(canceled, ending.Token).ConfigureAwait(false);
         }
     }
 
-    public override async Task WatchMembership(WatchMembershipRequest request, IServerStreamWriter<MembershipSnapshot> responseStream, ServerCallContext context)
+    public override async Task WatchMembership(
+        WatchMembershipRequest request, IServerStreamWriter<MembershipSnapshot> responseStream, ServerCallContext context)
     {
         ClusterView view = node.Enter(context).View;
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
@@ -161,9 +171,11 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         ClientResponse response = new() { ReadData = new() };
         if (request.KeysInChunks(StoreLimits.OperationsMax).Take(2).ToArray() is [var few])
         {
-            TxnResult read = await call.Store.CommitAsync(Txn.Do(few.Select(static key => Txn.Get(key))), consistency, scope, context.CancellationToken).ConfigureAwait(false);
+            TxnResult read = await call.Store.CommitAsync(Txn.Do(few.Select(static key => Txn.Get(key))),
+                consistency, scope, context.CancellationToken).ConfigureAwait(false);
             if (read.Responses.Select(static get => get.Unread).OfType<UnreadPage>().FirstOrDefault() is { } unread)
-                SendFromStore(response.ReadData, ClientResponse.Types.Read.ResultsFieldNumber, new KeyList(scope, unread.Query.Options.Revision, request.KeysFrom), context);
+                SendFromStore(response.ReadData, ClientResponse.Types.Read.ResultsFieldNumber,
+                    new KeyList(scope, unread.Query.Options.Revision, request.KeysFrom), context);
             else
                 response.ReadData.Results.AddRange(read.Responses.SelectMany(static get => get.Entries).Select(ItemMessage.PairOf));
             return response;
@@ -176,7 +188,8 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
         {
             if (pairs is null) _ = await call.Store.CommitAsync(Txn.Do(), consistency, context.CancellationToken).ConfigureAwait(false);
             pairs ??= KeyList.OfNewest(scope, request.KeysFrom);
-            _ = await call.Store.CommitAsync(Txn.Do(keys.Select(static key => Txn.Get(key, Counting))), ReadConsistency.Eventual, context.CancellationToken).ConfigureAwait(false);
+            _ = await call.Store.CommitAsync(Txn.Do(keys.Select(static key => Txn.Get(key, Counting))),
+                ReadConsistency.Eventual, context.CancellationToken).ConfigureAwait(false);
         }
 
         if (pairs is not null) SendFromStore(response.ReadData, ClientResponse.Types.Read.ResultsFieldNumber, pairs, context);
@@ -186,7 +199,8 @@ internal sealed class RustClientService(EtcdNode node) : RaftClientService.RaftC
     private async Task SendFromStoreAsync(EtcdCall call, long revision, UnreadEvents events, ServerCallContext context, CancellationToken cancellationToken)
     {
         using ResponseScope scope = new(call.Keys.Service, node.Limits.ResponsePool);
-        await LongProto.WriteEachAsync(new EventList(scope, revision, events), ItemMessage.RustEvent, scope.Pool, context.GetHttpContext(), cancellationToken).ConfigureAwait(false);
+        await LongProto.WriteEachAsync(new EventList(scope, revision, events), ItemMessage.RustEvent,
+            scope.Pool, context.GetHttpContext(), cancellationToken).ConfigureAwait(false);
     }
 
     private void SendFromStore(IMessage owner, int field, StoredList pairs, ServerCallContext context)

@@ -31,6 +31,7 @@ internal sealed class RustClusterService(EtcdNode node) : ClusterManagementServi
     {
         ClusterView view = node.Enter(context).View;
         LeaderInfo? leader = view.Leader;
-        return Task.FromResult(new LeaderDiscoveryResponse { LeaderId = leader?.NodeId ?? 0, LeaderAddress = leader?.Address ?? "", Term = (ulong)view.Metrics.Term });
+        return Task.FromResult(
+            new LeaderDiscoveryResponse { LeaderId = leader?.NodeId ?? 0, LeaderAddress = leader?.Address ?? "", Term = (ulong)view.Metrics.Term });
     }
 }

@@ -21,7 +21,8 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
         EtcdCall call = node.Enter(context);
         try
         {
-            string token = await Callers.LoginAsync(context.GetHttpContext(), call.Authentication, request.Name, request.Password, context.CancellationToken).ConfigureAwait(false);
+            string token = await Callers.LoginAsync(context.GetHttpContext(), call.Authentication,
+                request.Name, request.Password, context.CancellationToken).ConfigureAwait(false);
             return new AuthenticateResponse { Header = call.Header(), Token = token };
         }
         catch (UnauthenticatedException)
@@ -38,7 +39,8 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
 
     public override async Task<AuthUserAddResponse> UserAdd(AuthUserAddRequest request, ServerCallContext context)
     {
-        (string name, string? password) = (User(request.Name), request.Options is { NoPassword: true } ? null : PasswordOf(request.Password, request.HashedPassword));
+        (string name, string? password) =
+            (User(request.Name), request.Options is { NoPassword: true } ? null : PasswordOf(request.Password, request.HashedPassword));
         return new() { Header = await ChangeAsync(context, (auth, token) => auth.AddUserAsync(name, password, token)).ConfigureAwait(false) };
     }
 
@@ -52,10 +54,16 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
         new() { Header = await ChangeAsync(context, (auth, token) => auth.DeleteUserAsync(User(request.Name), token)).ConfigureAwait(false) };
 
     public override async Task<AuthUserGrantRoleResponse> UserGrantRole(AuthUserGrantRoleRequest request, ServerCallContext context) =>
-        new() { Header = await ChangeAsync(context, (auth, token) => auth.GrantRoleAsync(User(request.User), Role(request.Role), token)).ConfigureAwait(false) };
+        new()
+        {
+            Header = await ChangeAsync(context, (auth, token) => auth.GrantRoleAsync(User(request.User), Role(request.Role), token)).ConfigureAwait(false),
+        };
 
     public override async Task<AuthUserRevokeRoleResponse> UserRevokeRole(AuthUserRevokeRoleRequest request, ServerCallContext context) =>
-        new() { Header = await ChangeAsync(context, (auth, token) => auth.RevokeRoleAsync(User(request.Name), Role(request.Role), token)).ConfigureAwait(false) };
+        new()
+        {
+            Header = await ChangeAsync(context, (auth, token) => auth.RevokeRoleAsync(User(request.Name), Role(request.Role), token)).ConfigureAwait(false),
+        };
 
     public override async Task<AuthRoleAddResponse> RoleAdd(AuthRoleAddRequest request, ServerCallContext context) =>
         new() { Header = await ChangeAsync(context, (auth, token) => auth.AddRoleAsync(Role(request.Name), token)).ConfigureAwait(false) };
@@ -67,13 +75,19 @@ internal sealed class AuthService(EtcdNode node) : Auth.AuthBase
     {
         Permission given = request.Perm ?? throw EtcdErrors.Invalid("permission not given");
         (KeyRange keys, KeyAccess access) = Permissions.Read(given) ?? throw EtcdErrors.InvalidAuthManagement();
-        return new() { Header = await ChangeAsync(context, (auth, token) => auth.GrantPermissionAsync(Role(request.Name), keys, access, token)).ConfigureAwait(false) };
+        return new()
+        {
+            Header = await ChangeAsync(context, (auth, token) => auth.GrantPermissionAsync(Role(request.Name), keys, access, token)).ConfigureAwait(false),
+        };
     }
 
     public override async Task<AuthRoleRevokePermissionResponse> RoleRevokePermission(AuthRoleRevokePermissionRequest request, ServerCallContext context)
     {
         KeyRange keys = Permissions.KeysOf(request.Key, request.RangeEnd) ?? throw EtcdErrors.InvalidAuthManagement();
-        return new() { Header = await ChangeAsync(context, (auth, token) => auth.RevokePermissionAsync(Role(request.Role), keys, token)).ConfigureAwait(false) };
+        return new()
+        {
+            Header = await ChangeAsync(context, (auth, token) => auth.RevokePermissionAsync(Role(request.Role), keys, token)).ConfigureAwait(false),
+        };
     }
 
     public override async Task<AuthUserListResponse> UserList(AuthUserListRequest request, ServerCallContext context)

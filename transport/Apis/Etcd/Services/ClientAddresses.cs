@@ -44,7 +44,10 @@ internal sealed class ClientAddresses
         using CancellationTokenSource timeoutSource = new(ResponseTimeout);
         try
         {
-            using HttpRequestMessage request = new(HttpMethod.Post, TcpDialer.UrlOf(address, "/v3/cluster/member/list")) { Headers = { { AskedByNodeHeader, "true" } } };
+            using HttpRequestMessage request = new(HttpMethod.Post, TcpDialer.UrlOf(address, "/v3/cluster/member/list"))
+            {
+                Headers = { { AskedByNodeHeader, "true" } },
+            };
             using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, timeoutSource.Token).ConfigureAwait(false);
             using JsonDocument list = JsonDocument.Parse(await response.Content.ReadAsByteArrayAsync(timeoutSource.Token).ConfigureAwait(false));
             return OwnAddressIn(list.RootElement, view.History.Root, member.Id);
@@ -72,10 +75,12 @@ internal sealed class ClientAddresses
     {
         lock (_gate)
         {
-            return _queries = others.ToDictionary(member => (member.Id, member.Address), member => _queries.GetValueOrDefault((member.Id, member.Address)) switch
+            return _queries = others.ToDictionary(member => (member.Id, member.Address),
+                member => _queries.GetValueOrDefault((member.Id, member.Address)) switch
             {
                 { Response.IsCompleted: false } underWay => underWay,
-                { Response.IsCompletedSuccessfully: true } last => new MemberQuery(AskAsync(view, member), last.Response.Result ?? last.Known, WasSilent: last.Response.Result is null),
+                { Response.IsCompletedSuccessfully: true } last =>
+                    new MemberQuery(AskAsync(view, member), last.Response.Result ?? last.Known, WasSilent: last.Response.Result is null),
                 _ => new MemberQuery(AskAsync(view, member), member.Address, WasSilent: false),
             });
         }

@@ -81,7 +81,8 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
 
     /// <summary>Submits an admin request. A rejection uses etcd's text if etcd has one for its cause.</summary>
     public static Task<bool> SubmitAsync(EtcdCall call, MemberOrder adminRequest, ServerCallContext context) =>
-        call.Members.ExecuteAsync(Callers.AdministratorOf(context.GetHttpContext()), adminRequest, AdminRequestTimeout, (status, reason) => (adminRequest.Kind, status) switch
+        call.Members.ExecuteAsync(Callers.AdministratorOf(context.GetHttpContext()), adminRequest,
+            AdminRequestTimeout, (status, reason) => (adminRequest.Kind, status) switch
         {
             (OrderKind.Transfer, OrderStatus.NotMember or OrderStatus.NotVoter or OrderStatus.Witness) => BadTransferee(),
             (OrderKind.Change, OrderStatus.NotCaughtUp or OrderStatus.NotHeard) when !adminRequest.Promoted.IsEmpty =>
@@ -106,7 +107,8 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         return (members.FirstOrDefault(member => member.Id == id) ?? throw NotFound(), members.Where(member => member.Id != id));
     }
 
-    private static async Task<uint> FindNewNodeAsync(EtcdCall call, NodeAddress address, IReadOnlyList<EngineMember> members, CancellationToken cancellationToken)
+    private static async Task<uint> FindNewNodeAsync(
+        EtcdCall call, NodeAddress address, IReadOnlyList<EngineMember> members, CancellationToken cancellationToken)
     {
         uint id = await NodeProbe.IdAtAsync(call.View, address, cancellationToken).ConfigureAwait(false) ?? throw Rejected(
             $"no node is responding at {address}, so the membership was not changed. Unlike in etcd, a node must be running before it is added: "

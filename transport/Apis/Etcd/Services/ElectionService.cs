@@ -13,7 +13,8 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
     public override async Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context, mayWatch: true);
-        QueuedKey leader = await QueuedKey.AcquireAsync(node, call, new LockQueue(request.Name.Span), request.Lease, request.Value.Memory, context.CancellationToken)
+        QueuedKey leader = await QueuedKey.AcquireAsync(
+            node, call, new LockQueue(request.Name.Span), request.Lease, request.Value.Memory, context.CancellationToken)
             .ConfigureAwait(false);
         return new CampaignResponse
         {
@@ -34,13 +35,17 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
     {
         EtcdCall call = node.Enter(context);
         Txn delete = IfLeads(request.Leader).Then(Txn.Delete(request.Leader.Key.Memory));
-        return new ResignResponse { Header = call.Header((await call.Store.CommitAsync(delete, null, context.CancellationToken).ConfigureAwait(false)).StoreRevision) };
+        return new ResignResponse
+        {
+            Header = call.Header((await call.Store.CommitAsync(delete, null, context.CancellationToken).ConfigureAwait(false)).StoreRevision),
+        };
     }
 
     public override async Task<LeaderResponse> Leader(LeaderRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        KeyValueEntry leader = await ObserverOf(call, request).GetLeaderAsync(context.CancellationToken).ConfigureAwait(false) ?? throw Rejection("election: no leader");
+        KeyValueEntry leader = await ObserverOf(call, request).GetLeaderAsync(context.CancellationToken).ConfigureAwait(false)
+            ?? throw Rejection("election: no leader");
         new BufferedResponseMemory(node, context).Add(BufferedResponseMemory.BytesOf(leader));
         return new LeaderResponse { Header = call.Header(), Kv = ResponseBuilder.KeyValueOf(leader) };
     }

@@ -61,7 +61,8 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
             left -= part.Count;
             bool isLast = left == 0 || !part.More;
             if (isLast) (chunk.Header, chunk.More, chunk.Count) = (header, whole.More, page.Count ?? whole.Count);
-            await lists.WriteAsync(responseStream, new RangeStreamResponse { RangeResponse = chunk }, context.GetHttpContext(), context.CancellationToken).ConfigureAwait(false);
+            await lists.WriteAsync(responseStream, new RangeStreamResponse { RangeResponse = chunk },
+                context.GetHttpContext(), context.CancellationToken).ConfigureAwait(false);
             if (isLast) return;
         }
     }
@@ -152,7 +153,8 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         {
             throw EtcdErrors.Of(requestError);
         }
-        catch (InvalidRequestException rejection) when (rejection.Code == ErrorCodes.TooLarge && request.CalculateSize() <= call.Store.Rules.TransactionBytesMax)
+        catch (InvalidRequestException rejection)
+            when (rejection.Code == ErrorCodes.TooLarge && request.CalculateSize() <= call.Store.Rules.TransactionBytesMax)
         {
             // The transaction needs too much work. etcd's text would wrongly blame the size of the request.
             throw EtcdErrors.Own(StatusCode.InvalidArgument, rejection.Message);

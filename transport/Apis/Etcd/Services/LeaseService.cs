@@ -23,7 +23,8 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         EtcdCall call = node.Enter(context);
         if (request.TTL > StoreLimits.TimeToLiveMsMax / 1000) throw EtcdErrors.Of(StatusCode.OutOfRange, "too large lease TTL");
         long seconds = Math.Max(request.TTL, SecondsMin);
-        StoreReply reply = await call.Store.ExecuteValidatedAsync(new StoreCommand.Grant(request.ID, seconds * 1000), context.CancellationToken).ConfigureAwait(false);
+        StoreReply reply =
+            await call.Store.ExecuteValidatedAsync(new StoreCommand.Grant(request.ID, seconds * 1000), context.CancellationToken).ConfigureAwait(false);
         return new LeaseGrantResponse { Header = call.Header(reply.StoreRevision), ID = reply.Detail, TTL = seconds };
     }
 

@@ -12,7 +12,8 @@ internal sealed class LockService(EtcdNode node) : Rpc.Locks.Lock.LockBase
     public override async Task<LockResponse> Lock(LockRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context, mayWatch: true);
-        QueuedKey owner = await QueuedKey.AcquireAsync(node, call, new LockQueue(request.Name.Span), request.Lease, default, context.CancellationToken).ConfigureAwait(false);
+        QueuedKey owner =
+            await QueuedKey.AcquireAsync(node, call, new LockQueue(request.Name.Span), request.Lease, default, context.CancellationToken).ConfigureAwait(false);
         return new LockResponse { Header = call.Header(), Key = ByteString.CopyFrom(owner.Key) };
     }
 
@@ -20,6 +21,9 @@ internal sealed class LockService(EtcdNode node) : Rpc.Locks.Lock.LockBase
     {
         EtcdCall call = node.Enter(context);
         Txn delete = Txn.Do(Txn.Delete(Requests.RangeOf(request.Key, ByteString.Empty)));
-        return new UnlockResponse { Header = call.Header((await call.Store.CommitAsync(delete, null, context.CancellationToken).ConfigureAwait(false)).StoreRevision) };
+        return new UnlockResponse
+        {
+            Header = call.Header((await call.Store.CommitAsync(delete, null, context.CancellationToken).ConfigureAwait(false)).StoreRevision),
+        };
     }
 }

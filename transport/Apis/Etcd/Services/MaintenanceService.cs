@@ -56,7 +56,8 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
     public override async Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        if (call.View.Leader is not null && !call.View.Metrics.IsWitness) _ = await Store.Defragmentation.RunAsync(call.Keys.Service, call.View, context.CancellationToken).ConfigureAwait(false);
+        if (call.View.Leader is not null && !call.View.Metrics.IsWitness)
+            _ = await Store.Defragmentation.RunAsync(call.Keys.Service, call.View, context.CancellationToken).ConfigureAwait(false);
         return new DefragmentResponse { Header = call.Header() };
     }
 
@@ -75,7 +76,8 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
         long revision = request.Revision > 0 ? request.Revision : store.Revision;
         Crc32 hash = new();
         RangeOptions options = new() { Revision = revision, Consistency = Consistency.Eventual };
-        await foreach (KeyValueEntry entry in call.Client.ScanAllAsync(KeyRange.All, options, context.CancellationToken).ConfigureAwait(false)) Add(hash, entry);
+        await foreach (KeyValueEntry entry in call.Client.ScanAllAsync(KeyRange.All, options, context.CancellationToken).ConfigureAwait(false))
+            Add(hash, entry);
         return new HashKVResponse
         {
             Header = call.Header(Math.Max(1, store.Revision)),

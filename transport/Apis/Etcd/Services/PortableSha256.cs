@@ -53,7 +53,8 @@ internal sealed class PortableSha256
                 + (RotateRight(early, 7) ^ RotateRight(early, 18) ^ (early >> 3)) + (RotateRight(late, 17) ^ RotateRight(late, 19) ^ (late >> 10));
         }
 
-        (uint a, uint b, uint c, uint d, uint e, uint f, uint g, uint h) = (_state[0], _state[1], _state[2], _state[3], _state[4], _state[5], _state[6], _state[7]);
+        (uint a, uint b, uint c, uint d, uint e, uint f, uint g, uint h) =
+            (_state[0], _state[1], _state[2], _state[3], _state[4], _state[5], _state[6], _state[7]);
         for (int i = 0; i < Rounds; i++)
         {
             uint first = h + (RotateRight(e, 6) ^ RotateRight(e, 11) ^ RotateRight(e, 25)) + ((e & f) ^ (~e & g)) + RoundConstants[i] + words[i];

@@ -17,7 +17,8 @@ internal static class ReflectionService
     private sealed class Current : V1.ServerReflection.ServerReflectionBase
     {
         public override Task ServerReflectionInfo(
-            IAsyncStreamReader<V1.ServerReflectionRequest> requestStream, IServerStreamWriter<V1.ServerReflectionResponse> responseStream, ServerCallContext context) =>
+            IAsyncStreamReader<V1.ServerReflectionRequest> requestStream,
+            IServerStreamWriter<V1.ServerReflectionResponse> responseStream, ServerCallContext context) =>
             new ReflectionV1ServiceImpl(ProtoFiles.Services).ServerReflectionInfo(requestStream, responseStream, context);
     }
 

@@ -8,7 +8,8 @@ namespace DEngine.Etcd.Services;
 /// <summary>Implements etcd's Watch service.</summary>
 internal sealed class WatchService(EtcdNode node) : Watch.WatchBase
 {
-    public override async Task Watch(IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
+    public override async Task Watch(
+        IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
         if (node.Handle.Parts is { View.Leader: null } parts && EtcdNode.RequiresLeader(context.GetHttpContext()))
             await WaitForElectionAsync(parts.Readiness, parts.View.LeaderlessWatchTimeout, context.CancellationToken).ConfigureAwait(false);

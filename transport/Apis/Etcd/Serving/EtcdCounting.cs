@@ -11,7 +11,8 @@ namespace DEngine.Etcd.Serving;
 /// <summary>Describes etcd calls, over gRPC and JSON, for the node's <see cref="RequestMeter"/>.</summary>
 internal static class EtcdCounting
 {
-    public static RequestMethod MethodOf(RequestFrontEnd frontEnd, IMethod method) => RequestMethod.Of(frontEnd, method.FullName[1..], KindOf(method), frontEnd != RequestFrontEnd.Grpc ? null : method.Type switch
+    public static RequestMethod MethodOf(RequestFrontEnd frontEnd, IMethod method) =>
+        RequestMethod.Of(frontEnd, method.FullName[1..], KindOf(method), frontEnd != RequestFrontEnd.Grpc ? null : method.Type switch
     {
         MethodType.Unary => "unary",
         MethodType.ServerStreaming => "server_stream",
@@ -25,7 +26,8 @@ internal static class EtcdCounting
         (StatusCode.OK, _) => RequestOutcome.Ok,
         (StatusCode.Cancelled or StatusCode.DeadlineExceeded, _) => RequestOutcome.Cancelled,
         (StatusCode.NotFound, _) or (_, "etcdserver: key not found") => RequestOutcome.NotFound,
-        (StatusCode.Unauthenticated, _) or (_, "etcdserver: user name is empty" or "etcdserver: authentication failed, invalid user ID or password") => RequestOutcome.Unauthenticated,
+        (StatusCode.Unauthenticated, _) or (_, "etcdserver: user name is empty" or "etcdserver: authentication failed, invalid user ID or password") =>
+            RequestOutcome.Unauthenticated,
         (StatusCode.PermissionDenied, _) => RequestOutcome.PermissionDenied,
         (_, EtcdErrors.CompactedText) => RequestOutcome.Compacted,
         (_, "etcdserver: no leader") => RequestOutcome.NoLeader,
@@ -33,7 +35,8 @@ internal static class EtcdCounting
         (StatusCode.Unavailable, _) => RequestOutcome.NotReady,
         (_, "etcdserver: too many requests") => RequestOutcome.Overloaded,
         (_, "etcdserver: mvcc: database space exceeded") => RequestOutcome.StorageFull,
-        (StatusCode.ResourceExhausted, _) or (_, "etcdserver: request is too large" or "etcdserver: too many operations in txn request") => RequestOutcome.TooLarge,
+        (StatusCode.ResourceExhausted, _) or (_, "etcdserver: request is too large" or "etcdserver: too many operations in txn request") =>
+            RequestOutcome.TooLarge,
         (StatusCode.Internal or StatusCode.Unknown or StatusCode.DataLoss, _) => RequestOutcome.Internal,
         _ => RequestOutcome.InvalidRequest,
     };
@@ -56,8 +59,8 @@ internal static class EtcdCounting
     };
 
     /// <summary>
-    /// Wraps a stream so that the bytes of its responses are added to its call. A <see cref="StreamedResponse"/> bypasses the stream, so its bytes are added where
-    /// they are written.
+    /// Wraps a stream so that the bytes of its responses are added to its call.
+    /// A <see cref="StreamedResponse"/> bypasses the stream, so its bytes are added where they are written.
     /// </summary>
     public static IServerStreamWriter<T> Counted<T>(IServerStreamWriter<T> responses, RequestNotes notes) => new CountedWriter<T>(responses, notes);
 

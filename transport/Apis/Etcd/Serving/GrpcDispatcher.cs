@@ -44,7 +44,8 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     private Action<long>? _evictStreams;
 
     /// <summary>The node's call limit. There is none while the node is starting, because it then rejects calls immediately.</summary>
-    private long CallsMax => _callsMax > 0 ? _callsMax : node.Handle.Parts?.View.Options is { } options ? _callsMax = MemoryPlan.CallsOf(options) : long.MaxValue;
+    private long CallsMax =>
+        _callsMax > 0 ? _callsMax : node.Handle.Parts?.View.Options is { } options ? _callsMax = MemoryPlan.CallsOf(options) : long.MaxValue;
 
     public Slot CreateContext(IFeatureCollection contextFeatures)
     {
@@ -77,7 +78,8 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.IsFirstKeepAlive = http.Request.Path.Value == KeepAlivePath && context.Connection.TryBeginFirstKeepAlive();
         excess = Math.Max(excess, ChargeHeap(context));
         if (context.IsUnauthenticatedCall && !context.Connection.TryBeginUnauthenticated(context.Weight, CallsMax)) return Task.CompletedTask;
-        if (method is not null && context.Connection.IsProvisional && Callers.IsOverConnectionLimit(http, node.Handle.Parts?.Authentication)) return RejectAsync(context, TooManyRequests);
+        if (method is not null && context.Connection.IsProvisional && Callers.IsOverConnectionLimit(http, node.Handle.Parts?.Authentication))
+            return RejectAsync(context, TooManyRequests);
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))
             return IsGrpc(http) ? RejectAsync(context, TooManyRequests) : ApiResponse.WriteErrorAsync(http, ApiError.NoCapacity);
         if (method is null) return ServeOtherAsync(context);
@@ -126,8 +128,11 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         Status status = call.Http.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status ?? call.Rejection;
 
         // An exception that a handler throws after its client has disconnected is not a failure of the node.
-        if (status.StatusCode is StatusCode.Unknown or StatusCode.Internal && call.Http.RequestAborted.IsCancellationRequested) status = Status.DefaultCancelled;
-        call.Notes.End(node.Handle, method, call.Notes.Outcome ?? EtcdCounting.OutcomeOf(status), method == UnroutedHttp ? ApiError.NoCapacity.Status : (int)status.StatusCode);
+        if (status.StatusCode is StatusCode.Unknown or StatusCode.Internal && call.Http.RequestAborted.IsCancellationRequested)
+            status = Status.DefaultCancelled;
+        call.Notes.End(node.Handle, method, call.Notes.Outcome ?? EtcdCounting.OutcomeOf(status), method == UnroutedHttp
+            ? ApiError.NoCapacity.Status
+            : (int)status.StatusCode);
     }
 
     /// <summary>
@@ -146,11 +151,13 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     /// </summary>
     private Owner OwnerOf(Slot call, bool isGrpc)
     {
-        if (!call.IsUnauthenticatedCall && call.Connection.Owner.User is null && node.Handle.Parts is { Authentication.Access.IsEnabled: true }) _ = CallerOf(call, isGrpc);
+        if (!call.IsUnauthenticatedCall && call.Connection.Owner.User is null && node.Handle.Parts is { Authentication.Access.IsEnabled: true })
+            _ = CallerOf(call, isGrpc);
         return call.Connection.Owner;
     }
 
-    private Caller CallerOf(Slot call, bool isGrpc) => isGrpc && node.Handle.Parts is { } parts ? Callers.OfEtcd(call.Http, parts.Authentication) : Callers.Of(call.Http);
+    private Caller CallerOf(Slot call, bool isGrpc) =>
+        isGrpc && node.Handle.Parts is { } parts ? Callers.OfEtcd(call.Http, parts.Authentication) : Callers.Of(call.Http);
 
     /// <summary>
     /// Returns whether a call may exceed the call limit. An evicted call takes a moment to end, so the call that replaces it also starts in the reserve.
@@ -163,7 +170,8 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         Caller caller = CallerOf(call, isGrpc);
         if (excess > ReserveCalls / 2) return call.Method!.Kind != MethodKind.Waiting && access.IsAdministrator(caller);
         if (access.IsEnabled && access.OwnerOf(caller).User is null) return false;
-        return _owners.TryEvictFor(call.Holder!, call.Weight, beforeOwnStreams: call.IsFirstKeepAlive) || call.IsFirstKeepAlive || access.IsAdministrator(caller);
+        return _owners.TryEvictFor(call.Holder!, call.Weight, beforeOwnStreams: call.IsFirstKeepAlive)
+            || call.IsFirstKeepAlive || access.IsAdministrator(caller);
     }
 
     private async Task ServeTracedAsync(RequestDelegate method, HttpContext context)
@@ -173,19 +181,22 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         StatusCode status = context.Features.Get<IServerCallContextFeature>()?.ServerCallContext.Status.StatusCode ?? StatusCode.Unknown;
 
         // By OpenTelemetry's conventions, a caller's error does not mark the server's span as failed.
-        bool hasFailed = status is StatusCode.Unknown or StatusCode.DeadlineExceeded or StatusCode.Unimplemented or StatusCode.Internal or StatusCode.Unavailable or StatusCode.DataLoss;
+        bool hasFailed = status is StatusCode.Unknown or StatusCode.DeadlineExceeded
+            or StatusCode.Unimplemented or StatusCode.Internal or StatusCode.Unavailable or StatusCode.DataLoss;
         EngineActivities.End(span?.SetTag("rpc.grpc.status_code", (int)status), status, hasFailed ? StatusCode.OK : status);
     }
 
     private async Task ServeAsync(RequestDelegate method, HttpContext context)
     {
         await method(context).ConfigureAwait(false);
-        if (context.Features.Get<IServerCallContextFeature>()?.ServerCallContext is { Status: { StatusCode: StatusCode.Unknown, DebugException: { } fault } } call)
+        if (context.Features.Get<IServerCallContextFeature>()?.ServerCallContext
+            is { Status: { StatusCode: StatusCode.Unknown, DebugException: { } fault } } call)
             Explain(fault, call, context);
 
         // A unary response that holds memory is flushed here, because the library leaves it unflushed, and its memory is released when the request ends. An
         // error is not flushed, because it has only headers, which must end the stream.
-        if (!context.Response.HasStarted || (context.Features.Get<BufferedResponseMemory>() is null && context.Features.Get<ResponseScope>() is not { IsFree: false })) return;
+        if (!context.Response.HasStarted
+            || (context.Features.Get<BufferedResponseMemory>() is null && context.Features.Get<ResponseScope>() is not { IsFree: false })) return;
         try
         {
             _ = await context.Response.BodyWriter.FlushAsync().ConfigureAwait(false);
@@ -203,7 +214,9 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     {
         if (context.RequestAborted.IsCancellationRequested) return;
         call.Status = EtcdErrors.From(fault, node, context).Status;
-        IHeaderDictionary end = context.Response.HasStarted ? context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers : context.Response.Headers;
+        IHeaderDictionary end = context.Response.HasStarted
+            ? context.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers
+            : context.Response.Headers;
         if (!end.IsReadOnly) Write(call.Status, end);
     }
 

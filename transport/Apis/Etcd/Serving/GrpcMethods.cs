@@ -67,7 +67,8 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
     private Handler HandlerOf(RouteEndpoint endpoint)
     {
         IMethod method = endpoint.Metadata.GetRequiredMetadata<GrpcMethodMetadata>().Method;
-        return new Handler(endpoint.RequestDelegate!, context => AccessBinder.DemandAuthenticationAsync(_node, method, context), EtcdCounting.MethodOf(RequestFrontEnd.Grpc, method));
+        return new Handler(endpoint.RequestDelegate!, context => AccessBinder.DemandAuthenticationAsync(_node, method, context),
+            EtcdCounting.MethodOf(RequestFrontEnd.Grpc, method));
     }
 
     /// <summary>The handler of one gRPC method.</summary>
@@ -137,7 +138,8 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
             {
                 await call().ConfigureAwait(false);
             }
-            catch (InvalidOperationException) when (context.CancellationToken.IsCancellationRequested || context.GetHttpContext().RequestAborted.IsCancellationRequested)
+            catch (InvalidOperationException)
+                when (context.CancellationToken.IsCancellationRequested || context.GetHttpContext().RequestAborted.IsCancellationRequested)
             {
                 // The library throws this on a write to a client that has disconnected.
             }

@@ -45,7 +45,8 @@ internal sealed class GrpcServer : IAsyncDisposable
         _narrow = new(() => Http2Server.StartAsync(NarrowBytes, Around, dispatcher, node.Loggers));
 
         ConnectionDelegate Around(ConnectionDelegate http2) =>
-            LingeringClose.Around(PacedInput.Around(UnauthenticatedFrameThrottle.Around(callLimits.Around(ResponseCoalescer.Around(http2)), _unauthenticatedTurns), _inputTurns));
+            LingeringClose.Around(
+                PacedInput.Around(UnauthenticatedFrameThrottle.Around(callLimits.Around(ResponseCoalescer.Around(http2)), _unauthenticatedTurns), _inputTurns));
     }
 
     public async Task ServeAsync(ConnectionContext connection)

@@ -84,7 +84,8 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
         /// <param name="weight">See <see cref="WeightOf"/>.</param>
         /// <param name="nodeCallsMax">The node's limit on all calls, authenticated or not.</param>
         public bool TryBeginUnauthenticated(int weight, long nodeCallsMax) =>
-            callLimits._unauthenticated.Add(ref _unauthenticatedCalls.Value, weight) <= Math.Min(UnauthenticatedCallsMax, nodeCallsMax / UnauthenticatedCallsShare) || Close();
+            callLimits._unauthenticated.Add(ref _unauthenticatedCalls.Value, weight) <= Math.Min(
+                UnauthenticatedCallsMax, nodeCallsMax / UnauthenticatedCallsShare) || Close();
 
         /// <summary>Registers a stream that renews leases. Returns false if the connection already has one open.</summary>
         public bool TryBeginFirstKeepAlive() => !Interlocked.Exchange(ref _hasKeepAlive, true);
@@ -100,7 +101,9 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
             // Trailers become available, even if there are none, once the client has ended its request.
             bool isKept = !context.Request.CheckTrailersAvailable() && !context.RequestAborted.IsCancellationRequested;
             if (isKept && !isUnauthenticated && callLimits._halfOpen.Add(ref _halfOpenCalls.Value, weight) > callLimits.HalfOpenCallsMax) _ = Close();
-            if (isKept) _ = ReleaseLaterAsync(isUnauthenticated ? callLimits._unauthenticated : callLimits._halfOpen, isUnauthenticated ? _unauthenticatedCalls : _halfOpenCalls, weight);
+            if (isKept)
+                _ = ReleaseLaterAsync(isUnauthenticated ? callLimits._unauthenticated : callLimits._halfOpen,
+                    isUnauthenticated ? _unauthenticatedCalls : _halfOpenCalls, weight);
             else if (isUnauthenticated) _ = callLimits._unauthenticated.Add(ref _unauthenticatedCalls.Value, -weight);
         }
 

@@ -13,14 +13,16 @@ namespace DEngine.Etcd.Serving;
 /// <param name="SizeOf">Returns the message's exact protobuf size, without reading a value.</param>
 internal sealed record ItemMessage(Func<KeyEvent, IMessage> Of, Func<ItemOutline, int> SizeOf)
 {
-    public static ItemMessage KeyValue { get; } = new(static item => ResponseBuilder.KeyValueOf(item.Entry), static item => KeyValueSize(item.Change.Entry, item.ValueBytes));
+    public static ItemMessage KeyValue { get; } =
+        new(static item => ResponseBuilder.KeyValueOf(item.Entry), static item => KeyValueSize(item.Change.Entry, item.ValueBytes));
 
     public static ItemMessage Event { get; } = new(EventOf, static item =>
         NumberSize(item.Change.Type == KeyEventType.Put ? 0 : 1) + BytesSize(KeyValueSize(item.Change.Entry, item.ValueBytes))
         + (item.Change.Previous is { } previous ? BytesSize(KeyValueSize(previous, item.PreviousBytes)) : 0));
 
     /// <summary>A key-value pair of d-engine's service.</summary>
-    public static ItemMessage Pair { get; } = new(static item => PairOf(item.Entry), static item => BytesSize(item.Change.Entry.Key.Length) + BytesSize(item.ValueBytes));
+    public static ItemMessage Pair { get; } =
+        new(static item => PairOf(item.Entry), static item => BytesSize(item.Change.Entry.Key.Length) + BytesSize(item.ValueBytes));
 
     /// <summary>A watch event of d-engine's service.</summary>
     public static ItemMessage RustEvent { get; } =

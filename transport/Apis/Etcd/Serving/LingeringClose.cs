@@ -27,7 +27,8 @@ internal static class LingeringClose
         using CancellationTokenSource deadline = new(LingerTimeout);
         try
         {
-            for (ReadResult read = default; !read.IsCompleted; input.AdvanceTo(read.Buffer.End)) read = await input.ReadAsync(deadline.Token).ConfigureAwait(false);
+            for (ReadResult read = default; !read.IsCompleted; input.AdvanceTo(read.Buffer.End))
+                read = await input.ReadAsync(deadline.Token).ConfigureAwait(false);
         }
         catch (Exception error) when (error is OperationCanceledException || TcpSockets.IsConnectionGone(error))
         {

@@ -11,8 +11,8 @@ using Grpc.Core;
 namespace DEngine.Etcd.Serving;
 
 /// <summary>
-/// Sends a <see cref="StreamedResponse"/> as a gRPC message. The length comes first, and is computed from the store's index. The bytes are the same as Protobuf would
-/// produce.
+/// Sends a <see cref="StreamedResponse"/> as a gRPC message. The length comes first, and is computed from the store's index.
+/// The bytes are the same as Protobuf would produce.
 /// </summary>
 internal static class LongProto
 {

@@ -29,7 +29,8 @@ internal sealed class MemoryShare(Func<HttpContext, ByteBudget> budgetOf, HttpCo
             bool isHeld = budget.TryHold(ref _held, bytes);
             if (_held > 0)
             {
-                if (_timer is null) (_rejectionsSeen, _timer) = (budget.Rejections, new Timer(_ => ResetIfBudgetExhausted(), null, HoldCheckInterval, HoldCheckInterval));
+                if (_timer is null)
+                    (_rejectionsSeen, _timer) = (budget.Rejections, new Timer(_ => ResetIfBudgetExhausted(), null, HoldCheckInterval, HoldCheckInterval));
                 return isHeld;
             }
 

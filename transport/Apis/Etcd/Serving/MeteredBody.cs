@@ -14,7 +14,8 @@ namespace DEngine.Etcd.Serving;
 /// Checks the caller. It runs when the first bytes have arrived, so that a rejection is the response to a request. An exception from it ends the call like one
 /// from a handler.
 /// </param>
-internal sealed class MeteredBody(HttpContext context, MemoryShare memory, RequestNotes notes, Func<HttpContext, Task> admit) : PipeReader, IRequestBodyPipeFeature
+internal sealed class MeteredBody(HttpContext context, MemoryShare memory, RequestNotes notes, Func<HttpContext, Task> admit)
+    : PipeReader, IRequestBodyPipeFeature
 {
     private readonly PipeReader _body = context.Request.BodyReader;
     private ReadOnlySequence<byte> _buffer;

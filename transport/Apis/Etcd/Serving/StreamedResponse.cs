@@ -55,7 +55,8 @@ internal sealed class StreamedResponse(ResponseMemoryPool pool)
         return part;
     }
 
-    public StoredField? Find(IMessage owner, FieldDescriptor field) => _byOwner.TryGetValue(owner, out StoredField? stored) && stored.Number == field.FieldNumber ? stored : null;
+    public StoredField? Find(IMessage owner, FieldDescriptor field) =>
+        _byOwner.TryGetValue(owner, out StoredField? stored) && stored.Number == field.FieldNumber ? stored : null;
 
     /// <summary>Attaches these lists to a unary call, as the lists of the message that it returns.</summary>
     public void AttachTo(ServerCallContext context, bool isWrite)

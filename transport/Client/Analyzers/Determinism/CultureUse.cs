@@ -91,7 +91,8 @@ internal sealed class CultureUse(ProjectIndex project, MachineKind kind)
             case ("String", "Join" or "Concat") or ("StringBuilder", "AppendJoin") when method.TypeArguments.Length == 1:
                 return Finding.Of(Hazard.Formatting, method.ShortName(), FormatRisk(method.TypeArguments[0], format: null));
             case ("String", "Format" or "Join" or "Concat") or ("StringBuilder", "Append" or "AppendFormat") or ("Convert", "ToString"):
-                return call.Arguments.SelectMany(Operations.Values).Select(static value => CheckFormat(value)).FirstOrDefault(static finding => finding is not null);
+                return call.Arguments.SelectMany(Operations.Values).Select(static value => CheckFormat(value))
+                    .FirstOrDefault(static finding => finding is not null);
             case (_, "ToString") when call.Instance is { } value:
                 return CheckFormat(value, first);
             case (_, "AppendFormatted") when first is not null && !HasProvider(call):

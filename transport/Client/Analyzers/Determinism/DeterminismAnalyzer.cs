@@ -9,7 +9,8 @@ namespace DEngine.Analyzers.Determinism;
 public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 {
     public override ImmutableArray<DiagnosticDescriptor> SupportedDiagnostics => ImmutableArray.Create(
-        Rules.Clock, Rules.Random, Rules.HashOrder, Rules.Culture, Rules.Outside, Rules.ChangingField, Rules.PossibleNondeterminism, Rules.NeverAdded, Rules.Reference,
+        Rules.Clock, Rules.Random, Rules.HashOrder, Rules.Culture, Rules.Outside,
+        Rules.ChangingField, Rules.PossibleNondeterminism, Rules.NeverAdded, Rules.Reference,
         Rules.ComputedProperty);
 
     public override void Initialize(AnalysisContext context)

@@ -27,7 +27,8 @@ internal sealed class Dispatch(ProjectIndex project)
         if (type is null || !type.IsInSource(project.Compilation)) return [];
 
         // The members of IEnumerable<T> hide those of IEnumerable. No loop resets its enumerator.
-        return type.AllInterfaces.Where(interfaceType => interfaceType.Name == interfaceName && interfaceType.IsIn("System")).OrderByDescending(static interfaceType => interfaceType.Arity)
+        return type.AllInterfaces.Where(interfaceType => interfaceType.Name == interfaceName && interfaceType.IsIn("System"))
+            .OrderByDescending(static interfaceType => interfaceType.Arity)
             .SelectMany(static interfaceType => interfaceType.GetMembers().OfType<IMethodSymbol>())
             .GroupBy(static method => method.Name)
             .Where(static methods => methods.Key != "Reset")

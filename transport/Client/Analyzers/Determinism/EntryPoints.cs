@@ -61,7 +61,8 @@ internal static class EntryPoints
             }
         }
 
-        IEnumerable<ISymbol> MembersOf(string type, string name) => project.Compilation.GetTypeByMetadataName(type)?.GetMembers(name) ?? Enumerable.Empty<ISymbol>();
+        IEnumerable<ISymbol> MembersOf(string type, string name) =>
+            project.Compilation.GetTypeByMetadataName(type)?.GetMembers(name) ?? Enumerable.Empty<ISymbol>();
     }
 
     /// <summary>

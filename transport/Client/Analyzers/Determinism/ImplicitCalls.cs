@@ -19,7 +19,8 @@ internal sealed class ImplicitCalls(ProjectIndex project, Dispatch dispatch)
         IForEachLoopOperation { Syntax: CommonForEachStatementSyntax syntax } loop => Loop(loop, syntax),
         IUsingOperation block => Disposal(block.Resources),
         IUsingDeclarationOperation declaration => Disposal(declaration.DeclarationGroup),
-        IDeconstructionAssignmentOperation { Syntax: AssignmentExpressionSyntax syntax } => Deconstruction(operation.SemanticModel.GetDeconstructionInfo(syntax)),
+        IDeconstructionAssignmentOperation { Syntax: AssignmentExpressionSyntax syntax } =>
+            Deconstruction(operation.SemanticModel.GetDeconstructionInfo(syntax)),
         IRecursivePatternOperation pattern => Calls(pattern.DeconstructSymbol),
         IListPatternOperation pattern => Calls(pattern.LengthSymbol, pattern.Patterns.IsEmpty ? null : pattern.IndexerSymbol),
         ISlicePatternOperation pattern => Calls(pattern.SliceSymbol),

@@ -14,7 +14,8 @@ internal static class InjectedCalls
         if (operation.Member() is not { } member || operation.Receiver() is not { Type: { TypeKind: TypeKind.Interface } interfaceType } receiver) return null;
 
         // Options that are read only once are like any other constructor argument.
-        if (interfaceType.IsIn("System") || interfaceType.IsIn("DEngine") || interfaceType.IsNamed("Microsoft.Extensions.Options.IOptions") || member.IsIn("System")) return null;
+        if (interfaceType.IsIn("System") || interfaceType.IsIn("DEngine")
+            || interfaceType.IsNamed("Microsoft.Extensions.Options.IOptions") || member.IsIn("System")) return null;
         if (!IsInjected(receiver.Origin())) return null;
         if (project.CodeOf(member) is not null || project.SubtypesOf(interfaceType).Any(static type => type.TypeKind != TypeKind.Interface)) return null;
         return HazardOf(operation, member) is { } hazard

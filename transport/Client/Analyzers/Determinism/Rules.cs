@@ -17,7 +17,8 @@ internal static class Rules
     public static readonly DiagnosticDescriptor ComputedProperty = Create("DENGINE013", "A serialized property can differ between nodes");
 
     /// <summary>Replaces any other rule where the code is often correct. It is a suggestion, which does not fail a build.</summary>
-    public static readonly DiagnosticDescriptor PossibleNondeterminism = Create("DENGINE010", "A state machine may not be deterministic", DiagnosticSeverity.Info);
+    public static readonly DiagnosticDescriptor PossibleNondeterminism =
+        Create("DENGINE010", "A state machine may not be deterministic", DiagnosticSeverity.Info);
 
     public static readonly DiagnosticDescriptor NeverAdded = new(
         "DENGINE011",

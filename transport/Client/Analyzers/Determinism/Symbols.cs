@@ -61,7 +61,8 @@ internal static class Symbols
 
     public static bool DerivesFrom(this ITypeSymbol? type, string fullName) => type.AndBases().Any(ancestor => ancestor.IsNamed(fullName));
 
-    public static bool IsStateMachine(this ITypeSymbol? type) => type is not null && type.AllInterfaces.Any(static interfaceType => interfaceType.IsNamed(StateMachine));
+    public static bool IsStateMachine(this ITypeSymbol? type) =>
+        type is not null && type.AllInterfaces.Any(static interfaceType => interfaceType.IsNamed(StateMachine));
 
     public static bool TakesContext(this IMethodSymbol method) => method.Parameters.Any(static parameter => parameter.Type.IsNamed(ApplyContext));
 

@@ -18,7 +18,8 @@ internal static class RevertDifference
         KeyValueEntry? old = await NextAsync().ConfigureAwait(false);
         await foreach (KeyValueEntry now in ReadPresentAsync(client, keys, cancellationToken).ConfigureAwait(false))
         {
-            for (; old is { } gone && gone.Key.Span.SequenceCompareTo(now.Key.Span) < 0; old = await NextAsync().ConfigureAwait(false)) yield return Missing(gone);
+            for (; old is { } gone && gone.Key.Span.SequenceCompareTo(now.Key.Span) < 0; old = await NextAsync().ConfigureAwait(false))
+                yield return Missing(gone);
             KeyValueEntry? same = old is { } next && next.Key.Span.SequenceEqual(now.Key.Span) ? old : null;
             if (ChangeOf(same, now) is { } change) yield return change;
             if (same is not null) old = await NextAsync().ConfigureAwait(false);
@@ -48,7 +49,8 @@ internal static class RevertDifference
     public static bool IsInEffect(in RevertChange change, KeyValueEntry? now) =>
         change.Action == RevertAction.Delete ? now is null : now is { Lease: 0 } entry && entry.Value.Span.SequenceEqual(change.Value.Span);
 
-    private static RevertChange Missing(in KeyValueEntry old) => old.Lease != 0 ? new(RevertAction.Leased, old.Key, default, 0) : new(RevertAction.Restore, old.Key, old.Value, 0);
+    private static RevertChange Missing(in KeyValueEntry old) =>
+        old.Lease != 0 ? new(RevertAction.Leased, old.Key, default, 0) : new(RevertAction.Restore, old.Key, old.Value, 0);
 
     private static RevertChange? ChangeOf(KeyValueEntry? old, in KeyValueEntry now) =>
         now.Lease != 0 || old is { Lease: not 0 } ? new(RevertAction.Leased, now.Key, default, now.Revision)
@@ -60,7 +62,8 @@ internal static class RevertDifference
     /// Reads the range's current entries. Each page comes from the newest state, so a compaction cannot interrupt the read. The pages need not be consistent
     /// with each other, because each key is compared again when it is written.
     /// </summary>
-    private static async IAsyncEnumerable<KeyValueEntry> ReadPresentAsync(IKeyValueClient client, KeyRange keys, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private static async IAsyncEnumerable<KeyValueEntry> ReadPresentAsync(
+        IKeyValueClient client, KeyRange keys, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         RangeOptions options = RevertPlan.Pages with { Consistency = ReadConsistency.Linearizable };
         while (true)

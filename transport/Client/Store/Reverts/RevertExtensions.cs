@@ -11,7 +11,8 @@ public static class RevertExtensions
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentOutOfRangeException.ThrowIfLessThan(revision, 1);
-        return RevertPlan.MakeAsync(client, keys, revision, client.ScanAllAsync(keys, RevertPlan.Pages with { Revision = revision }, cancellationToken), cancellationToken);
+        return RevertPlan.MakeAsync(client, keys, revision,
+            client.ScanAllAsync(keys, RevertPlan.Pages with { Revision = revision }, cancellationToken), cancellationToken);
     }
 
     /// <summary>
@@ -21,7 +22,8 @@ public static class RevertExtensions
     /// <exception cref="RevisionCompactedException">The revision at that time has been compacted. It may still be available in an archive.</exception>
     /// <exception cref="DEngineException">The keys could not be read. It is always safe to retry.</exception>
     /// <exception cref="IOException">The temporary file of a large plan cannot be written.</exception>
-    public static async Task<RevertPlan> PlanRevertAsync(this IKeyValueClient client, KeyRange keys, DateTimeOffset time, CancellationToken cancellationToken = default)
+    public static async Task<RevertPlan> PlanRevertAsync(
+        this IKeyValueClient client, KeyRange keys, DateTimeOffset time, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         long revision = await client.GetRevisionAtAsync(time, cancellationToken).ConfigureAwait(false);

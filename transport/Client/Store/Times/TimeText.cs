@@ -22,7 +22,8 @@ internal static class TimeText
     public static DateTimeOffset? ReadWithoutZone(string text) => Read(text, [.. WithoutZone, "yyyy-MM-dd"]);
 
     private static DateTimeOffset? Read(string text, string[] formats) =>
-        DateTimeOffset.TryParseExact(text.ToUpperInvariant().Replace(' ', 'T'), formats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
+        DateTimeOffset.TryParseExact(text.ToUpperInvariant().Replace(' ', 'T'), formats,
+            CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time)
             ? DateTimeOffset.FromUnixTimeMilliseconds(time.ToUnixTimeMilliseconds())
             : null;
 }

@@ -23,7 +23,8 @@ public static class AspireDEngineExtensions
     /// </param>
     public static void AddDEngineClient(
         this IHostApplicationBuilder builder, string connectionName, Action<DEngineClientSettings>? configureSettings = null,
-        Func<DEngineClientOptions, DEngineClientOptions>? configureOptions = null) => Add(builder, connectionName, isKeyed: false, configureSettings, configureOptions);
+        Func<DEngineClientOptions, DEngineClientOptions>? configureOptions = null) =>
+            Add(builder, connectionName, isKeyed: false, configureSettings, configureOptions);
 
     /// <summary>
     /// Registers <see cref="IKeyValueClient"/> and <see cref="DEngineClient"/> as keyed services for a DEngine resource, with a health check, logging, tracing

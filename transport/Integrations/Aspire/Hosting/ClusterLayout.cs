@@ -32,7 +32,8 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
         _keptDirectory = directory;
         string file = Path.Combine(directory, PortsFile);
         if (!File.Exists(file)) return;
-        int[] kept = [.. File.ReadLines(file).Select(static line => int.TryParse(line, CultureInfo.InvariantCulture, out int port) ? port : 0).Where(static port => port > 0)];
+        int[] kept = [.. File.ReadLines(file)
+            .Select(static line => int.TryParse(line, CultureInfo.InvariantCulture, out int port) ? port : 0).Where(static port => port > 0)];
         if (kept.Length != nodes || (firstPort is not null && !kept.SequenceEqual(Ports)))
         {
             throw new DistributedApplicationException(
@@ -48,7 +49,8 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
     public string WriteConfiguration(int node)
     {
         string path = Path.Combine(PrepareDirectory(), $"n{node}.toml");
-        File.WriteAllLines(path, ["# The app host writes this file at each start.", "[cluster]", .. FieldsOf(node, Quoted).Select(static field => $"{field.Name} = {field.Value}")]);
+        File.WriteAllLines(path,
+            ["# The app host writes this file at each start.", "[cluster]", .. FieldsOf(node, Quoted).Select(static field => $"{field.Name} = {field.Value}")]);
         return path;
     }
 
@@ -78,7 +80,8 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
         }
     }
 
-    private static string Quoted(string text) => $"\"{string.Concat(text.Select(static letter => letter is '"' or '\\' or < ' ' ? $"\\u{(int)letter:X4}" : $"{letter}"))}\"";
+    private static string Quoted(string text) =>
+        $"\"{string.Concat(text.Select(static letter => letter is '"' or '\\' or < ' ' ? $"\\u{(int)letter:X4}" : $"{letter}"))}\"";
 
     private static int[] FreePorts(int count)
     {

@@ -19,7 +19,8 @@ public static class DEngineBuilderExtensions
     /// <param name="name">The name of the resource and of its connection string.</param>
     /// <param name="nodes">The number of nodes, from 1 to 7. A cluster of three nodes stays available when one node is stopped.</param>
     /// <param name="port">The port of the first node. The other nodes use the ports that follow it. If null, free ports are chosen.</param>
-    public static IResourceBuilder<DEngineResource> AddDEngine(this IDistributedApplicationBuilder builder, [ResourceName] string name, int nodes = 1, int? port = null) =>
+    public static IResourceBuilder<DEngineResource> AddDEngine(
+        this IDistributedApplicationBuilder builder, [ResourceName] string name, int nodes = 1, int? port = null) =>
         AddCluster(builder, name, nodes, port, DEngineResource.ServerEndpointName, AddServer);
 
     /// <summary>
@@ -39,7 +40,8 @@ public static class DEngineBuilderExtensions
     /// parameter <c>NAME-connection</c>.
     /// </remarks>
     public static IResourceBuilder<DEngineResource> AddDEngineProject<TProject>(
-        this IDistributedApplicationBuilder builder, [ResourceName] string name, int nodes = 1, int? port = null, Action<IResourceBuilder<ProjectResource>>? configure = null)
+        this IDistributedApplicationBuilder builder, [ResourceName] string name, int nodes = 1,
+        int? port = null, Action<IResourceBuilder<ProjectResource>>? configure = null)
         where TProject : IProjectMetadata, new() =>
         AddCluster(builder, name, nodes, port, DEngineResource.ProjectEndpointName, (cluster, node) => AddInstance<TProject>(cluster, node, configure));
 
@@ -137,7 +139,8 @@ public static class DEngineBuilderExtensions
     private static IResourceBuilder<ExecutableResource> AddServer(IResourceBuilder<DEngineResource> cluster, int node)
     {
         (IDistributedApplicationBuilder application, ClusterLayout layout) = (cluster.ApplicationBuilder, cluster.Resource.Layout);
-        string brought = Path.Combine(AppContext.BaseDirectory, "dengine-server", "dengine.dll"), runtime = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
+        string brought = Path.Combine(AppContext.BaseDirectory, "dengine-server", "dengine.dll"), runtime =
+            Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
         IResourceBuilder<ExecutableResource> process = application.AddExecutable(
             $"{cluster.Resource.Name}-{node}", File.Exists(brought) ? runtime : "dengine", application.AppHostDirectory);
         return AsNode(process, cluster.Resource, node).WithArgs(context =>
@@ -147,7 +150,8 @@ public static class DEngineBuilderExtensions
         });
     }
 
-    private static IResourceBuilder<ProjectResource> AddInstance<TProject>(IResourceBuilder<DEngineResource> cluster, int node, Action<IResourceBuilder<ProjectResource>>? configure)
+    private static IResourceBuilder<ProjectResource> AddInstance<TProject>(
+        IResourceBuilder<DEngineResource> cluster, int node, Action<IResourceBuilder<ProjectResource>>? configure)
         where TProject : IProjectMetadata, new()
     {
         IResourceBuilder<ProjectResource> instance = cluster.ApplicationBuilder.AddProject<TProject>(

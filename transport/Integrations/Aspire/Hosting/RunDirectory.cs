@@ -26,7 +26,8 @@ internal sealed class RunDirectory : IDisposable
         DeleteUnlessOwned(Path);
     }
 
-    private static FileStream OpenOwner(string directory, FileMode mode) => new(System.IO.Path.Combine(directory, OwnerFile), mode, FileAccess.ReadWrite, FileShare.None);
+    private static FileStream OpenOwner(string directory, FileMode mode) =>
+        new(System.IO.Path.Combine(directory, OwnerFile), mode, FileAccess.ReadWrite, FileShare.None);
 
     private static void DeleteUnlessOwned(string directory)
     {

@@ -49,7 +49,9 @@ internal sealed class ReplicatedDbCommand(ReplicatedDbConnection connection) : S
             throw new InvalidOperationException(
                 "PRAGMA foreign_keys lasts only for one call on a replicated database. Turn foreign keys off and on again in the same call of ExecuteSql.");
         StatementList list = script.Build();
-        return list.Steps.Count == 0 ? 0 : ScriptBuilder.CountChanges(await connection.Session.SendAsync(list, blocks, cancellationToken).ConfigureAwait(false));
+        return list.Steps.Count == 0
+            ? 0
+            : ScriptBuilder.CountChanges(await connection.Session.SendAsync(list, blocks, cancellationToken).ConfigureAwait(false));
     }
 
     private async Task<DbDataReader> QueryAsync(bool blocks, CancellationToken cancellationToken)

@@ -36,7 +36,8 @@ public static class DEngineConfigurationExtensions
             ILogger log = provider.GetRequiredService<ILogger<SettingsFollower>>();
             return new SettingsFollower(provider.GetStore(), folder, given with { OnError = given.OnError ?? Warn }, settings);
 
-            void Warn(Exception error) => log.LogWarning("The settings under {Prefix} in DEngine may be missing or out of date: {Reason}", folder, error.Message);
+            void Warn(Exception error) =>
+                log.LogWarning("The settings under {Prefix} in DEngine may be missing or out of date: {Reason}", folder, error.Message);
         }));
         return builder;
     }

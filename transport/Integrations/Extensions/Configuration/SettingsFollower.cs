@@ -4,7 +4,8 @@ using Microsoft.Extensions.Hosting;
 namespace DEngine.Extensions.Configuration;
 
 /// <summary>Keeps the settings up to date. If the watch ends for any reason, the current settings remain in effect, and they are read again.</summary>
-internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEngineConfigurationOptions options, StoreSettings settings) : IHostedService, IDisposable
+internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEngineConfigurationOptions options, StoreSettings settings)
+    : IHostedService, IDisposable
 {
     /// <summary>The background loop. Its short pause lets reads alone keep the settings up to date while the node has no watch available.</summary>
     private readonly RestartingWorker _following = new() { PauseInOutageMax = TransientErrors.RetryDelay };
@@ -57,7 +58,8 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
         await ReadAsync(blocks: false, stoppingToken).ConfigureAwait(false);
         var stored = new SortedDictionary<string, string>(StringComparer.Ordinal);
         bool isChanged = true;
-        await foreach ((IReadOnlyList<KeyEvent> events, _, bool more) in RangeFollower.FollowAsync(store, _keys, handle: null, stoppingToken).ConfigureAwait(false))
+        await foreach ((IReadOnlyList<KeyEvent> events, _, bool more) in RangeFollower.FollowAsync(
+            store, _keys, handle: null, stoppingToken).ConfigureAwait(false))
         {
             foreach (KeyEvent change in events)
             {
@@ -76,7 +78,8 @@ internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEn
     private async Task ReadAsync(bool blocks, CancellationToken cancellationToken)
     {
         var stored = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (KeyValueEntry entry in await store.ReadAllAsync(_keys, blocks, cancellationToken).ConfigureAwait(false)) stored[NameOf(entry)] = entry.ValueText;
+        foreach (KeyValueEntry entry in await store.ReadAllAsync(_keys, blocks, cancellationToken).ConfigureAwait(false))
+            stored[NameOf(entry)] = entry.ValueText;
         Publish(stored);
         _firstRead.TrySetResult();
     }

@@ -55,7 +55,8 @@ internal sealed class KeyRingRepository(IKeyValueClient store, string folder) : 
         }
     }
 
-    private StoredElement[] Read() => [.. store.ReadAllAsync(KeyRange.Prefix(folder), blocks: true, CancellationToken.None).GetAwaiter().GetResult().Select(Parse)];
+    private StoredElement[] Read() =>
+        [.. store.ReadAllAsync(KeyRange.Prefix(folder), blocks: true, CancellationToken.None).GetAwaiter().GetResult().Select(Parse)];
 
     private sealed class StoredElement(ReadOnlyMemory<byte> key, XElement element) : IDeletableElement
     {

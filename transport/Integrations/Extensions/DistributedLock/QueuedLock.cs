@@ -39,7 +39,8 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
         using var timeoutSource = new CancellationTokenSource(timeout, TimerThread.Shared);
 
         // A lock with a unique name is acquired immediately. It provides the lease, the retry after an unknown outcome, and the notification of a loss.
-        LockContender place = (await LockContender.AcquireAsync(store, $"{placePrefix}{Guid.NewGuid():N}", default, lease, Timeout.InfiniteTimeSpan, cancellationToken))!;
+        LockContender place =
+            (await LockContender.AcquireAsync(store, $"{placePrefix}{Guid.NewGuid():N}", default, lease, Timeout.InfiniteTimeSpan, cancellationToken))!;
         bool isHeld = false;
         try
         {

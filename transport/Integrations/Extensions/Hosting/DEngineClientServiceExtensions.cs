@@ -30,7 +30,8 @@ public static class DEngineClientServiceExtensions
     /// await app.RunAsync();
     /// </code>
     /// </example>
-    public static IServiceCollection AddDEngineClient(this IServiceCollection services) => ClientRegistration.Add(services, key: null, provider => Named(provider, "dengine"));
+    public static IServiceCollection AddDEngineClient(this IServiceCollection services) =>
+        ClientRegistration.Add(services, key: null, provider => Named(provider, "dengine"));
 
     /// <summary>Registers <see cref="IKeyValueClient"/> and <see cref="DEngineClient"/> for a remote cluster, using a connection string.</summary>
     /// <param name="services">The service collection.</param>

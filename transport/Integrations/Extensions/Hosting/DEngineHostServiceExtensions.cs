@@ -47,7 +47,8 @@ public static class DEngineHostServiceExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
         return builder.Add(new HealthCheckRegistration(
-            $"dengine_{name}", provider => new ClientHealthCheck(provider.GetRequiredKeyedService<IKeyValueClient>(name), elections: null), failureStatus, tags));
+            $"dengine_{name}", provider => new ClientHealthCheck(provider.GetRequiredKeyedService<IKeyValueClient>(name), elections: null),
+            failureStatus, tags));
     }
 
     /// <summary>
@@ -83,7 +84,8 @@ public static class DEngineHostServiceExtensions
         ArgumentNullException.ThrowIfNull(read);
         if (services.Any(service => service.ServiceType == typeof(KeyView<T>) && prefix.Equals(service.ServiceKey))) return services;
         bool isFirst = !services.Any(static service => service.ServiceType == typeof(KeyView<T>));
-        services.AddKeyedSingleton(prefix, (provider, _) => new KeyView<T>(provider.GetStore(), prefix, read, HostedPattern.LogOf(provider, $"The view of \"{prefix}\"")));
+        services.AddKeyedSingleton(
+            prefix, (provider, _) => new KeyView<T>(provider.GetStore(), prefix, read, HostedPattern.LogOf(provider, $"The view of \"{prefix}\"")));
         services.AddSingleton(provider => isFirst ? ViewIn(provider) : throw new InvalidOperationException(
             $"Multiple views of {typeof(T).Name} are registered. Inject one by its prefix, as in [FromKeyedServices(\"{prefix}\")]."));
         return services.AddSingleton<IHostedService>(provider => new HostedPattern(token => ViewIn(provider).StartAsync(isPatient: true, token), stop: null));

@@ -20,7 +20,8 @@ public static class DEngineServiceClientExtensions
     /// A leader election in the key-value store does not fence a service's commands. Include the election's fencing token in the command, and check it in the
     /// handler.
     /// </remarks>
-    public static IServiceCollection AddDEngineServiceClient(this IServiceCollection services, string name, JsonSerializerOptions? json = null, string? clientName = null)
+    public static IServiceCollection AddDEngineServiceClient(
+        this IServiceCollection services, string name, JsonSerializerOptions? json = null, string? clientName = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         _ = NamePrefix.Of(name);

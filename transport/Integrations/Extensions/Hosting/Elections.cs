@@ -25,11 +25,14 @@ internal sealed partial class Elections(IServiceProvider root)
     public async Task SuperviseAsync(LeaderRuns service, CancellationToken hostStopping)
     {
         // ApplicationStopping announces the shutdown before the web server drains, which may take a long time.
-        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(hostStopping, root.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default);
+        using var stopping =
+            CancellationTokenSource.CreateLinkedTokenSource(hostStopping, root.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? default);
         CancellationToken stoppingToken = stopping.Token;
         IKeyValueClient store = root.GetStore();
         LeaderServiceOptions options = root.GetRequiredService<IOptions<LeaderServiceOptions>>().Value;
-        string folder = options.ElectionPrefix is { } given ? KeyNames.Folder(given) : KeyNames.Subfolder("leaders/", root.GetRequiredService<IHostEnvironment>().ApplicationName);
+        string folder = options.ElectionPrefix is { } given
+            ? KeyNames.Folder(given)
+            : KeyNames.Subfolder("leaders/", root.GetRequiredService<IHostEnvironment>().ApplicationName);
         string election = KeyNames.Subfolder(folder, service.Type.ToString()).TrimEnd('/');
         if (!root.GetRequiredService<ServiceFences>().Reaches(new Fence(0))) LogUnfenced(service.Log, service.Type.Name);
         for (Exception? last = null; !stoppingToken.IsCancellationRequested;)
@@ -38,7 +41,8 @@ internal sealed partial class Elections(IServiceProvider root)
             {
                 if (last is null) LogCampaigns(service.Log, service.Type.Name, election);
                 KeyLeadership won = await store.CampaignAsync(
-                    election, $"{Environment.MachineName} {Environment.ProcessId}", new KeyLockOptions { TimeToLive = options.TimeToLive }, stoppingToken).ConfigureAwait(false);
+                    election, $"{Environment.MachineName} {Environment.ProcessId}",
+                    new KeyLockOptions { TimeToLive = options.TimeToLive }, stoppingToken).ConfigureAwait(false);
                 last = null;
                 await LeadAsync(service, won, options.StopTimeout, stoppingToken).ConfigureAwait(false);
             }
@@ -47,9 +51,11 @@ internal sealed partial class Elections(IServiceProvider root)
                 if (stoppingToken.IsCancellationRequested) return;
                 bool isTransient = TransientErrors.IsTransientForIdempotentWrite(error) || error is KeyLockLostException;
                 string reason = error is KeyLockLostException ? "its candidacy in the election expired" : error.Message;
-                if (error.GetType() != last?.GetType()) LogNotCampaigning(service.Log, isTransient ? LogLevel.Warning : LogLevel.Error, service.Type.Name, election, reason);
+                if (error.GetType() != last?.GetType())
+                    LogNotCampaigning(service.Log, isTransient ? LogLevel.Warning : LogLevel.Error, service.Type.Name, election, reason);
                 last = error;
-                await Task.Delay(isTransient ? LeaderRuns.PauseAfterFailure : PauseAfterRejection, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(isTransient ? LeaderRuns.PauseAfterFailure : PauseAfterRejection, stoppingToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -92,7 +98,8 @@ internal sealed partial class Elections(IServiceProvider root)
         {
             LogLeads(service.Log, name, won.FencingNumber);
             var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            using CancellationTokenRegistration losing = won.Lost.Register(() => over.TrySetResult()), stopping = stoppingToken.Register(() => over.TrySetResult());
+            using CancellationTokenRegistration losing = won.Lost.Register(() => over.TrySetResult()), stopping =
+                stoppingToken.Register(() => over.TrySetResult());
             ended = service.RunUntilAsync(over.Task, new Fence(won.FencingNumber, won)).AsTask();
             await over.Task.ConfigureAwait(false);
             if (won.Lost.IsCancellationRequested) LogLost(service.Log, name);

@@ -14,7 +14,8 @@ namespace DEngine.DependencyInjection;
 internal sealed class FencedClient(DEngineClient client, KeyLeadership? election) : IKeyValueClient, IStoreClient
 {
     /// <summary>The registration for an application without elected leader services, in which every consumer gets the client itself.</summary>
-    public static ServiceDescriptor Shared { get; } = ServiceDescriptor.Singleton<IKeyValueClient>(static provider => provider.GetRequiredService<DEngineClient>());
+    public static ServiceDescriptor Shared { get; } =
+        ServiceDescriptor.Singleton<IKeyValueClient>(static provider => provider.GetRequiredService<DEngineClient>());
 
     public StoreCalls Calls => StoreCalls.Of(client);
 
@@ -41,7 +42,8 @@ internal sealed class FencedClient(DEngineClient client, KeyLeadership? election
 
     public ValueTask<ConditionalResult> DeleteAsync(ReadOnlyMemory<byte> key, CancellationToken cancellationToken = default) => election is null
         ? client.DeleteAsync(key, cancellationToken)
-        : Call.Map(WriteAsync(Txn.Do(Txn.Delete(key)), cancellationToken), static result => new ConditionalResult(result.Responses[0].Deleted > 0, result.Revision));
+        : Call.Map(WriteAsync(Txn.Do(Txn.Delete(key)), cancellationToken),
+            static result => new ConditionalResult(result.Responses[0].Deleted > 0, result.Revision));
 
     public ValueTask<ConditionalResult> CompareAndSwapAsync(
         ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? expected, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) => election is null
@@ -49,13 +51,16 @@ internal sealed class FencedClient(DEngineClient client, KeyLeadership? election
         : this.CompareAndSwapAsync(key, expected, value, PutOptions.Default, cancellationToken);
 
     public ValueTask<TxnResult> CommitAsync(Txn transaction, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
-        election is null || transaction is null or { IsReadOnly: true } ? client.CommitAsync(transaction!, consistency, cancellationToken) : WriteAsync(transaction, cancellationToken);
+        election is null || transaction is null or { IsReadOnly: true }
+            ? client.CommitAsync(transaction!, consistency, cancellationToken)
+            : WriteAsync(transaction, cancellationToken);
 
     public ValueTask<KeyValueEntry?> GetAsync(ReadOnlyMemory<byte> key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
         client.GetAsync(key, consistency, cancellationToken);
 
     public ValueTask<ScanPage> ScanAsync(
-        ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte>? after = null, int limit = 1000, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
+        ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte>? after = null, int limit = 1000,
+        ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
         client.ScanAsync(prefix, after, limit, consistency, cancellationToken);
 
     private static NoLeaderException Deposed() => new(
@@ -66,6 +71,8 @@ internal sealed class FencedClient(DEngineClient client, KeyLeadership? election
         // This is checked locally too, because a restored cluster may still have the key of an election that is over.
         if (election!.Lost.IsCancellationRequested) throw Deposed();
         TxnResult fenced = await Call.Of(client.CommitAsync(Txn.If(election.IsHeld).Then(transaction), null, cancellationToken));
-        return fenced.Succeeded ? fenced.Responses[0].Nested! with { StoreRevision = fenced.StoreRevision, AreValuesUnavailable = fenced.AreValuesUnavailable } : throw Deposed();
+        return fenced.Succeeded
+            ? fenced.Responses[0].Nested! with { StoreRevision = fenced.StoreRevision, AreValuesUnavailable = fenced.AreValuesUnavailable }
+            : throw Deposed();
     }
 }

@@ -42,7 +42,8 @@ internal sealed partial class MembershipTable(
                 await ReadAllAsync(cancellationToken).ConfigureAwait(false);
                 return;
             }
-            catch (DEngineException error) when (TransientErrors.IsTransientForCurrentRead(error) && Stopwatch.GetElapsedTime(start) < membership.Value.MaxJoinAttemptTime)
+            catch (DEngineException error)
+                when (TransientErrors.IsTransientForCurrentRead(error) && Stopwatch.GetElapsedTime(start) < membership.Value.MaxJoinAttemptTime)
             {
                 log.LogWarning("The silo is waiting for its membership table in DEngine: {Reason}", error.Message);
             }
@@ -50,13 +51,15 @@ internal sealed partial class MembershipTable(
     }
 
     public Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken) => ReadAsync(
-        async () => await store.ScanAllAsync(KeyRange.Prefix(_table), Newest, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false), cancellationToken);
+        async () => await store.ScanAllAsync(KeyRange.Prefix(_table), Newest, cancellationToken).ToListAsync(cancellationToken).ConfigureAwait(false),
+        cancellationToken);
 
     public Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken)
     {
         StoreBytes[] keys = [VersionKey, RowOf(key), HeartbeatOf(key)];
         return ReadAsync(
-            async () => (await store.GetManyAsync(keys, Consistency.Linearizable, cancellationToken).ConfigureAwait(false)).OfType<KeyValueEntry>(), cancellationToken);
+            async () => (await store.GetManyAsync(keys, Consistency.Linearizable, cancellationToken).ConfigureAwait(false)).OfType<KeyValueEntry>(),
+            cancellationToken);
     }
 
     public Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken) =>

@@ -37,7 +37,8 @@ internal sealed partial class NodeAuthentication(NodeContext context, NodeLoop l
             if (change is { Command.Action: AccessAction.Enable, Status: AccessStatus.Ok }) WarnOfClearText();
         };
         if (access.IsEnabled) WarnOfClearText();
-        _auditing = VitalTask.RunAsync(() => AuditWriter.RunAsync(access.Audit.Lines, context.Options.Auth.AuditLogPath, context.Services.LoggerFactory, context.NodeId), onFatal);
+        _auditing = VitalTask.RunAsync(
+            () => AuditWriter.RunAsync(access.Audit.Lines, context.Options.Auth.AuditLogPath, context.Services.LoggerFactory, context.NodeId), onFatal);
     }
 
     public Task CloseAuditAsync()

@@ -32,7 +32,8 @@ internal sealed class ImportedAccess
     public void AddRole(StoreRole role)
     {
         Apply(new AccessCommand(AccessAction.AddRole, Role: role.Name));
-        foreach ((KeyRange keys, KeyAccess access) in role.Permissions) Apply(new AccessCommand(AccessAction.GrantPermission, Role: role.Name) { Keys = keys, Access = access });
+        foreach ((KeyRange keys, KeyAccess access) in role.Permissions)
+            Apply(new AccessCommand(AccessAction.GrantPermission, Role: role.Name) { Keys = keys, Access = access });
     }
 
     public void AddUser(string name, string? password, IEnumerable<string> roles)

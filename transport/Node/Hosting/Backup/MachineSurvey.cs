@@ -70,7 +70,8 @@ internal sealed class MachineSurvey
                 ServiceData data = _data ?? ServiceData.Blank;
                 (long Count, string What)[] kinds =
                 [
-                    (data.PendingCalls.Count, "pending call"), (data.Timers.Count, "timer"), (data.Events.Handlers.Sum(static handler => handler.Pending), "unhandled event"),
+                    (data.PendingCalls.Count, "pending call"), (data.Timers.Count, "timer"),
+                    (data.Events.Handlers.Sum(static handler => handler.Pending), "unhandled event"),
                 ];
                 string[] found = [.. kinds.Where(static kind => kind.Count > 0).Select(static kind => Count(kind.Count, kind.What))];
                 if (_commands == 0 || (data.IsBlank && !_hasServiceSteps)) return found.Length == 0 ? null : $"\"{name}\" has {string.Join(", ", found)}";

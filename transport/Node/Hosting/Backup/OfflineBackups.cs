@@ -37,7 +37,8 @@ internal static partial class OfflineBackups
 
     /// <summary>Writes everything in a stopped node's directory as a backup. For the parameters, see <see cref="StoppedDirectory.Read"/>.</summary>
     /// <returns>The reason why acknowledged entries may be missing, or an empty string if none are.</returns>
-    public static string Save(string directory, Action<ReadOnlyMemory<byte>> receive, string? siblingPath = null, EngineServices? services = null, Salvage? salvage = null)
+    public static string Save(
+        string directory, Action<ReadOnlyMemory<byte>> receive, string? siblingPath = null, EngineServices? services = null, Salvage? salvage = null)
     {
         return salvage is null ? Read() : salvage.Run(Read);
 
@@ -69,7 +70,8 @@ internal static partial class OfflineBackups
     /// restore, and writes warnings to the application's log.
     /// </summary>
     /// <returns>The backup's index plus the bump.</returns>
-    public static async Task<long> RestoreAsync(Stream backup, string directory, EngineServices? services, long bumpRevision, CancellationToken cancellationToken)
+    public static async Task<long> RestoreAsync(
+        Stream backup, string directory, EngineServices? services, long bumpRevision, CancellationToken cancellationToken)
     {
         using var target = new OfflineDirectory(directory);
         using DirectoryChange change = target.BeginRestore();
@@ -79,7 +81,8 @@ internal static partial class OfflineBackups
         try
         {
             // Earlier releases can restore an intact backup that no node can start from, so that case only gets a warning.
-            content = await Task.Run(() => Install(copy.Name, target.Disk, bumpRevision, services, rejectsUnusable: false, mayMove: true), cancellationToken).ConfigureAwait(false);
+            content = await Task.Run(() => Install(copy.Name, target.Disk, bumpRevision, services, rejectsUnusable: false, mayMove: true), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (RestoreRejectedException rejected)
         {
@@ -166,11 +169,13 @@ internal static partial class OfflineBackups
         SnapshotContent content = SnapshotContent.Read(file, onProgress is null ? null : position => onProgress(position / bytesToRead));
         if (content.Problems is [var flaw, ..] && (rejectsUnusable || !content.Verifier.IsWhole))
         {
-            RestoreRejection cause = content.IsOfEtcd ? RestoreRejection.OfEtcd : content.Verifier.Damage.Count > 0 ? RestoreRejection.Corrupted : RestoreRejection.Unusable;
+            RestoreRejection cause = content.IsOfEtcd ? RestoreRejection.OfEtcd
+                : content.Verifier.Damage.Count > 0 ? RestoreRejection.Corrupted : RestoreRejection.Unusable;
             throw new RestoreRejectedException(cause, file, flaw);
         }
 
-        if (RevisionBump.RejectionOf(bump, content.Verifier.Last.Index) is { } bumpRejection) throw new RestoreRejectedException(RestoreRejection.Bump, file, bumpRejection);
+        if (RevisionBump.RejectionOf(bump, content.Verifier.Last.Index) is { } bumpRejection)
+            throw new RestoreRejectedException(RestoreRejection.Bump, file, bumpRejection);
         SnapshotId id = content.Verifier.Id;
         using FileStream source = ProgressFileStream.Open(file, onProgress is null ? null : position => onProgress(0.5 + (position / bytesToRead)));
         if (bump != 0 || !BackupRestore.NeedsPages(source, id, disk.FreeBytes - id.Bytes, Pages))
@@ -194,7 +199,8 @@ internal static partial class OfflineBackups
 
     private static string? FreeSpaceWarning(OfflineDirectory target)
     {
-        (long free, long needed) = (target.Disk.FreeBytes, (target.FindSnapshot()?.Bytes ?? 0) + (HasPages(target) ? PagedStartReserveBytes : StartReserveBytes));
+        (long free, long needed) =
+            (target.Disk.FreeBytes, (target.FindSnapshot()?.Bytes ?? 0) + (HasPages(target) ? PagedStartReserveBytes : StartReserveBytes));
         return free >= needed ? null
             : $"the volume has {free >> 20} MiB free, and the node needs {needed >> 20} MiB in addition to the backup before it accepts any write, even a "
                 + "delete. Expand the volume before you start the node";

@@ -63,7 +63,8 @@ internal sealed class OfflineDirectory : IDisposable
     public static string PlaceForCopyOf(string directory)
     {
         string full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(directory));
-        if (!Directory.Exists(full) || Path.GetDirectoryName(full) is not { } parent || DirectoryProbe.PredictFault(parent) is not null) return ScratchStem(full);
+        if (!Directory.Exists(full) || Path.GetDirectoryName(full) is not { } parent || DirectoryProbe.PredictFault(parent) is not null)
+            return ScratchStem(full);
         bool fitsInside = DirectoryProbe.PredictFault(full) is null
             && (OperatingSystem.IsWindows() || new DriveInfo(full).AvailableFreeSpace >= new DriveInfo(parent).AvailableFreeSpace / 2);
         return fitsInside ? ScratchStem(full) : full;
@@ -149,7 +150,8 @@ internal sealed class OfflineDirectory : IDisposable
         string state = Path.Combine(FullPath, EngineStorage.StateDirectory);
         if (Directory.Exists(state)) Directory.Delete(state, recursive: true);
         MachineDirectories.DeleteAll(FullPath);
-        return [.. Directory.EnumerateFileSystemEntries(FullPath).Select(path => Path.GetFileName(path)).Where(name => name != RealDisk.LockName).Order(StringComparer.Ordinal)];
+        return [.. Directory.EnumerateFileSystemEntries(FullPath).Select(path => Path.GetFileName(path))
+            .Where(name => name != RealDisk.LockName).Order(StringComparer.Ordinal)];
     }
 
     public void Dispose()
@@ -175,7 +177,8 @@ internal sealed class OfflineDirectory : IDisposable
     /// </summary>
     private static void RejectLinksOfOtherUser(string directory)
     {
-        if (FileOwner.ToKeep(directory) is null || new DirectoryInfo(directory).EnumerateFileSystemInfos().FirstOrDefault(static entry => entry.LinkTarget is not null) is null) return;
+        if (FileOwner.ToKeep(directory) is null
+            || new DirectoryInfo(directory).EnumerateFileSystemInfos().FirstOrDefault(static entry => entry.LinkTarget is not null) is null) return;
         throw new IOException(
             $"{directory} belongs to another user and contains a symbolic link, which this command does not follow when it runs as root. Nothing was changed. "
             + "Run the command as that user.");

@@ -29,12 +29,14 @@ public sealed class DEngineServiceBuilder
     /// <param name="name">
     /// The name under which the log stores the handler's position: 1 to 64 letters, digits, '_', '-' and '.'. If it is null, the handler's class name is used.
     /// </param>
-    public DEngineServiceBuilder AddEventHandler<TEvent, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(string? name = null)
+    public DEngineServiceBuilder AddEventHandler<TEvent, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        string? name = null)
         where TEvent : IEvent
         where THandler : class, IEventHandler<TEvent>
     {
         AddScoped<THandler>();
-        Services.AddSingleton(new EventRegistration(Name, (events, root) => events.Add(new HandlerRegistration<TEvent>(name ?? typeof(THandler).Name, CallIn(root)))));
+        Services.AddSingleton(
+            new EventRegistration(Name, (events, root) => events.Add(new HandlerRegistration<TEvent>(name ?? typeof(THandler).Name, CallIn(root)))));
         return this;
 
         static HandlerCall<TEvent> CallIn(IServiceProvider root) => async (happened, context, term, cancellationToken) =>
@@ -59,16 +61,19 @@ public sealed class DEngineServiceBuilder
     /// attempt runs in its own dependency injection scope. See docs/guides/calls.md.
     /// </summary>
     /// <param name="options">The options that control how the external calls are made.</param>
-    public DEngineServiceBuilder AddCallHandler<TRequest, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(CallHandlerOptions options)
+    public DEngineServiceBuilder AddCallHandler<TRequest, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        CallHandlerOptions options)
         where THandler : class, ICallHandler<TRequest>
     {
         ArgumentNullException.ThrowIfNull(options);
         AddScoped<THandler>();
-        Services.AddSingleton(new CallHandlerRegistration(Name, root => new CallBinding(typeof(TRequest), options, async (request, attempt, term, cancellationToken) =>
+        Services.AddSingleton(new CallHandlerRegistration(Name,
+            root => new CallBinding(typeof(TRequest), options, async (request, attempt, term, cancellationToken) =>
         {
             AsyncServiceScope scope = LeaderRuns.CreateScope(root, new Fence(term));
             await using (scope.ConfigureAwait(false))
-                return await scope.ServiceProvider.GetRequiredService<THandler>().CallUntypedAsync((TRequest)request, attempt, cancellationToken).ConfigureAwait(false);
+                return await scope.ServiceProvider.GetRequiredService<THandler>()
+                    .CallUntypedAsync((TRequest)request, attempt, cancellationToken).ConfigureAwait(false);
         })));
         return this;
     }

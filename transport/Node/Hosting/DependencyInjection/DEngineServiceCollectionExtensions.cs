@@ -146,7 +146,8 @@ public static class DEngineServiceCollectionExtensions
     /// The name of the state machine: 1 to 64 letters, digits, '_', '-' and '.'. It is stored in the log, so it must be the same on every node, and must never
     /// change.
     /// </param>
-    public static IServiceCollection AddDEngineStateMachine<[DynamicallyAccessedMembers(Constructors)] TStateMachine>(this IServiceCollection services, string name)
+    public static IServiceCollection AddDEngineStateMachine<[DynamicallyAccessedMembers(Constructors)] TStateMachine>(
+        this IServiceCollection services, string name)
         where TStateMachine : class, IStateMachine
     {
         _ = MachineName.ToPrefix(name);

@@ -81,7 +81,8 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
     public IHealthCheck CreateHealthCheck() => new EngineHealthCheck(this);
 
     public Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken) => Engine.Parts.Handlers.Hold is not null ? Task.CompletedTask
-        : new LeaderService(Engine.Parts.Tenures, service.Type.Name, (term, tenure) => service.RunAsync(new Fence(term), tenure), StopTimeout).RunAsync(stoppingToken);
+        : new LeaderService(Engine.Parts.Tenures, service.Type.Name, (term, tenure) => service.RunAsync(new Fence(term), tenure), StopTimeout)
+            .RunAsync(stoppingToken);
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -173,7 +174,13 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
         foreach (CallHandlerRegistration registered in provider.GetServices<CallHandlerRegistration>())
             calls[registered.Machine] = calls.GetValueOrDefault(registered.Machine, new()).With(registered.Bind(provider));
 
-        given = given with { Calls = calls, HttpApi = given.HttpApi ?? provider.GetService<DEngine.Engine.HttpApiFactory>(), Events = events, HandlerStopTimeout = StopTimeout };
+        given = given with
+        {
+            Calls = calls,
+            HttpApi = given.HttpApi ?? provider.GetService<DEngine.Engine.HttpApiFactory>(),
+            Events = events,
+            HandlerStopTimeout = StopTimeout,
+        };
         given = given with { OpenS3 = given.OpenS3 ?? provider.GetService<Func<string, DEngine.Storage.Archive.IArchive>>() };
         given = given with { ContentRoot = provider.GetService<IHostEnvironment>()?.ContentRootPath };
         return given with { LoggerFactory = given.LoggerFactory ?? provider.GetService<ILoggerFactory>(), StateMachines = machines };

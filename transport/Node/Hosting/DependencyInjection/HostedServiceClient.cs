@@ -18,7 +18,8 @@ internal sealed class HostedServiceClient(EngineHost host, string name, long fen
     public static IServiceClient For(IServiceProvider provider, string name) =>
         new HostedServiceClient(provider.GetRequiredService<EngineHost>(), name, provider.GetService<ServiceFences>()?.For(provider)?.Number ?? 0);
 
-    public ValueTask<TReply> SendAsync<TReply>(ICommand<TReply> command, CancellationToken cancellationToken = default) => Started.SendAsync(command, cancellationToken);
+    public ValueTask<TReply> SendAsync<TReply>(ICommand<TReply> command, CancellationToken cancellationToken = default) =>
+        Started.SendAsync(command, cancellationToken);
 
     public ValueTask<TReply> SendAsync<TReply>(ICommand<TReply> command, string idempotencyKey, CancellationToken cancellationToken = default) =>
         Started.SendAsync(command, idempotencyKey, cancellationToken);

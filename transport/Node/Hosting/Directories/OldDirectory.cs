@@ -26,7 +26,8 @@ internal static partial class OldDirectory
         Migrated(logger, owner.Node.Value, disk.DirectoryPath);
     }
 
-    [LoggerMessage(110, LogLevel.Warning, "[Node {Node}] Migrating {Directory} from the formats of release 0.1.0-preview, for cluster \"{Cluster}\". If this is interrupted, start the node again")]
+    [LoggerMessage(110, LogLevel.Warning, "[Node {Node}] Migrating {Directory} from the formats of release 0.1.0-preview, for cluster \"{Cluster}\". "
+        + "If this is interrupted, start the node again")]
     private static partial void Migrating(ILogger logger, uint node, string directory, string cluster);
 
     [LoggerMessage(111, LogLevel.Warning, "[Node {Node}] Migrated {Directory}. "

@@ -64,9 +64,11 @@ internal static class StartupChecks
     {
         if (FileOwner.OfProcess is not { } process) return null;
         string[] paths = [directory];
-        Cleanup.Try(() => paths = [directory, .. Directory.GetFileSystemEntries(directory).Where(path => rejection.Message.Contains(path, StringComparison.Ordinal))]);
+        Cleanup.Try(
+            () => paths = [directory, .. Directory.GetFileSystemEntries(directory).Where(path => rejection.Message.Contains(path, StringComparison.Ordinal))]);
         return paths.LastOrDefault(path => FileOwner.Of(path) is { } owner && owner.User != process.User) is not { } foreign ? null : new(
-            $"{rejection.Message} {foreign} belongs to user {FileOwner.Of(foreign)?.User}, and the node runs as user {process.User}. Start it as that owner, or run "
+            $"{rejection.Message} {foreign} belongs to user {FileOwner.Of(foreign)?.User}, and the node runs as user {process.User}. "
+                + "Start it as that owner, or run "
             + $"'chown -R {process.User}:{process.Group} {directory}{Path.DirectorySeparatorChar}' as root.", rejection);
     }
 }

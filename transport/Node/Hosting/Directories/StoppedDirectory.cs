@@ -45,7 +45,8 @@ internal static class StoppedDirectory
     /// The directory has no data, a node is running on it, it cannot be read, or there is not enough space for the copy.
     /// </exception>
     public static string Read(
-        string directory, string siblingPath, Action<ReadOnlyMemory<byte>> receive, EngineServices? services = null, string? rootPassword = null, bool isLocked = false,
+        string directory, string siblingPath, Action<ReadOnlyMemory<byte>> receive,
+        EngineServices? services = null, string? rootPassword = null, bool isLocked = false,
         Salvage? salvage = null)
     {
         using IDisposable? locked = isLocked || !Directory.Exists(directory) ? null : DirectoryLock.TakeToRead(directory);
@@ -112,13 +113,17 @@ internal static class StoppedDirectory
     /// Creates the state machines for validating a backup. The data of any application state machine that is not in <paramref name="services"/> is passed
     /// through as bytes.
     /// </summary>
-    public static StateMachineSet CreateValidationMachines(EngineServices? services = null) => new HostedMachines(services).CombineWithStore(CreateValidationStore());
+    public static StateMachineSet CreateValidationMachines(EngineServices? services = null) =>
+        new HostedMachines(services).CombineWithStore(CreateValidationStore());
 
     private static DirectoryBackup BackupOf(
-        IDisk copy, RealDisk fasterFiles, DirectoryPages? pages, PasswordHash? rootPassword, LostValueException? earlierFailure = null, Salvage? salvage = null) =>
+        IDisk copy, RealDisk fasterFiles, DirectoryPages? pages, PasswordHash? rootPassword,
+        LostValueException? earlierFailure = null, Salvage? salvage = null) =>
         new(copy, MachineBoot.Id)
         {
-            OtherLog = FasterLogStorage.IsIn(copy) ? (incarnation, keep) => new FasterLogStorage(fasterFiles, new FasterLogOptions { LifeKnown = incarnation, KeepEntry = keep }) : null,
+            OtherLog = FasterLogStorage.IsIn(copy)
+                ? (incarnation, keep) => new FasterLogStorage(fasterFiles, new FasterLogOptions { LifeKnown = incarnation, KeepEntry = keep })
+                : null,
             OwnerOfOtherLog = FasterLogStorage.OwnerOf(copy),
             RootPassword = rootPassword,
             HasMachineNote = new SharedMemoryMarker(SharedMemoryMarker.Memory, WriteAheadLog.OwnerOf(copy)).IsThere,

@@ -49,5 +49,6 @@ internal static class ElectionWarmup
         return false;
     }
 
-    private static RawNode Start(uint id) => new(new RawNodeOptions { NodeId = id, Voters = [1, 2] }, new MemoryDisk(), new KeyValueStore(), seed: id, TimeSpan.Zero);
+    private static RawNode Start(uint id) =>
+        new(new RawNodeOptions { NodeId = id, Voters = [1, 2] }, new MemoryDisk(), new KeyValueStore(), seed: id, TimeSpan.Zero);
 }

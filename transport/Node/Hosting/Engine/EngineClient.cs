@@ -19,7 +19,8 @@ namespace DEngine.Engine;
 internal sealed class EngineClient(StoreService service, RequestContext context) : IKeyValueClient, IStoreClient, IStoreChannel
 {
     private static readonly ReplyForm<long> Revision = new(static reply => Simple(reply).Revision);
-    private static readonly ReplyForm<ConditionalResult> Conditional = new(static reply => Simple(reply) is var read ? new(read.Succeeded, read.Revision) : default);
+    private static readonly ReplyForm<ConditionalResult> Conditional =
+        new(static reply => Simple(reply) is var read ? new(read.Succeeded, read.Revision) : default);
     private static readonly ReplyForm<byte[]?> Raw = new(static reply => reply.IsEmpty ? null : reply.ToArray()) { IsRaw = true };
 
     private readonly RequestContext _context = context;
@@ -89,7 +90,8 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     /// Scans a prefix for a caller that streams the response. Whatever <paramref name="scope"/> does not hold is sent directly from the store.
     /// </summary>
     public ValueTask<RangeResult> ScanAsync(
-        ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit, ResponseScope scope, ReadConsistency? consistency, CancellationToken cancellationToken)
+        ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit,
+        ResponseScope scope, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         Requests.CheckScan(prefix.Span, after.Span, limit);
         var scan = new StoreQuery.Scan(prefix, after, limit, KeyValueRequests.ScanBytesMax) { Memory = scope };

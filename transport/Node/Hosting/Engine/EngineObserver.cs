@@ -82,7 +82,9 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
                 break;
             case PagesDamaged { Damage: { } corruption } pages:
                 EngineLog.PagesDamaged(
-                    _engine, node, corruption, KeyFormatter.Of(pages.Key.Span), pages.MayBeTransient ? $"{PageAdvice.IfTransient} {AdviceFor(pages)}" : AdviceFor(pages));
+                    _engine, node, corruption, KeyFormatter.Of(pages.Key.Span), pages.MayBeTransient
+                        ? $"{PageAdvice.IfTransient} {AdviceFor(pages)}"
+                        : AdviceFor(pages));
                 break;
             case PageUnreadable { IsForPeer: true } unsent:
                 ReadFailureLog.InTransfer(_engine, node, unsent.Failure);

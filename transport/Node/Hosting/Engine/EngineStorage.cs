@@ -42,7 +42,8 @@ internal sealed class EngineStorage : IDisposable
     private volatile StrongBox<AuthRequirement>? _authRequirement;
     private StrongBox<AuthRequirement>? _persistedAuthRequirement;
 
-    private EngineStorage(IDisk disk, DirectoryLife incarnation, ILogStorage log, string description, DEngineOptions options, EngineServices services, HostedMachines machines)
+    private EngineStorage(
+        IDisk disk, DirectoryLife incarnation, ILogStorage log, string description, DEngineOptions options, EngineServices services, HostedMachines machines)
     {
         _disk = disk;
         IDeferredWrites[] deferring = [.. machines.All.Select(static hosted => hosted.Machine).OfType<IDeferredWrites>()];
@@ -126,7 +127,9 @@ internal sealed class EngineStorage : IDisposable
         {
             foreach (NamedStateMachine named in machines.Named.Where(static named => named.Durable is not null))
                 ThrowUnlessFitForDurable(options, services, named);
-            storage = options.Storage.Log == LogStorageKind.Memory ? InMemory(options, directory, services, machines) : OnDisk(options, directory, services, machines);
+            storage = options.Storage.Log == LogStorageKind.Memory
+                ? InMemory(options, directory, services, machines)
+                : OnDisk(options, directory, services, machines);
             var reader = new StartReader(storage.Log, storage.Snapshots, storage.StateMachine, EngineSettings.ToNode(options).Sessions)
             {
                 OnProgress = (stage, done, total) => services.Progress?.ReportOrThrowIfCanceled(stage, done, total),
@@ -173,7 +176,8 @@ internal sealed class EngineStorage : IDisposable
     }
 
     /// <summary>
-    /// Records the authentication rule that the node now knows. Returns true if it has changed, in which case <see cref="PersistAuthenticationRule"/> should be called.
+    /// Records the authentication rule that the node now knows. Returns true if it has changed, in which case
+    /// <see cref="PersistAuthenticationRule"/> should be called.
     /// Call it only on the event loop.
     /// </summary>
     public bool OnAuthenticationRule(AuthRequirement requirement)
@@ -198,7 +202,8 @@ internal sealed class EngineStorage : IDisposable
     private static void CollectGarbage()
     {
         const long HeapBytesMin = 32 << 20;
-        if (GC.GetTotalMemory(forceFullCollection: false) > HeapBytesMin) GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        if (GC.GetTotalMemory(forceFullCollection: false) > HeapBytesMin)
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
     }
 
     /// <summary>
@@ -302,7 +307,8 @@ internal sealed class EngineStorage : IDisposable
             if (!isFaster && FasterLogStorage.IsIn(disk)) throw OtherKind(disk, "a log on FASTER", "faster", "wal");
             DirectoryLife incarnation = BeginIncarnation(disk, options, directory, services);
             ILogStorage log = isFaster
-                ? new FasterLogStorage(disk, new FasterLogOptions { Owner = incarnation.Directory, Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog })
+                ? new FasterLogStorage(
+                    disk, new FasterLogOptions { Owner = incarnation.Directory, Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog })
                 : new WriteAheadLog(disk, EngineSettings.ToLog(options, services.MachineRun) with
                 {
                     SegmentBytesOnLowDisk = machines.All.Any(static hosted => hosted.Machine is IDeferredWrites) ? 1 << 20 : 0,

@@ -35,5 +35,7 @@ internal sealed class FatalErrors(NodeContext context, EngineStorage storage, Cl
     /// directory watch does.
     /// </summary>
     private Exception NameLostDirectory(Exception error) =>
-        error is DriveNotFoundException or DirectoryNotFoundException or FileNotFoundException && storage.FindFault() is { } fault ? DirectoryFault(fault, error) : error;
+        error is DriveNotFoundException or DirectoryNotFoundException or FileNotFoundException && storage.FindFault() is { } fault
+            ? DirectoryFault(fault, error)
+            : error;
 }

@@ -10,7 +10,8 @@ internal sealed class LoopCalls(NodeLoop loop, AccessGate access)
     /// <summary>The interval for polling something that the event loop is working on.</summary>
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
-    public Task<TResult> AskAsync<TResult>(Func<Node, TimeSpan, TResult> ask, CancellationToken cancellationToken) => AskAsync(by: null, ask, cancellationToken);
+    public Task<TResult> AskAsync<TResult>(Func<Node, TimeSpan, TResult> ask, CancellationToken cancellationToken) =>
+        AskAsync(by: null, ask, cancellationToken);
 
     /// <summary>Runs a function on the event loop, and returns its result.</summary>
     /// <param name="by">The administrator, who is authorized again in the same step on the event loop, or null if the application itself is the caller.</param>
@@ -22,7 +23,8 @@ internal sealed class LoopCalls(NodeLoop loop, AccessGate access)
         try
         {
             DEngineException? rejection = null;
-            TResult? response = await loop.CallAsync((node, now) => by is null || (rejection = access.RejectionOf(by, node)) is null ? ask(node, now) : default, cancellationToken)
+            TResult? response = await loop.CallAsync(
+                (node, now) => by is null || (rejection = access.RejectionOf(by, node)) is null ? ask(node, now) : default, cancellationToken)
                 .ConfigureAwait(false);
             return rejection is null ? response! : throw rejection;
         }

@@ -118,7 +118,9 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     /// are kept.
     /// </summary>
     public static long CallsOf(DEngineOptions options) => ConnectionsOf(options)
-        + (options.Watch.HasMaxWatcherCount ? options.Watch.MaxWatcherCount : Math.Min(options.Watch.MaxWatcherCount, ServerBytesOf(options) / CallsShare / CallBytes));
+        + (options.Watch.HasMaxWatcherCount
+            ? options.Watch.MaxWatcherCount
+            : Math.Min(options.Watch.MaxWatcherCount, ServerBytesOf(options) / CallsShare / CallBytes));
 
     /// <summary>Returns the total number of bytes that all HTTP/2 connections with large flow-control windows may send ahead.</summary>
     public static long WindowBytesOf(DEngineOptions options) => ServerBytesOf(options) / WindowsShare;
@@ -134,7 +136,8 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     /// Limits a default setting to its share of the budget, but not a value that the operator has changed. The result is rounded down to a power of two, as
     /// FASTER requires.
     /// </summary>
-    private static long WithinShare(long setting, long byDefault, long share) => 1L << (int)long.Log2(setting == byDefault ? Math.Min(setting, share) : setting);
+    private static long WithinShare(long setting, long byDefault, long share) =>
+        1L << (int)long.Log2(setting == byDefault ? Math.Min(setting, share) : setting);
 
     private HeapPlan PlanHeap(MemoryBudget budget)
     {

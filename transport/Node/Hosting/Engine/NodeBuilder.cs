@@ -178,7 +178,10 @@ internal sealed class NodeBuilder
         if (archive is null) node = node with { DevelopmentDirectory = Path.GetFullPath(_context.DataDirectory) };
         if (_storage.Machines.Named.Any(static named => named.Durable is not null))
             node = node with { Snapshots = node.Snapshots with { EntriesOfCheapSnapshot = DurableCheckpointEntries } };
-        NodeStart start = _storage.Recovery.Begin(id, listed, node, _storage.StateMachine, _storage.Incarnation.Stamp) with { OnApplying = Services.Progress!.OnApplying };
+        NodeStart start = _storage.Recovery.Begin(id, listed, node, _storage.StateMachine, _storage.Incarnation.Stamp) with
+        {
+            OnApplying = Services.Progress!.OnApplying,
+        };
         var disk = new DiskReports(_context, _slowDisk);
         var ports = new NodeLoopPorts(
             _network.Value, _storage.Log, _storage.Snapshots, observer, _context.Clock, _fatal.Report, disk.OnSyncTimed, disk.OnScrubbed, SetDirectory);
@@ -192,7 +195,8 @@ internal sealed class NodeBuilder
 
     private NodeCondition BuildCondition(EngineObserver observer, MembersLog membersLog)
     {
-        return new(_context.NodeId, _loop.Value.Counters, Metrics, () => _board.Current.Leader, RejectionByPeer, () => observer.MissingMembers, _network.Value.IsConnected)
+        return new(_context.NodeId, _loop.Value.Counters, Metrics, () => _board.Current.Leader,
+            RejectionByPeer, () => observer.MissingMembers, _network.Value.IsConnected)
         {
             Advise = _context.Advise,
             ReplaceEmptyAfterSeconds = Options.Cluster.ReplaceEmptyAfterSeconds,
@@ -230,7 +234,8 @@ internal sealed class NodeBuilder
         };
     }
 
-    private TcpPortServices PortServices(HandshakeIdentity identity, StoreService service, ServiceGateway gateway, EngineObserver observer, NodeTls? tls) => new()
+    private TcpPortServices PortServices(HandshakeIdentity identity, StoreService service, ServiceGateway gateway, EngineObserver observer, NodeTls? tls) =>
+        new()
     {
         Identity = identity with { ConnectedAs = _network.Value.ConnectedAs },
         Clients = new ClientServices(service.Loop, _storage.Reader, service.Encoded.MaySubmit, asked => service.Reads.Of(asked))

@@ -130,7 +130,8 @@ internal sealed class NodeCondition(
     private string? DescribeProblem(NodeHealth health) => health.Advice switch
     {
         Advice.StartAllNodes => DescribeDigestMismatch(counters[NodeNumber.DoubtIndex]),
-        Advice.FreeDiskSpace when health.Standing != DirectoryStanding.Member => health.LacksSpaceForState ? NoSpaceForState : DescribeDirectoryStatus(health.Standing),
+        Advice.FreeDiskSpace when health.Standing != DirectoryStanding.Member =>
+            health.LacksSpaceForState ? NoSpaceForState : DescribeDirectoryStatus(health.Standing),
         Advice.Replace or Advice.ResetAndReplace or Advice.Join => DescribeDirectoryStatus(health.Standing),
         Advice.RestoreMajority => MajorityLost,
         Advice.None or Advice.AwaitLeader or Advice.FreeDiskSpace => LostValueProblem,
@@ -198,12 +199,14 @@ internal sealed class NodeCondition(
         {
             Membership members = counters.Members;
             if (members.IsQuorum(Reaches)) return null;
-            return $"This node has no connection to {Nodes(UnreachableVoters(members))}: fewer than a majority of the voters are reachable. Writes need {members.Majority} of "
+            return $"This node has no connection to {Nodes(UnreachableVoters(members))}: fewer than a majority of the voters are reachable. "
+                + $"Writes need {members.Majority} of "
                 + $"{members.Voters.Length} voters.";
         }
     }
 
-    private string? BootstrapProblem => counters.Members is { History.IsNone: true } members && members.IsVoter(new NodeId(node)) && UnreachableVoters(members) is [_, ..] unreachable
+    private string? BootstrapProblem =>
+        counters.Members is { History.IsNone: true } members && members.IsVoter(new NodeId(node)) && UnreachableVoters(members) is [_, ..] unreachable
         ? $"The first startup of a cluster requires every voter, but this node has no connection to {Nodes(unreachable)}. "
             + $"Start {(unreachable.Length == 1 ? "that node" : "those nodes")}, or correct initial_cluster."
         : null;
@@ -217,7 +220,8 @@ internal sealed class NodeCondition(
     private bool Reaches(NodeId other) => other.Value == node || isConnected(other);
 
     private string? DescribeLeaderConnection(LeaderInfo known) =>
-        known.NodeId == node ? MajorityProblem : Reaches(new NodeId(known.NodeId)) ? null : MajorityProblem ?? $"This node has no connection to its leader, node {known.NodeId}.";
+        known.NodeId == node ? MajorityProblem : Reaches(new NodeId(known.NodeId)) ? null
+            : MajorityProblem ?? $"This node has no connection to its leader, node {known.NodeId}.";
 
     private static string DescribeDigestMismatch(long index) =>
         $"This node's state at entry {index} differs from another node's, and no majority has decided yet which is correct. The node serves no requests until "

@@ -89,11 +89,13 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
 
     private void LogStart(IReadOnlyList<string> notices)
     {
-        EngineLog.Starting(context.Log, context.NodeId, context.Options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId, context.Options.Cluster.ListenAddress, storage.Description);
+        EngineLog.Starting(context.Log, context.NodeId, context.Options.Cluster.ClusterId ?? EngineSettings.DefaultClusterId,
+            context.Options.Cluster.ListenAddress, storage.Description);
         foreach (string notice in notices) EngineLog.Notice(context.Log, context.NodeId, notice);
         int connectionsMax = context.Metrics.ConfiguredConnectionsMax;
         if (connectionsMax < context.Options.Limits.MaxConnections) EngineLog.FewerConnections(context.Log, context.NodeId, connectionsMax);
-        foreach ((HostedMachine machine, NamedStateMachine named) in storage.Machines.All.Zip(storage.Machines.Named)) machine.WarnIfNotCompared(named.IsInSnapshots);
+        foreach ((HostedMachine machine, NamedStateMachine named) in storage.Machines.All.Zip(storage.Machines.Named))
+            machine.WarnIfNotCompared(named.IsInSnapshots);
         NodeRecovery recovery = storage.Recovery;
         storage.ReleaseRecovery();
         LogPosition last = recovery.Log.Last;
@@ -101,7 +103,9 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         if (recovery.Storage.Damage.Length > 0) EngineLog.Damaged(context.Log, context.NodeId, recovery.Storage.Damage);
         context.Metrics.OnOpened(recovery.Storage);
         if (recovery.Storage.IsNew && recovery.Snapshot.IsNone) EngineLog.NewNode(context.Log, context.NodeId);
-        else EngineLog.Recovered(context.Log, context.NodeId, recovery.HardState.Term, last.Term, last.Index, recovery.Snapshot.Last.Index, recovery.Storage.TornBytes);
+        else
+            EngineLog.Recovered(context.Log, context.NodeId, recovery.HardState.Term, last.Term,
+                last.Index, recovery.Snapshot.Last.Index, recovery.Storage.TornBytes);
         if (recovery.Members is { } members) MembersLog.CompareWithFile(members);
     }
 

@@ -57,9 +57,18 @@ internal static class NodeOpener
     private static async Task<NodeParts> OpenPartsAsync(DEngineOptions options, EngineServices services, CancellationToken cancellationToken)
     {
         using PortReservation? reserved = PortReservation.ResolveListenAddress(options.Cluster);
-        IHttpApi? http = services.HttpApi is { } startHttp ? await startHttp(options, services.LoggerFactory ?? NullLoggerFactory.Instance).ConfigureAwait(false) : null;
+        IHttpApi? http = services.HttpApi is { } startHttp
+            ? await startHttp(options, services.LoggerFactory ?? NullLoggerFactory.Instance).ConfigureAwait(false)
+            : null;
         if (http is not null)
-            services = services with { HttpConnections = http.Offer, HttpsConnections = http.Offer, ServesHttp2 = http.ServesHttp2, Progress = http.Progress, OnOpened = http.Attach };
+            services = services with
+            {
+                HttpConnections = http.Offer,
+                HttpsConnections = http.Offer,
+                ServesHttp2 = http.ServesHttp2,
+                Progress = http.Progress,
+                OnOpened = http.Attach,
+            };
         if (services is { HttpConnections: null, LoggerFactory: { } loggers }) services = services with { LoggerFactory = CommandAdvice.AddTo(loggers) };
         NodeParts parts;
         try
@@ -90,7 +99,9 @@ internal static class NodeOpener
             progress.CancellationToken = cancellationToken;
             using IDisposable logging = progress.LogTo(services.LoggerFactory ?? NullLoggerFactory.Instance, options.Cluster.NodeId);
             await using StartingPort? checks =
-                services.Progress is null || options.Tls is { EnableTls: true, AllowClearText: false } ? null : new StartingPort(listener, () => progress.Reason);
+                services.Progress is null || options.Tls is { EnableTls: true, AllowClearText: false }
+                    ? null
+                    : new StartingPort(listener, () => progress.Reason);
             services = services with { Progress = progress };
             if (services.ClientListeners is null)
                 await new ListenReport(options.Cluster, NameResolver.Default).LogAsync(listener, LogOf(services)).ConfigureAwait(false);

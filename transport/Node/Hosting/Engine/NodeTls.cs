@@ -43,7 +43,8 @@ internal sealed partial class NodeTls
         }
         catch (IOException error)
         {
-            throw new ConfigurationException([new ConfigurationMistake("start", null, TlsChecks.FieldOf(error, tls), error.Message, TlsChecks.UsableFiles)], error);
+            throw new ConfigurationException(
+                [new ConfigurationMistake("start", null, TlsChecks.FieldOf(error, tls), error.Message, TlsChecks.UsableFiles)], error);
         }
 
         (_node, _log, _hostsOf) = (options.Cluster.NodeId, log, hostsOf);

@@ -26,7 +26,8 @@ internal sealed partial class StartupProgress
         get
         {
             double seconds = Stopwatch.GetElapsedTime(_begun).TotalSeconds;
-            lock (_gate) return string.Create(CultureInfo.InvariantCulture, $"{StageText.DescribeStartup(_now.Stage, _now.Done, _now.Total)} after {seconds:0} s");
+            lock (_gate)
+                return string.Create(CultureInfo.InvariantCulture, $"{StageText.DescribeStartup(_now.Stage, _now.Done, _now.Total)} after {seconds:0} s");
         }
     }
 

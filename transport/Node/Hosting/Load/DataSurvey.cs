@@ -12,7 +12,8 @@ namespace DEngine.Load;
 /// <param name="Prefixes">The prefixes that hold the most bytes, largest first.</param>
 /// <param name="Leases">The number of granted leases.</param>
 /// <param name="LeasesByOwner">The lease counts of the users that have the most. Leases without an owner are listed under the empty name.</param>
-internal sealed record DataSizes(long Keys, long Bytes, bool IsEstimate, IReadOnlyList<PrefixTally> Prefixes, int Leases = 0, Dictionary<string, int>? LeasesByOwner = null);
+internal sealed record DataSizes(
+    long Keys, long Bytes, bool IsEstimate, IReadOnlyList<PrefixTally> Prefixes, int Leases = 0, Dictionary<string, int>? LeasesByOwner = null);
 
 /// <summary>
 /// Finds the prefixes that hold the most data. It walks a view of the index on a thread pool thread, so it neither delays the event loop nor reads any value.
@@ -53,7 +54,8 @@ internal sealed class DataSurvey(IStore store)
         }
 
         return new(
-            root.Count, root.LiveBytes, isEstimate, [.. tree.Heaviest(static tally => tally.Bytes, PrefixesMax).OrderByDescending(static row => row.Tally.Bytes)],
+            root.Count, root.LiveBytes, isEstimate,
+            [.. tree.Heaviest(static tally => tally.Bytes, PrefixesMax).OrderByDescending(static row => row.Tally.Bytes)],
             root.LeasesByOwner.Values.Sum(), root.LeasesByOwner.OrderByDescending(static owner => owner.Value).Take(OwnersMax).ToDictionary());
     }
 
@@ -80,7 +82,8 @@ internal sealed class DataSurvey(IStore store)
         }
         finally
         {
-            double restMs = Math.Clamp(CacheTimeFactor * Stopwatch.GetElapsedTime(start).TotalMilliseconds, CacheTimeMin.TotalMilliseconds, CacheTimeMax.TotalMilliseconds);
+            double restMs =
+                Math.Clamp(CacheTimeFactor * Stopwatch.GetElapsedTime(start).TotalMilliseconds, CacheTimeMin.TotalMilliseconds, CacheTimeMax.TotalMilliseconds);
             lock (_gate) _validUntilMs = Environment.TickCount64 + (long)restMs;
         }
     }

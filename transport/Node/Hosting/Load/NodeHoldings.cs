@@ -17,7 +17,8 @@ namespace DEngine.Load;
 internal sealed record OwnerHolding(string? User, string? Address, string[]? Addresses, int Connections, int Watches, int Calls = 0, long IdempotencyBytes = 0);
 
 /// <summary>The resources that callers currently hold on one node, with the limits and the largest owners. Nodes exchange this record.</summary>
-internal sealed record NodeHoldings(int Connections, int ConnectionsMax, int Watches, int WatchesMax, IReadOnlyList<OwnerHolding> Owners, int Calls = 0, long CallsMax = 0)
+internal sealed record NodeHoldings(
+    int Connections, int ConnectionsMax, int Watches, int WatchesMax, IReadOnlyList<OwnerHolding> Owners, int Calls = 0, long CallsMax = 0)
 {
     /// <summary>The maximum number of owners that are listed for each kind of resource, which keeps the message short.</summary>
     public const int OwnersMax = 50;
@@ -33,15 +34,19 @@ internal sealed record NodeHoldings(int Connections, int ConnectionsMax, int Wat
         OwnerHolding[] owners =
         [
             .. Largest(connected).Union(Largest(watching)).Union(Highest(calls)).Union(Highest(idempotencyBytes)).Select(owner => new OwnerHolding(
-                owner.User, owner.Address, CallerLoad.AddressesOf(owner.User, connected[owner].Concat(watching[owner])), connected[owner].Count(), watching[owner].Count(),
+                owner.User, owner.Address, CallerLoad.AddressesOf(owner.User, connected[owner].Concat(watching[owner])),
+                connected[owner].Count(), watching[owner].Count(),
                 calls.GetValueOrDefault(owner), idempotencyBytes.GetValueOrDefault(owner))),
         ];
         return new(connected.Sum(Enumerable.Count), connectionsMax, watching.Sum(Enumerable.Count), watchesMax, owners, calls.Values.Sum(), callsMax);
 
-        static ILookup<Owner, string> OriginsOf(IEnumerable<(Owner Owner, string Origin)> held) => held.ToLookup(static one => one.Owner, static one => one.Origin);
+        static ILookup<Owner, string> OriginsOf(IEnumerable<(Owner Owner, string Origin)> held) =>
+            held.ToLookup(static one => one.Owner, static one => one.Origin);
 
-        static IEnumerable<Owner> Largest(ILookup<Owner, string> held) => held.OrderByDescending(Enumerable.Count).Take(OwnersMax).Select(static share => share.Key);
+        static IEnumerable<Owner> Largest(ILookup<Owner, string> held) =>
+            held.OrderByDescending(Enumerable.Count).Take(OwnersMax).Select(static share => share.Key);
 
-        static IEnumerable<Owner> Highest<T>(Dictionary<Owner, T> held) => held.OrderByDescending(static share => share.Value).Take(OwnersMax).Select(static share => share.Key);
+        static IEnumerable<Owner> Highest<T>(Dictionary<Owner, T> held) =>
+            held.OrderByDescending(static share => share.Value).Take(OwnersMax).Select(static share => share.Key);
     }
 }

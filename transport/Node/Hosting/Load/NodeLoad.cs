@@ -12,7 +12,8 @@ internal sealed record CallerLoad(string? User, string? Address, Tally Tally, st
     /// identified by its address.
     /// </summary>
     public static string[]? AddressesOf(string? user, IEnumerable<string> seen) => user is null ? null
-        : [.. seen.CountBy(static address => address).OrderByDescending(static address => address.Value).Take(AddressesMax).Select(static address => address.Key)];
+        : [.. seen.CountBy(static address => address).OrderByDescending(static address => address.Value)
+            .Take(AddressesMax).Select(static address => address.Key)];
 }
 
 /// <summary>The load per second that one node's clients have caused, averaged over the last few seconds. Nodes exchange this record.</summary>
@@ -22,7 +23,8 @@ internal sealed record CallerLoad(string? User, string? Address, Tally Tally, st
 /// <param name="Keys">The load by key prefix. Its total is that of the whole node, including requests that name no key.</param>
 /// <param name="Data">The sizes of the stored data, or null if they were not requested or the node stores no keys.</param>
 /// <param name="Held">The resources that callers hold, or null if the node runs a release before 0.5.</param>
-internal sealed record NodeLoad(double Seconds, bool IsEstimate, IReadOnlyList<CallerLoad> Callers, PrefixTree Keys, DataSizes? Data = null, NodeHoldings? Held = null)
+internal sealed record NodeLoad(
+    double Seconds, bool IsEstimate, IReadOnlyList<CallerLoad> Callers, PrefixTree Keys, DataSizes? Data = null, NodeHoldings? Held = null)
 {
     /// <summary>With more samples than this, callers and prefixes with a small share are left out, which keeps the message short.</summary>
     private const int SamplesKeptMax = 600;
@@ -45,7 +47,8 @@ internal sealed record NodeLoad(double Seconds, bool IsEstimate, IReadOnlyList<C
         CallerLoad[] kept =
         [
             .. callers.Where(caller => IsKept(caller.Value.Tally))
-                .Select(static caller => new CallerLoad(caller.Key.User, caller.Key.Address, caller.Value.Tally, CallerLoad.AddressesOf(caller.Key.User, caller.Value.Origins))),
+                .Select(static caller =>
+                    new CallerLoad(caller.Key.User, caller.Key.Address, caller.Value.Tally, CallerLoad.AddressesOf(caller.Key.User, caller.Value.Origins))),
         ];
         return new(seconds, window.IsEstimate || isCut, kept, keys);
 

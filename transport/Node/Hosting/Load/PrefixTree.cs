@@ -86,7 +86,8 @@ internal sealed class PrefixTree
 
         // The remaining rows go to the largest top-level prefixes that have no row yet.
         IEnumerable<PrefixTally> rest = Prefixes
-            .Where(first => measure(first.Value.Total) >= RestShareMin * total && !named.Exists(row => row.Prefix.StartsWith(first.Key, StringComparison.Ordinal)))
+            .Where(
+                first => measure(first.Value.Total) >= RestShareMin * total && !named.Exists(row => row.Prefix.StartsWith(first.Key, StringComparison.Ordinal)))
             .Select(first => first.Value.Narrowest(first.Key, measure));
         IEnumerable<PrefixTally> keys = AllKeys("").Where(key => measure(key.Tally) >= KeyShareMin * total);
         return named.Concat(Largest(rest, prefixesMax - named.Count)).Union(Largest(keys, KeysMax));
@@ -122,10 +123,14 @@ internal sealed class PrefixTree
     /// <summary>Returns the row for this prefix, or for the longer prefix or key that accounts for all of its measure.</summary>
     private PrefixTally Narrowest(string prefix, Func<Tally, double> measure)
     {
-        if (Prefixes.Count == 1 && Prefixes.First() is var (name, child) && measure(child.Total) == measure(Total)) return child.Narrowest(prefix + name, measure);
-        return Keys.Count == 1 && Keys.First() is var (rest, key) && measure(key) == measure(Total) ? new(prefix + rest, IsKey: true, key) : new(prefix, IsKey: false, Total);
+        if (Prefixes.Count == 1 && Prefixes.First() is var (name, child) && measure(child.Total) == measure(Total))
+            return child.Narrowest(prefix + name, measure);
+        return Keys.Count == 1 && Keys.First() is var (rest, key) && measure(key) == measure(Total)
+            ? new(prefix + rest, IsKey: true, key)
+            : new(prefix, IsKey: false, Total);
     }
 
     private IEnumerable<PrefixTally> AllKeys(string prefix) =>
-        Keys.Select(key => new PrefixTally(prefix + key.Key, IsKey: true, key.Value)).Concat(Prefixes.SelectMany(child => child.Value.AllKeys(prefix + child.Key)));
+        Keys.Select(key => new PrefixTally(prefix + key.Key, IsKey: true, key.Value))
+            .Concat(Prefixes.SelectMany(child => child.Value.AllKeys(prefix + child.Key)));
 }

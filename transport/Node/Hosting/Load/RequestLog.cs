@@ -22,7 +22,8 @@ internal sealed partial class RequestLog(ILogger logger, uint node, MonitoringOp
     private readonly TimeSpan _slowFrom = options.SlowRequestMs == 0 ? TimeSpan.MaxValue : TimeSpan.FromMilliseconds(options.SlowRequestMs);
 
     public void ListenTo(RequestMeter meter) =>
-        (meter.SlowFrom, meter.LargeFromBytes, meter.OnNotable) = (_slowFrom, options.LargeRequestBytes == 0 ? long.MaxValue : options.LargeRequestBytes, Write);
+        (meter.SlowFrom, meter.LargeFromBytes, meter.OnNotable) =
+            (_slowFrom, options.LargeRequestBytes == 0 ? long.MaxValue : options.LargeRequestBytes, Write);
 
     private void Write(NotableRequest request)
     {
@@ -53,5 +54,6 @@ internal sealed partial class RequestLog(ILogger logger, uint node, MonitoringOp
     [LoggerMessage(540, LogLevel.Warning, "[Node {Node}] A {Cause} request: {Face} {Method}{Prefix} from {Caller} "
         + "took {Milliseconds} ms, moved {Bytes} bytes and ended as {Outcome}{More}")]
     private static partial void LogRequest(
-        ILogger logger, uint node, string cause, string face, string method, string prefix, string caller, long milliseconds, long bytes, string outcome, string more);
+        ILogger logger, uint node, string cause, string face, string method, string prefix,
+        string caller, long milliseconds, long bytes, string outcome, string more);
 }

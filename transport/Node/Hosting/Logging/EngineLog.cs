@@ -32,7 +32,8 @@ internal static partial class EngineLog
     [LoggerMessage(11, LogLevel.Information, "[Node {Node}] No existing data was found: starting as a new node")]
     public static partial void NewNode(ILogger logger, uint node);
 
-    [LoggerMessage(12, LogLevel.Information, "[Node {Node}] Recovered: term {Term}, last entry {LastTerm}:{LastIndex}, snapshot up to {SnapshotIndex}, {TornBytes} torn bytes dropped")]
+    [LoggerMessage(12, LogLevel.Information, "[Node {Node}] Recovered: "
+        + "term {Term}, last entry {LastTerm}:{LastIndex}, snapshot up to {SnapshotIndex}, {TornBytes} torn bytes dropped")]
     public static partial void Recovered(ILogger logger, uint node, long term, long lastTerm, long lastIndex, long snapshotIndex, long tornBytes);
 
     [LoggerMessage(13, LogLevel.Warning, "[Node {Node}] {Notice}")]

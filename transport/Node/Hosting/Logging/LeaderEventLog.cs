@@ -113,7 +113,8 @@ internal sealed partial class LeaderEventLog(NodeId self, ILoggerFactory loggers
         + "witness. Correct the setting, unless that node is about to join")]
     private static partial void UnknownPreferred(ILogger logger, uint node, uint preferred);
 
-    [LoggerMessage(993, LogLevel.Warning, "[Node {Node}] Leadership keeps returning to this node, so its transfers to a preferred leader are delayed more each time. "
+    [LoggerMessage(993, LogLevel.Warning, "[Node {Node}] Leadership keeps returning to this node, "
+        + "so its transfers to a preferred leader are delayed more each time. "
         + "Check that node {Preferred} is stable, and that cluster.preferred_leaders is the same on every node")]
     private static partial void MovesOften(ILogger logger, uint node, uint preferred);
 }

@@ -66,7 +66,9 @@ internal sealed class SafeLoggerFactory(ILoggerFactory loggers) : ILoggerFactory
                 if (!logger.IsEnabled(logLevel)) return;
                 string text = formatter(state, exception), plain = PlainText.OneLine(text);
                 if (plain == text) logger.Log(logLevel, eventId, state, exception, formatter);
-                else logger.Log(logLevel, eventId, new PlainLogState(plain, state as IEnumerable<KeyValuePair<string, object?>> ?? []), exception, (_, _) => plain);
+                else
+                    logger.Log(logLevel, eventId, new PlainLogState(plain, state as IEnumerable<KeyValuePair<string, object?>> ?? []),
+                        exception, (_, _) => plain);
             });
             if (logLevel == LogLevel.Critical) queue.Flush(FinalFlushTimeout, insists: true);
             else if (!NodeThread.IsCurrent) queue.Flush(FlushTimeout, insists: false);

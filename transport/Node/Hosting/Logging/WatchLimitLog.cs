@@ -16,7 +16,9 @@ internal sealed partial class WatchLimitLog(ILogger logger, uint node)
     {
         if (watches.GroupBy(static watch => watch.Owner).MaxBy(static share => share.Count()) is not { } largest) return;
         string origin = largest.CountBy(static watch => watch.Origin).MaxBy(static address => address.Value).Key;
-        LogFull(logger, node, watches.Count, largest.Count(), largest.Key.User is { } user ? $"the user {PlainText.OneLine(user)}, mostly at {origin}," : origin);
+        LogFull(logger, node, watches.Count, largest.Count(), largest.Key.User is { } user
+            ? $"the user {PlainText.OneLine(user)}, mostly at {origin},"
+            : origin);
     }
 
     [LoggerMessage(523, LogLevel.Warning, "[Node {Node}] The watch limit is reached: all {Count} watches are in use, and {Origin} has {Most} of them. "

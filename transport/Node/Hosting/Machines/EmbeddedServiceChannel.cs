@@ -37,7 +37,8 @@ internal sealed class EmbeddedServiceChannel(ServiceGateway gateway, string name
             : JsonSerializer.SerializeToUtf8Bytes(message, json.GetTypeInfo(message.GetType()));
 
     public Call<ReadOnlyMemory<byte>> SendAsync(string message, string idempotencyKey, byte[] json, CancellationToken cancellationToken) =>
-        gateway.SendAsync(context, name, new ServiceCommand.Call(message, idempotencyKey, json, IsRemote: false) { IsFromHandler = HandlerFlow.Machine == name }, cancellationToken);
+        gateway.SendAsync(context, name,
+            new ServiceCommand.Call(message, idempotencyKey, json, IsRemote: false) { IsFromHandler = HandlerFlow.Machine == name }, cancellationToken);
 
     public Task<ServiceResponse> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken) =>
         gateway.ReadAsync(context, read, consistency, cancellationToken);

@@ -44,7 +44,8 @@ internal sealed class EventPages(StoreService service, MachineReader reader)
             TimeSpan left = read.Wait - Stopwatch.GetElapsedTime(began);
             if (page.Status != EventPageStatus.Ok || page.Events.Count > 0 || left <= TimeSpan.Zero) return page;
             after = page.Next;
-            if (after == page.Newest && !await WaitAsync(nextEvents, left, isCounted: isVisible is not null, cancellationToken).ConfigureAwait(false)) return page;
+            if (after == page.Newest && !await WaitAsync(nextEvents, left, isCounted: isVisible is not null, cancellationToken).ConfigureAwait(false))
+                return page;
         }
     }
 

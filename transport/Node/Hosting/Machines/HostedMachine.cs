@@ -44,7 +44,8 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     public ServiceCore? Service => (Machine as IServiceHolder)?.Service;
 
     /// <summary>
-    /// A task that completes when the stored events or <see cref="CurrentAvailability"/> change, or the node stops. Get it before reading those, so that no change is missed.
+    /// A task that completes when the stored events or <see cref="CurrentAvailability"/> change, or the node stops.
+    /// Get it before reading those, so that no change is missed.
     /// </summary>
     public Task NextEvents
     {

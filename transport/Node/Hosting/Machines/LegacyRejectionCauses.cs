@@ -33,7 +33,8 @@ internal sealed class LegacyRejectionCauses(StoreService service, LoopCalls loop
         return (outcome, obstacle) switch
         {
             (_, { Cause: RejectionCause.UnknownService or RejectionCause.UnknownMessage }) => obstacle.ToException(),
-            (OperationOutcome.Malformed, { Status: CommandStatus.Malformed or CommandStatus.NoLeader }) => (obstacle with { Status = CommandStatus.Malformed }).ToException(),
+            (OperationOutcome.Malformed, { Status: CommandStatus.Malformed or CommandStatus.NoLeader }) =>
+                (obstacle with { Status = CommandStatus.Malformed }).ToException(),
             (OperationOutcome.NoLeader, { Cause: RejectionCause.Halted })
                 or (OperationOutcome.StorageFull, { Status: CommandStatus.StorageFull })
                 or (OperationOutcome.Overloaded, { Status: CommandStatus.Overloaded }) => obstacle.ToException(),

@@ -104,7 +104,8 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
         if (migrationDeadline is null) _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
         else await migrations.CatchUpAsync(migrationDeadline.Value, cancellationToken).ConfigureAwait(false);
         (bool isIsolating, FeatureLevel level, string[] names) = await loop.AskAsync(
-            by, static (node, _) => (node.Machines!.Set.IsIsolating, node.Raft.Membership.Level, node.Machines.Set.Replicas.ToArray().Select(replica => replica.Name).ToArray()),
+            by, static (node, _) =>
+                (node.Machines!.Set.IsIsolating, node.Raft.Membership.Level, node.Machines.Set.Replicas.ToArray().Select(replica => replica.Name).ToArray()),
             cancellationToken).ConfigureAwait(false);
         if (!isIsolating)
             throw new InvalidRequestException(

@@ -58,7 +58,8 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
     /// <exception cref="StateMachineHaltedException">The state machine cannot recover by itself, or did not recover in time.</exception>
     private async Task WaitOutOutageAsync(HostedMachine machine, CancellationToken cancellationToken)
     {
-        for (TimeSpan began = context.Clock.Now; machine.CurrentAvailability.Outage is { } outage; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
+        for (TimeSpan began =
+            context.Clock.Now; machine.CurrentAvailability.Outage is { } outage; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
         {
             (bool mayRecover, string? problem) = await loop.AskAsync(CheckOutage, cancellationToken).ConfigureAwait(false);
             bool isLate = context.Services.RequestTimeout != Timeout.InfiniteTimeSpan && context.Clock.Now - began > context.Services.RequestTimeout;

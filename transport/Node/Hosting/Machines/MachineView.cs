@@ -54,7 +54,14 @@ internal sealed class MachineView
     /// <param name="handlers">Provides what this node knows about each handler in addition to what is in the log.</param>
     public StateMachineDetails Describe(bool isCurrent, int timersMax, bool withState, NodeHandlers handlers)
     {
-        var details = new StateMachineDetails { Status = _status, AppliedIndex = _appliedIndex, IsCurrent = isCurrent, StateProblem = _whyNoState, Bytes = _bytes };
+        var details = new StateMachineDetails
+        {
+            Status = _status,
+            AppliedIndex = _appliedIndex,
+            IsCurrent = isCurrent,
+            StateProblem = _whyNoState,
+            Bytes = _bytes,
+        };
         if (_data is not { Timers: var timers, Events: var log }) return details;
         (string name, MachineCalls calls) = (_status.Name, handlers.Find(_status.Name)!.Calls);
         details = details with
@@ -62,13 +69,18 @@ internal sealed class MachineView
             AreHandlersHeld = handlers.Hold is not null,
             TimerCount = timers.Count,
             Timers = new PrintableList<StateMachineTimer>(timers.InOrderAt(_time).Take(timersMax).Select(Describe)),
-            Events = log.Events.IsEmpty ? new(0, null, null, 0, log.BytesMax) : new(log.Events.Count, log.Events[0].Position, log.Newest, log.Bytes, log.BytesMax),
+            Events = log.Events.IsEmpty
+                ? new(0, null, null, 0, log.BytesMax)
+                : new(log.Events.Count, log.Events[0].Position, log.Newest, log.Bytes, log.BytesMax),
             Handlers = new PrintableList<EventHandlerProgress>(log.Handlers.Select(handler => Describe(
-                handler, log, (handlers.IsLeading ? handlers.LastFailureOf(name, $"{handler.Id}") : null, handlers.ProblemOf(name, $"{handler.Id}") is not null)))),
+                handler, log,
+                (handlers.IsLeading ? handlers.LastFailureOf(name, $"{handler.Id}") : null, handlers.ProblemOf(name, $"{handler.Id}") is not null)))),
             CallHandlers = new PrintableList<CallHandlerProgress>(calls.Messages.Select(message => new CallHandlerProgress(
                 message, _data.PendingCalls.CountOf(message), calls.RunnerOf(message) is not null, handlers.IsLeading ? calls.ProblemOf(message) : null))),
-            Calls = new PrintableList<StateMachineCall>(_data.PendingCalls.OldestOfEach().SelectMany(oldest => _data.PendingCalls.Of(oldest.Message).Take(timersMax))
-                .OrderBy(static call => call.Id.Index).Take(timersMax).Select(call => Describe(call, handlers.IsLeading ? calls.RunnerOf(call.Message) : null))),
+            Calls = new PrintableList<StateMachineCall>(_data.PendingCalls.OldestOfEach()
+                .SelectMany(oldest => _data.PendingCalls.Of(oldest.Message).Take(timersMax))
+                .OrderBy(static call => call.Id.Index).Take(timersMax)
+                .Select(call => Describe(call, handlers.IsLeading ? calls.RunnerOf(call.Message) : null))),
             FailedCount = _data.FailedTimers.Count + _data.FailedResults.Count,
             Failed = new PrintableList<StateMachineFailure>(_data.Failed.Take(timersMax).Select(Describe)),
             DroppedTimers = _data.DroppedTimers,

@@ -31,7 +31,8 @@ internal sealed class PlainMessage(ServiceGateway gateway, RequestContext contex
     }
 
     public async Task<ReadOnlyMemory<byte>> QueryAsync(byte[] json, ReadConsistency? consistency, CancellationToken cancellationToken) =>
-        ((ServiceResponse.Result)await gateway.ReadAsync(context, new ServiceRead.Query(service, type.Name, json), consistency, cancellationToken).ConfigureAwait(false)).Json;
+        ((ServiceResponse.Result)await gateway.ReadAsync(context, new ServiceRead.Query(service, type.Name, json), consistency, cancellationToken)
+            .ConfigureAwait(false)).Json;
 
     /// <param name="json">The command.</param>
     /// <param name="idempotencyKey">The idempotency key, or an empty string for none.</param>

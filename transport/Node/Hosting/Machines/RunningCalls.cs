@@ -52,7 +52,9 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
         return running;
     }
 
-    /// <summary>Waits for work that calls state machines. After a cancellation it waits only a moment longer, because such a call cannot be interrupted.</summary>
+    /// <summary>
+    /// Waits for work that calls state machines. After a cancellation it waits only a moment longer, because such a call cannot be interrupted.
+    /// </summary>
     /// <param name="work">The work. After a cancellation it ends by itself, unless it is blocked.</param>
     /// <param name="consequence">Text for the error message that tells the caller what follows if the work is abandoned.</param>
     /// <param name="cancellationToken">The cancellation token, which the work also observes.</param>

@@ -22,7 +22,8 @@ namespace DEngine.StateMachines;
 /// Serves the application's services for the embedded, native and HTTP front ends. A remote caller sees only what is exposed, and learns nothing about a
 /// service until its permission has been checked. This class runs no application code on the event loop. Thread-safe.
 /// </summary>
-[SuppressMessage("Design", "CA1031", Justification = "The application's handlers, constructors and converters may throw anything, and that harms only their caller.")]
+[SuppressMessage("Design", "CA1031", Justification = "The application's handlers, constructors and converters may throw anything, "
+    + "and that harms only their caller.")]
 internal sealed class ServiceGateway(
     NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineAdmin admin, LegacyRejectionCauses released)
 {
@@ -150,9 +151,12 @@ internal sealed class ServiceGateway(
     /// <param name="cancellationToken">Cancels the wait.</param>
     public async Task<PlainMessage> AdmitAsync(RequestContext context, string service, string message, CancellationToken cancellationToken)
     {
-        MessageType? type = TryFind(service)?.Messages.Find(message) is { IsExposed: true, Role: MessageRole.Command or MessageRole.Query } found ? found : null;
+        MessageType? type = TryFind(service)?.Messages.Find(message) is { IsExposed: true, Role: MessageRole.Command or MessageRole.Query } found
+            ? found
+            : null;
         ServiceAccess access = type?.Role == MessageRole.Query ? ServiceAccess.Queries : ServiceAccess.Commands;
-        Admission admission = await Access.AdmitAsync(context.Caller, StoreRequest.OfService(service, access, message), cancellationToken).ConfigureAwait(false);
+        Admission admission =
+            await Access.AdmitAsync(context.Caller, StoreRequest.OfService(service, access, message), cancellationToken).ConfigureAwait(false);
         if (admission.IsAllowed) return new PlainMessage(this, context, service, type ?? throw Unknown(Find(service, context).Service!, message, context));
 
         // The rejection must not reveal that this query exists to a caller who has no access to the service.
@@ -161,7 +165,8 @@ internal sealed class ServiceGateway(
     }
 
     /// <summary>The JSON of an event in the plain form.</summary>
-    public ReadOnlyMemory<byte> PlainOf(string service, StoredEvent stored) => PlainMessage.PlainOf(TryFind(service)?.Messages.Find(stored.Name)?.Format, stored.Json);
+    public ReadOnlyMemory<byte> PlainOf(string service, StoredEvent stored) =>
+        PlainMessage.PlainOf(TryFind(service)?.Messages.Find(stored.Name)?.Format, stored.Json);
 
     private static StoreRequest RequestOf(ServiceRead read) => read switch
     {
@@ -224,14 +229,16 @@ internal sealed class ServiceGateway(
         }
 
         return context.IsRemote && Access.IsEnabled && response is ServiceResponse.Events { Page: var page }
-            ? new ServiceResponse.Events(page with { Events = [.. page.Events.Where(stored => Allows(context, read.Service, ServiceAccess.Events, stored.Name))] })
+            ? new ServiceResponse.Events(
+                page with { Events = [.. page.Events.Where(stored => Allows(context, read.Service, ServiceAccess.Events, stored.Name))] })
             : response;
     }
 
     private async Task<ServiceResponse> QueryAsync(RequestContext context, ServiceRead.Query read, CancellationToken cancellationToken)
     {
         HostedMachine machine = Find(read.Service, context);
-        if (machine.Service!.Messages.Find(read.Message) is not QueryType type || (context.IsRemote && !type.IsExposed)) throw Unknown(machine.Service, read.Message, context);
+        if (machine.Service!.Messages.Find(read.Message) is not QueryType type || (context.IsRemote && !type.IsExposed))
+            throw Unknown(machine.Service, read.Message, context);
         ServiceErrors.CheckLength(type.Name, read.Json.Length, node.Options.Limits.MaxValueBytes);
         object query = ReadPlain(type, read.Json.Span);
         string? caller = Access.State is { IsEnabled: true } accessState ? context.Caller.UserIn(accessState)?.Name : null;
@@ -247,11 +254,13 @@ internal sealed class ServiceGateway(
             throw new InvalidRequestException(
                 $"The service \"{read.Service}\" exposes no events. To make an event available to remote clients, call AddEvent<T>().Expose().",
                 ErrorCodes.NotFound);
-        if (read is ServiceRead.Events events) return await _events.ReadAsync(machine, events, context.IsRemote ? IsVisible : null, cancellationToken).ConfigureAwait(false);
+        if (read is ServiceRead.Events events)
+            return await _events.ReadAsync(machine, events, context.IsRemote ? IsVisible : null, cancellationToken).ConfigureAwait(false);
         EventPosition newest = (await _events.PublishedAsync(machine, cancellationToken).ConfigureAwait(false)).Newest;
         return new EventPage(EventPageStatus.Ok, [], newest, newest);
 
-        bool IsVisible(string name) => messages.Find(name) is { Role: MessageRole.Event, IsExposed: true } && Allows(context, read.Service, ServiceAccess.Events, name);
+        bool IsVisible(string name) =>
+            messages.Find(name) is { Role: MessageRole.Event, IsExposed: true } && Allows(context, read.Service, ServiceAccess.Events, name);
     }
 
     /// <summary>Throws an exception that explains why a command was rejected, for a leader or a client of a release before 0.5.</summary>

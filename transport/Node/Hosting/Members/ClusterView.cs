@@ -58,7 +58,8 @@ internal sealed class ClusterView(NodeContext context, ClusterBoard board, Statu
         while (true)
         {
             (EngineStatus status, long index, bool isJoint) = await loop.AskAsync(
-                (running, now) => (report.Of(running, now), running.Raft.MembershipIndex, running.Raft.Membership.IsJoint), cancellationToken).ConfigureAwait(false);
+                (running, now) => (report.Of(running, now), running.Raft.MembershipIndex, running.Raft.Membership.IsJoint), cancellationToken)
+                    .ConfigureAwait(false);
             if (index <= status.CommitIndex && !isJoint) return (status.Members, index);
             await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false);
         }

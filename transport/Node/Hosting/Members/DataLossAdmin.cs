@@ -20,7 +20,8 @@ internal sealed class DataLossAdmin(NodeContext context, LoopCalls loop, NodeCon
         (LossAnswer response, LossCost cost) = await loop.AskAsync(by, Submit, cancellationToken).ConfigureAwait(false);
         return response.Outcome switch
         {
-            LossOutcome.Accepted when !request.Allows(cost) && !request.IsDryRun => throw new InvalidRequestException(LossAcceptance.WhyNotEmptied(context.NodeId)),
+            LossOutcome.Accepted when !request.Allows(cost) && !request.IsDryRun =>
+                throw new InvalidRequestException(LossAcceptance.WhyNotEmptied(context.NodeId)),
             LossOutcome.Accepted => new LossAcceptance
             {
                 NodeId = context.NodeId,

@@ -19,7 +19,10 @@ internal sealed class MemberAddresses(NodeContext context, LateBound<PeerNetwork
     public string[] HostsOf(NodeId id)
     {
         string?[] addresses =
-            [AddressOf(id), loop.Value.Counters.Members.Find(id)?.Address, context.Options.Cluster.InitialCluster.FirstOrDefault(member => member.Id == id.Value)?.Address];
+        [
+            AddressOf(id), loop.Value.Counters.Members.Find(id)?.Address,
+            context.Options.Cluster.InitialCluster.FirstOrDefault(member => member.Id == id.Value)?.Address,
+        ];
         return NodeCertificateFaults.HostsIn(addresses);
     }
 }

@@ -33,7 +33,9 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private bool _isRelianceLogged;
     private string? _witnessWarning;
     private long _term;
-    private volatile string? _whyNotJoined = recovered is null && !listed.IsVoter(self) ? "This node is asking the members of its initial_cluster to let it join." : null;
+    private volatile string? _whyNotJoined = recovered is null && !listed.IsVoter(self)
+        ? "This node is asking the members of its initial_cluster to let it join."
+        : null;
 
     public bool IsMemFirst { get; init; }
 
@@ -94,7 +96,8 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
             case JoinFailed { Order: var request, Answer: var response }:
                 string reason = AdminRequestText.Of(request, response);
                 if (request.Node == self) _whyNotJoined = reason;
-                if (_failures.IsDue((request.Node, response.Status), _clock.Now, out _)) NotJoined(_engine, self.Value, request.Node.Value, request.Address, reason);
+                if (_failures.IsDue((request.Node, response.Status), _clock.Now, out _))
+                    NotJoined(_engine, self.Value, request.Node.Value, request.Address, reason);
                 break;
         }
     }
@@ -161,7 +164,8 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
 
     private static string Describe(in MembershipChange change, ChangeProposed proposed) => change switch
     {
-        { Target: MembershipTarget.Removed } when proposed.Order is null => $"Removing learner {change.Node.Value}: it has made no progress for stale_learner_threshold",
+        { Target: MembershipTarget.Removed } when proposed.Order is null =>
+            $"Removing learner {change.Node.Value}: it has made no progress for stale_learner_threshold",
         { Target: MembershipTarget.Removed } => $"Removing node {change.Node.Value}",
         { NewDirectory: not null } => $"Replacing node {change.Node.Value}: it has reported an empty data directory for replace_empty_after_secs",
         { Address: null } => $"Promoting node {change.Node.Value}, which has caught up",

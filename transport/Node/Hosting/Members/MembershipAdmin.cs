@@ -24,7 +24,8 @@ internal sealed class MembershipAdmin(
     public static MemberOrder CreateChangeRequest(IEnumerable<uint> promote, IEnumerable<uint> remove) =>
         MemberOrder.Change(promote.Select(node => new NodeId(node)), remove.Select(node => new NodeId(node)));
 
-    public static MemberOrder CreateTransferRequest(uint? target) => target is { } node ? MemberOrder.Transfer(new NodeId(node)) : MemberOrder.StepDown(default);
+    public static MemberOrder CreateTransferRequest(uint? target) =>
+        target is { } node ? MemberOrder.Transfer(new NodeId(node)) : MemberOrder.StepDown(default);
 
     public Task<bool> ExecuteAsync(Administrator? by, MemberOrder request, CancellationToken cancellationToken) =>
         ExecuteAsync(by, request, context.Services.RequestTimeout, errorOf: null, cancellationToken);
@@ -49,7 +50,8 @@ internal sealed class MembershipAdmin(
         if (mayHaveActed)
             throw new UnknownOutcomeException($"The outcome is unknown: the operation may have taken effect, or still may. Retry it. Last response: {reason}");
         if (by is not null && adminResponse.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)
-            throw service.Access.Reject(by.Caller, adminResponse.Status == OrderStatus.Denied ? AccessCheckResult.Denied : AccessCheckResult.Unauthenticated, StoreRequest.OfRoot(by.Operation));
+            throw service.Access.Reject(by.Caller, adminResponse.Status == OrderStatus.Denied ? AccessCheckResult.Denied : AccessCheckResult.Unauthenticated,
+                StoreRequest.OfRoot(by.Operation));
         throw adminResponse.Status is OrderStatus.NoLeader or OrderStatus.Confirming
             ? new NoLeaderException($"{reason} Nothing was changed.", null)
             : errorOf?.Invoke(adminResponse.Status, $"{reason} Nothing was changed.") ?? new InvalidRequestException($"{reason} Nothing was changed.");
@@ -70,7 +72,8 @@ internal sealed class MembershipAdmin(
                 (step, voters) = await loop.AskAsync(
                     by, (running, now) => (running.Advance(replacement, now), running.Raft.Membership.Voters.Length), cancellationToken)
                     .ConfigureAwait(false);
-                if (step.Reason == ReplacementReason.NotLeader && !isFirst) throw new NoLeaderException(ReplacementText.NotLeaderAnyMore(context.NodeId, node), view.Leader);
+                if (step.Reason == ReplacementReason.NotLeader && !isFirst)
+                    throw new NoLeaderException(ReplacementText.NotLeaderAnyMore(context.NodeId, node), view.Leader);
                 if (step.Stage == ReplacementStage.Refused) throw new InvalidRequestException(context.Advise(ReplacementText.Of(step, context.NodeId, node)));
                 if (step.Stage == ReplacementStage.Waits && context.Clock.Now >= deadline) throw GiveUp(replacement, step, node, voters);
             }
@@ -145,7 +148,9 @@ internal sealed class MembershipAdmin(
                 : new NotReadyException($"Node {node} has not responded. Start it on its new data directory, then retry.");
         }
 
-        string wait = step.Reason == ReplacementReason.NotCaughtUp && replacement.HasProgressed ? ReplacementText.MakesProgress : ReplacementText.WaitOf(step.Reason);
+        string wait = step.Reason == ReplacementReason.NotCaughtUp && replacement.HasProgressed
+            ? ReplacementText.MakesProgress
+            : ReplacementText.WaitOf(step.Reason);
         return new UnknownOutcomeException(
             $"The replacement of node {node} is incomplete: {wait}. The cluster has {voters} voters until that node can vote. Retry to continue.");
     }

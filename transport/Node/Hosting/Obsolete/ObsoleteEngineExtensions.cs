@@ -23,7 +23,8 @@ public static class ObsoleteEngineExtensions
 
     /// <summary>Calls the engine's method of this name.</summary>
     [Obsolete(OldNames.Cancellation)]
-    public static Task ReplaceMemberAsync(this EmbeddedEngine engine, uint node, CancellationToken cancellation) => engine.ReplaceMemberAsync(node, cancellation);
+    public static Task ReplaceMemberAsync(this EmbeddedEngine engine, uint node, CancellationToken cancellation) =>
+        engine.ReplaceMemberAsync(node, cancellation);
 
     /// <summary>Calls the engine's method of this name.</summary>
     [Obsolete(OldNames.Cancellation)]

@@ -24,7 +24,8 @@ internal static class OwnedLeases
     /// </param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The number of revoked leases, and the ID at which the next request should begin, or null if none is needed.</returns>
-    public static async Task<(int Revoked, long? NextId)> RevokePieceAsync(NodeStore store, Caller caller, string? owner, long fromId, CancellationToken cancellationToken)
+    public static async Task<(int Revoked, long? NextId)> RevokePieceAsync(
+        NodeStore store, Caller caller, string? owner, long fromId, CancellationToken cancellationToken)
     {
         if (owner is not null && AccessFields.ValidateName("user", owner) is { } error) throw new InvalidRequestException(error);
         _ = await store.Service.ConfirmAsync(ReadConsistency.Linearizable, cancellationToken).ConfigureAwait(false);
@@ -50,7 +51,8 @@ internal static class OwnedLeases
 
             // Report the progress so far, because an error would imply that nothing was written. If the error persists, the next request gets it again.
             if (revoked > 0) return (revoked, batch[Array.FindIndex(revocations, static one => !one.IsCompletedSuccessfully)]);
-            await (Array.Find(revocations, static one => one.Exception?.InnerException is DEngineException { Code: ErrorCodes.UnknownOutcome }) ?? all).ConfigureAwait(false);
+            await (Array.Find(revocations, static one => one.Exception?.InnerException is DEngineException { Code: ErrorCodes.UnknownOutcome }) ?? all)
+                .ConfigureAwait(false);
         }
 
         return (revoked, ids.Length > PieceMax ? ids[^1] : null);

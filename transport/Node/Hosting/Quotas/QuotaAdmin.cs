@@ -21,7 +21,8 @@ internal static class QuotaAdmin
 
         // A quota with a misspelled name would silently limit no one.
         if (quota.Kind == QuotaKind.User && store.Service.Access.State.FindUser(quota.Name) is null)
-            throw new InvalidRequestException($"There is no user \"{CertificateChecks.Show(quota.Name)}\". `dengine user list` shows the users.", ErrorCodes.UserNotFound);
+            throw new InvalidRequestException(
+                $"There is no user \"{CertificateChecks.Show(quota.Name)}\". `dengine user list` shows the users.", ErrorCodes.UserNotFound);
         if (!await ChangeAsync(store, caller, quota, cancellationToken).ConfigureAwait(false))
             throw new InvalidRequestException($"The cluster is at its limit of {Quota.CountMax} quotas. Delete one first: `dengine quota list` shows them.");
     }

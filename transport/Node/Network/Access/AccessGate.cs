@@ -49,7 +49,8 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     public bool IsAdministrator(Caller caller) => caller.IsAdministratorIn(State);
 
     /// <summary>Returns the exception that a caller gets for a rejection.</summary>
-    public static DEngineException RejectionOf(Caller caller, AccessCheckResult accessResult, in StoreRequest request) => SummaryOf(request).ToAccessException(accessResult, caller.ClaimedName);
+    public static DEngineException RejectionOf(Caller caller, AccessCheckResult accessResult, in StoreRequest request) =>
+        SummaryOf(request).ToAccessException(accessResult, caller.ClaimedName);
 
     /// <summary>Waits for the node to catch up. Returns false if that was not possible in time, in which case the node's own state has to be used.</summary>
     public Call<bool> CatchUpAsync(CancellationToken cancellationToken) => IsBeforeUsers ? new(false) : ConfirmAsync(cancellationToken);
@@ -91,7 +92,8 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
 
     /// <summary>Writes a rejection to the audit log.</summary>
     /// <returns>The exception for the caller.</returns>
-    public DEngineException Reject(Caller caller, AccessCheckResult accessResult, in StoreRequest request) => Reject(caller, new Admission(accessResult, default), request);
+    public DEngineException Reject(Caller caller, AccessCheckResult accessResult, in StoreRequest request) =>
+        Reject(caller, new Admission(accessResult, default), request);
 
     /// <inheritdoc cref="Reject(Caller, AccessCheckResult, in StoreRequest)"/>
     public DEngineException Reject(Caller caller, Admission admission, in StoreRequest request)
@@ -119,12 +121,14 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// Repeats the check of <see cref="DemandRootAsync"/> on the event loop, in the same step as the action that it guards. Returns the rejection, or null if
     /// the action is allowed.
     /// </summary>
-    public DEngineException? RejectionOf(Administrator by, Node node) => RejectionOf(by, node.Authentication.GetAuthoritativeUsers(by.HasCaughtUp, by.IsAuthorizedAgainByLeader));
+    public DEngineException? RejectionOf(Administrator by, Node node) =>
+        RejectionOf(by, node.Authentication.GetAuthoritativeUsers(by.HasCaughtUp, by.IsAuthorizedAgainByLeader));
 
     /// <summary>
     /// Returns the mark that identifies an administrator to the leader. Call it on the event loop, right after the administrator has been authorized there.
     /// </summary>
-    public static CallerMark MarkOf(Administrator by, Node node) => Admission.Of(node.Authentication.GetAuthoritativeUsers(by.HasCaughtUp, by.IsAuthorizedAgainByLeader)!, by.Caller, default).Mark;
+    public static CallerMark MarkOf(Administrator by, Node node) =>
+        Admission.Of(node.Authentication.GetAuthoritativeUsers(by.HasCaughtUp, by.IsAuthorizedAgainByLeader)!, by.Caller, default).Mark;
 
     /// <summary>Authenticates a user for as long as the returned caller is kept.</summary>
     /// <exception cref="UnauthenticatedException">The name or the password is wrong.</exception>
@@ -140,7 +144,8 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     /// <inheritdoc cref="LoginAsync"/>
     public async Task<string> IssueTokenAsync(string name, string password, string origin, TimeSpan lifetime, CancellationToken cancellationToken)
     {
-        (Account user, AccessState state) = await VerifyAsync(name, password, origin, isAuthorizedAgainByLeader: false, cancellationToken).ConfigureAwait(false);
+        (Account user, AccessState state) =
+            await VerifyAsync(name, password, origin, isAuthorizedAgainByLeader: false, cancellationToken).ConfigureAwait(false);
         return LoginToken.Issue(user, state, DateTimeOffset.UtcNow + lifetime);
     }
 
@@ -238,7 +243,8 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         if (hasCaughtUp && State is { IsEnabled: true } current) return current;
         try
         {
-            return await loop.CallAsync((node, _) => node.Authentication.GetAuthoritativeUsers(hasCaughtUp, isAuthorizedAgainByLeader), cancellationToken).ConfigureAwait(false);
+            return await loop.CallAsync((node, _) => node.Authentication.GetAuthoritativeUsers(hasCaughtUp, isAuthorizedAgainByLeader), cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
@@ -246,10 +252,12 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         }
     }
 
-    private async Task<(Account User, AccessState State)> VerifyAsync(string name, string password, string origin, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken)
+    private async Task<(Account User, AccessState State)> VerifyAsync(
+        string name, string password, string origin, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken)
     {
         bool hasCaughtUp = await ConfirmAsync(cancellationToken).ConfigureAwait(false);
-        AccessState state = await GetAuthoritativeStateAsync(hasCaughtUp, isAuthorizedAgainByLeader, cancellationToken).ConfigureAwait(false) ?? throw NotCaughtUpError();
+        AccessState state = await GetAuthoritativeStateAsync(hasCaughtUp, isAuthorizedAgainByLeader, cancellationToken).ConfigureAwait(false)
+            ?? throw NotCaughtUpError();
 
         // This needs no confirmation, because it rejects nobody: clients continue without credentials, and log in when a node asks for them.
         if (!state.IsEnabled) throw NotEnabled();

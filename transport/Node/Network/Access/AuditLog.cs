@@ -65,7 +65,8 @@ internal sealed class AuditLog(uint node)
             if (command.NamesKeys && !command.Keys.IsSingleKey) json.WriteString("range_end", Shown(command.Keys.End.Span));
             if (command.Access != KeyAccess.None) json.WriteString("access", NameOf(command.Access));
             if (command.NamesService) WriteNames(json, command.Service);
-            if (command is { Action: AccessAction.GrantServicePermission, Service: { } granted }) json.WriteString("access", ServiceAccessText.Of(granted.Access));
+            if (command is { Action: AccessAction.GrantServicePermission, Service: { } granted })
+                json.WriteString("access", ServiceAccessText.Of(granted.Access));
         });
 
     /// <summary>Closes the log. The reader ends when it has read the remaining lines.</summary>
@@ -85,7 +86,8 @@ internal sealed class AuditLog(uint node)
         if (permission.Message.Length > 0) json.WriteString("message", Shown(permission.Message));
     }
 
-    private void AddRequest(string kind, string origin, string? user, string operation, string outcome, ServicePermission? service = null) => Add(kind, user, outcome, json =>
+    private void AddRequest(string kind, string origin, string? user, string operation, string outcome, ServicePermission? service = null) =>
+        Add(kind, user, outcome, json =>
     {
         json.WriteString("from", origin);
         json.WriteString("operation", Shown(operation));

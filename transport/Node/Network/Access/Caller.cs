@@ -78,7 +78,9 @@ internal sealed class Caller : ICaller
     }
 
     /// <summary>Returns whether authentication is enabled, and the caller is a user with the root role.</summary>
-    public bool IsAdministratorIn(AccessState accessState) => accessState.IsEnabled && this != Trusted && accessState.PermissionsOf(MarkIn(accessState)) is { IsRoot: true };
+    public bool IsAdministratorIn(AccessState accessState) =>
+        accessState.IsEnabled && this != Trusted && accessState.PermissionsOf(MarkIn(accessState)) is { IsRoot: true };
 
-    public CallerMark MarkIn(AccessState accessState) => this == Trusted ? CallerMark.Trusted : UserIn(accessState) is { } user ? new(CallerKind.User, user.LoginId) : default;
+    public CallerMark MarkIn(AccessState accessState) =>
+        this == Trusted ? CallerMark.Trusted : UserIn(accessState) is { } user ? new(CallerKind.User, user.LoginId) : default;
 }

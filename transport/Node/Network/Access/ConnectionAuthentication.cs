@@ -44,7 +44,8 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
     public bool IsLoggingIn => Volatile.Read(ref _pendingLogins) > 0;
 
     /// <summary>Returns the state of a socket, or null if the connection came in on another port.</summary>
-    public static ConnectionAuthentication? Of(Socket socket) => BySocket.TryGetValue(socket, out ConnectionAuthentication? authentication) ? authentication : null;
+    public static ConnectionAuthentication? Of(Socket socket) =>
+        BySocket.TryGetValue(socket, out ConnectionAuthentication? authentication) ? authentication : null;
 
     /// <summary>Registers this state for a connection that the node's port has accepted.</summary>
     public void Begin() => BySocket.AddOrUpdate(socket, this);

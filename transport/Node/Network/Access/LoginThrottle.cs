@@ -28,7 +28,8 @@ internal sealed class LoginThrottle
     {
         if (_clearAt.Count >= CountsMax)
         {
-            foreach ((string, string?) key in _clearAt.OrderBy(static count => count.Value).Take(CountsMax / 2).Select(static count => count.Key).ToArray()) _clearAt.Remove(key);
+            foreach ((string, string?) key in _clearAt.OrderBy(static count => count.Value).Take(CountsMax / 2).Select(static count => count.Key).ToArray())
+                _clearAt.Remove(key);
         }
 
         Count((origin, user));

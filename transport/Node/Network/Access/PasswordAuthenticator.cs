@@ -17,7 +17,8 @@ internal sealed class PasswordAuthenticator(NodeLoop loop)
     private const int WaitingMax = 1024, RejectedMax = 4096;
 
     /// <summary>The hash that is checked for an unknown user, so that this takes as long as a wrong password.</summary>
-    private static readonly PasswordHash UnknownUserHash = new(PasswordHash.DefaultIterations, new byte[PasswordHash.SaltBytes], new byte[PasswordHash.HashBytes]);
+    private static readonly PasswordHash UnknownUserHash =
+        new(PasswordHash.DefaultIterations, new byte[PasswordHash.SaltBytes], new byte[PasswordHash.HashBytes]);
 
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly Lock _gate = new();
@@ -48,7 +49,8 @@ internal sealed class PasswordAuthenticator(NodeLoop loop)
         (PasswordHash hash, byte[] bytes) = (user?.Password ?? UnknownUserHash, Encoding.UTF8.GetBytes(password));
         var proof = new CredentialProof(user?.LoginId ?? 0, hash.QuickHashOf(bytes), CredentialProof.NoEnd);
         var attempt = new Attempt(origin, name[..Math.Min(name.Length, AccessFields.NameBytesMax)], proof);
-        Outcome outcome = await Begin(attempt, hash, bytes.Length > PasswordHash.PasswordBytesMax ? null : bytes).WaitAsync(cancellationToken).ConfigureAwait(false);
+        Outcome outcome = await Begin(attempt, hash, bytes.Length > PasswordHash.PasswordBytesMax ? null : bytes)
+            .WaitAsync(cancellationToken).ConfigureAwait(false);
         return outcome.Wait <= TimeSpan.Zero
             ? outcome.IsValid
             : throw new OverloadedException($"Too many failed login attempts from this address. Retry in {Math.Ceiling(outcome.Wait.TotalSeconds)} s.");

@@ -77,7 +77,8 @@ internal sealed partial class ClientConnection
         return true;
     }
 
-    private static bool NamesNoSession(ReadOnlySpan<byte> payload) => BinaryPrimitives.TryReadUInt64LittleEndian(payload, out ulong session) && session == NoSession;
+    private static bool NamesNoSession(ReadOnlySpan<byte> payload) =>
+        BinaryPrimitives.TryReadUInt64LittleEndian(payload, out ulong session) && session == NoSession;
 
     private async Task LoginAsync(PendingCommand login, string user, string password)
     {
@@ -133,7 +134,8 @@ internal sealed partial class ClientConnection
     private async Task RejectConnectionAsync(PendingCommand login)
     {
         while (_responses.InFlight > 1 && !_responses.IsClosed) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
-        RespondLocally(login, SupportsRejectionCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded, Encoding.UTF8.GetBytes(PortConnectionSlots.RejectionMessage), RequestOutcome.Overloaded);
+        RespondLocally(login, SupportsRejectionCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded,
+            Encoding.UTF8.GetBytes(PortConnectionSlots.RejectionMessage), RequestOutcome.Overloaded);
         while (_responses.InFlight > 0 && !_responses.IsClosed) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
         await Task.Delay(RejectionLinger).ConfigureAwait(false);
         _responses.Close();
@@ -161,7 +163,8 @@ internal sealed partial class ClientConnection
         bool closes = kind != EntryKind.RegisterSession && request.Bytes.IsEmpty;
         if (kind == EntryKind.RegisterSession) _sequences.OnOpenSession();
         bool mayBeRepeat = !request.Bytes.IsEmpty && _sequences.OnCommand(payload.Span);
-        if (!request.Bytes.IsEmpty && _service.Rates.Count(Caller) is { } rejection && !await _service.Rates.IsExemptAsync(payload, rejection, mayBeRepeat).ConfigureAwait(false))
+        if (!request.Bytes.IsEmpty && _service.Rates.Count(Caller) is { } rejection
+            && !await _service.Rates.IsExemptAsync(payload, rejection, mayBeRepeat).ConfigureAwait(false))
         {
             _sequences.OnRejected();
             Reject(command, rejection);
@@ -173,7 +176,8 @@ internal sealed partial class ClientConnection
             : await _service.Access.AdmitAsync(Caller, request, CancellationToken.None).ConfigureAwait(false);
         CallerMark owner = admission.Mark with { Kind = CallerKind.SessionOwner };
         if (admission.IsAllowed)
-            Submit(command, kind, admission.Mark == default ? payload : SessionEnvelope.TryRead(payload.Span, out SessionEnvelope envelope) ? owner.Into(envelope) : owner.ToArray());
+            Submit(command, kind, admission.Mark == default ? payload
+                : SessionEnvelope.TryRead(payload.Span, out SessionEnvelope envelope) ? owner.Into(envelope) : owner.ToArray());
         else if (closes) RespondLocally(command, CommandStatus.Applied);
         else if (kind == EntryKind.RegisterSession && !admission.IsUnconfirmed)
             RespondLocally(command, CommandStatus.Applied, BitConverter.GetBytes(NoSession), RequestOutcome.Unauthenticated);

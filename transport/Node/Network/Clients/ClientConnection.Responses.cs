@@ -107,7 +107,8 @@ internal sealed partial class ClientConnection
                     using CancellationTokenSource? slow = _responseShare > 0 || _scope is { IsFree: false } ? new(_options.LongFrameTimeout) : null;
                     if (frames.Length > 0) await _stream.WriteAsync(frames.WrittenMemory, slow?.Token ?? default).ConfigureAwait(false);
                     _memory.Release(ref _responseShare);
-                    if (_longFrame is not null) await _longFrame.SendAsync(_stream, ResponsePool!, _frameBytesMax, _options.LongFrameTimeout).ConfigureAwait(false);
+                    if (_longFrame is not null)
+                        await _longFrame.SendAsync(_stream, ResponsePool!, _frameBytesMax, _options.LongFrameTimeout).ConfigureAwait(false);
                     _longFrame = null;
                     _scope?.Clear();
                     _responses.OnSent(responseCount);
@@ -138,7 +139,8 @@ internal sealed partial class ClientConnection
             MessageEncoder.Write(frames, new ClientMembers(_reportedMembers = members));
 
         // An accepted data loss closes no connection, so notify the client, whose leases must not outlive the loss.
-        if (SupportsStore && History() is var history && history != ReportedHistory) MessageEncoder.Write(frames, new ClientWatchHistory(Id: 0, ReportedHistory = history));
+        if (SupportsStore && History() is var history && history != ReportedHistory)
+            MessageEncoder.Write(frames, new ClientWatchHistory(Id: 0, ReportedHistory = history));
 
         // Reads are not served on the event loop. A read that has only just been queued is followed by another wake-up.
         if (Poller.IsOnLoop) return frames;
@@ -183,7 +185,8 @@ internal sealed partial class ClientConnection
             read.Outcome = result.Outcome;
 
             // The scope accounts only for the entries of pages.
-            if (result.Response is not { HasUnread: true } unread) return Write(frames, read.Form, result, hasCapacity: _scope is not null && result.Response is not { Pages.Count: 0 });
+            if (result.Response is not { HasUnread: true } unread)
+                return Write(frames, read.Form, result, hasCapacity: _scope is not null && result.Response is not { Pages.Count: 0 });
             _longFrame = LongFrameOf(read.Form, unread);
             return ReadStatus.Ready;
         }
@@ -216,10 +219,14 @@ internal sealed partial class ClientConnection
     private LongFrame LongFrameOf(ReadForm read, StoreResponse response)
     {
         StoredPage?[] stored = [.. response.Pages.Select(page => StoredPage.Of(_scope!, page.Unread))];
-        long bytes = response.Pages.Sum(static page => (page.Unread?.Bytes ?? page.Entries.Sum(BytesOf)) + (RecordHeaderBytes * (1 + (page.Unread?.Count ?? page.Entries.Count))));
+        long bytes = response.Pages.Sum(
+            static page => (page.Unread?.Bytes ?? page.Entries.Sum(BytesOf)) + (RecordHeaderBytes * (1 + (page.Unread?.Count ?? page.Entries.Count))));
         return new LongFrame(bytes, frame =>
         {
-            StoreResponse whole = response with { Pages = [.. response.Pages.Zip(stored, static (page, unread) => unread is null ? page : page with { Entries = unread.ReadAll() })] };
+            StoreResponse whole = response with
+            {
+                Pages = [.. response.Pages.Zip(stored, static (page, unread) => unread is null ? page : page with { Entries = unread.ReadAll() })],
+            };
             if (Write(frame, read, new ReadResult(null, whole), hasCapacity: true) is not ReadStatus.Ready and var status) WriteFailure(frame, read, status);
         });
     }
@@ -237,7 +244,8 @@ internal sealed partial class ClientConnection
         ReadOnlySpan<byte> value = entry.Value.Span;
         if (value.Length > FrameFormat.PayloadBytesMax(_responseBytesMax)) return ReadStatus.TooLarge;
         if (!hasCapacity && !TryHoldResponse(value.Length)) return ReadStatus.Overloaded;
-        if (found.HasValue && SupportsStore) MessageEncoder.Write(frames, new ClientEntry(id, entry.Revision, entry.CreateRevision, entry.Version, entry.Lease), new(value));
+        if (found.HasValue && SupportsStore)
+            MessageEncoder.Write(frames, new ClientEntry(id, entry.Revision, entry.CreateRevision, entry.Version, entry.Lease), new(value));
         else MessageEncoder.Write(frames, new ClientGetResult(id, ReadStatus.Ready, found.HasValue, entry.Revision), new(value));
         return ReadStatus.Ready;
     }
@@ -262,7 +270,8 @@ internal sealed partial class ClientConnection
 
     /// <summary>Creates the query for a scan. If memory is short, the page is limited to one entry.</summary>
     private StoreQuery.Scan ScanOf(ReadOnlyMemory<byte> prefix, ReadOnlyMemory<byte> after, int limit) => new(
-        prefix, after, _memory.HasRoomFor(KeyValueRequests.ScanBytesMax) ? Math.Min(limit, _options.ScanEntriesMax) : 1, Math.Min(KeyValueRequests.ScanBytesMax, _responseBytesMax));
+        prefix, after, _memory.HasRoomFor(KeyValueRequests.ScanBytesMax) ? Math.Min(limit, _options.ScanEntriesMax) : 1,
+        Math.Min(KeyValueRequests.ScanBytesMax, _responseBytesMax));
 
     private static int BytesOf(KeyValueEntry entry) => entry.Key.Length + entry.Value.Length;
 
@@ -292,7 +301,8 @@ internal sealed partial class ClientConnection
         /// <summary>The outcome of a response that is sent as <see cref="ReadStatus.Ready"/>, which may still contain a rejection.</summary>
         public RequestOutcome Outcome { get; set; }
 
-        public ReadOnlySpan<byte> Key => !IsQuery ? _bytes.AsSpan(0, _keyLength) : IsOfService ? default : StoreMethods.KeyOf(StoreCodec.TryReadQuery(Bytes)).Span;
+        public ReadOnlySpan<byte> Key =>
+            !IsQuery ? _bytes.AsSpan(0, _keyLength) : IsOfService ? default : StoreMethods.KeyOf(StoreCodec.TryReadQuery(Bytes)).Span;
 
         public ReadStatus Status { get; set; }
 

@@ -98,7 +98,9 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     void IStoreRequestHandler.OnWatchCancel(in ClientWatchCancel message) => _watches?.Cancel(message.Id);
 
     private static bool MayBeLong(KeyRange keys, RangeOptions options) =>
-        !keys.IsSingleKey && options is not { OrderBy: RangeOrder.Key, WithCount: false, CountOnly: false, MinRevision: 0, MaxRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
+        !keys.IsSingleKey
+            && options is not { OrderBy: RangeOrder.Key, WithCount: false, CountOnly: false,
+                MinRevision: 0, MaxRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
 
     private static bool MayBeLong(TxnOperation operation) => operation is Txn transaction
         ? transaction.Conditions.Any(static condition => !condition.Keys.IsSingleKey) || transaction.Success.Concat(transaction.Failure).Any(MayBeLong)
@@ -134,7 +136,8 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         if (!_longQueries.TryPeek(out ClientRead? read)) return;
         ResponseScope? scope = _longScope = NewScope();
         _longResponse = Task.Run(() => _service.Read(Caller, read.Request, scope));
-        _ = _longResponse.ContinueWith(_ => DecideLocally(read, ReadStatus.Ready), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        _ = _longResponse.ContinueWith(_ => DecideLocally(read, ReadStatus.Ready),
+            CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
     private ReadStatus WriteResponse(FrameBuffer frames, ulong id, StoreResponse response, bool hasCapacity)
@@ -148,7 +151,8 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         // A batch's weight is greater than the size of its frame.
         long weight = batch.Unread?.Weight ?? WatchWindow.WeightOf(batch);
         if (!ClientWatches.IsLong(batch, weight) || TryHoldResponse(_responseShare + weight)) return WriteEvents(frames, id, batch);
-        if (weight > FrameFormat.PayloadBytesMax(_frameBytesMax) && WriteEvents(new FrameBuffer(_frameBytesMax), id, batch) is ReadStatus.TooLarge) return ReadStatus.TooLarge;
+        if (weight > FrameFormat.PayloadBytesMax(_frameBytesMax) && WriteEvents(new FrameBuffer(_frameBytesMax), id, batch) is ReadStatus.TooLarge)
+            return ReadStatus.TooLarge;
         _longFrame = new LongFrame(weight, frame => WriteEvents(frame, id, batch));
         return ReadStatus.Ready;
     }

@@ -144,7 +144,8 @@ internal sealed partial class ClientConnection : IFlushable
             {
                 while (MustWait) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
                 if (_responses.IsClosed) return null;
-                if (Authentication is { IsProvisional: true } && await RejectIfNoSlotAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
+                if (Authentication is { IsProvisional: true }
+                    && await RejectIfNoSlotAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
                 int whole = FrameWalk.LengthAt(reader.Buffer, at);
                 DecodeError rejected = Handle(reader.Buffer.AsSpan(at, whole));
                 if (rejected != DecodeError.None) return CountUnreadable($"a request could not be read ({rejected})");
@@ -210,7 +211,8 @@ internal sealed partial class ClientConnection : IFlushable
         return reason;
     }
 
-    private void CountRejection(RequestMethod method, RequestOutcome outcome) => _service.Requests.Record(method, outcome, TimeSpan.Zero, bytes: 0, new KnownSubject(Caller));
+    private void CountRejection(RequestMethod method, RequestOutcome outcome) =>
+        _service.Requests.Record(method, outcome, TimeSpan.Zero, bytes: 0, new KnownSubject(Caller));
 
     private DecodeError Handle(ReadOnlySpan<byte> frame)
     {
@@ -368,7 +370,8 @@ public sealed record ClientServices(
     /// </summary>
     internal ClientServices Served() => StoreService is not null ? this : this with
     {
-        StoreService = new StoreService(Loop, Store, new MonotonicClock(), new RequestErrors(TimeSpan.Zero, static () => null, static () => null, static () => null), new AuditLog(node: 0)),
+        StoreService = new StoreService(Loop, Store, new MonotonicClock(),
+            new RequestErrors(TimeSpan.Zero, static () => null, static () => null, static () => null), new AuditLog(node: 0)),
     };
 }
 

@@ -29,7 +29,8 @@ internal sealed class PendingCommand(ClientConnection connection, bool isKept) :
 
     public ReadOnlySpan<byte> Key => SessionEnvelope.TryRead(Payload.Span, out SessionEnvelope envelope) ? StoreMethods.KeyOf(envelope.Command) : default;
 
-    void ICommandReceiver.OnCommandResult(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) => connection.OnCommandResult(this, status, leader, reply);
+    void ICommandReceiver.OnCommandResult(ulong id, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply) =>
+        connection.OnCommandResult(this, status, leader, reply);
 }
 
 /// <summary>Reuses the <see cref="PendingCommand"/>s of one connection without a lock, so that counting a put allocates nothing.</summary>

@@ -78,8 +78,8 @@ internal sealed class ConnectionSlots(int max, Func<Socket, Owner>? ownerOf = nu
     }
 
     /// <summary>
-    /// Like <see cref="Take"/>, but evicts a connection only if <see cref="Owner.MustGiveUpSlot"/> is true for its owner. Returns false if the new connection gets no
-    /// slot.
+    /// Like <see cref="Take"/>, but evicts a connection only if <see cref="Owner.MustGiveUpSlot"/> is true for its owner.
+    /// Returns false if the new connection gets no slot.
     /// </summary>
     public bool TryTakeFromLargest(Socket socket)
     {

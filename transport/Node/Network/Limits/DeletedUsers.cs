@@ -31,7 +31,8 @@ internal sealed class DeletedUsers : IDisposable
     private void Check()
     {
         (AccessState? before, AccessState now) = (_seen, _access.State);
-        if (before is not null && before != _swept) _slots.Close(owner => owner.User is { } name && before.FindUser(name) is null && now.FindUser(name) is null);
+        if (before is not null && before != _swept)
+            _slots.Close(owner => owner.User is { } name && before.FindUser(name) is null && now.FindUser(name) is null);
         (_swept, _seen) = (before, now);
         _timer.Change(Interval, Timeout.InfiniteTimeSpan);
     }

@@ -9,7 +9,9 @@ internal static class Eviction
 {
     private static readonly ConditionalWeakTable<Socket, Action> Aborts = [];
 
-    /// <summary>Lets the HTTP server close a socket that it has taken over. It logs a warning for every socket that is disposed of without its knowledge.</summary>
+    /// <summary>
+    /// Lets the HTTP server close a socket that it has taken over. It logs a warning for every socket that is disposed of without its knowledge.
+    /// </summary>
     /// <param name="socket">The socket.</param>
     /// <param name="abort">Aborts the server's connection.</param>
     /// <param name="closed">Releases <paramref name="abort"/>, because a closed socket can stay referenced for a long time.</param>

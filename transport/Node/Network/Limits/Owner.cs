@@ -8,7 +8,8 @@ namespace DEngine.Network.Limits;
 /// </summary>
 internal readonly record struct Owner(string? User, string? Address)
 {
-    public static Owner Of(Caller caller, AccessState accessState) => accessState.IsEnabled && caller.UserIn(accessState) is { } user ? new(user.Name, null) : new(null, caller.Origin);
+    public static Owner Of(Caller caller, AccessState accessState) =>
+        accessState.IsEnabled && caller.UserIn(accessState) is { } user ? new(user.Name, null) : new(null, caller.Origin);
 
     /// <summary>
     /// Returns whether a holder must give up a slot to a newcomer when none is free. It must have at least two more than the newcomer. With only one more, the

@@ -66,7 +66,8 @@ internal sealed class PortConnectionSlots(
     public bool TryAdmit(Socket socket)
     {
         if (socket.SafeHandle.IsClosed) return false;
-        if (!_clients.TryTake(socket) && !_clients.TryReplace(socket, AuthenticationGracePeriod, IsUnauthenticated) && !_clients.TryTakeFromLargest(socket)) return false;
+        if (!_clients.TryTake(socket) && !_clients.TryReplace(socket, AuthenticationGracePeriod, IsUnauthenticated) && !_clients.TryTakeFromLargest(socket))
+            return false;
         _undecided.Release(socket);
         return true;
     }

@@ -7,7 +7,8 @@ internal sealed class Shares<THolder, TItem>
 {
     private readonly Dictionary<THolder, Share> _byHolder = [];
     private readonly Dictionary<TItem, (Share Share, LinkedListNode<TItem>? Node)> _byItem = [];
-    private readonly SortedSet<Share> _bySize = new(Comparer<Share>.Create(static (one, other) => (one.Evictable.Count, one.Number).CompareTo((other.Evictable.Count, other.Number))));
+    private readonly SortedSet<Share> _bySize =
+        new(Comparer<Share>.Create(static (one, other) => (one.Evictable.Count, one.Number).CompareTo((other.Evictable.Count, other.Number))));
     private long _lastNumber;
 
     public int Count => _byItem.Count;

@@ -78,7 +78,8 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
     /// <summary>Sends a receipt if it is time for one, and none is being sent. Thread-safe.</summary>
     private void SendReceiptIfDue()
     {
-        if (Stopwatch.GetElapsedTime(Volatile.Read(ref _receiptAt)) < options.ReceiptInterval * 0.9 || Interlocked.Exchange(ref _isSendingReceipt, 1) != 0) return;
+        if (Stopwatch.GetElapsedTime(Volatile.Read(ref _receiptAt)) < options.ReceiptInterval * 0.9 || Interlocked.Exchange(ref _isSendingReceipt, 1) != 0)
+            return;
         Volatile.Write(ref _receiptAt, Stopwatch.GetTimestamp());
         _ = SendReceiptAsync();
     }

@@ -212,7 +212,8 @@ internal sealed class PeerLink
         _silence = null;
         try
         {
-            EstablishedConnection established = await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken).ConfigureAwait(false);
+            EstablishedConnection established =
+                await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken).ConfigureAwait(false);
             ServerHello serverHello = established.ServerHello;
             using (established.Stream)
             {
@@ -286,7 +287,8 @@ internal sealed class PeerLink
             if (Poller.IsOnLoop) await Task.Yield();
         }
 
-        if (!cancellationToken.IsCancellationRequested && _frames.HandshakeNumber == handshakeNumber) ReportLost(wasConnected: true, _silence ?? "closed by the other side");
+        if (!cancellationToken.IsCancellationRequested && _frames.HandshakeNumber == handshakeNumber)
+            ReportLost(wasConnected: true, _silence ?? "closed by the other side");
     }
 
     private async Task CloseIfSilentAsync(Stream stream, PeriodicTimer ticks)

@@ -22,7 +22,8 @@ internal sealed class SilenceDetector(bool carriesHeartbeats)
     private int _silentTicks;
     private int _doublings;
 
-    public static MessageKind KindOf(ReadOnlySpan<byte> frame) => frame.Length > FrameFormat.HeaderBytes ? (MessageKind)frame[FrameFormat.HeaderBytes] : default;
+    public static MessageKind KindOf(ReadOnlySpan<byte> frame) =>
+        frame.Length > FrameFormat.HeaderBytes ? (MessageKind)frame[FrameFormat.HeaderBytes] : default;
 
     /// <summary>Resets the state for a new connection.</summary>
     public void Begin(bool hasReceipts)

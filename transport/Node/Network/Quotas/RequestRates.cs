@@ -125,7 +125,8 @@ internal sealed class RequestRates(StoreService service)
         && StoreCommand.TryRead(command) is StoreCommand.Transact transact && ReadsRange(transact.Transaction);
 
     private static bool ReadsRange(TxnOperation operation) => operation is GetOperation { Keys.IsSingleKey: false } || (operation is Txn transaction
-        && (Array.Exists(transaction.Conditions, static condition => !condition.Keys.IsSingleKey) || transaction.Success.Concat(transaction.Failure).Any(ReadsRange)));
+        && (Array.Exists(transaction.Conditions, static condition => !condition.Keys.IsSingleKey)
+            || transaction.Success.Concat(transaction.Failure).Any(ReadsRange)));
 
     private void RemoveUnusedBuckets(QuotaTable quotas)
     {

@@ -11,7 +11,8 @@ namespace DEngine.Network.Requests;
 /// <param name="Bytes">The samples that are weighted by the bytes of requests, responses and events.</param>
 /// <param name="Errors">The samples that are weighted by the number of failed requests. They have the outcome's name in place of the method's.</param>
 /// <param name="Ticks">The samples that are weighted by the time from arrival to response.</param>
-internal sealed record LoadWindow(TimeSpan Duration, bool IsEstimate, List<LoadSample> Requests, List<LoadSample> Bytes, List<LoadSample> Errors, List<LoadSample> Ticks);
+internal sealed record LoadWindow(
+    TimeSpan Duration, bool IsEstimate, List<LoadSample> Requests, List<LoadSample> Bytes, List<LoadSample> Errors, List<LoadSample> Ticks);
 
 /// <summary>
 /// Keeps samples of the requests from the last ten to twelve seconds, for <c>dengine top</c>. Requests, bytes, time and errors are sampled separately, so that

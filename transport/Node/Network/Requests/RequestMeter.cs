@@ -28,7 +28,8 @@ internal sealed class RequestMeter : IDisposable
     private readonly ConcurrentDictionary<RequestMethod, long> _openedStreams = [];
 
     /// <summary>The series for embedded gets that complete synchronously, indexed by consistency level.</summary>
-    private readonly RequestSeries[] _synchronousGets = [.. Enum.GetValues<ReadConsistency>().Select(static _ => new RequestSeries(StoreMethods.Embedded.Get, RequestOutcome.Ok, 0))];
+    private readonly RequestSeries[] _synchronousGets =
+        [.. Enum.GetValues<ReadConsistency>().Select(static _ => new RequestSeries(StoreMethods.Embedded.Get, RequestOutcome.Ok, 0))];
 
     private readonly Throttle<(RequestMethod, bool IsSlow)> _notable = new(NotableInterval, keysMax: 2 * RequestMethod.CountMax);
     private readonly Lock _gate = new();
@@ -132,7 +133,8 @@ internal sealed class RequestMeter : IDisposable
     private void Report<TSubject>(RequestSeries series, TimeSpan elapsed, long bytes, TSubject subject)
         where TSubject : IRequestSubject
     {
-        if (OnNotable is not { } log || !_notable.IsDue((series.Method, elapsed >= SlowFrom), TimeSpan.FromMilliseconds(Environment.TickCount64), out int more)) return;
+        if (OnNotable is not { } log || !_notable.IsDue((series.Method, elapsed >= SlowFrom), TimeSpan.FromMilliseconds(Environment.TickCount64), out int more))
+            return;
 
         // The logger is the application's code, which must not run on the loop.
         ThreadPool.UnsafeQueueUserWorkItem(log, new NotableRequest(series, elapsed, bytes, subject.Caller, subject.Key.ToArray(), more), preferLocal: false);

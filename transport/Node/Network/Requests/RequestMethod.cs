@@ -40,7 +40,8 @@ internal sealed class RequestMethod
 
     private static readonly Dictionary<(RequestFrontEnd, string), RequestMethod> Known = [];
 
-    private RequestMethod(RequestFrontEnd frontEnd, string name, MethodKind kind, string? grpcType, int index) => (FrontEnd, Name, Kind, GrpcType, Index) = (frontEnd, name, kind, grpcType, index);
+    private RequestMethod(RequestFrontEnd frontEnd, string name, MethodKind kind, string? grpcType, int index) =>
+        (FrontEnd, Name, Kind, GrpcType, Index) = (frontEnd, name, kind, grpcType, index);
 
     public RequestFrontEnd FrontEnd { get; }
 

@@ -97,7 +97,8 @@ internal static class RequestOutcomes
         CommandStatus.NoLeader => RequestOutcome.NoLeader,
         CommandStatus.Overloaded or CommandStatus.SessionWindowExceeded => RequestOutcome.Overloaded,
         CommandStatus.Unknown => RequestOutcome.UnknownOutcome,
-        CommandStatus.StorageFull => RejectionCodec.CauseIn(status, reply) == RejectionCause.LargeDeletion ? RequestOutcome.TooLarge : RequestOutcome.StorageFull,
+        CommandStatus.StorageFull =>
+            RejectionCodec.CauseIn(status, reply) == RejectionCause.LargeDeletion ? RequestOutcome.TooLarge : RequestOutcome.StorageFull,
 
         // A command that its caller may not send is reported as malformed, and the reply says why.
         _ => OfReply(reply) is not RequestOutcome.Ok and var rejection ? rejection : RequestOutcome.InvalidRequest,

@@ -73,7 +73,8 @@ internal sealed class SampleBuffer
     {
         foreach (ref Slot slot in Filled)
         {
-            if (Volatile.Read(ref slot.Weight) is > 0 and var weight) samples.Add(new(weight, slot.Method, slot.User, slot.Origin, slot.Key[..slot.KeyLength].ToArray()));
+            if (Volatile.Read(ref slot.Weight) is > 0 and var weight)
+                samples.Add(new(weight, slot.Method, slot.User, slot.Origin, slot.Key[..slot.KeyLength].ToArray()));
         }
     }
 

@@ -13,9 +13,12 @@ internal sealed class StoreMethods
     private StoreMethods(RequestFrontEnd frontEnd)
     {
         (Get, Scan, Put, Delete, Swap, _txn, _range) = (Timed("get"), Timed("scan"), Timed("put"), Timed("delete"), Timed("cas"), Timed("txn"), Timed("range"));
-        (_lease, _compact, _users, Login, Session, Other) = (Timed("lease"), Timed("compact"), Timed("users"), Timed("login"), Timed("session"), Timed(RequestMethod.Other));
-        (_serviceCommand, _serviceQuery, MachineCommand, MachineQuery) = (Timed("service_command"), Timed("service_query"), Timed("machine_command"), Timed("machine_query"));
-        (_time, Watch, _serviceEvents) = (Timed("time"), RequestMethod.Of(frontEnd, "watch", MethodKind.Waiting), RequestMethod.Of(frontEnd, "service_events", MethodKind.Lengthy));
+        (_lease, _compact, _users, Login, Session, Other) =
+            (Timed("lease"), Timed("compact"), Timed("users"), Timed("login"), Timed("session"), Timed(RequestMethod.Other));
+        (_serviceCommand, _serviceQuery, MachineCommand, MachineQuery) =
+            (Timed("service_command"), Timed("service_query"), Timed("machine_command"), Timed("machine_query"));
+        (_time, Watch, _serviceEvents) =
+            (Timed("time"), RequestMethod.Of(frontEnd, "watch", MethodKind.Waiting), RequestMethod.Of(frontEnd, "service_events", MethodKind.Lengthy));
 
         RequestMethod Timed(string name) => RequestMethod.Of(frontEnd, name);
     }
@@ -52,7 +55,8 @@ internal sealed class StoreMethods
     public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> command)
     {
         _ = CallerMark.Take(ref command);
-        return KeyValueCommand.TryRead(command, out KeyValueCommand simple) ? simple.Key : StoreCommand.IsTransaction(command) ? TxnCodec.FirstKeyIn(command[1..]) : default;
+        return KeyValueCommand.TryRead(command, out KeyValueCommand simple) ? simple.Key
+            : StoreCommand.IsTransaction(command) ? TxnCodec.FirstKeyIn(command[1..]) : default;
     }
 
     public static ReadOnlyMemory<byte> KeyOf(StoreQuery? query) => query switch

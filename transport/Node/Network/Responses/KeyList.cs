@@ -6,7 +6,8 @@ namespace DEngine.Network.Responses;
 /// <param name="scope">The scope of the response.</param>
 /// <param name="revision">The revision of the scope's view.</param>
 /// <param name="keysFrom">Returns the keys from a position on, each with the position that follows it. The first key is at position 0.</param>
-internal sealed class KeyList(ResponseScope scope, long revision, Func<int, IEnumerable<(ReadOnlyMemory<byte> Key, int Next)>> keysFrom) : StoredList(scope, revision)
+internal sealed class KeyList(ResponseScope scope, long revision, Func<int, IEnumerable<(ReadOnlyMemory<byte> Key, int Next)>> keysFrom)
+    : StoredList(scope, revision)
 {
     /// <summary>True, because the keys are requested by name.</summary>
     protected override bool FillsCache => true;

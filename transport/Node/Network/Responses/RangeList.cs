@@ -26,5 +26,6 @@ internal class RangeList(ResponseScope scope, RangeQuery query) : StoredList(sco
             .Select(static record => new Item(record));
 
     /// <summary>The versions that pass the query's filters.</summary>
-    protected IEnumerable<Row> FilteredRecords(PublishedRoot root, KeyRange keys, bool descending) => Records(root, keys, descending).Where(record => RangeReader.Matches(record, query.Options));
+    protected IEnumerable<Row> FilteredRecords(PublishedRoot root, KeyRange keys, bool descending) =>
+        Records(root, keys, descending).Where(record => RangeReader.Matches(record, query.Options));
 }

@@ -34,7 +34,9 @@ internal sealed class SortedRangeList(ResponseScope scope, RangeQuery query, Can
     {
         int position = PassedPosition;
         Row? last = PassedKey is null ? null : FilteredRecords(root, KeyRange.Key(PassedKey), descending: false).First();
-        ReadOnlyMemory<byte> window = position >= _windowPosition && _windowRoot.TryGetTarget(out PublishedRoot? known) && known == root ? _window?.Bytes ?? default : default;
+        ReadOnlyMemory<byte> window = position >= _windowPosition && _windowRoot.TryGetTarget(out PublishedRoot? known) && known == root
+            ? _window?.Bytes ?? default
+            : default;
         window = window[(int)Math.Clamp((long)(position - _windowPosition) * sizeof(long), 0, window.Length)..];
         for (; !window.IsEmpty || !(window = NextWindow(root, last, position)).IsEmpty; window = window[sizeof(long)..])
         {
@@ -47,11 +49,13 @@ internal sealed class SortedRangeList(ResponseScope scope, RangeQuery query, Can
     {
         // One item more than the limit shows that there are more, without a second scan.
         int countMax = position == 0 ? Query.Options.Limit + 1 : (int)Math.Max(WindowItemsMin, root.Count / WindowShare);
-        PriorityQueue<long, Rank> lastOnTop = new(Comparer<Rank>.Create((left, right) => Order(root, right, left) is not 0 and var order ? order : right.Place.CompareTo(left.Place)));
+        PriorityQueue<long, Rank> lastOnTop =
+            new(Comparer<Rank>.Create((left, right) => Order(root, right, left) is not 0 and var order ? order : right.Place.CompareTo(left.Place)));
         foreach ((int place, Row row) in FilteredRecords(root, Query.Keys, descending: false).Index())
         {
             Rank rank = RankOf(row, place);
-            if (last is { } passed && (Order(root, rank, RankOf(passed, 0)) is not 0 and var order ? order : row.KeyBytes.SequenceCompareTo(passed.KeyBytes)) <= 0) continue;
+            if (last is { } passed
+                && (Order(root, rank, RankOf(passed, 0)) is not 0 and var order ? order : row.KeyBytes.SequenceCompareTo(passed.KeyBytes)) <= 0) continue;
             if (lastOnTop.Count < countMax) lastOnTop.Enqueue(row.Address, rank);
             else _ = lastOnTop.EnqueueDequeue(row.Address, rank);
         }

@@ -98,7 +98,8 @@ internal abstract class StoredList(ResponseScope scope, long revision)
                 if (bytes + next > bytesMax && output.Count == 0) return next;
                 if (bytes + next > bytesMax) break;
                 (bytes, last) = (bytes + next, items.Current);
-                output.Add(new KeyEvent(TypeOf(last), EntryOf(root, last.Record), last.ReplacedAddress == 0 ? null : EntryOf(root, root.Rows[last.ReplacedAddress])));
+                output.Add(
+                    new KeyEvent(TypeOf(last), EntryOf(root, last.Record), last.ReplacedAddress == 0 ? null : EntryOf(root, root.Rows[last.ReplacedAddress])));
             }
 
             _peeked = (last.Record.KeyBytes.ToArray(), last.Position, PassedCount + output.Count);
@@ -116,16 +117,19 @@ internal abstract class StoredList(ResponseScope scope, long revision)
     protected virtual IEnumerable<Item>? UnorderedItems(PublishedRoot root) => null;
 
     /// <summary>The versions of a range at the list's revision.</summary>
-    protected IEnumerable<Row> Records(PublishedRoot root, KeyRange keys, bool descending) => new PastRange(root, keys, revision, BeforeStep).Records(descending);
+    protected IEnumerable<Row> Records(PublishedRoot root, KeyRange keys, bool descending) =>
+        new PastRange(root, keys, revision, BeforeStep).Records(descending);
 
     private static KeyEventType TypeOf(in Item item) => item.Record.IsTombstone ? KeyEventType.Delete : KeyEventType.Put;
 
-    private KeyValueEntry EntryOf(PublishedRoot root, in Row row) => row.BorrowEntry(!HasValues ? default : FillsCache ? root.Values.Load(row) : root.Values.LoadOnce(row));
+    private KeyValueEntry EntryOf(PublishedRoot root, in Row row) =>
+        row.BorrowEntry(!HasValues ? default : FillsCache ? root.Values.Load(row) : root.Values.LoadOnce(row));
 
     private ItemOutline OutlineOf(PublishedRoot root, in Item item)
     {
         Row? replaced = item.ReplacedAddress == 0 ? null : root.Rows[item.ReplacedAddress];
-        return new(new KeyEvent(TypeOf(item), item.Record.BorrowEntry(), replaced?.BorrowEntry()), HasValues ? item.Record.ValueLength : 0, replaced?.ValueLength ?? 0);
+        return new(new KeyEvent(TypeOf(item), item.Record.BorrowEntry(), replaced?.BorrowEntry()),
+            HasValues ? item.Record.ValueLength : 0, replaced?.ValueLength ?? 0);
     }
 
     /// <summary>

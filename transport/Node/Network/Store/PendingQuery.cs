@@ -169,7 +169,8 @@ internal sealed class PendingQuery<T>(
 
     private void Count(RequestOutcome outcome, long bytes, ReadOnlyMemory<byte> key)
     {
-        if (IsCounted) service.Requests.Record(StoreMethods.Embedded.Of(request), outcome, service.NextDeadline - _deadline, bytes, new KnownSubject(caller, key));
+        if (IsCounted)
+            service.Requests.Record(StoreMethods.Embedded.Of(request), outcome, service.NextDeadline - _deadline, bytes, new KnownSubject(caller, key));
     }
 
     private bool WaitsForLeader(ReadStatus status)

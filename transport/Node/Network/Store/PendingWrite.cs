@@ -42,7 +42,8 @@ internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
 
 /// <summary>A command in the node's own session, from its admission to its response.</summary>
 [SuppressMessage("Design", "CA1031", Justification = "Every exception is passed on to the caller's task.")]
-internal sealed class PendingWrite<T>(StoreService service, RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
+internal sealed class PendingWrite<T>(
+    StoreService service, RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
     : PendingRequest<T>(cancellationToken), IOperationReceiver, IAbandonable, IDecidedResponse, IRequestSubject, IUnappliedWrite
 {
     /// <summary>If the event loop has not responded to a cancellation within this time, it is hung, and the outcome is unknown.</summary>
@@ -115,9 +116,12 @@ internal sealed class PendingWrite<T>(StoreService service, RequestContext conte
         bool isDone = form.IsRaw ? _outcome == OperationOutcome.Applied || _rejection is { Status: CommandStatus.Malformed, IsStated: false }
             : _outcome == OperationOutcome.Applied && (form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
         if (_isUnapplied) Finish(CancellationToken.IsCancellationRequested ? ErrorOf(rejection: null) : service.Errors.NotApplied());
-        else if (_outcome != OperationOutcome.Unknown && AccessRejection.In(_simple) is not AccessCheckResult.Allowed and var accessResult) _ = RetryAsync(accessResult);
+        else if (_outcome != OperationOutcome.Unknown && AccessRejection.In(_simple) is not AccessCheckResult.Allowed and var accessResult)
+            _ = RetryAsync(accessResult);
         else if (isDone) Finish(error: null);
-        else Finish(_simple.Status == KeyValueStatus.QuotaExceeded ? StoreErrors.QuotaExceeded() : ErrorOf(_outcome == OperationOutcome.Applied ? Rejection.Unreadable.At(new(service.Node)) : _rejection));
+        else Finish(_simple.Status == KeyValueStatus.QuotaExceeded
+            ? StoreErrors.QuotaExceeded()
+            : ErrorOf(_outcome == OperationOutcome.Applied ? Rejection.Unreadable.At(new(service.Node)) : _rejection));
     }
 
     protected override void OnCancelled()

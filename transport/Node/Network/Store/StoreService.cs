@@ -103,7 +103,8 @@ internal sealed class StoreService
     /// Handles a command that was denied when it was applied. If the command had no caller, because this node did not know that authentication is enabled, it
     /// is submitted again with its caller.
     /// </summary>
-    public async Call<T> ExecuteAgainAsync<T>(RequestContext context, CommandBuffer command, AccessCheckResult result, ReplyForm<T> form, CancellationToken cancellationToken)
+    public async Call<T> ExecuteAgainAsync<T>(
+        RequestContext context, CommandBuffer command, AccessCheckResult result, ReplyForm<T> form, CancellationToken cancellationToken)
     {
         if (CallerMark.IsIn(command.Span)) throw Access.Reject(context.Caller, result, RequestOf(command));
         if (context.Caller == Caller.Trusted) return await Submit(context, CallerMark.Trusted, command, form, cancellationToken).ConfigureAwait(false);
@@ -117,12 +118,14 @@ internal sealed class StoreService
     /// <param name="asked">The requested consistency, or null for the node's default.</param>
     /// <param name="resultOf">Converts the result. It runs on the thread that performed the read.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Call<T> QueryAsync<T>(in RequestContext context, in StoreRequest request, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
+    public Call<T> QueryAsync<T>(
+        in RequestContext context, in StoreRequest request, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
         QueryInAsync(context, request, (ResponseScope?)request.Query?.Memory, asked, resultOf, cancellationToken);
 
     /// <summary>Executes a get or a query for a front end that streams from the store whatever its scope does not hold in memory.</summary>
     public Call<T> QueryInAsync<T>(
-        in RequestContext context, in StoreRequest request, ResponseScope? scope, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
+        in RequestContext context, in StoreRequest request, ResponseScope? scope,
+        ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
         Rates.Count(context) is { } rejection ? Rates.RejectAsync<T>(rejection, DelayedRejections.BytesOf(request), cancellationToken)
         : new PendingQuery<T>(
             this, context.Caller, request with { StaysLocal = context.ReadsOwnWrites && asked == ReadConsistency.Eventual },
@@ -141,7 +144,8 @@ internal sealed class StoreService
 
         // A read from memory cannot fail, so the callers need no try block.
         if (Store is not { } store || !Loop.Admits(consistency) || !store.TryGetWithoutView(key.Span, out found)) return false;
-        if (Access.State is { IsEnabled: true } accessState && (!Admission.Of(accessState, context.Caller, StoreRequest.Get(key)).IsAllowed || Rates.Count(context) is not null)) return false;
+        if (Access.State is { IsEnabled: true } accessState
+            && (!Admission.Of(accessState, context.Caller, StoreRequest.Get(key)).IsAllowed || Rates.Count(context) is not null)) return false;
         if (context.CountedAs is null) Counted(consistency);
         else Requests.RecordSynchronousGet(consistency, key, found?.Value.Length ?? 0);
         return true;
@@ -156,7 +160,8 @@ internal sealed class StoreService
     public void Count(in RequestContext context, RequestMethod method, Exception? error, TimeSpan startedAt, ReadOnlyMemory<byte> key = default)
     {
         if (context.CountedAs == RequestFrontEnd.Embedded)
-            Requests.Record(method, error is null ? RequestOutcome.Ok : RequestOutcomes.Of(error), Now - startedAt, key.Length, new KnownSubject(context.Caller, key));
+            Requests.Record(method, error is null ? RequestOutcome.Ok : RequestOutcomes.Of(error),
+                Now - startedAt, key.Length, new KnownSubject(context.Caller, key));
     }
 
     public IAsyncEnumerable<WatchBatch> WatchAsync(in RequestContext context, WatchRequest request, CancellationToken cancellationToken) =>
@@ -193,7 +198,8 @@ internal sealed class StoreService
     public void Confirm(IPendingRead read)
     {
         if (Loop.Admits(read.Consistency)) read.OnDecided(ReadStatus.Ready);
-        else if (Loop.TrySubmitRead(read, read.Consistency) is not PostResult.Accepted and var posted) read.OnDecided(posted == PostResult.Full ? ReadStatus.Overloaded : ReadStatus.Stopping);
+        else if (Loop.TrySubmitRead(read, read.Consistency) is not PostResult.Accepted and var posted)
+            read.OnDecided(posted == PostResult.Full ? ReadStatus.Overloaded : ReadStatus.Stopping);
     }
 
     /// <summary>
@@ -206,7 +212,9 @@ internal sealed class StoreService
         try
         {
             if (request.Kind == StoreRequestKind.Get)
-                return scope is not null ? Get(request.Bytes, scope) : new(_reader.TryGet(request.Bytes.Span, out KeyValueRecord? record) ? record : null, null);
+                return scope is not null
+                    ? Get(request.Bytes, scope)
+                    : new(_reader.TryGet(request.Bytes.Span, out KeyValueRecord? record) ? record : null, null);
             return new(null, request.Query switch
             {
                 null => null,
@@ -238,7 +246,8 @@ internal sealed class StoreService
         return null;
     }
 
-    public Activity? StartSpan(string name) => EngineActivities.HasListeners ? EngineActivities.Start(name)?.SetTag(EngineActivities.NodeTag, (long)Node) : null;
+    public Activity? StartSpan(string name) =>
+        EngineActivities.HasListeners ? EngineActivities.Start(name)?.SetTag(EngineActivities.NodeTag, (long)Node) : null;
 
     private static StoreRequest RequestOf(CommandBuffer command) => StoreRequest.Command(command.Payload[SessionEnvelope.HeaderSize..]);
 
@@ -255,7 +264,8 @@ internal sealed class StoreService
     /// Gets a key within a scope. A value that is in memory needs no read view, unless the scope cannot hold it, so that it must be sent from a view.
     /// </summary>
     private ReadResult Get(ReadOnlyMemory<byte> key, ResponseScope scope) =>
-        Store!.TryGetWithoutView(key.Span, out KeyValueRecord? found) && (found is null || scope.TryHold(RangeReader.EntryBytes + key.Length + found.Value.Length))
+        Store!.TryGetWithoutView(key.Span, out KeyValueRecord? found)
+            && (found is null || scope.TryHold(RangeReader.EntryBytes + key.Length + found.Value.Length))
             ? new(found, null)
             : new(null, scope.Execute(new StoreQuery.Ranges([new RangeQuery(key, RangeOptions.Default)]) { Memory = scope }));
 

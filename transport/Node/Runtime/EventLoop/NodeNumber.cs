@@ -105,7 +105,8 @@ public sealed class NodeNumber
         "store_quota_bytes", "The cluster's size quota for keys and values; 0 if there is none", static node => node.Store?.Header.QuotaBytes ?? 0, unit: "By");
 
     internal static readonly NodeNumber StoreQuotaRejectionIndex = new(
-        "store_quota_refusal_index", "Index of the last entry that the quota rejected; 0 if none is known", static node => node.Store?.QuotaRejectionIndex ?? 0);
+        "store_quota_refusal_index", "Index of the last entry that the quota rejected; 0 if none is known",
+        static node => node.Store?.QuotaRejectionIndex ?? 0);
 
     internal static readonly NodeNumber StoreLeases = new("store_leases", "Number of leases in the store", static node => node.Store?.Leases.Count ?? 0);
 
@@ -148,7 +149,8 @@ public sealed class NodeNumber
         "refuses_growth", "1 while new data is rejected because a disk, the memory budget, the quota, or a service's heap or event queue is full",
         static node => node.RejectsGrowth ? 1 : 0);
 
-    internal static readonly NodeNumber PageBytes = new("page_bytes", "Size of the store's pages on disk", static node => node.Pages?.DiskBytes ?? 0, unit: "By");
+    internal static readonly NodeNumber PageBytes =
+        new("page_bytes", "Size of the store's pages on disk", static node => node.Pages?.DiskBytes ?? 0, unit: "By");
 
     internal static readonly NodeNumber PageCacheBytes = new(
         "page_cache_bytes", "Memory used to cache values that are stored in pages", static node => node.Pages?.CacheBytes ?? 0, unit: "By");
@@ -180,7 +182,8 @@ public sealed class NodeNumber
         static node => (long?)node.Archive?.Writer.Duties.ListingOverdue.TotalSeconds ?? 0, unit: "s");
 
     internal static readonly NodeNumber BackupGaps = new(
-        "backup_gaps", "Gaps that this node has recorded in the archive", static node => node.Archive?.Writer.Gaps ?? 0, metric: "backup_gaps_total", counterScale: 1);
+        "backup_gaps", "Gaps that this node has recorded in the archive",
+        static node => node.Archive?.Writer.Gaps ?? 0, metric: "backup_gaps_total", counterScale: 1);
 
     internal static readonly NodeNumber BackupFailures = new(
         "backup_failures", "Writes, listings and deletions in the archive that have failed", static node => node.Archive?.Writer.Failures ?? 0,

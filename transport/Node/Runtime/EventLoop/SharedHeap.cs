@@ -49,7 +49,8 @@ internal sealed class SharedHeap : IDisposable
         return blocking.Index > background.Index ? blocking : background;
     }
 
-    public static void BeginFullCollection() => ThreadPool.UnsafeQueueUserWorkItem(static _ => GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false), null);
+    public static void BeginFullCollection() =>
+        ThreadPool.UnsafeQueueUserWorkItem(static _ => GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false), null);
 
     public void Dispose() => Interlocked.Decrement(ref _nodes);
 

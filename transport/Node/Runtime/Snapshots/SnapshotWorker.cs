@@ -53,7 +53,8 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
     public void Submit(SnapshotRequest request)
     {
         if (request is SnapshotRequest.ForStore { Job: var job }) job.Readers = _readers;
-        if (request is SnapshotRequest.ForStore { Job: ValueFetch fetch }) (_fetches ??= new FetchWorker($"{_thread.Name}-reads", _onResult, _onFailed)).Submit(fetch);
+        if (request is SnapshotRequest.ForStore { Job: ValueFetch fetch })
+            (_fetches ??= new FetchWorker($"{_thread.Name}-reads", _onResult, _onFailed)).Submit(fetch);
         else _submissions.Submit(request);
     }
 

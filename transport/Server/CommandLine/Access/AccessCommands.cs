@@ -52,7 +52,8 @@ internal static class AccessCommands
 
             int Fail(int exitCode, string code, string message)
             {
-                if (options.IsJson(parsed)) terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorResponseBody(code, message, null), ApiJson.Default.ErrorResponseBody));
+                if (options.IsJson(parsed))
+                    terminal.Out.WriteLine(JsonSerializer.Serialize(new ErrorResponseBody(code, message, null), ApiJson.Default.ErrorResponseBody));
                 return terminal.Fail(exitCode, message);
             }
         });
@@ -60,7 +61,8 @@ internal static class AccessCommands
     }
 
     /// <summary>Defines a command that makes a change, and reports it in one line.</summary>
-    public static Command Change(Terminal terminal, Command command, Func<StoreAuth, ParseResult, CancellationToken, Task> change, Func<ParseResult, string> line) =>
+    public static Command Change(
+        Terminal terminal, Command command, Func<StoreAuth, ParseResult, CancellationToken, Task> change, Func<ParseResult, string> line) =>
         Define(terminal, command, async (auth, parsed, cancellationToken) =>
         {
             await change(auth, parsed, cancellationToken).ConfigureAwait(false);

@@ -53,7 +53,17 @@ internal sealed class RoleCommand(Terminal terminal)
         }),
         AccessCommands.Define(
             terminal,
-            new("grant-permission", "Let a role read or write a key or a range, or use a service") { _name, _access, _key, _end, _prefix, _fromKey, _service, _message },
+            new("grant-permission", "Let a role read or write a key or a range, or use a service")
+            {
+                _name,
+                _access,
+                _key,
+                _end,
+                _prefix,
+                _fromKey,
+                _service,
+                _message,
+            },
             GrantAsync),
         AccessCommands.Define(
             terminal,
@@ -76,7 +86,8 @@ internal sealed class RoleCommand(Terminal terminal)
             : $"keys from {start} to before {ScreenText.Show(keys.End.Span)}";
     }
 
-    private static string Show(string service, string? message) => string.IsNullOrEmpty(message) ? $"service {service}" : $"message {message} of service {service}";
+    private static string Show(string service, string? message) =>
+        string.IsNullOrEmpty(message) ? $"service {service}" : $"message {message} of service {service}";
 
     private static JsonObject JsonOf(ServicePermission given)
     {
@@ -138,7 +149,8 @@ internal sealed class RoleCommand(Terminal terminal)
         "READ" => KeyAccess.Read,
         "WRITE" => KeyAccess.Write,
         "READWRITE" => KeyAccess.ReadWrite,
-        _ => throw new CommandFailedException(ExitCode.UsageError, $"ACCESS: found {ScreenText.Quote(parsed.GetRequiredValue(_access))}, allowed: read, write or readwrite"),
+        _ => throw new CommandFailedException(ExitCode.UsageError,
+            $"ACCESS: found {ScreenText.Quote(parsed.GetRequiredValue(_access))}, allowed: read, write or readwrite"),
     };
 
     private KeyRange KeysOf(ParseResult parsed)

@@ -51,12 +51,14 @@ internal sealed class EtcdArguments
 
     public void Report(string error) => _errors.Add(error);
 
-    private static string Known(string name) => EtcdFlags.Find(name)?.Name ?? throw new ArgumentOutOfRangeException(nameof(name), name, "The table has no such flag.");
+    private static string Known(string name) =>
+        EtcdFlags.Find(name)?.Name ?? throw new ArgumentOutOfRangeException(nameof(name), name, "The table has no such flag.");
 
     private void ReadVariable(string name, string value)
     {
         // Ignore ETCD_VERSION, which scripts use to name the release that they want.
-        if (EtcdFlags.Find(name[VariablePrefix.Length..].Replace('_', '-').ToLowerInvariant()) is { Name: not ("version" or "help") } flag) Set(flag, name, value);
+        if (EtcdFlags.Find(name[VariablePrefix.Length..].Replace('_', '-').ToLowerInvariant()) is { Name: not ("version" or "help") } flag)
+            Set(flag, name, value);
         else _unknownVariables.Add(name);
     }
 

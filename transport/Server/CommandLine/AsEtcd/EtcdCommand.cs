@@ -34,7 +34,8 @@ internal sealed class EtcdCommand(Terminal terminal)
     public async Task<int> RunAsync(IReadOnlyList<string> words)
     {
         EtcdArguments given = new(
-            words, Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(variable => KeyValuePair.Create((string)variable.Key, (string?)variable.Value ?? "")));
+            words, Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
+                .Select(variable => KeyValuePair.Create((string)variable.Key, (string?)variable.Value ?? "")));
         if (given.IsOn("help") || given.IsOn("version"))
         {
             terminal.Out.Write(given.IsOn("help") ? Help() : Version());
@@ -58,7 +59,11 @@ internal sealed class EtcdCommand(Terminal terminal)
             using EtcdSockets sockets = await EtcdSockets.OpenAsync(settings.ClientUrls, settings.MonitoringUrls).ConfigureAwait(false);
             UsePort(options.Cluster, sockets.ClientUrls);
             Terminal log = settings.LogsToStandardOutput ? terminal : terminal with { Out = terminal.Error };
-            return await new NodeProcess(configuration with { Notices = [.. NoticesOf(sockets.ClientUrls)] }, options, log, settings.Level) { Sockets = sockets, Describe = Describe }
+            return await new NodeProcess(configuration with { Notices = [.. NoticesOf(sockets.ClientUrls)] }, options, log, settings.Level)
+            {
+                Sockets = sockets,
+                Describe = Describe,
+            }
                 .RunAsync().ConfigureAwait(false);
         }
         catch (CommandFailedException unusable)
@@ -79,18 +84,21 @@ internal sealed class EtcdCommand(Terminal terminal)
         if (urls.FirstOrDefault(url => !url.IsUnix) is { } first) cluster.ListenAddress = first.Address;
     }
 
-    private static IEnumerable<string> NoticesOf(IEnumerable<EtcdUrl> urls) => urls.Where(url => url is { IsUnix: false, HasTls: false, Host.IsLoopback: false })
+    private static IEnumerable<string> NoticesOf(IEnumerable<EtcdUrl> urls) =>
+        urls.Where(url => url is { IsUnix: false, HasTls: false, Host.IsLoopback: false })
         .Select(url => $"{url}: {(IPAddress.TryParse(url.Host.Host, out _) ? "can be reached from other machines" : "may resolve to a network address")}. "
             + "Without TLS or authentication, anyone who can connect can read and write all data");
 
     /// <summary>Returns the version text. Scripts read the third word of the first line.</summary>
     private static string Version() =>
-        $"etcd Version: {EtcdNode.Version}\nDEngine: {typeof(EtcdCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion}\n";
+        $"etcd Version: {EtcdNode.Version}\nDEngine: "
+        + $"{typeof(EtcdCommand).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion}\n";
 
     /// <summary>Returns the help text. It does not list rejected flags, because envtest passes a flag if a line of the help begins with it.</summary>
     private static string Help()
     {
-        IEnumerable<string> rows = EtcdFlags.All.Where(flag => flag.Treatment != FlagTreatment.Refused).GroupBy(flag => (flag.Treatment, flag.Note)).Select(row =>
+        IEnumerable<string> rows = EtcdFlags.All.Where(flag => flag.Treatment != FlagTreatment.Refused)
+            .GroupBy(flag => (flag.Treatment, flag.Note)).Select(row =>
             string.Concat(row.Select(flag => $"  --{flag.Name}{(flag.IsSwitch ? "" : " VALUE")}\n"))
             + $"      {(row.Key.Treatment == FlagTreatment.Ignored ? "Ignored. " : "")}{row.Key.Note}\n");
         return $"""

@@ -65,7 +65,8 @@ internal static class EtcdFlags
         .. Honoured("Prints the version or the help, and exits.", "version", "help"),
 
         .. Ignored("A single member has no peers. No peer port is opened, and no peer connection is accepted.",
-            "listen-peer-urls=", "initial-advertise-peer-urls=", "initial-cluster-token=", "heartbeat-interval=", "election-timeout=", "initial-election-tick-advance",
+            "listen-peer-urls=", "initial-advertise-peer-urls=", "initial-cluster-token=",
+            "heartbeat-interval=", "election-timeout=", "initial-election-tick-advance",
             "pre-vote", "raft-read-timeout=", "raft-write-timeout=", "max-learners=", "snapshot-catchup-entries=", "downgrade-check-time="),
         .. Ignored("These flags tune etcd's storage engine, which DEngine does not use.",
             "snapshot-count=", "max-snapshots=", "max-wals=", "backend-batch-interval=", "backend-batch-limit=", "backend-bbolt-freelist-type=",
@@ -118,7 +119,8 @@ internal static class EtcdFlags
 
     private static IEnumerable<EtcdFlag> Rejected(string note, params string[] flags) => Row(FlagTreatment.Refused, note, flags);
 
-    private static IEnumerable<EtcdFlag> Row(FlagTreatment treatment, string note, string[] flags) => flags.Select(text => text.Split('=') is [var name, var neutral]
+    private static IEnumerable<EtcdFlag> Row(FlagTreatment treatment, string note, string[] flags) =>
+        flags.Select(text => text.Split('=') is [var name, var neutral]
         ? new EtcdFlag(name, IsSwitch: false, treatment, note, neutral)
         : new EtcdFlag(text, IsSwitch: true, treatment, note, "false"));
 }

@@ -37,7 +37,8 @@ internal sealed partial class EtcdSettings
         }
 
         string? level = given.IsOn("debug") ? "debug" : given["log-level"];
-        if (!LogLevelName.TryParse(level is "dpanic" or "panic" or "fatal" ? "error" : level, out LogLevel parsed)) given.Report("log-level", "debug, info, warn, error, panic or fatal");
+        if (!LogLevelName.TryParse(level is "dpanic" or "panic" or "fatal" ? "error" : level, out LogLevel parsed))
+            given.Report("log-level", "debug, info, warn, error, panic or fatal");
         Level = parsed;
         if (given["log-outputs"] is not (null or "default" or "stderr" or "stdout"))
             given.Report("log-outputs", "default, stderr or stdout. To log to a file, redirect the output");
@@ -168,7 +169,8 @@ internal sealed partial class EtcdSettings
     private void CheckFeatureGates()
     {
         string[] gates = _given["feature-gates"]?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
-        if (!gates.All(gate => gate.Split('=', StringSplitOptions.TrimEntries) is [var name, var value] && AlwaysOnGates.Contains(name) && bool.TryParse(value, out _)))
+        if (!gates.All(
+            gate => gate.Split('=', StringSplitOptions.TrimEntries) is [var name, var value] && AlwaysOnGates.Contains(name) && bool.TryParse(value, out _)))
             _given.Report("feature-gates", $"NAME=true for {string.Join(", ", AlwaysOnGates)}. etcd's other feature gates are not supported, so remove them");
     }
 
@@ -177,7 +179,8 @@ internal sealed partial class EtcdSettings
         // In etcd, a negative quota means no quota.
         if (ReadNumber("quota-backend-bytes", long.MinValue, long.MaxValue) is { } quota) Options.Store.MaxBytes = Math.Clamp(quota, 0, 1L << 50);
         if (ReadNumber("max-request-bytes", 1, 16 << 20) is { } bytes) Options.Limits.MaxValueBytes = (int)bytes;
-        if (ReadNumber("max-txn-ops", 1, LimitsOptions.TxnOpsCeiling) is { } operations) Options.Limits.MaxTxnOps = Math.Max(Options.Limits.MaxTxnOps, (int)operations);
+        if (ReadNumber("max-txn-ops", 1, LimitsOptions.TxnOpsCeiling) is { } operations)
+            Options.Limits.MaxTxnOps = Math.Max(Options.Limits.MaxTxnOps, (int)operations);
         if (ReadNumber("auth-token-ttl", 1, 2_592_000) is { } seconds) Options.Auth.TokenTtlSecs = (int)seconds;
         if (_given["watch-progress-notify-interval"] is not { } text || text is "0" or "0s") return;
         if (MillisecondsOf(text) is { } interval) Options.Watch.HeartbeatIntervalMs = (int)Math.Clamp(interval, 100, 3_600_000);
@@ -197,7 +200,8 @@ internal sealed partial class EtcdSettings
                 break;
             case null or "periodic":
                 string text = _given[Retention] ?? "0";
-                if (MillisecondsOf(text.All(char.IsAsciiDigit) ? $"{text}h" : text) is { } age) Options.Store.KeepMinutes = (int)Math.Min(Math.Ceiling(age / 60_000), 5_256_000);
+                if (MillisecondsOf(text.All(char.IsAsciiDigit) ? $"{text}h" : text) is { } age)
+                    Options.Store.KeepMinutes = (int)Math.Min(Math.Ceiling(age / 60_000), 5_256_000);
                 else _given.Report(Retention, "a number of hours, or a duration such as 30m");
                 break;
             default:

@@ -20,7 +20,8 @@ internal static class SalvageReport
     public static void Write(Utf8JsonWriter json, LostKeys keys)
     {
         json.WriteStartObject("salvage");
-        foreach ((KeyLoss loss, string field, _) in Kinds) WriteList(json, field, keys.All.Where(key => key.Value == loss).Select(static key => ScreenText.Show(key.Key)));
+        foreach ((KeyLoss loss, string field, _) in Kinds)
+            WriteList(json, field, keys.All.Where(key => key.Value == loss).Select(static key => ScreenText.Show(key.Key)));
         WriteList(json, "damaged_pages", keys.CorruptedPages);
         json.WriteNumber("unnamed_versions", keys.UnnamedVersions);
         json.WriteNumber("history_from", keys.HistoryFrom);

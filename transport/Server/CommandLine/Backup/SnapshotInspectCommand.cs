@@ -51,11 +51,13 @@ internal sealed class SnapshotInspectCommand(Terminal terminal)
     {
         SnapshotVerifier verifier = content.Verifier;
         if (verifier.Last.Index > 0)
-            terminal.Out.WriteLine($"{path}: everything up to entry {verifier.Last.Index} of term {verifier.Last.Term}, {verifier.Bytes} bytes, {verifier.Chunks} chunks");
+            terminal.Out.WriteLine(
+                $"{path}: everything up to entry {verifier.Last.Index} of term {verifier.Last.Term}, {verifier.Bytes} bytes, {verifier.Chunks} chunks");
         if (content.Digest is { } digest)
             terminal.Out.WriteLine($"{content.Keys} keys, {content.Sessions} sessions, digest {digest:x16}, checksum {verifier.Id.Checksum:x8}");
         if (content.Store is { } store)
-            terminal.Out.WriteLine($"revision {store.Revision}, history from revision {store.CompactRevision} in {store.HistoryBytes} bytes, {store.Leases} leases");
+            terminal.Out.WriteLine(
+                $"revision {store.Revision}, history from revision {store.CompactRevision} in {store.HistoryBytes} bytes, {store.Leases} leases");
         if (verifier.IsOld)
             terminal.Out.WriteLine("format 1, from release 0.1.0-preview: restoring converts it, and closes its sessions");
         SnapshotChunkFound[] listed = [.. content.Chunks.Where(chunk => all || !chunk.IsSound)];

@@ -68,7 +68,8 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     }
 
     /// <summary>Quotes the text, if necessary, so that a shell treats it as one word.</summary>
-    private static string WordOf(string text) => text.All(static sign => char.IsAsciiLetterOrDigit(sign) || "/._-:".Contains(sign)) ? text : ScreenText.Quote(text);
+    private static string WordOf(string text) =>
+        text.All(static sign => char.IsAsciiLetterOrDigit(sign) || "/._-:".Contains(sign)) ? text : ScreenText.Quote(text);
 
     private static string NeedsOf(SnapshotContent content) => string.Concat(content.Machines.Needs.Select(static need => Environment.NewLine + need));
 
@@ -96,7 +97,9 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
 
             using ArchiveTask? task = file is null ? new ArchiveTask(terminal) : null;
             using OfflineDirectory target = new(directory ?? DataDirectory.Of(config!, terminal));
-            (string report, string? warning, MachineSurvey machines) = task is null ? FromFile(file!, target, parsed.GetValue(_bump)) : FromArchive(parsed, target, task);
+            (string report, string? warning, MachineSurvey machines) = task is null
+                ? FromFile(file!, target, parsed.GetValue(_bump))
+                : FromArchive(parsed, target, task);
             terminal.Out.WriteLine(report);
             foreach (string ofMachines in machines.Warnings) terminal.Warn(ofMachines);
             if (warning is not null) terminal.Warn(warning);
@@ -141,7 +144,8 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         string next = bump == 0 ? "Restore the same file"
             : $"Revisions continue from {content.Verifier.Last.Index + bump}. Restore the same file with --bump-revision {bump}";
         return ($"restored everything up to entry {content.Verifier.Last.Index} of term {content.Verifier.Last.Term} to {target.FullPath}: "
-            + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them{NeedsOf(content)}", warning, content.Machines);
+            + $"{content.Keys} keys, {content.Sessions} sessions. {next} for every node of the new cluster, then start them{NeedsOf(content)}",
+                warning, content.Machines);
     }
 
     /// <summary>Saves the restore point as a temporary backup, and restores that backup.</summary>
@@ -169,7 +173,8 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             using BackupArchive archive = ArchiveFactory.Open(parsed, task, target.MakeScratchFolder());
             using FileStream backup = target.CreateScratchFile("backup");
             task.BeginBar("replaying the archive");
-            (point, time) = task.Wait(BackupArchive.RunAsync(() => archive.Save(bytes => backup.Write(bytes.Span), _archive.PointOf(parsed), task, task.Interrupted)));
+            (point, time) =
+                task.Wait(BackupArchive.RunAsync(() => archive.Save(bytes => backup.Write(bytes.Span), _archive.PointOf(parsed), task, task.Interrupted)));
             task.BeginBar("writing the data directory");
             return backup.Name;
         }

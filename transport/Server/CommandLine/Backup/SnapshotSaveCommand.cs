@@ -50,7 +50,8 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         {
             if (result.GetResult(_archive.From) is not null && (result.GetResult(_directory) ?? result.GetResult(_consistency)) is { Implicit: false } other)
                 result.AddError($"save: specify --from or {other.Option.Name}, not both");
-            if (result.GetValue(_salvage) && result.GetResult(_directory) is null) result.AddError("--salvage reads the directory of a stopped node: add --data-dir DIR");
+            if (result.GetValue(_salvage) && result.GetResult(_directory) is null)
+                result.AddError("--salvage reads the directory of a stopped node: add --data-dir DIR");
         });
         return command;
     }
@@ -73,9 +74,12 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
 
             Salvage? salvage = parsed.GetValue(_salvage) ? new Salvage() : null;
             (RestorePoint Point, DateTimeOffset Time)? archived = task is null ? null : ReadArchive(parsed, file.FullPath, Receive, task);
-            string? missing = parsed.GetValue(_directory) is { } directory ? OfflineBackups.Save(directory, Receive, siblingPath: file.FullPath, salvage: salvage) : null;
+            string? missing = parsed.GetValue(_directory) is { } directory
+                ? OfflineBackups.Save(directory, Receive, siblingPath: file.FullPath, salvage: salvage)
+                : null;
             ClusterReply reply = archived is not null || missing is not null ? new ClusterReply(HttpStatusCode.OK, [])
-                : await cluster.DownloadAsync($"/snapshot?{ConsistencyOption.Query(parsed.GetValue(_consistency)).TrimStart('&')}", Receive, cancellationToken).ConfigureAwait(false);
+                : await cluster.DownloadAsync($"/snapshot?{ConsistencyOption.Query(parsed.GetValue(_consistency)).TrimStart('&')}", Receive, cancellationToken)
+                    .ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK)
                 return reply;
 
@@ -104,7 +108,8 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         bool isSalvage = saved.TryGetProperty("salvage", out JsonElement report);
         if (isSalvage) SalvageReport.Show(Terminal.Out, report);
         Terminal.Out.WriteLine(
-            $"saved {(isSalvage ? "what can be read" : "everything")} up to entry {saved.GetProperty("index").GetInt64()} of term {saved.GetProperty("term").GetInt64()} to {saved.GetProperty("file").GetString()}: "
+            $"saved {(isSalvage ? "what can be read" : "everything")} up to entry {saved.GetProperty("index").GetInt64()} of term "
+                + $"{saved.GetProperty("term").GetInt64()} to {saved.GetProperty("file").GetString()}: "
             + $"{saved.GetProperty("bytes").GetInt64()} bytes, verified");
         if (saved.TryGetProperty("history", out JsonElement history))
             Terminal.Out.WriteLine($"the backup contains the state as of {saved.GetProperty("time").GetString()} in lineage {history.GetString()}");
@@ -136,7 +141,8 @@ internal sealed class SnapshotSaveCommand(Terminal terminal) : ClusterCommand(te
         }
     }
 
-    private static byte[] Describe(string path, SnapshotVerifier verifier, string missing, LostKeys? salvaged, (RestorePoint Point, DateTimeOffset Time)? archived)
+    private static byte[] Describe(
+        string path, SnapshotVerifier verifier, string missing, LostKeys? salvaged, (RestorePoint Point, DateTimeOffset Time)? archived)
     {
         using MemoryStream text = new();
         using (Utf8JsonWriter json = new(text))

@@ -45,7 +45,8 @@ internal sealed class CertificateAuthority : IDisposable
         foreach (X509Certificate2 read in all) read.Dispose();
         return root is null ? null : new CertificateAuthority(root);
 
-        static bool MayIssue(X509Certificate2 certificate) => certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(limits => limits.CertificateAuthority);
+        static bool MayIssue(X509Certificate2 certificate) =>
+            certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(limits => limits.CertificateAuthority);
 
         X509Certificate2? WithKey(X509Certificate2 certificate)
         {
@@ -87,7 +88,9 @@ internal sealed class CertificateAuthority : IDisposable
         }
 
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
-        X509SignatureGenerator signer = _key is RSA rsa ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1) : X509SignatureGenerator.CreateForECDsa((ECDsa)_key);
+        X509SignatureGenerator signer = _key is RSA rsa
+            ? X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1)
+            : X509SignatureGenerator.CreateForECDsa((ECDsa)_key);
         using X509Certificate2 issued = request.Create(_root.SubjectName, signer, from, until, RandomNumberGenerator.GetBytes(16));
         return new IssuedCertificate(issued.ExportCertificatePem() + "\n", key.ExportPkcs8PrivateKeyPem() + "\n");
     }

@@ -18,7 +18,12 @@ internal sealed class CertsCommand(Terminal terminal)
     };
 
     private readonly Option<int> _days = CertificateTerms.MakeDays("How long the certificates are valid");
-    private readonly Option<string> _client = new("--client-name") { Description = "The common name in client.pem", HelpName = "NAME", DefaultValueFactory = _ => "client" };
+    private readonly Option<string> _client = new("--client-name")
+    {
+        Description = "The common name in client.pem",
+        HelpName = "NAME",
+        DefaultValueFactory = _ => "client",
+    };
     private readonly Option<bool> _keepsKey = new("--keep-ca-key")
     {
         Description = "Also write the CA's private key (ca-key.pem), which `certs issue` needs to issue more certificates",

@@ -72,14 +72,16 @@ internal sealed class IssueCertificateCommand(Terminal terminal)
             "specify another NAME, or a new directory with --out") is { } failure)
             return terminal.Fail(ExitCode.UsageError, failure);
 
-        terminal.Out.WriteLine($"Wrote {Path.Combine(target, certificate)} and {key}; for {(hosts.Length == 0 ? $"the client {name}" : $"nodes at {string.Join(", ", hosts)}")}, "
+        terminal.Out.WriteLine($"Wrote {Path.Combine(target, certificate)} and {key}; "
+            + $"for {(hosts.Length == 0 ? $"the client {name}" : $"nodes at {string.Join(", ", hosts)}")}, "
             + $"valid until {CertificateChecks.Show(until.UtcDateTime)}{(until == authority.Until ? ", when the CA certificate expires" : "")}.");
         return ExitCode.Done;
     }
 
     private static CertificateAuthority Load(string directory)
     {
-        (string certificates, string key) = (Path.Combine(directory, CertificateFileWriter.Authority), Path.Combine(directory, CertificateFileWriter.AuthorityKey));
+        (string certificates, string key) =
+            (Path.Combine(directory, CertificateFileWriter.Authority), Path.Combine(directory, CertificateFileWriter.AuthorityKey));
         if (File.Exists(certificates) && !File.Exists(key))
             throw Rejection(
                 $"{key} is missing, and a certificate cannot be issued without the CA's private key. `dengine certs init` writes it only with --keep-ca-key");

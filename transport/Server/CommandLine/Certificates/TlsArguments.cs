@@ -34,7 +34,8 @@ internal sealed class TlsArguments(Terminal terminal)
         command.Validators.Add(result =>
         {
             string? givenKey = KeyOption.Read(result, terminal).OfTls;
-            (string? authority, string? certificate, string? key) = (PathOf(result, _authority), PathOf(result, _certificate), givenKey ?? ValueOfVariable(_key));
+            (string? authority, string? certificate, string? key) =
+                (PathOf(result, _authority), PathOf(result, _certificate), givenKey ?? ValueOfVariable(_key));
             string? password = certificate is null ? null : PathOf(result, _password);
             try
             {

@@ -11,7 +11,8 @@ internal sealed record ClusterResponseBody(
     uint NodeId, string Role, ulong Term, LeaderResponseBody? Leader, long CommitIndex, long AppliedIndex, long LastIndex, long DurableIndex,
     long FirstIndex, long SnapshotIndex, string? Recovering, string? Digest, long ConfirmedDigestIndex, long DoubtIndex, string FeatureLevel, string? Standing,
     uint MembersSeenBy, IReadOnlyList<MemberResponseBody> Members, long? BackupAgeSeconds = null, long BackupRevision = 0, string? BackupProblem = null,
-    string? BackupLeftBehind = null, IReadOnlyList<AlertResponseBody>? CriticalAlerts = null, IReadOnlyList<FailedMigrationResponseBody>? FailedMigrations = null);
+    string? BackupLeftBehind = null, IReadOnlyList<AlertResponseBody>? CriticalAlerts = null,
+    IReadOnlyList<FailedMigrationResponseBody>? FailedMigrations = null);
 
 internal sealed record FailedMigrationResponseBody(string Name, int Version, int SchemaVersion);
 

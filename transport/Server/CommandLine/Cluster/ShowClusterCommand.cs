@@ -24,15 +24,18 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
         string leader = response.Leader is { } known ? $"node {known.Id} at {known.Address}" : "none";
         Terminal.Out.WriteLine($"leader {leader}, term {response.Term}");
         Terminal.Out.WriteLine(
-            $"as node {response.NodeId} sees it: committed {response.CommitIndex}, applied {response.AppliedIndex}, last {response.LastIndex}, durable {response.DurableIndex}");
-        Terminal.Out.WriteLine($"its log begins at {response.FirstIndex}, its newest snapshot ends at {response.SnapshotIndex}; feature level {response.FeatureLevel}");
+            $"as node {response.NodeId} sees it: committed {response.CommitIndex}, applied {response.AppliedIndex}, last {response.LastIndex}, "
+                + $"durable {response.DurableIndex}");
+        Terminal.Out.WriteLine(
+            $"its log begins at {response.FirstIndex}, its newest snapshot ends at {response.SnapshotIndex}; feature level {response.FeatureLevel}");
         if (response.Recovering is { } reason)
             Terminal.Out.WriteLine(
                 $"it is recovering ({reason}): it has lost entries that it acknowledged, and does not vote or count toward a quorum until it has caught up");
         if (response.Standing is { } standing && standing != EngineStatus.MemberStanding)
             Terminal.Out.WriteLine($"THIS NODE DOES NOT COUNT AS A MEMBER ({standing}): it neither votes nor serves requests, "
                 + "and may know nothing about the cluster; query another node with --endpoints, and see docs/operating/recovery.md");
-        Terminal.Out.WriteLine($"its state has digest {response.Digest ?? "-"}; a majority has confirmed its state up to entry {response.ConfirmedDigestIndex}");
+        Terminal.Out.WriteLine(
+            $"its state has digest {response.Digest ?? "-"}; a majority has confirmed its state up to entry {response.ConfirmedDigestIndex}");
         if (response.DoubtIndex > 0)
             Terminal.Out.WriteLine($"THIS NODE HAS DIVERGED from another node at entry {response.DoubtIndex}, "
                 + "and serves no requests until a majority has decided which state is correct");
@@ -51,11 +54,13 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
             Terminal.Out.WriteLine($"CRITICAL ON NODE {response.NodeId}: {alert.Message} Look up {alert.Name} in docs/operating/runbook.md");
         Terminal.Out.WriteLine($"the members as node {response.MembersSeenBy} sees them:");
         int width = response.Members.Select(member => $"{member.Address}  ".Length).Append(24).Max();
-        Terminal.Out.WriteLine($"{"node",-6}{"address".PadRight(width)}{"role",-14}{"status",-15}{"match",10}{"lag",8}{"last heard",12}{"round trip",12}  digest");
+        Terminal.Out.WriteLine(
+            $"{"node",-6}{"address".PadRight(width)}{"role",-14}{"status",-15}{"match",10}{"lag",8}{"last heard",12}{"round trip",12}  digest");
         foreach (MemberResponseBody member in response.Members)
         {
             Terminal.Out.WriteLine(
-                $"{member.Id,-6}{(member.Address ?? "").PadRight(width)}{member.Role,-14}{member.Problem ?? member.Status,-15}{Number(member.MatchIndex),10}{Number(member.Lag),8}"
+                $"{member.Id,-6}{(member.Address ?? "").PadRight(width)}{member.Role,-14}{member.Problem ?? member.Status,-15}"
+                + $"{Number(member.MatchIndex),10}{Number(member.Lag),8}"
                 + $"{Time(member.LastHeardMs),12}{Time(member.RoundTripUs / 1000.0),12}  {Digest(member)}");
         }
 
@@ -65,7 +70,8 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
             if (member.Preference is null) continue;
             Terminal.Out.WriteLine($"node {response.MembersSeenBy} lists node {member.Id} as a preferred leader{DescribePreference(member)}");
             if (member is { Preference: not "waiting", PreferenceDelayMs: { } left })
-                Terminal.Out.WriteLine($"  a transfer has suspended the preference for another {(left + 59_999) / 60_000} min; `dengine transfer {member.Id}` ends that");
+                Terminal.Out.WriteLine(
+                    $"  a transfer has suspended the preference for another {(left + 59_999) / 60_000} min; `dengine transfer {member.Id}` ends that");
         }
 
         Terminal.Out.Write(_troubles);

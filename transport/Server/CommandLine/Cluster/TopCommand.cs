@@ -59,5 +59,6 @@ internal sealed class TopCommand(Terminal terminal) : ClusterCommand(terminal)
         return ExitCode.Done;
     }
 
-    private static string TextOf(byte[] body, (int Columns, int Lines)? screen = null) => TopText.Of(JsonSerializer.Deserialize(body, TopJson.Default.TopResponse)!, screen);
+    private static string TextOf(byte[] body, (int Columns, int Lines)? screen = null) =>
+        TopText.Of(JsonSerializer.Deserialize(body, TopJson.Default.TopResponse)!, screen);
 }

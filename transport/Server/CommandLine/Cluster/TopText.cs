@@ -20,7 +20,8 @@ internal static class TopText
         ScreenTables text = new();
         text.Add([.. Headlines(top)], []);
 
-        int width = top.Callers.Select(row => row.PerSecond).Concat(top.Prefixes.Select(row => row.PerSecond)).Select(load => MethodOf(load).Length).Append(6).Max();
+        int width = top.Callers.Select(row => row.PerSecond).Concat(top.Prefixes.Select(row => row.PerSecond))
+            .Select(load => MethodOf(load).Length).Append(6).Max();
         double rest = top.Total.Requests - ShownRequests(top);
         Table("caller", [.. top.Callers.Select(row => Row(row.PerSecond, NameOf(row.User, row.Address, row.Addresses)))]);
         Table("keys", [
@@ -50,13 +51,15 @@ internal static class TopText
 
         void Table(string title, string[] rows)
         {
-            if (rows.Length > 0) text.Add(["", $"{"largest share",-13}{"req/s",8}{"bytes/s",11}{"ms/s",7}{"err/s",7}  {"mostly".PadRight(width)}  {title}"], rows);
+            if (rows.Length > 0)
+                text.Add(["", $"{"largest share",-13}{"req/s",8}{"bytes/s",11}{"ms/s",7}{"err/s",7}  {"mostly".PadRight(width)}  {title}"], rows);
         }
 
         string Row(TopRates load, string name)
         {
             double share = load.Measure is not null ? load.Share : top.Total.Requests > 0 ? load.Requests / top.Total.Requests : 0;
-            return $"{100 * share,3:0}% {load.Measure ?? "requests",-8}{Rate(load.Requests),8}{Size(load.Bytes),11}{Count(1000 * load.Seconds),7}{Count(load.Errors),7}"
+            return $"{100 * share,3:0}% "
+                + $"{load.Measure ?? "requests",-8}{Rate(load.Requests),8}{Size(load.Bytes),11}{Count(1000 * load.Seconds),7}{Count(load.Errors),7}"
                 + $"  {MethodOf(load).PadRight(width)}  {name}";
         }
     }
@@ -76,7 +79,8 @@ internal static class TopText
                 yield return $"CROWDED: node {node.Id} has {UseOf(use)}";
         }
 
-        string SourceOf(TopError all) => top.Callers.FirstOrDefault(row => row.PerSecond.ErrorKinds?.Any(own => own.Kind == all.Kind && own.Errors > all.Errors / 2) == true) is { } most
+        string SourceOf(TopError all) =>
+            top.Callers.FirstOrDefault(row => row.PerSecond.ErrorKinds?.Any(own => own.Kind == all.Kind && own.Errors > all.Errors / 2) == true) is { } most
             ? $" ({NameOf(most.User, most.Address, addresses: null)})"
             : "";
     }
@@ -93,7 +97,8 @@ internal static class TopText
     /// Returns the request rate that the prefix rows cover. A row under another row's prefix is skipped, because it is already counted there.
     /// </summary>
     private static double ShownRequests(TopResponse top) => top.Prefixes
-        .Where(row => !top.Prefixes.Any(other => !ReferenceEquals(other, row) && other.Keys.Prefix is not null && BytesOf(row.Keys).AsSpan().StartsWith(BytesOf(other.Keys))))
+        .Where(row => !top.Prefixes.Any(
+            other => !ReferenceEquals(other, row) && other.Keys.Prefix is not null && BytesOf(row.Keys).AsSpan().StartsWith(BytesOf(other.Keys))))
         .Sum(static row => row.PerSecond.Requests);
 
     private static string NameOf(TopKeys keys) => ScreenText.Show(BytesOf(keys)) + (keys.Prefix is null ? "" : "*");

@@ -28,8 +28,10 @@ internal sealed class AuthImport(EtcdSource source, UserCredentials? credentials
         bool isRequired = credentials is not null || await source.IsAuthEnabledAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            foreach (string role in await source.ListRolesAsync(cancellationToken).ConfigureAwait(false)) await CopyRoleAsync(role, cancellationToken).ConfigureAwait(false);
-            foreach (string user in await source.ListUsersAsync(cancellationToken).ConfigureAwait(false)) await CopyUserAsync(user, cancellationToken).ConfigureAwait(false);
+            foreach (string role in await source.ListRolesAsync(cancellationToken).ConfigureAwait(false))
+                await CopyRoleAsync(role, cancellationToken).ConfigureAwait(false);
+            foreach (string user in await source.ListUsersAsync(cancellationToken).ConfigureAwait(false))
+                await CopyUserAsync(user, cancellationToken).ConfigureAwait(false);
         }
         catch (RpcException denied) when (denied.StatusCode == StatusCode.PermissionDenied)
         {
@@ -71,7 +73,8 @@ internal sealed class AuthImport(EtcdSource source, UserCredentials? credentials
     private async Task CopyUserAsync(string name, CancellationToken cancellationToken)
     {
         if (IsUsable("user", name))
-            _access.AddUser(name, name == credentials?.User ? credentials.Password : null, await source.ReadRolesOfAsync(name, cancellationToken).ConfigureAwait(false));
+            _access.AddUser(name, name == credentials?.User ? credentials.Password : null,
+                await source.ReadRolesOfAsync(name, cancellationToken).ConfigureAwait(false));
     }
 
     private bool IsUsable(string what, string name)

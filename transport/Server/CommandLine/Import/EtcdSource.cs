@@ -97,7 +97,12 @@ internal sealed class EtcdSource : IDisposable
         {
             RangeResponse page = await ReadPageAsync(request, cancellationToken).ConfigureAwait(false);
             foreach (Etcd.Rpc.KeyValue key in page.Kvs)
-                yield return new KeyValueEntry(key.Key.Memory, key.Value.Memory, key.ModRevision) { CreateRevision = key.CreateRevision, Version = key.Version, Lease = key.Lease };
+                yield return new KeyValueEntry(key.Key.Memory, key.Value.Memory, key.ModRevision)
+                {
+                    CreateRevision = key.CreateRevision,
+                    Version = key.Version,
+                    Lease = key.Lease,
+                };
             if (!page.More || page.Kvs.Count == 0) yield break;
             request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
             request.Limit = Math.Clamp((long)PageBytes * page.Kvs.Count / page.CalculateSize(), 1, Math.Min(4 * request.Limit, PageKeysMax));
@@ -105,7 +110,8 @@ internal sealed class EtcdSource : IDisposable
     }
 
     public async Task<IEnumerable<long>> ListLeasesAsync(CancellationToken cancellationToken) =>
-        (await new Lease.LeaseClient(_channel).LeaseLeasesAsync(new LeaseLeasesRequest(), Options(cancellationToken)).ConfigureAwait(false)).Leases.Select(lease => lease.ID);
+        (await new Lease.LeaseClient(_channel).LeaseLeasesAsync(new LeaseLeasesRequest(), Options(cancellationToken)).ConfigureAwait(false)).Leases.Select(
+            lease => lease.ID);
 
     /// <summary>Reads a lease. Its granted TTL is 0 if the lease has ended.</summary>
     public async Task<LeaseTimeToLiveResponse> ReadLeaseAsync(long id, CancellationToken cancellationToken) =>
@@ -143,7 +149,8 @@ internal sealed class EtcdSource : IDisposable
             ClientCertificateContext = set.Own,
 
             // Throwing is the only way to get the reason for a rejection out of the handshake.
-            RemoteCertificateValidationCallback = (_, shown, chain, errors) => set.CheckRemoteCertificate(shown, chain, errors, CertificateChecks.ServerUsage) is { } problem
+            RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
+                set.CheckRemoteCertificate(shown, chain, errors, CertificateChecks.ServerUsage) is { } problem
                 ? throw new AuthenticationException($"its certificate {problem}")
                 : errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
                     ? throw new AuthenticationException($"its certificate is not valid for {endpoint.Host}")

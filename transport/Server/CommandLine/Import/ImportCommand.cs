@@ -119,12 +119,14 @@ internal sealed class ImportCommand(Terminal terminal)
 
     private static string Describe(ImportedAccess access) => access is { Users.Count: 0, Roles.Count: 0 }
         ? ""
-        : $"It has {access.Users.Count} users and {access.Roles.Count} roles. Authentication remains {(access.RequiresAuthentication ? "enabled" : "disabled")}. ";
+        : $"It has {access.Users.Count} users and {access.Roles.Count} roles. "
+            + $"Authentication remains {(access.RequiresAuthentication ? "enabled" : "disabled")}. ";
 
     private static Uri? ToUri(string text, bool hasCertificates)
     {
         string url = text.Contains("://", StringComparison.Ordinal) ? text.TrimEnd('/') : $"{(hasCertificates ? "https" : "http")}://{text}";
-        return url.Split("://", 2) is ["http" or "https", var address] && NodeAddress.TryParse(address, out _) && Uri.TryCreate(url, UriKind.Absolute, out Uri? uri)
+        return url.Split("://", 2) is ["http" or "https", var address] && NodeAddress.TryParse(
+            address, out _) && Uri.TryCreate(url, UriKind.Absolute, out Uri? uri)
             ? uri
             : null;
     }

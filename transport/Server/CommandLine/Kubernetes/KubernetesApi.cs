@@ -30,7 +30,8 @@ internal sealed class KubernetesApi : IDisposable
 
     /// <summary>Creates a client, or returns null if this process is not in a pod or the pod has no service account token.</summary>
     public static KubernetesApi? CreateInCluster(Func<string, string?> variable) =>
-        variable("KUBERNETES_SERVICE_HOST") is { Length: > 0 } host && ushort.TryParse(variable("KUBERNETES_SERVICE_PORT"), out ushort port) && File.Exists($"{Account}/token")
+        variable("KUBERNETES_SERVICE_HOST") is { Length: > 0 } host && ushort.TryParse(
+            variable("KUBERNETES_SERVICE_PORT"), out ushort port) && File.Exists($"{Account}/token")
             ? new KubernetesApi(new UriBuilder(Uri.UriSchemeHttps, host, port).Uri)
             : null;
 
@@ -71,11 +72,18 @@ internal sealed class KubernetesApi : IDisposable
     public Task EvictAsync(Pod pod, CancellationToken cancellationToken) => SendAsync(
         HttpMethod.Post,
         $"{PathOf("pods", pod.Name)}/eviction",
-        new JsonObject { ["apiVersion"] = "policy/v1", ["kind"] = "Eviction", ["metadata"] = new JsonObject { ["name"] = pod.Name }, ["deleteOptions"] = IfUnchanged(pod) },
+        new JsonObject
+        {
+            ["apiVersion"] = "policy/v1",
+            ["kind"] = "Eviction",
+            ["metadata"] = new JsonObject { ["name"] = pod.Name },
+            ["deleteOptions"] = IfUnchanged(pod),
+        },
         cancellationToken);
 
     /// <summary>Deletes a pod regardless of the disruption budget. The API server rejects the request if the pod has changed since it was read.</summary>
-    public Task DeleteAsync(Pod pod, CancellationToken cancellationToken) => SendAsync(HttpMethod.Delete, PathOf("pods", pod.Name), IfUnchanged(pod), cancellationToken);
+    public Task DeleteAsync(Pod pod, CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Delete, PathOf("pods", pod.Name), IfUnchanged(pod), cancellationToken);
 
     /// <summary>
     /// Sets a key in a ConfigMap, and creates the ConfigMap with the label <c>app</c> if it does not exist. It uses a server-side apply, because a Role can

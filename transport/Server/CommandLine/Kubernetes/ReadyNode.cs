@@ -23,6 +23,8 @@ internal sealed record ReadyNode(int Voters, bool IsLeader)
         return Gauge("dengine_is_ready") == 1 && Gauge("dengine_voters") is { } voters ? new ReadyNode(voters, Gauge("dengine_is_leader") == 1) : null;
 
         int? Gauge(string name) =>
-            int.TryParse(Array.Find(lines, line => line.Split('{', ' ')[0] == name)?.Split(' ')[^1], CultureInfo.InvariantCulture, out int value) ? value : null;
+            int.TryParse(Array.Find(lines, line => line.Split('{', ' ')[0] == name)?.Split(' ')[^1], CultureInfo.InvariantCulture, out int value)
+                ? value
+                : null;
     }
 }

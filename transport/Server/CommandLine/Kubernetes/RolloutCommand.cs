@@ -53,7 +53,11 @@ internal sealed class RolloutCommand(Terminal terminal)
         using KubernetesApi? api = KubernetesApi.CreateInCluster(terminal.Variable);
         if (api is null)
             return terminal.Fail(ExitCode.UsageError, "`dengine rollout` must run in a pod that has a service account token; `helm upgrade` starts it there");
-        using HttpClient nodes = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = NodeTimeout, MaxResponseContentBufferSize = MetricsBytesMax };
+        using HttpClient nodes = new(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false })
+        {
+            Timeout = NodeTimeout,
+            MaxResponseContentBufferSize = MetricsBytesMax,
+        };
         PodHistory history = new(TimeSpan.FromSeconds(parsed.GetValue(_settle)));
         for (string? lastPrinted = null; !cancellationToken.IsCancellationRequested;)
         {
@@ -62,7 +66,8 @@ internal sealed class RolloutCommand(Terminal terminal)
             {
                 step = await StepAsync(api, nodes, history, parsed.GetValue(_set)!, parsed.GetValue(_state)!, cancellationToken).ConfigureAwait(false);
             }
-            catch (HttpRequestException rejected) when (rejected.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden or HttpStatusCode.NotFound)
+            catch (HttpRequestException rejected)
+                when (rejected.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden or HttpStatusCode.NotFound)
             {
                 return terminal.Fail(ExitCode.UsageError, rejected.Message);
             }
@@ -79,10 +84,12 @@ internal sealed class RolloutCommand(Terminal terminal)
         return terminal.Fail(ExitCode.Unreachable, "interrupted; the next `helm upgrade` resumes the rollout");
     }
 
-    private async Task<RolloutStep> StepAsync(KubernetesApi api, HttpClient nodes, PodHistory history, string name, string state, CancellationToken cancellationToken)
+    private async Task<RolloutStep> StepAsync(
+        KubernetesApi api, HttpClient nodes, PodHistory history, string name, string state, CancellationToken cancellationToken)
     {
         JsonNode set = await api.GetStatefulSetAsync(name, cancellationToken).ConfigureAwait(false);
-        if ((long?)set["status"]?["observedGeneration"] != (long?)set["metadata"]?["generation"] || (string?)set["status"]?["updateRevision"] is not { } revision)
+        if ((long?)set["status"]?["observedGeneration"] != (long?)set["metadata"]?["generation"]
+            || (string?)set["status"]?["updateRevision"] is not { } revision)
             return new(RolloutAction.Wait, "waiting for Kubernetes to observe the new pod template");
 
         IEnumerable<int> ordinals = Enumerable.Range((int?)set["spec"]?["ordinals"]?["start"] ?? 0, (int?)set["spec"]?["replicas"] ?? 0);
@@ -96,7 +103,9 @@ internal sealed class RolloutCommand(Terminal terminal)
 
         var step = RolloutStep.Choose([.. pods.Select(pod => history.Observe(pod, Stopwatch.GetElapsedTime(_startedAt)))]);
         if (step.Pod is { } stopped)
-            await (step.Action == RolloutAction.Evict ? api.EvictAsync(stopped, cancellationToken) : api.DeleteAsync(stopped, cancellationToken)).ConfigureAwait(false);
+            await (step.Action == RolloutAction.Evict
+                ? api.EvictAsync(stopped, cancellationToken)
+                : api.DeleteAsync(stopped, cancellationToken)).ConfigureAwait(false);
         return step;
 
         async Task<Pod> ReadAsync(string podName)

@@ -109,7 +109,8 @@ internal sealed class LockCommand(Terminal terminal)
             catch (OperationCanceledException)
             {
                 return giveUp.IsCancellationRequested
-                    ? Fail(parsed, ExitCode.Unreachable, "interrupted", $"interrupted while waiting for the lock {ScreenText.Quote(name)}. The command was not run.")
+                    ? Fail(parsed, ExitCode.Unreachable, "interrupted",
+                        $"interrupted while waiting for the lock {ScreenText.Quote(name)}. The command was not run.")
                     : Fail(parsed, ExitCode.No, "timeout", $"the lock {ScreenText.Quote(name)} was not acquired within --timeout. The command was not run.");
             }
             catch (Win32Exception e)

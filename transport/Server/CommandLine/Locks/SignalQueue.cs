@@ -14,7 +14,8 @@ internal sealed class SignalQueue : IDisposable
 
     public ChannelReader<int> Arrived => _arrived.Reader;
 
-    public void Catch(IEnumerable<int> signals) => _registrations.AddRange(signals.Select(signal => Signals.Catch(signal, arrived => _arrived.Writer.TryWrite(arrived))));
+    public void Catch(IEnumerable<int> signals) =>
+        _registrations.AddRange(signals.Select(signal => Signals.Catch(signal, arrived => _arrived.Writer.TryWrite(arrived))));
 
     public void Dispose() => _registrations.ForEach(registration => registration.Dispose());
 }

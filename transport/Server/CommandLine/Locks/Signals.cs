@@ -33,7 +33,10 @@ internal static class Signals
     /// </summary>
     public static int[] Ending =>
         OperatingSystem.IsWindows() ? [HangUp, Interrupt, Quit, Terminate]
-        : OperatingSystem.IsLinux() ? [HangUp, Interrupt, Quit, 10, 12, 14, Terminate, 16, 24, 25, 26, 27, 29, 30, .. Enumerable.Range(RealTimeMin() + 1, RealTimeMax() - RealTimeMin())]
+        : OperatingSystem.IsLinux() ?
+        [
+            HangUp, Interrupt, Quit, 10, 12, 14, Terminate, 16, 24, 25, 26, 27, 29, 30, .. Enumerable.Range(RealTimeMin() + 1, RealTimeMax() - RealTimeMin()),
+        ]
         : [HangUp, Interrupt, Quit, 14, Terminate, 24, 25, 26, 27, 31];
 
     /// <summary>Returns whether the signal asks a job to exit. The meaning of the other signals is up to the program.</summary>
@@ -46,7 +49,14 @@ internal static class Signals
     /// Registers a handler for a signal. A signal that was ignored when this process started, as under nohup, stays ignored, also in child processes.
     /// </summary>
     public static PosixSignalRegistration Catch(int signal, Action<int> handler) => PosixSignalRegistration.Create(
-        signal switch { HangUp => PosixSignal.SIGHUP, Interrupt => PosixSignal.SIGINT, Quit => PosixSignal.SIGQUIT, Terminate => PosixSignal.SIGTERM, _ => (PosixSignal)signal },
+        signal switch
+        {
+            HangUp => PosixSignal.SIGHUP,
+            Interrupt => PosixSignal.SIGINT,
+            Quit => PosixSignal.SIGQUIT,
+            Terminate => PosixSignal.SIGTERM,
+            _ => (PosixSignal)signal,
+        },
         context =>
         {
             context.Cancel = true;

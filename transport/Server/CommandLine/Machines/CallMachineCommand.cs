@@ -36,7 +36,9 @@ internal sealed class CallMachineCommand(Terminal terminal) : ClusterCommand(ter
         if (key.Length == 0 || key.AsSpan().ContainsAnyExceptInRange('!', '~'))
             throw new CommandFailedException(ExitCode.UsageError,
                 $"{_key.Name}: found {ScreenText.Quote(key)}, allowed: ASCII letters, digits and punctuation, without spaces");
-        byte[] json = parsed.GetValue(_json) is "-" ? InputBytes.Read(Terminal, path: null, "the message", JsonMebibytesMax) : Encoding.UTF8.GetBytes(parsed.GetValue(_json) ?? "{}");
+        byte[] json = parsed.GetValue(_json) is "-"
+            ? InputBytes.Read(Terminal, path: null, "the message", JsonMebibytesMax)
+            : Encoding.UTF8.GetBytes(parsed.GetValue(_json) ?? "{}");
 
         cluster.IdempotencyKey = key;
         ClusterReply reply = await cluster.PostUntilDoneAsync(path, json, cancellationToken).ConfigureAwait(false);
@@ -56,5 +58,6 @@ internal sealed class CallMachineCommand(Terminal terminal) : ClusterCommand(ter
     /// <summary>Escapes an argument as a path segment. An empty name, "." and ".." are rejected, because they would lead to another route.</summary>
     private static string Segment(ParseResult parsed, Argument<string> argument) => parsed.GetRequiredValue(argument) is not ("" or "." or "..") and var name
         ? Uri.EscapeDataString(name)
-        : throw new CommandFailedException(ExitCode.UsageError, $"{argument.Name}: found {ScreenText.Quote(parsed.GetRequiredValue(argument))}, which cannot be called over HTTP");
+        : throw new CommandFailedException(ExitCode.UsageError,
+            $"{argument.Name}: found {ScreenText.Quote(parsed.GetRequiredValue(argument))}, which cannot be called over HTTP");
 }

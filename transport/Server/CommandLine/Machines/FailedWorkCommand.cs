@@ -26,7 +26,8 @@ internal abstract class FailedWorkCommand(Terminal terminal, string verb, string
         return command;
     }
 
-    protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, Index: parsed.GetValue(_index), All: parsed.GetValue(_all));
+    protected override MachineAdminRequest CreateRequest(ParseResult parsed) =>
+        new(parsed.GetValue(Name)!, Index: parsed.GetValue(_index), All: parsed.GetValue(_all));
 
     protected int FailForNone(ParseResult parsed) => Terminal.Fail(ExitCode.No, parsed.GetValue(_index) is { } index
         ? $"{parsed.GetValue(Name)} has no failed timer or call result with index {index}; `dengine machine show {parsed.GetValue(Name)}` lists the failed ones"

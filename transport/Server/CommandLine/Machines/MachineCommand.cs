@@ -9,7 +9,8 @@ namespace DEngine.Server.CommandLine.Machines;
 internal sealed record MachinesResponseBody(MachineResponseBody[] Machines);
 
 internal sealed record MachineResponseBody(
-    string Name, int Version, long ComparedIndex, string? Problem, MachineMemberResponseBody[] Members, int? SchemaVersion = null, string? MigrationProblem = null)
+    string Name, int Version, long ComparedIndex, string? Problem,
+    MachineMemberResponseBody[] Members, int? SchemaVersion = null, string? MigrationProblem = null)
 {
     public bool HasProblem => Problem is not null || MigrationProblem is not null || Members.Any(member => member.Problem is not null);
 }
@@ -187,7 +188,8 @@ internal static class MachineCommand
 
         protected override Command Define() => new("skip-event", "Skip the event on which an event handler keeps failing") { Name, _handler, _position };
 
-        protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler), Position: parsed.GetValue(_position));
+        protected override MachineAdminRequest CreateRequest(ParseResult parsed) =>
+            new(parsed.GetValue(Name)!, Handler: parsed.GetValue(_handler), Position: parsed.GetValue(_position));
 
         protected override int Show(ParseResult parsed, byte[] body) =>
             PrintLine($"{parsed.GetValue(_handler)} of {parsed.GetValue(Name)} {(HasChanged(body) ? "continues without" : "is already past")} "

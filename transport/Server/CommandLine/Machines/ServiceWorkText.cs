@@ -96,7 +96,8 @@ internal sealed class ServiceWorkText(TextWriter output, ResponseFields response
             (string kind, string outcome) = row.Text("outcome") is { } ended
                 ? ("result of call", $"  {ended} {row.Excerpt("answer") ?? row.Text("reason")}".TrimEnd())
                 : ("timer", "");
-            output.WriteLine($"  {row.Number("index")}  {row.Date("date")}  ({kind} {row.Text("key")})  {MessageOf(row, "command")}{outcome}  -> {row.Text("error")}");
+            output.WriteLine(
+                $"  {row.Number("index")}  {row.Date("date")}  ({kind} {row.Text("key")})  {MessageOf(row, "command")}{outcome}  -> {row.Text("error")}");
         }
 
         output.WriteLine("  search the node logs for an index to find its exception. If the code has a bug, fix it in a new version of the service, "
@@ -110,7 +111,8 @@ internal sealed class ServiceWorkText(TextWriter output, ResponseFields response
     private void PrintHandler(ResponseFields handler)
     {
         (string? name, string? position) = (handler.Text("name"), handler.Text("position"));
-        output.WriteLine($"  {name}: {(position is null ? "no event pending" : $"{handler.Number("pending")} pending, at event {position} {handler.Excerpt("event")}")}");
+        output.WriteLine(
+            $"  {name}: {(position is null ? "no event pending" : $"{handler.Number("pending")} pending, at event {position} {handler.Excerpt("event")}")}");
         if (handler.Is("is_blocking")) output.WriteLine("    its pending events have reached the limit, so commands are rejected");
         if (handler.Text("last_failure") is { } failure) output.WriteLine($"    attempt {handler.Number("failures")} failed: {failure}");
         if (!handler.Is("is_registered"))

@@ -56,7 +56,8 @@ internal static class QuotaCommands
 
         protected override Command Define() => new("set", "Set the specified limits; the quota's other limits are unchanged") { _rate, _leases, _bytes, _keys };
 
-        protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) => cluster.PostUntilDoneAsync(
+        protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
+            cluster.PostUntilDoneAsync(
             "/quota/set",
             Body(Subject.Of(parsed) with
             {
@@ -81,7 +82,8 @@ internal static class QuotaCommands
         protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
             cluster.PostAsync("/quota/delete", Body(Subject.Of(parsed)), cancellationToken);
 
-        protected override int ExitCodeOf(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!.Succeeded ? ExitCode.Done : ExitCode.No;
+        protected override int ExitCodeOf(byte[] body) =>
+            JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!.Succeeded ? ExitCode.Done : ExitCode.No;
 
         protected override int Show(ParseResult parsed, byte[] body)
         {

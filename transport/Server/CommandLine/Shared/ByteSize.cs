@@ -15,7 +15,8 @@ internal static class ByteSize
         if (decimal.TryParse(text[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out decimal number)
             && BytesIn(text[digits..].Trim().ToUpperInvariant()) is { } unit && number <= long.MaxValue / unit && (unit > 1 || decimal.IsInteger(number)))
             return (long)(number * unit);
-        given.AddError($"{((OptionResult)given.Parent!).Option.Name}: found {ScreenText.Quote(text)}, allowed: a number of bytes, or one with a unit such as 500kB, 2MB or 1.5GiB");
+        given.AddError($"{((OptionResult)given.Parent!).Option.Name}: found {ScreenText.Quote(text)}, allowed: "
+            + "a number of bytes, or one with a unit such as 500kB, 2MB or 1.5GiB");
         return null;
     }
 

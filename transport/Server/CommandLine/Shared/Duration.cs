@@ -17,7 +17,8 @@ internal static class Duration
             [.. var digits, 'h'] => (digits, 3_600_000),
             _ => (text, 1000),
         };
-        return double.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture, out double count) && count * (unitMs / 1000) is var seconds && double.IsFinite(seconds)
+        return double.TryParse(number, NumberStyles.Float, CultureInfo.InvariantCulture,
+            out double count) && count * (unitMs / 1000) is var seconds && double.IsFinite(seconds)
             ? seconds
             : null;
     }

@@ -43,7 +43,8 @@ internal sealed class ChangeTimes
         {
             ClusterReply reply = await cluster.GetAsync($"/times?revisions={string.Join(',', some)}", cancellationToken).ConfigureAwait(false);
             if (reply.Status != HttpStatusCode.OK) return reply.Status == HttpStatusCode.NotFound ? throw NodeTooOld() : reply;
-            foreach (TimedRevision timed in JsonSerializer.Deserialize(reply.Body, ApiJson.Default.TimesResponseBody)!.Times) _times[timed.Revision] = timed.Time;
+            foreach (TimedRevision timed in JsonSerializer.Deserialize(reply.Body, ApiJson.Default.TimesResponseBody)!.Times)
+                _times[timed.Revision] = timed.Time;
         }
 
         return null;
@@ -55,7 +56,9 @@ internal sealed class ChangeTimes
     /// <summary>Adds the field "time" to the JSON of an entry.</summary>
     public string AddTo(string entry, long revision)
     {
-        string time = _times[revision] is { } known ? $$"""{"earliest":"{{TimeOption.Text(known.Earliest)}}","latest":"{{TimeOption.Text(known.Latest)}}"}""" : "null";
+        string time = _times[revision] is { } known
+            ? $$"""{"earliest":"{{TimeOption.Text(known.Earliest)}}","latest":"{{TimeOption.Text(known.Latest)}}"}"""
+            : "null";
         return $$"""{{entry.TrimEnd()[..^1]}},"time":{{time}}}""";
     }
 }

@@ -27,7 +27,9 @@ internal sealed class CompactCommand(Terminal terminal) : ClusterCommand(termina
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
-        return parsed.GetValue(_at) is { } time ? RevisionOptions.AtAsync(cluster, time, CompactAsync, cancellationToken) : CompactAsync(parsed.GetValue(_revision)!.Value);
+        return parsed.GetValue(_at) is { } time
+            ? RevisionOptions.AtAsync(cluster, time, CompactAsync, cancellationToken)
+            : CompactAsync(parsed.GetValue(_revision)!.Value);
 
         Task<ClusterReply> CompactAsync(long revision) =>
             cluster.PostAsync("/compact", JsonSerializer.SerializeToUtf8Bytes(new CompactRequest(revision), ApiJson.Default.CompactRequest), cancellationToken);
@@ -37,7 +39,8 @@ internal sealed class CompactCommand(Terminal terminal) : ClusterCommand(termina
 
     internal static int ShowHistory(Terminal terminal, byte[] body)
     {
-        terminal.Out.WriteLine($"compacted, history begins at revision {JsonSerializer.Deserialize(body, ApiJson.Default.CompactResponseBody)!.CompactRevision}");
+        terminal.Out.WriteLine(
+            $"compacted, history begins at revision {JsonSerializer.Deserialize(body, ApiJson.Default.CompactResponseBody)!.CompactRevision}");
         return ExitCode.Done;
     }
 }

@@ -65,7 +65,10 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
                 ConditionalResponseBody piece = JsonSerializer.Deserialize(reply.Body, ApiJson.Default.ConditionalResponseBody)!;
                 (deleted, isDone) = (deleted + piece.Deleted, piece.More != true);
                 if (isDone)
-                    return reply with { Body = JsonSerializer.SerializeToUtf8Bytes(new(deleted > 0, piece.Revision, deleted), ApiJson.Default.ConditionalResponseBody) };
+                    return reply with
+                    {
+                        Body = JsonSerializer.SerializeToUtf8Bytes(new(deleted > 0, piece.Revision, deleted), ApiJson.Default.ConditionalResponseBody),
+                    };
             }
         }
         finally

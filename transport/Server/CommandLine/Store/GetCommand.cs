@@ -48,7 +48,8 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
         return _past.ReadAsync(
             cluster,
             parsed,
-            revision => parsed.GetValue(_prefix) ? PrintAllAsync(cluster, $"/scan?limit={PageEntries}{keysOnly}&prefix={query}", revision, IsJson(parsed), times, cancellationToken)
+            revision => parsed.GetValue(_prefix)
+                ? PrintAllAsync(cluster, $"/scan?limit={PageEntries}{keysOnly}&prefix={query}", revision, IsJson(parsed), times, cancellationToken)
                 : times is null ? cluster.GetAsync($"/get?key={query}{revision}", cancellationToken)
                 : PrintWithTimeAsync(cluster, $"/get?key={query}{revision}", IsJson(parsed), times, cancellationToken),
             cancellationToken);
@@ -82,7 +83,8 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
     }
 
     /// <summary>Prints each page of a scan before requesting the next. All pages are read at the revision of the first.</summary>
-    private async Task<ClusterReply> PrintAllAsync(ClusterClient cluster, string scan, string rest, bool isJson, ChangeTimes? times, CancellationToken cancellationToken)
+    private async Task<ClusterReply> PrintAllAsync(
+        ClusterClient cluster, string scan, string rest, bool isJson, ChangeTimes? times, CancellationToken cancellationToken)
     {
         ClusterReply reply = await cluster.GetAsync(scan + rest, cancellationToken).ConfigureAwait(false);
         if (reply.Status != HttpStatusCode.OK || ExitCodeOf(reply.Body) == ExitCode.No)
@@ -101,6 +103,7 @@ internal sealed class GetCommand(Terminal terminal) : ClusterCommand(terminal)
                 return reply;
         }
 
-        static IEnumerable<long> RevisionsIn(byte[] page) => JsonSerializer.Deserialize(page, ApiJson.Default.ScanResponseBody)!.Entries.Select(static entry => entry.Revision);
+        static IEnumerable<long> RevisionsIn(byte[] page) =>
+            JsonSerializer.Deserialize(page, ApiJson.Default.ScanResponseBody)!.Entries.Select(static entry => entry.Revision);
     }
 }

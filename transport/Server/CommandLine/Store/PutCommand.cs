@@ -46,7 +46,8 @@ internal sealed class PutCommand(Terminal terminal) : ClusterCommand(terminal)
 
     protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
-        WriteRequest request = new(parsed.GetRequiredValue(_key), ValueOf(parsed), parsed.GetValue(_ttl), parsed.GetValue(_lease) is { } lease ? $"{lease}" : null);
+        WriteRequest request =
+            new(parsed.GetRequiredValue(_key), ValueOf(parsed), parsed.GetValue(_ttl), parsed.GetValue(_lease) is { } lease ? $"{lease}" : null);
         return cluster.PostAsync("/put", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.WriteRequest), cancellationToken);
     }
 

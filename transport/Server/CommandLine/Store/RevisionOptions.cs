@@ -20,10 +20,12 @@ internal sealed class RevisionOptions
     /// Resolves a time to the revision that the store had then, and passes it to <paramref name="ask"/>. Returns the cluster's error response if it rejects the
     /// time.
     /// </summary>
-    public static async Task<ClusterReply> AtAsync(ClusterClient cluster, DateTimeOffset time, Func<long, Task<ClusterReply>> ask, CancellationToken cancellationToken)
+    public static async Task<ClusterReply> AtAsync(
+        ClusterClient cluster, DateTimeOffset time, Func<long, Task<ClusterReply>> ask, CancellationToken cancellationToken)
     {
         ClusterReply reply = await cluster.GetAsync($"/revision?at={TimeOption.Text(time)}", cancellationToken).ConfigureAwait(false);
-        return reply.Status == HttpStatusCode.OK ? await ask(JsonSerializer.Deserialize(reply.Body, ApiJson.Default.PutResponseBody)!.Revision).ConfigureAwait(false)
+        return reply.Status == HttpStatusCode.OK
+            ? await ask(JsonSerializer.Deserialize(reply.Body, ApiJson.Default.PutResponseBody)!.Revision).ConfigureAwait(false)
             : reply.Status == HttpStatusCode.NotFound ? throw ChangeTimes.NodeTooOld()
             : reply;
     }
@@ -39,7 +41,8 @@ internal sealed class RevisionOptions
     /// <param name="parsed">The command's arguments.</param>
     /// <param name="read">Performs the read. Its argument is the text to append to the query string, which is empty for the current state.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
-    public Task<ClusterReply> ReadAsync(ClusterClient cluster, ParseResult parsed, Func<string, Task<ClusterReply>> read, CancellationToken cancellationToken) =>
+    public Task<ClusterReply> ReadAsync(
+        ClusterClient cluster, ParseResult parsed, Func<string, Task<ClusterReply>> read, CancellationToken cancellationToken) =>
         parsed.GetValue(_at) is { } time ? AtAsync(cluster, time, revision => read($"&revision={revision}"), cancellationToken)
         : read(parsed.GetValue(_revision) is { } number ? $"&revision={number}" : "");
 }

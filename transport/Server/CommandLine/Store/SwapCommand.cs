@@ -37,7 +37,8 @@ internal sealed class SwapCommand(Terminal terminal) : ClusterCommand(terminal)
     {
         ConditionalResponseBody response = JsonSerializer.Deserialize(body, ApiJson.Default.ConditionalResponseBody)!;
         if (!response.Succeeded)
-            return Terminal.Fail(ExitCode.No, $"not swapped: {(parsed.GetValue(_absent) ? "the key exists" : "the key is missing or has another value")} (revision {response.Revision})");
+            return Terminal.Fail(ExitCode.No,
+                $"not swapped: {(parsed.GetValue(_absent) ? "the key exists" : "the key is missing or has another value")} (revision {response.Revision})");
         Terminal.Out.WriteLine($"swapped, revision {response.Revision}");
         return ExitCode.Done;
     }

@@ -48,7 +48,8 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         return command;
     }
 
-    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) => parsed.GetValue(_at) is { } time
+    protected override Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken) =>
+        parsed.GetValue(_at) is { } time
         ? RevisionOptions.AtAsync(cluster, time, revision => WatchAsync(cluster, parsed, revision + 1, cancellationToken), cancellationToken)
         : WatchAsync(cluster, parsed, parsed.GetValue(_from) ?? 0, cancellationToken);
 
@@ -63,7 +64,8 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         {
             while (true)
             {
-                EventReader events = new(json => cluster.LastEventId = Print(output, json, IsJson(parsed), parsed.GetValue(_progress), parsed.GetValue(_showTime)));
+                EventReader events =
+                    new(json => cluster.LastEventId = Print(output, json, IsJson(parsed), parsed.GetValue(_progress), parsed.GetValue(_showTime)));
                 if (await FollowAsync(cluster, path, events, cancellationToken).ConfigureAwait(false) is { } end)
                     return end;
 
@@ -120,7 +122,8 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         catch (IOException e)
         {
             // A closed pipe is not a failure: a reader such as head has read all that it wants.
-            throw new CommandFailedException(e.HResult == ClosedPipe ? ExitCode.Done : ExitCode.Unreachable, $"revision {revision.Revision} cannot be printed: {e.Message}");
+            throw new CommandFailedException(e.HResult == ClosedPipe ? ExitCode.Done : ExitCode.Unreachable,
+                $"revision {revision.Revision} cannot be printed: {e.Message}");
         }
     }
 

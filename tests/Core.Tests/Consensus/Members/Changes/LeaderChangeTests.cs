@@ -174,7 +174,8 @@ public sealed class LeaderChangeTests
     [InlineData("1 2", "1 2", true, true)]
     [InlineData("1", "1", true, true)]
     [InlineData("1 2 3", "1 2 3", true, false)]
-    public void A_node_may_have_left_if_the_log_names_it_or_is_compacted_and_a_voter_seems_to_be_missing(string before, string after, bool isCut, bool mayHaveLeft)
+    public void A_node_may_have_left_if_the_log_names_it_or_is_compacted_and_a_voter_seems_to_be_missing(
+        string before, string after, bool isCut, bool mayHaveLeft)
     {
         var n1 = new ScriptedRaft(before, log: [Naming(1, isCut ? 2 : 1, after)], snapshot: isCut ? new LogPosition(1, 1) : default);
         Assert.Equal(mayHaveLeft, n1.Raft.MayHaveLeft(new NodeId(9)));
@@ -199,7 +200,8 @@ public sealed class LeaderChangeTests
     [InlineData(1, 1, 1, 0, 2)]
     [InlineData(2, 1, 0, 1, 2)]
     [InlineData(1, 2, 1, 0, 3)]
-    public void The_successor_is_the_voter_with_the_longest_log_and_the_most_recent_response_breaks_a_tie(long held2, long held3, int lastContact2, int lastContact3, uint successor)
+    public void The_successor_is_the_voter_with_the_longest_log_and_the_most_recent_response_breaks_a_tie(
+        long held2, long held3, int lastContact2, int lastContact3, uint successor)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Propose();

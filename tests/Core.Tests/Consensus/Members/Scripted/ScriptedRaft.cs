@@ -153,7 +153,8 @@ internal sealed class ScriptedRaft : INetwork
         foreach (uint id in ids) AcknowledgeUpTo(id, Raft.Log.LastIndex);
     }
 
-    public void AcknowledgeUpTo(uint id, long index) => Receive(id, new AppendAccepted(Raft.Term, Raft.Log[index].Position, Raft.Round, 0, CurrentStampOf(id).Directory));
+    public void AcknowledgeUpTo(uint id, long index) =>
+        Receive(id, new AppendAccepted(Raft.Term, Raft.Log[index].Position, Raft.Round, 0, CurrentStampOf(id).Directory));
 
     /// <summary>Delivers a peer's response to the latest round.</summary>
     public void ReceiveFrom(uint id) => Receive(id, new HeartbeatResponse(Raft.Term, Raft.Round, CurrentStampOf(id).Directory));

@@ -126,7 +126,8 @@ public sealed class CandidateTests
     [Fact]
     public void A_peer_is_silent_when_it_has_owed_a_pre_candidate_a_response_for_half_a_timeout()
     {
-        ScriptedRaft node = Start(new() { AreNamed = true }).TimeOut().ReceiveHandshake(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed)).Wait(500);
+        ScriptedRaft node = Start(new() { AreNamed = true }).TimeOut()
+            .ReceiveHandshake(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed)).Wait(500);
         Assert.False(node.Raft.IsSilent(N2, node.Now));
         Assert.True(node.Raft.IsSilent(N2, node.Now + OneTick));
         Assert.False(node.Raft.IsSilent(N3, node.Now + OneTick));

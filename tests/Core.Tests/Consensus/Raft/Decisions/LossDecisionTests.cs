@@ -127,7 +127,8 @@ public sealed class LossDecisionTests
     [InlineData("1 2 3", 3, 0, 1, 3)]
     [InlineData("1 2 3", 2, 0, 1, 3)]
     [InlineData("(1) 2 3", 9, 0, 2, 9)]
-    public void An_accept_loss_request_returns_the_longest_log_among_nodes_that_have_not_been_silent_for_long(string members, long reported, int unanswered, uint longest, long last)
+    public void An_accept_loss_request_returns_the_longest_log_among_nodes_that_have_not_been_silent_for_long(
+        string members, long reported, int unanswered, uint longest, long last)
     {
         ScriptedRaft node = Start(Lost with { Members = members });
         node.From(2, Ask(node) with { Last = At(2, reported) });

@@ -99,7 +99,8 @@ public sealed class RoundTests
     [InlineData(4000, 500, 750)]
     public void Lease_and_tenure_are_based_on_the_shortest_protection_among_the_members(uint protectsMs, int leaseMs, int tenureMs)
     {
-        ScriptedRaft node = Leading(new() { AreNamed = true }).ReceiveHandshake(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed, ProtectsMs: protectsMs));
+        ScriptedRaft node = Leading(new() { AreNamed = true })
+            .ReceiveHandshake(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed, ProtectsMs: protectsMs));
         node.Wait(1000).Tick().Confirmed(2);
         Assert.Equal(node.Now + Ms(leaseMs), node.Raft.LeaseUntil);
         Assert.Equal(node.Now + Ms(tenureMs), node.Raft.TenureUntil(node.Now));

@@ -41,7 +41,8 @@ internal sealed class ScriptedRaft : INetwork
         var log = new RaftLog(start: snapshot.Last);
         foreach (Entry entry in entries[setup.Compacted..]) log.Append(entry.Kind == EntryKind.Command ? entry with { Kind = setup.Kind } : entry);
         ulong directory = setup.Directory ?? (setup.AreNamed ? DirectoryOf(1).Value : 0);
-        var stamp = new DirectoryStamp(new NodeIdentity(directory), FirstIncarnation with { Starts = setup.Starts }, HistoryId.None, ProtectsMs: setup.ProtectedMs);
+        var stamp =
+            new DirectoryStamp(new NodeIdentity(directory), FirstIncarnation with { Starts = setup.Starts }, HistoryId.None, ProtectsMs: setup.ProtectedMs);
         Raft = new RaftNode(
             N1, MembersOf(setup.Members, setup.AreNamed, setup.IsInitial), setup.Options, new HardState(setup.Term, new NodeId(setup.VotedFor)), log,
             new DeterministicRandom(1), Now, snapshot, setup.Snapshots, setup.Recovery, stamp, setup.Listed is null ? null : MembersOf(setup.Listed),

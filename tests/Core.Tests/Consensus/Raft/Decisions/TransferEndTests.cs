@@ -19,7 +19,8 @@ public sealed class TransferEndTests
     {
         var policy = new SnapshotPolicy { RetainedEntries = 0, ChunkBytes = 100, WindowBytes = 200, LogBytesMax = 1000 };
         var options = new RaftOptions { AppendEntriesMax = 1, InflightMessagesMax = 1 };
-        _leader = Start(new() { Compacted = 3, Snapshots = policy, Options = options }).Win().Sync().Accepted(2).From(3, new AppendRejected(3, 3, LogPosition.Origin, 0));
+        _leader = Start(new() { Compacted = 3, Snapshots = policy, Options = options }).Win()
+            .Sync().Accepted(2).From(3, new AppendRejected(3, 3, LogPosition.Origin, 0));
         _sent = _leader.Raft.Snapshot;
         Assert.True(_leader.Raft.MaySendSnapshot(Assert.IsType<SnapshotRequest.Read>(Assert.Single(_leader.Requests)), 0, _leader.Now));
         _reads = [.. _leader.From(3, new SnapshotProgress(3, _sent, 100)).Requests.Cast<SnapshotRequest.Read>()];

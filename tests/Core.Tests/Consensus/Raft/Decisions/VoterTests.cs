@@ -71,7 +71,8 @@ public sealed class VoterTests
     [InlineData(0, false, Protecting)]
     [InlineData(2, false, null)]
     [InlineData(0, true, null)]
-    public void While_a_leader_is_protected_a_vote_is_granted_only_if_it_was_already_given_or_is_for_a_transfer(uint votedFor, bool isTransfer, string? rejection) =>
+    public void While_a_leader_is_protected_a_vote_is_granted_only_if_it_was_already_given_or_is_for_a_transfer(
+        uint votedFor, bool isTransfer, string? rejection) =>
         Assert.Equal(rejection, RejectionReason(Start(new() { VotedFor = votedFor }).From(2, new VoteRequest(2, At(2, 3), isTransfer))));
 
     [Theory]

@@ -123,7 +123,8 @@ public sealed class LogRepairTests
     {
         FillRequest request = fill.CreateRequest(log);
         var entries = new List<Entry>();
-        if (!LogFill.TryCreateResponse(request, peer, peersPiece is null ? [] : [peersPiece], bytesMax, entries, out LogPosition previous)) return FillProgress.None;
+        if (!LogFill.TryCreateResponse(request, peer, peersPiece is null ? [] : [peersPiece], bytesMax, entries, out LogPosition previous))
+            return FillProgress.None;
         return fill.Take(new FillAnswer(request.Anchor, previous, entries.Count), entries.ToArray(), log);
     }
 

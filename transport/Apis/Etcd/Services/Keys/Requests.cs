@@ -64,10 +64,12 @@ internal static class Requests
 
     /// <summary>Returns the reads in both branches, including those in nested transactions.</summary>
     public static IEnumerable<RangeRequest> RangesIn(TxnRequest request) =>
-        request.Success.Concat(request.Failure).SelectMany(static op => op.RequestRange is { } range ? [range] : op.RequestTxn is { } nested ? RangesIn(nested) : []);
+        request.Success.Concat(request.Failure)
+            .SelectMany(static op => op.RequestRange is { } range ? [range] : op.RequestTxn is { } nested ? RangesIn(nested) : []);
 
     /// <summary>Converts a transaction. As in etcd, the number of parts is checked before their contents.</summary>
-    public static Txn TxnOf(TxnRequest request, int operationsMax) => Math.Max(request.Compare.Count, Math.Max(request.Success.Count, request.Failure.Count)) > operationsMax
+    public static Txn TxnOf(TxnRequest request, int operationsMax) =>
+        Math.Max(request.Compare.Count, Math.Max(request.Success.Count, request.Failure.Count)) > operationsMax
         ? throw EtcdErrors.TooManyOperations()
         : new([.. request.Compare.Select(ConditionOf)], BranchOf(request.Success, operationsMax), BranchOf(request.Failure, operationsMax));
 
@@ -89,7 +91,8 @@ internal static class Requests
         { IgnoreValue: true, Value.IsEmpty: false } => throw EtcdErrors.Invalid("value is provided"),
         { IgnoreLease: true, Lease: not 0 } => throw EtcdErrors.Invalid("lease is provided"),
         _ => Txn.Put(
-            put.Key.Memory, put.Value.Memory, new PutOptions { Lease = put.Lease, KeepLease = put.IgnoreLease, KeepValue = put.IgnoreValue, WithPrevious = put.PrevKv }),
+            put.Key.Memory, put.Value.Memory,
+            new PutOptions { Lease = put.Lease, KeepLease = put.IgnoreLease, KeepValue = put.IgnoreValue, WithPrevious = put.PrevKv }),
     };
 
     /// <summary>Converts a comparison. An operand that does not match the specified target counts as zero.</summary>

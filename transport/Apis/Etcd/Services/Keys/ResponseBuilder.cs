@@ -58,7 +58,8 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     }
 
     private static bool Changes(TxnResult result) =>
-        result.Responses.Any(static response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && Changes(nested)));
+        result.Responses.Any(
+            static response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && Changes(nested)));
 
     /// <summary>
     /// Adds a list that is read from the store as it is sent. A page that the store's limits have truncated is returned unread, and its list continues to the
@@ -96,7 +97,9 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
 
     private RangeResponse Get(RangeRequest request, TxnResponse response)
     {
-        RangeResponse rpcResponse = response.Unread is { } unread ? ReadFullRange(request, unread, response.Count) : RangeOf(response.Entries, response.More, response.Count);
+        RangeResponse rpcResponse = response.Unread is { } unread
+            ? ReadFullRange(request, unread, response.Count)
+            : RangeOf(response.Entries, response.More, response.Count);
         rpcResponse.Header = Header();
         return rpcResponse;
     }

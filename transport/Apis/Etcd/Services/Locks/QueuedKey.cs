@@ -3,7 +3,9 @@ using Grpc.Core;
 
 namespace DEngine.Etcd.Services.Locks;
 
-/// <summary>A client's key in the queue of a lock or an election. Unlike with a <see cref="KeyLock"/>, the client renews the lease and deletes the key.</summary>
+/// <summary>
+/// A client's key in the queue of a lock or an election. Unlike with a <see cref="KeyLock"/>, the client renews the lease and deletes the key.
+/// </summary>
 /// <param name="Key">The key, as named by <see cref="LockQueue"/>.</param>
 /// <param name="CreateRevision">The key's create revision, which determines its position in the queue.</param>
 /// <param name="Lease">The client's lease, or one that was granted for it.</param>

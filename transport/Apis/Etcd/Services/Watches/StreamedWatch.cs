@@ -263,7 +263,8 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     private async Task WriteUnreadAsync(IAsyncEnumerator<WatchBatch> batches)
     {
         (long revision, UnreadEvents events) = (batches.Current.Revision, batches.Current.Unread!);
-        while (batches.Current.More && await batches.MoveNextAsync().ConfigureAwait(false)) events = events with { Count = events.Count + (batches.Current.Unread?.Count ?? 0) };
+        while (batches.Current.More && await batches.MoveNextAsync().ConfigureAwait(false))
+            events = events with { Count = events.Count + (batches.Current.Unread?.Count ?? 0) };
         using ResponseScope scope = new(call.Keys.Service, call.Node.Limits.ResponsePool);
         await WriteListAsync(revision, new EventList(scope, revision, events), events.Count).ConfigureAwait(false);
     }

@@ -76,7 +76,8 @@ internal sealed class WatchSession : IAsyncDisposable
             : request.WatchId != 0 && _watches.ContainsKey(request.WatchId) ? "mvcc: duplicate watch ID provided on the WatchStream"
             : await OpenAsync(keys, request).ConfigureAwait(false);
         if (rejection is null) return;
-        await _output.SendAsync(new WatchResponse { Header = _call.Header(), WatchId = NoWatch, Created = true, Canceled = true, CancelReason = rejection }).ConfigureAwait(false);
+        await _output.SendAsync(new WatchResponse { Header = _call.Header(), WatchId = NoWatch, Created = true, Canceled = true, CancelReason = rejection })
+            .ConfigureAwait(false);
     }
 
     /// <returns>The reason why the watch was rejected, or null if it was created.</returns>
@@ -134,7 +135,8 @@ internal sealed class WatchSession : IAsyncDisposable
     private Task SendEndAsync(long id, DEngineException? end) => _output.SendAsync(end switch
     {
         null => new WatchResponse { Header = _call.Header(), WatchId = id, Canceled = true },
-        RevisionCompactedException compacted => new WatchResponse { Header = _call.Header(0), WatchId = id, Canceled = true, CompactRevision = compacted.CompactRevision },
+        RevisionCompactedException compacted =>
+            new WatchResponse { Header = _call.Header(0), WatchId = id, Canceled = true, CompactRevision = compacted.CompactRevision },
         { Code: ErrorCodes.HistoryChanged } =>
             new WatchResponse { Header = _call.Header(0), WatchId = id, Canceled = true, CompactRevision = _call.Keys.Revision, CancelReason = end.Message },
         _ => new WatchResponse { Header = _call.Header(), WatchId = id, Canceled = true, CancelReason = ReasonOf(end) },

@@ -39,7 +39,8 @@ internal sealed record ArchiveListing(IReadOnlyList<string> Histories, IReadOnly
         var catalog = ArchiveCatalog.ReadHistory(archive, history);
         ArchiveFile[] files = FilesOf(archive, catalog, history);
         ArchiveFile newest = files.MaxBy(static file => (file.Last.DateMs, file.Last.Index))!;
-        IGrouping<ArchiveHistory, ArchiveFile>[] histories = [.. files.GroupBy(static file => file.History).OrderBy(static own => own.Min(static file => file.DateMsMin))];
+        IGrouping<ArchiveHistory, ArchiveFile>[] histories =
+            [.. files.GroupBy(static file => file.History).OrderBy(static own => own.Min(static file => file.DateMsMin))];
         return new ArchiveListing(
             [.. histories.Select(static own => own.Key.Id).Distinct()],
             [.. catalog.Spans.Where(span => history is null || PointFinder.IsNamed(span.History, history)).Select(RestorableSpan.Of)],
@@ -88,7 +89,8 @@ internal sealed record ArchiveListing(IReadOnlyList<string> Histories, IReadOnly
         }
 
         ArchiveFinding Hole(long first, long last, bool isRecorded) =>
-            new(isRecorded ? ArchiveFindingKind.Gap : ArchiveFindingKind.Missing, history.Id, first, last, new ArchiveHole(history, first, last, isRecorded).ToString());
+            new(isRecorded ? ArchiveFindingKind.Gap : ArchiveFindingKind.Missing, history.Id,
+                first, last, new ArchiveHole(history, first, last, isRecorded).ToString());
 
         ArchiveFinding WithoutFull(long first, long last)
         {

@@ -26,7 +26,8 @@ public static class ArchiveRevertExtensions
     /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
     /// <exception cref="DEngineException">The current keys could not be read. It is always safe to retry.</exception>
     public static async Task<RevertPlan> PlanRevertAsync(
-        this IKeyValueClient client, KeyRange keys, BackupArchive archive, RestorePoint point, IProgress<double>? progress = null, CancellationToken cancellationToken = default)
+        this IKeyValueClient client, KeyRange keys, BackupArchive archive, RestorePoint point,
+        IProgress<double>? progress = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(archive);
@@ -35,9 +36,11 @@ public static class ArchiveRevertExtensions
         // Read from the store first, so that a wrong address or a missing permission fails before the long replay.
         _ = await RevertPlan.ReadStoreRevisionAsync(client, keys, cancellationToken).ConfigureAwait(false);
         ulong cluster = (client as IStoreClient)?.Calls.History.Root ?? 0;
-        FoundPoint found = await BackupArchive.RunAsync(() => Find(archive.WithCancellation(cancellationToken), point, cluster)).WaitAsync(cancellationToken).ConfigureAwait(false);
+        FoundPoint found = await BackupArchive.RunAsync(() => Find(archive.WithCancellation(cancellationToken), point, cluster))
+            .WaitAsync(cancellationToken).ConfigureAwait(false);
         using ScratchReplay scratch = await BackupArchive.RunAsync(() => archive.ReplayTo(found, progress, cancellationToken)).ConfigureAwait(false);
-        RevertPlan plan = await RevertPlan.MakeAsync(client, keys, found.Index, Read(scratch.Store, keys).ToAsyncEnumerable(), cancellationToken).ConfigureAwait(false);
+        RevertPlan plan =
+            await RevertPlan.MakeAsync(client, keys, found.Index, Read(scratch.Store, keys).ToAsyncEnumerable(), cancellationToken).ConfigureAwait(false);
         try
         {
             plan.ArchiveHistory = found.Exactly.History;

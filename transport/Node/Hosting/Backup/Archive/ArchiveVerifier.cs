@@ -23,7 +23,8 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
         Action<long> onRead = BackupArchive.Meter(files.Sum(static file => file.Bytes), progress, cancellationToken);
         foreach (ArchiveSpan span in catalog.Spans.Where(span => history is null || PointFinder.IsNamed(span.History, history)))
         {
-            for (int i = 0; i < span.Fulls.Count; i++) Replay(span, span.Fulls[i], i + 1 < span.Fulls.Count ? span.Fulls[i + 1].Last.Index : span.Last.Index, onRead);
+            for (int i = 0; i < span.Fulls.Count; i++)
+                Replay(span, span.Fulls[i], i + 1 < span.Fulls.Count ? span.Fulls[i + 1].Last.Index : span.Last.Index, onRead);
         }
 
         // These runs come after a corrupted file or a hole, or another run has the same entries. Only their checksums can be verified.
@@ -83,7 +84,9 @@ internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? 
         catch (InvalidDataException corruption)
         {
             // The code that reads a backup's content does not know the file's name, so add it.
-            string message = corruption.Message.Contains(file.History.Folder, StringComparison.Ordinal) ? corruption.Message : $"{file.Name} cannot be used. {corruption.Message}";
+            string message = corruption.Message.Contains(file.History.Folder, StringComparison.Ordinal)
+                ? corruption.Message
+                : $"{file.Name} cannot be used. {corruption.Message}";
             _corruptions.Add(new ArchiveFinding(ArchiveFindingKind.Damaged, file.History.Id, file.FirstIndex, file.Last.Index, message));
         }
 

@@ -37,7 +37,8 @@ internal sealed class Archiver : IArchivePort, IDisposable
 
     public void Start()
     {
-        foreach (BlockingCollection<ArchiveJob> queue in _queues) new Thread(() => Work(queue)) { Name = $"dengine-archive-{Node}", IsBackground = true }.Start();
+        foreach (BlockingCollection<ArchiveJob> queue in _queues)
+            new Thread(() => Work(queue)) { Name = $"dengine-archive-{Node}", IsBackground = true }.Start();
     }
 
     public void Submit(ArchiveJob job)

@@ -26,7 +26,8 @@ public sealed class BackupArchive : IDisposable
     {
         ArgumentNullException.ThrowIfNull(location);
         (_place, Services) = (ArchiveLocation.Open(location, services), services);
-        _reader = new(() => new ArchiveReader(_place, EncryptionKeyPath is null ? null : KeyFile.Read(EncryptionKeyPath), OnWarning), LazyThreadSafetyMode.PublicationOnly);
+        _reader = new(() => new ArchiveReader(_place, EncryptionKeyPath is null ? null : KeyFile.Read(EncryptionKeyPath), OnWarning),
+            LazyThreadSafetyMode.PublicationOnly);
     }
 
     /// <summary>
@@ -69,7 +70,8 @@ public sealed class BackupArchive : IDisposable
     /// </summary>
     /// <exception cref="IOException">The archive cannot be listed.</exception>
     public Task<IReadOnlyList<RestorableSpan>> ListAsync(CancellationToken cancellationToken = default) =>
-        RunAsync<IReadOnlyList<RestorableSpan>>(() => [.. ArchiveCatalog.Read(WithCancellation(cancellationToken).Files).Spans.Select(RestorableSpan.Of)]).WaitAsync(cancellationToken);
+        RunAsync<IReadOnlyList<RestorableSpan>>(() => [.. ArchiveCatalog.Read(WithCancellation(cancellationToken).Files).Spans.Select(RestorableSpan.Of)])
+            .WaitAsync(cancellationToken);
 
     /// <summary>
     /// Writes a backup to a stream. It contains the cluster's data as of a restore point, including users, leases and the application's state machines. To
@@ -86,7 +88,8 @@ public sealed class BackupArchive : IDisposable
     /// <exception cref="RestorePointException">The archive cannot restore exactly that point.</exception>
     /// <exception cref="InvalidDataException">A file is missing, truncated or corrupted. The message names the file.</exception>
     /// <exception cref="IOException">The archive cannot be read, or a temporary file cannot be written.</exception>
-    public Task<RestorePoint> SaveAsync(Stream destination, RestorePoint? point = null, IProgress<double>? progress = null, CancellationToken cancellationToken = default)
+    public Task<RestorePoint> SaveAsync(
+        Stream destination, RestorePoint? point = null, IProgress<double>? progress = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(destination);
         return RunAsync(() =>
@@ -162,7 +165,8 @@ public sealed class BackupArchive : IDisposable
     public void Dispose() => _place.Dispose();
 
     /// <summary>Runs work on a dedicated thread, because work on an archive blocks for a long time.</summary>
-    internal static Task<T> RunAsync<T>(Func<T> work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    internal static Task<T> RunAsync<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>
     /// Creates an <see cref="ArchiveReplay.OnRead"/> callback that reports the fraction of <paramref name="totalBytes"/> that has been read, and throws if
@@ -203,7 +207,8 @@ public sealed class BackupArchive : IDisposable
     }
 
     /// <summary>Finds a restore point in the archive. This method blocks.</summary>
-    internal FoundPoint Find(RestorePoint? point) => new PointFinder(Files, ArchiveCatalog.ReadHistory(Files, point?.History)).Find(point ?? new RestorePoint());
+    internal FoundPoint Find(RestorePoint? point) =>
+        new PointFinder(Files, ArchiveCatalog.ReadHistory(Files, point?.History)).Find(point ?? new RestorePoint());
 
     /// <summary>
     /// Builds the state at a restore point. The caller must dispose of the result, and may trust it only after calling

@@ -9,7 +9,8 @@ namespace DEngine.Archive;
 internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filter, Action<ArchivedChange> onChange)
 {
     private readonly long _first = Math.Max(1, filter.FromRevision ?? 1), _last = filter.ToRevision ?? long.MaxValue;
-    private readonly long _sinceMs = filter.Since?.ToUnixTimeMilliseconds() ?? long.MinValue, _untilMs = filter.Until?.ToUnixTimeMilliseconds() ?? long.MaxValue;
+    private readonly long _sinceMs = filter.Since?.ToUnixTimeMilliseconds()
+        ?? long.MinValue, _untilMs = filter.Until?.ToUnixTimeMilliseconds() ?? long.MaxValue;
 
     public void Read(IProgress<double>? progress, CancellationToken cancellationToken)
     {
@@ -35,7 +36,8 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
         {
             if (filter.History is not null || spans.Any(span => span.History == files.Key)) continue;
             ArchiveFile first = files.First();
-            ReportHole(ArchivedChangeKind.Gap, files.Key, (first.FirstIndex, first.DateMsMin), files.MaxBy(static file => file.Last.Index)!.Last, "That lineage has no full backup.");
+            ReportHole(ArchivedChangeKind.Gap, files.Key, (first.FirstIndex, first.DateMsMin),
+                files.MaxBy(static file => file.Last.Index)!.Last, "That lineage has no full backup.");
         }
     }
 
@@ -78,7 +80,8 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
             || catalog.Spans.First(other => other.History == span.History) != span)
             return;
         var hole = new ArchiveHole(span.History, gap.FirstIndex, gap.Last.Index, IsRecorded: true);
-        long sinceMs = catalog.Files.FirstOrDefault(file => file.History.Root == span.History.Root && file.Last.Index == gap.FirstIndex - 1)?.Last.DateMs ?? gap.Last.DateMs;
+        long sinceMs = catalog.Files.FirstOrDefault(file => file.History.Root == span.History.Root && file.Last.Index == gap.FirstIndex - 1)?.Last.DateMs
+            ?? gap.Last.DateMs;
         ReportHole(ArchivedChangeKind.Gap, span.History, (gap.FirstIndex, sinceMs), span.First, hole.ToString());
     }
 
@@ -92,7 +95,8 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
         ArchiveFile end = Array.Find(later, static file => file.Kind == ArchiveFileKind.Full) ?? later.MaxBy(static file => file.Last.Index)!;
         ArchiveHole? hole = catalog.HoleAfter(span);
         ReportHole(
-            hole is { IsRecorded: false } ? ArchivedChangeKind.Missing : ArchivedChangeKind.Gap, span.History, (span.Last.Index + 1, span.Last.DateMs), end.Last,
+            hole is { IsRecorded: false } ? ArchivedChangeKind.Missing : ArchivedChangeKind.Gap,
+            span.History, (span.Last.Index + 1, span.Last.DateMs), end.Last,
             hole?.ToString() ?? "Their entries are not in the archive yet.");
     }
 

@@ -39,7 +39,8 @@ internal sealed class EntryChanges
 
     public void Report(in Entry entry, ApplyStatus status)
     {
-        if (status != ApplyStatus.Applied || entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) return;
+        if (status != ApplyStatus.Applied || entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope))
+            return;
         ReadOnlySpan<byte> command = envelope.Command;
         var caller = CallerMark.Take(ref command);
         ReportKeys(caller, command);
@@ -86,12 +87,14 @@ internal sealed class EntryChanges
         AccessAction.DeleteRole => $"deletes the role {command.Role}",
         AccessAction.GrantPermission => $"grants {command.Access.ToString().ToLowerInvariant()} on {TextOf(command.Keys)} to the role {command.Role}",
         AccessAction.RevokePermission => $"revokes the permission on {TextOf(command.Keys)} from the role {command.Role}",
-        AccessAction.GrantServicePermission => $"grants {ServiceAccessText.Of(command.Service!.Access)} on {TextOf(command.Service)} to the role {command.Role}",
+        AccessAction.GrantServicePermission =>
+            $"grants {ServiceAccessText.Of(command.Service!.Access)} on {TextOf(command.Service)} to the role {command.Role}",
         AccessAction.RevokeServicePermission => $"revokes the permission on {TextOf(command.Service!)} from the role {command.Role}",
         _ => throw new ArgumentOutOfRangeException(nameof(command)),
     };
 
-    private static string TextOf(Quota change) => $"{(change.HasLimit ? "sets" : "deletes")} the quota of the {RequestSummary.NameOf(change.Kind)} {change.Name}";
+    private static string TextOf(Quota change) =>
+        $"{(change.HasLimit ? "sets" : "deletes")} the quota of the {RequestSummary.NameOf(change.Kind)} {change.Name}";
 
     private static string TextOf(ServicePermission permission) =>
         permission.Message.Length == 0 ? $"service {permission.Service}" : $"message {permission.Message} of service {permission.Service}";
@@ -119,7 +122,8 @@ internal sealed class EntryChanges
                 StoreCommand.Revoke => ArchivedChangeKind.Revoke,
                 _ => ArchivedChangeKind.Delete,
             };
-            _onChange(Describe(kind, caller) with { Key = row.KeyBytes.ToArray(), Lease = row.IsTombstone ? changes[position].Replaced?.Lease ?? 0 : row.Lease });
+            _onChange(
+                Describe(kind, caller) with { Key = row.KeyBytes.ToArray(), Lease = row.IsTombstone ? changes[position].Replaced?.Lease ?? 0 : row.Lease });
         }
     }
 

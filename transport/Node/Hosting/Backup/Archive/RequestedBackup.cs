@@ -10,7 +10,8 @@ internal static class RequestedBackup
     /// <summary>How long to wait for the node to learn where the backup belongs in the archive, while no job that could find out is in progress.</summary>
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
 
-    public static async Task<(long Revision, string History)> WriteAsync(NodeArchive archive, LoopCalls loop, Administrator? by, CancellationToken cancellationToken)
+    public static async Task<(long Revision, string History)> WriteAsync(
+        NodeArchive archive, LoopCalls loop, Administrator? by, CancellationToken cancellationToken)
     {
         if (archive.Obstacle is { } obstacle) throw new InvalidRequestException(obstacle);
         ArchiveJob.Full job = await BeginAsync(archive, loop, by, cancellationToken).ConfigureAwait(false);

@@ -41,7 +41,8 @@ internal sealed partial record S3Address(string Bucket, string Folder, Uri? Endp
                     else fault ??= "an address whose region is not a name like eu-west-1";
                     break;
                 default:
-                    fault ??= "an address with a parameter other than one endpoint=URL and one region=NAME; credentials belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+                    fault ??= "an address with a parameter other than one endpoint=URL and one region=NAME; "
+                        + "credentials belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
                     break;
             }
         }

@@ -133,7 +133,8 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationD
         if (members.All(m => m.Role == MemberRole.Learner))
             ledger.ReportAcross(FieldPaths.InitialCluster, "learners only", "at least one voter (role \"voter\")");
         if (2 * members.Count(m => m is { Role: MemberRole.Voter, Witness: true }) > members.Count(m => m.Role == MemberRole.Voter))
-            ledger.ReportAcross(FieldPaths.InitialCluster, "witnesses as a majority of the voters", "more voters with data, such as two servers and one witness");
+            ledger.ReportAcross(FieldPaths.InitialCluster, "witnesses as a majority of the voters",
+                "more voters with data, such as two servers and one witness");
         if (members.Any(m => m is { Role: MemberRole.Learner, Status: MemberStatus.ReadOnly, Witness: true }))
             ledger.ReportAcross(FieldPaths.InitialCluster, "a read-only witness", "status \"promotable\" or \"active\"; a witness has no data to read");
     }
@@ -203,7 +204,8 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationD
 
     private void CheckDirectory(string path, string directory)
     {
-        if (ledger.AreUsable(path) && (purpose == ReadingPurpose.Check ? DirectoryProbe.PredictFault(directory) : DirectoryProbe.FindFault(directory)) is { } fault)
+        if (ledger.AreUsable(path)
+            && (purpose == ReadingPurpose.Check ? DirectoryProbe.PredictFault(directory) : DirectoryProbe.FindFault(directory)) is { } fault)
             ledger.ReportAcross(path, $"\"{directory}\", {fault}", "a directory that this process can create and write to");
     }
 

@@ -37,7 +37,8 @@ public static class ConfigurationLoader
         TomlDocument document = file.Document;
         ConfigurationDiagnostics ledger = new(new ConfigurationOrigin(file.Name, file.Error is null ? 1 : null)) { IsIncomplete = document.IsIncomplete };
         if (file.Error is { } configurationError)
-            ledger.Report(new ConfigurationOrigin(configurationError.Source, configurationError.Line), configurationError.Field, configurationError.Found, configurationError.Allowed);
+            ledger.Report(new ConfigurationOrigin(configurationError.Source, configurationError.Line),
+                configurationError.Field, configurationError.Found, configurationError.Allowed);
         foreach (TomlError error in document.Errors)
         {
             string found = error.Position is { } at ? $"{error.Found} (column {at.Column})" : error.Found;

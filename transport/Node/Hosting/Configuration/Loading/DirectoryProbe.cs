@@ -53,7 +53,8 @@ internal static class DirectoryProbe
             nearest = Path.GetDirectoryName(nearest);
         string? cause = nearest is null ? "the drive does not exist"
             : !Directory.Exists(nearest) ? $"{nearest} is a file"
-            : !OperatingSystem.IsWindows() && Access(Encoding.UTF8.GetBytes($"{nearest}\0"), WriteAndSearch) != 0 ? $"{nearest}: {Marshal.GetLastPInvokeErrorMessage()}"
+            : !OperatingSystem.IsWindows() && Access(Encoding.UTF8.GetBytes($"{nearest}\0"), WriteAndSearch) != 0
+                ? $"{nearest}: {Marshal.GetLastPInvokeErrorMessage()}"
             : null;
         return cause is null ? null : $"a directory{RelativePaths.Explain(directory)} that cannot be written ({cause})";
     }

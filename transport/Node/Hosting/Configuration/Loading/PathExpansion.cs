@@ -15,7 +15,8 @@ internal sealed partial class PathExpansion(Func<string, string?> variable)
     {
         if (Start().Match(path) is not { Success: true } start) return path;
         string? value = start.Groups["name"] is { Success: true } name ? variable(name.Value)
-            : start.Value == "~" ? variable("HOME") ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify)
+            : start.Value == "~" ? variable("HOME")
+                ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify)
             : null;
         return string.IsNullOrEmpty(value) ? null : value + path[start.Length..];
     }
@@ -48,7 +49,8 @@ internal sealed partial class PathExpansion(Func<string, string?> variable)
         if (expanded is not null) return expanded;
         ledger.MarkUnusable(field);
         string cause = start.Groups["name"].Success ? "is not set" : "is not a known home directory";
-        ledger.ReportAcross(field, $"{written}, and {TomlText.Bare(start.Value)} {cause}", $"a full path, or {TomlText.Quote($"./{directory}")} for a directory of that name");
+        ledger.ReportAcross(field, $"{written}, and {TomlText.Bare(start.Value)} {cause}",
+            $"a full path, or {TomlText.Quote($"./{directory}")} for a directory of that name");
         return directory;
     }
 

@@ -18,7 +18,8 @@ internal static class TlsChecks
         {
             if (tls.EnableMtls) ledger.ReportAcross(FieldPaths.EnableMtls, "true", $"true only with {FieldPaths.EnableTls} = true");
             if (tls.Certificates is not null) ledger.ReportAcross(FieldPaths.EnableTls, "false", "true, because certificates are set in code");
-            foreach ((string field, _) in files.Where(file => file.Path is not null)) ledger.Notice($"{field}: has no effect without {FieldPaths.EnableTls} = true");
+            foreach ((string field, _) in files.Where(file => file.Path is not null))
+                ledger.Notice($"{field}: has no effect without {FieldPaths.EnableTls} = true");
             return null;
         }
 
@@ -34,7 +35,8 @@ internal static class TlsChecks
             return null;
         }
 
-        if (!ledger.AreUsable(FieldPaths.Certificate, FieldPaths.Authority) || ledger.IsBroken(FieldPaths.PrivateKey) || ledger.IsBroken(FieldPaths.KeyPassword)) return null;
+        if (!ledger.AreUsable(FieldPaths.Certificate, FieldPaths.Authority)
+            || ledger.IsBroken(FieldPaths.PrivateKey) || ledger.IsBroken(FieldPaths.KeyPassword)) return null;
         string[] missing = [.. files.Where(file => file is (FieldPaths.Certificate or FieldPaths.Authority, null)).Select(file => file.Field)];
         if (missing.Length == 0) return LoadFiles(tls, ledger);
         ledger.ReportAcross(FieldPaths.EnableTls, "true",

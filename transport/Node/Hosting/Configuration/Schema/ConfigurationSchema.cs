@@ -251,7 +251,8 @@ internal static class ConfigurationSchema
             "Enables [continuous backup](../operating/archive.md), and sets the location of the archive: a directory that all nodes can access, "
             + "or `s3://BUCKET/PREFIX`."),
         Path(FieldPaths.BackupKey, isRequired: false, o => o.Backup.EncryptionKeyPath, (o, v) => o.Backup.EncryptionKeyPath = v,
-            "The key file for [archive encryption](../operating/archive.md#encrypt-the-archive). New archive files are encrypted with the last key in this file."),
+            "The key file for [archive encryption](../operating/archive.md#encrypt-the-archive). "
+                + "New archive files are encrypted with the last key in this file."),
         Integer("backup.interval_secs", 1, 3600, "s", o => o.Backup.IntervalSecs, (o, v) => o.Backup.IntervalSecs = v,
             "The maximum time before a write is sent to the archive."),
         Integer("backup.full_interval_hours", 1, 8760, "hours", o => o.Backup.FullIntervalHours, (o, v) => o.Backup.FullIntervalHours = v,

@@ -90,7 +90,8 @@ internal sealed class NameType<T>(params (string Name, int? Number, T Value)[] n
 
     /// <summary>Tries the names and numbers that the file uses first, and then those of the enum itself.</summary>
     protected override bool TryParse(string text, out T result) =>
-        TryConvert(long.TryParse(text, CultureInfo.InvariantCulture, out long number) ? new TomlInteger(default, number) : new TomlString(default, text), out result)
+        TryConvert(
+            long.TryParse(text, CultureInfo.InvariantCulture, out long number) ? new TomlInteger(default, number) : new TomlString(default, text), out result)
         || (Enum.TryParse(text, ignoreCase: true, out result) && IsAllowed(result));
 
     protected override bool IsAllowed(T value) => names.Any(n => n.Value.Equals(value));

@@ -13,7 +13,8 @@ internal sealed class NodeIdsType : FieldType<IReadOnlyList<uint>>
 
     public override bool TryRead(TomlValue value, BindingScope scope, [MaybeNullWhen(false)] out IReadOnlyList<uint> result)
     {
-        result = value is TomlArray { Items: { Count: <= MembersType.MembersMax } items } && items.All(item => item is TomlInteger { Value: > 0 and <= uint.MaxValue })
+        result = value is TomlArray { Items: { Count: <= MembersType.MembersMax } items } && items.All(
+            item => item is TomlInteger { Value: > 0 and <= uint.MaxValue })
             ? [.. items.Select(item => (uint)((TomlInteger)item).Value)]
             : null;
         if (result is null) scope.Report(value.Position, value.ToString()!, Allowed);

@@ -102,7 +102,9 @@ internal sealed class SectionReader
         }
     }
 
-    /// <summary>The latest source that has elements replaces the whole list. .NET would merge the lists by index, which keeps the end of a longer one.</summary>
+    /// <summary>
+    /// The latest source that has elements replaces the whole list. .NET would merge the lists by index, which keeps the end of a longer one.
+    /// </summary>
     private void CollectList(string path, IConfigurationSection section, Settings settings)
     {
         if (section.GetChildren().Select(_sources.Describe).GroupBy(element => element.Rank).MaxBy(source => source.Key) is not { } latest) return;

@@ -55,7 +55,8 @@ internal sealed partial class SectionReport(string? sectionPath)
             .Select(error => IsSetByCode(error.Field, options) ? OptionNames.Translate(error) : Translate(error)),
     ];
 
-    private static ConfigurationMistake Error(string name, string found, string allowed) => new(TomlText.Bare(name, NameCharactersMax), null, "", found, allowed);
+    private static ConfigurationMistake Error(string name, string found, string allowed) =>
+        new(TomlText.Bare(name, NameCharactersMax), null, "", found, allowed);
 
     private bool IsSetByCode(string path, DEngineOptions options) =>
         ConfigurationSchema.Fields.Any(field => IsAtOrIn(path, field.Path) && _values[field.Path] != field.Show(options));
@@ -65,7 +66,8 @@ internal sealed partial class SectionReport(string? sectionPath)
         bool isMissing = !_names.ContainsKey(error.Field) && error.Found is "0" or "\"\"" or "0 members" && TextAround(error.Field) is null;
         string allowed = FieldPath().Replace(error.Allowed, path => NameOf(path.Value));
         if (!_names.ContainsKey(FieldPaths.InitialCluster)) allowed = allowed.Replace(MembersType.Example, MemberAsJson, StringComparison.Ordinal);
-        if (NameOf(error.Field).Contains(':', StringComparison.Ordinal)) allowed = allowed.Replace(FlushPolicyType.Example, BatchAsJson, StringComparison.Ordinal);
+        if (NameOf(error.Field).Contains(':', StringComparison.Ordinal))
+            allowed = allowed.Replace(FlushPolicyType.Example, BatchAsJson, StringComparison.Ordinal);
         return Error(NameOf(error.Field), isMissing ? "nothing" : error.Found, allowed);
     }
 

@@ -104,7 +104,8 @@ internal sealed partial class TomlReader
         if (document.Diagnostics.MinBy(error => PositionOf(error.Span)) is { } first)
         {
             _firstError = PositionOf(first.Span);
-            ArraySyntax? open = document.Descendants().OfType<ArraySyntax>().FirstOrDefault(array => MayBeUnclosed(array) && array.Span.Start.Line < first.Span.Start.Line);
+            ArraySyntax? open = document.Descendants().OfType<ArraySyntax>()
+                .FirstOrDefault(array => MayBeUnclosed(array) && array.Span.Start.Line < first.Span.Start.Line);
             _errors.Add(Describe(first, open?.Span.Start.Line + 1));
         }
 

@@ -48,7 +48,8 @@ internal static class AdminRequestText
                 + $"has moved with its data, stop it at the old address, start it at the new one, and run `dengine join {node} --address HOST:PORT`. If it has "
                 + $"lost its data, run `dengine replace {node}`.",
             OrderStatus.AddressTaken => $"{response.Address} is the address of node {node}. Use another one, or move or remove that node first.",
-            OrderStatus.OtherAddress => $"The initial_cluster of node {node} gives it the address {response.Address}, not {request.Address}: correct one of the two.",
+            OrderStatus.OtherAddress =>
+                $"The initial_cluster of node {node} gives it the address {response.Address}, not {request.Address}: correct one of the two.",
             OrderStatus.WasRemoved => $"Node {node} has been removed, and cannot rejoin until an operator runs `dengine join {node}`.",
             OrderStatus.Outdated => Outdated(node, response.Level),
             OrderStatus.Unchecked =>

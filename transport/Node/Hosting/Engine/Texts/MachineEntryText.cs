@@ -38,7 +38,8 @@ internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<
                 new(
                     $"ends the external call {end.Message} \"{end.Id.Key}\" of {name} as {end.Outcome}",
                     end.Outcome == CallOutcome.Answered ? end.Body : default),
-            ServiceCommand.Resolve resolve => new($"{(resolve.IsRetry ? "retries" : "drops")} the failed timer or call result of {name} at entry {resolve.Index}"),
+            ServiceCommand.Resolve resolve =>
+                new($"{(resolve.IsRetry ? "retries" : "drops")} the failed timer or call result of {name} at entry {resolve.Index}"),
             _ => unknown,
         };
     }

@@ -29,7 +29,8 @@ internal static class ReplacementText
         ReplacementReason.Outdated => AdminRequestText.Outdated(node, rejected.Level),
         ReplacementReason.NotReplaced => $"Node {node} is already a voter on its current data directory, so there is nothing to replace. {MayBeDone}",
         ReplacementReason.WrongDirectory =>
-            $"Node {node} is running on {NameOf(rejected.Standing)}. Stop it, keep a copy of that directory if you need it, run `dengine reset` with the node's "
+            $"Node {node} is running on {NameOf(rejected.Standing)}. "
+            + "Stop it, keep a copy of that directory if you need it, run `dengine reset` with the node's "
             + "configuration, start it, and retry.",
         ReplacementReason.WouldStop =>
             $"Too few of the other voters are up: removing the old member {node} would leave the cluster without a quorum. Start them first, then retry.",

@@ -40,7 +40,8 @@ public sealed record CallHandlerOptions
     /// <see cref="Timeout.InfiniteTimeSpan"/>. The default is 1 minute.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is not infinite, and is zero, negative or greater than one day.</exception>
-    public TimeSpan AttemptTimeout { get; init => field = value == Timeout.InfiniteTimeSpan ? value : Checked(value, nameof(AttemptTimeout)); } = TimeSpan.FromMinutes(1);
+    public TimeSpan AttemptTimeout { get; init => field = value == Timeout.InfiniteTimeSpan ? value : Checked(value, nameof(AttemptTimeout)); } =
+        TimeSpan.FromMinutes(1);
 
     internal RetryBackoff Pauses => new(PauseMin, PauseMax > PauseMin ? PauseMax : PauseMin);
 

@@ -94,7 +94,8 @@ internal sealed partial class CallMonitor(string machine, string message, uint n
     /// <summary>
     /// Quotes and escapes a key, which is text from a caller. The key is never truncated, because an operator has to look it up in the other system.
     /// </summary>
-    private static string Show(string key) => $"\"{string.Concat(key.Select(static sign => sign is >= ' ' and <= '~' || char.IsLetter(sign) ? $"{sign}" : $"\\u{(int)sign:x4}"))}\"";
+    private static string Show(string key) =>
+        $"\"{string.Concat(key.Select(static sign => sign is >= ' ' and <= '~' || char.IsLetter(sign) ? $"{sign}" : $"\\u{(int)sign:x4}"))}\"";
 
     [LoggerMessage(725, LogLevel.Warning,
         "[Node {Node}] The external call {Message} {Key} of \"{Machine}\" failed (attempt {Attempt}) and will be retried. "

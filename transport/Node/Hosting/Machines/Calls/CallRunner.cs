@@ -67,7 +67,9 @@ internal sealed class CallRunner : IHandlerRunner
     /// <summary>Adds what this node knows of its own attempts at a call.</summary>
     public StateMachineCall Describe(CallId id, StateMachineCall call)
     {
-        lock (_gate) return _type.Queue?.Find(id) is { } tried ? call with { Failures = tried.Failures, LastFailure = tried.Error, HasOutcome = tried.IsRejected } : call;
+        lock (_gate) return _type.Queue?.Find(id) is { } tried
+            ? call with { Failures = tried.Failures, LastFailure = tried.Error, HasOutcome = tried.IsRejected }
+            : call;
     }
 
     public async Task RunAsync(HandlerRun run)
@@ -161,7 +163,9 @@ internal sealed class CallRunner : IHandlerRunner
         {
             TimeSpan? left = deadline - _clock.Now;
             if (left <= TimeSpan.Zero || !queue.IsPending(tried)) await cancel.CancelAsync().ConfigureAwait(Quietly);
-            else await ((Task)asking.WaitAsync(left < PollInterval ? HandlerRun.WholeMilliseconds(left.Value) : PollInterval, CancellationToken.None)).ConfigureAwait(Quietly);
+            else
+                await ((Task)asking.WaitAsync(left < PollInterval ? HandlerRun.WholeMilliseconds(left.Value) : PollInterval, CancellationToken.None))
+                    .ConfigureAwait(Quietly);
         }
 
         return await asking.ConfigureAwait(false) switch

@@ -19,7 +19,8 @@ internal sealed class MachineCalls(NodeContext context, HostedLeaderServices lea
     public CallRunner? RunnerOf(string message) => Runners.FirstOrDefault(runner => runner.Message == message);
 
     /// <summary>Returns why a call of this type is stuck while this node leads, and what to do about it, or null if none is stuck.</summary>
-    public string? ProblemOf(string message) => RunnerOf(message) is { } runner ? runner.Problem : Service.Published.PendingCalls.CountOf(message) > 0 ? DescribeMissingHandler(message) : null;
+    public string? ProblemOf(string message) =>
+        RunnerOf(message) is { } runner ? runner.Problem : Service.Published.PendingCalls.CountOf(message) > 0 ? DescribeMissingHandler(message) : null;
 
     public string DescribeMissingHandler(string message) =>
         $"No handler is registered on this node for the external call {message} of \"{machine.Name}\", so such calls stay pending while this node is the "

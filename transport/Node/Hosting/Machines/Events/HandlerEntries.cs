@@ -15,7 +15,8 @@ internal static class HandlerEntries
     public static async Task<ServiceReply> SendAsync(StoreService service, string name, ServiceCommand command, long term, CancellationToken cancellationToken)
     {
         var form = new ReplyForm<byte[]>(static reply => reply.ToArray()) { Machine = name };
-        byte[] response = await service.ExecuteAsync(RequestContext.Embedded with { Fence = term }, command.Encode(NamePrefix.Of(name)), form, cancellationToken)
+        byte[] response = await service.ExecuteAsync(RequestContext.Embedded with { Fence = term },
+            command.Encode(NamePrefix.Of(name)), form, cancellationToken)
             .ConfigureAwait(false);
         return ServiceReply.TryRead(response)
             ?? throw new InvalidRequestException("The leader runs a DEngine release that does not support replicated services. Update every node.");

@@ -24,7 +24,8 @@ internal sealed partial class HandlerMonitor(string machine, HandlerId id, uint 
     public long Failures => Interlocked.Read(ref _failures);
 
     /// <summary>Returns the last failure, or null if there is none or the log records that the handler is past that event.</summary>
-    public HandlerFailure? LastFailureAt(HandlerPosition recorded) => _lastFailure is { } failure && failure.Position.Number > recorded.Handled ? failure : null;
+    public HandlerFailure? LastFailureAt(HandlerPosition recorded) =>
+        _lastFailure is { } failure && failure.Position.Number > recorded.Handled ? failure : null;
 
     /// <summary>Returns why the handler is stuck and what to do about it, or null if it is not stuck or the log records that it is past that event.</summary>
     public string? ProblemAt(HandlerPosition recorded) => _problem is { } problem && problem.Position.Number > recorded.Handled ? problem.Text : null;

@@ -115,7 +115,8 @@ internal sealed class HandlerRunner : IHandlerRunner
 
             TimeSpan left = stuckAt - _clock.Now;
             if (left <= TimeSpan.Zero) Monitor.OnSlow(_stuckAfter);
-            await ((Task)Task.WhenAny(call, changed).WaitAsync(left > TimeSpan.Zero ? HandlerRun.WholeMilliseconds(left) : Timeout.InfiniteTimeSpan)).ConfigureAwait(Quietly);
+            await ((Task)Task.WhenAny(call, changed).WaitAsync(left > TimeSpan.Zero ? HandlerRun.WholeMilliseconds(left) : Timeout.InfiniteTimeSpan))
+                .ConfigureAwait(Quietly);
         }
 
         return true;

@@ -26,7 +26,9 @@ internal sealed partial class NodeHandlers
         Machines =
         [
             .. machines.All.Where(hosted => hosted.Service is not null)
-                .Select(hosted => new MachineHandlers(context, leaderServices, hosted, services.Events.TryGetValue(hosted.Name, out StoredEventOptions? given) ? given : new())),
+                .Select(hosted => new MachineHandlers(context, leaderServices, hosted, services.Events.TryGetValue(hosted.Name, out StoredEventOptions? given)
+                    ? given
+                    : new())),
         ];
         if (services.Events.Keys.Concat(services.Calls.Keys).FirstOrDefault(name => Find(name) is null) is { } unknown)
         {
@@ -91,7 +93,8 @@ internal sealed partial class NodeHandlers
             Task.WhenAll(runners.Select(runner => VitalTask.RunAsync(() => runner.RunAsync(new HandlerRun(service, term, onFatal, tenure)), onFatal)));
     }
 
-    private IEnumerable<string> AtLeader(Func<MachineHandlers, IEnumerable<string?>> problemsOf) => IsLeading ? Machines.SelectMany(problemsOf).OfType<string>() : [];
+    private IEnumerable<string> AtLeader(Func<MachineHandlers, IEnumerable<string?>> problemsOf) =>
+        IsLeading ? Machines.SelectMany(problemsOf).OfType<string>() : [];
 
     /// <summary>
     /// Logs the handlers that this node's application lacks whenever the node becomes the leader. Only a leader adds handlers to the log, so one check at the
@@ -107,7 +110,8 @@ internal sealed partial class NodeHandlers
             {
                 foreach (HandlerPosition handler in machine.Recorded.Where(handler => machine.MonitorOf(handler.Id) is null))
                     Missing(_context.Log, _context.NodeId, machine.ProblemOf(handler));
-                foreach (string missing in machine.Calls.Messages.Where(message => machine.Calls.RunnerOf(message) is null).Select(machine.Calls.DescribeMissingHandler))
+                foreach (string missing in machine.Calls.Messages.Where(message => machine.Calls.RunnerOf(message) is null)
+                    .Select(machine.Calls.DescribeMissingHandler))
                     Missing(_context.Log, _context.NodeId, missing);
             }
         }

@@ -17,7 +17,8 @@ internal sealed class ServiceAdmin(StoreService service, LoopCalls loop, NodeHan
     {
         ArgumentNullException.ThrowIfNull(name);
         _ = await service.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-        (ServiceData? data, string? outage) = await loop.AskAsync(by, (node, _) => Read(node.Machines!.Set.Find(name)), cancellationToken).ConfigureAwait(false);
+        (ServiceData? data, string? outage) =
+            await loop.AskAsync(by, (node, _) => Read(node.Machines!.Set.Find(name)), cancellationToken).ConfigureAwait(false);
         if (data is not null) return outage is null ? data : throw new StateMachineHaltedException(outage);
         string names = string.Join(", ", handlers.Machines.Select(machine => machine.Name));
         throw new InvalidRequestException($"This node has no state machine of that name that stores events. Available: [{names}].") { IsConfidential = true };
@@ -28,8 +29,10 @@ internal sealed class ServiceAdmin(StoreService service, LoopCalls loop, NodeHan
     /// <exception cref="DEngineException">An entry has not taken effect, or its outcome is unknown.</exception>
     public async Task<ServiceReply[]> SendAsync(string name, IEnumerable<ServiceCommand> entries, CancellationToken cancellationToken)
     {
-        ServiceReply[] replies = await Task.WhenAll(entries.Select(entry => HandlerEntries.SendAsync(service, name, entry, term: 0, cancellationToken))).ConfigureAwait(false);
-        if (Array.FindIndex(replies, static reply => reply.Status == ServiceStatus.Deferred) is >= 0 and var halted) throw new UnknownOutcomeException(replies[halted].Text);
+        ServiceReply[] replies =
+            await Task.WhenAll(entries.Select(entry => HandlerEntries.SendAsync(service, name, entry, term: 0, cancellationToken))).ConfigureAwait(false);
+        if (Array.FindIndex(replies, static reply => reply.Status == ServiceStatus.Deferred) is >= 0 and var halted)
+            throw new UnknownOutcomeException(replies[halted].Text);
 
         // Catch up, so that the caller's next request to this node sees the effect.
         await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

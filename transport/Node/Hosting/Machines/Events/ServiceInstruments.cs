@@ -27,7 +27,8 @@ internal static class ServiceInstruments
         _ = meter.CreateObservableGauge("dengine_failed_timers", () => OfEach(static data => data.FailedTimers.Count), null,
             "Timers that threw an exception and are waiting for an operator");
         _ = meter.CreateObservableCounter(
-            "dengine_dropped_timers_total", () => OfEach(static data => data.DroppedTimers), null, "Failed timers that were dropped because too many were kept");
+            "dengine_dropped_timers_total", () => OfEach(static data => data.DroppedTimers),
+            null, "Failed timers that were dropped because too many were kept");
         _ = meter.CreateObservableGauge(
             "dengine_failed_call_results", () => OfEach(static data => data.FailedResults.Count),
             null, "External call results on which the service threw an exception, and which are waiting for an operator");

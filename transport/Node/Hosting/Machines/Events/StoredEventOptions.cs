@@ -77,7 +77,8 @@ public sealed class StoredEventOptions
     {
         if (_handlers.Exists(known => known.Id == handler.Id))
             throw new ArgumentException($"Two handlers of {handler.Id.Event} are named \"{handler.Id.Name}\". Give one of them another name.");
-        if (_handlers.Count == ServiceCommand.HandlersMax) throw new ArgumentException($"A state machine has at most {ServiceCommand.HandlersMax} event handlers.");
+        if (_handlers.Count == ServiceCommand.HandlersMax)
+            throw new ArgumentException($"A state machine has at most {ServiceCommand.HandlersMax} event handlers.");
         _handlers.Add(handler);
         return this;
     }

@@ -57,10 +57,12 @@ internal readonly struct BrowseService(StoreService service)
     {
         AccessState state = service.Access.State;
         CallerMark mark = caller.MarkIn(state);
-        UserPermissions permissions = state.PermissionsOf(mark) ?? throw service.Access.Reject(caller, AccessCheckResult.Unauthenticated, StoreRequest.OfUser(Operation));
+        UserPermissions permissions = state.PermissionsOf(mark)
+            ?? throw service.Access.Reject(caller, AccessCheckResult.Unauthenticated, StoreRequest.OfUser(Operation));
         IEnumerable<KeyRange> readable = permissions.MayRead(KeyRange.All)
             ? [KeyRange.All]
-            : state.ViewOf(mark).Roles.SelectMany(static role => role.Permissions).Select(static given => given.Keys).Where(permissions.MayRead).Order(KeySet.Order);
+            : state.ViewOf(mark).Roles.SelectMany(static role => role.Permissions)
+                .Select(static given => given.Keys).Where(permissions.MayRead).Order(KeySet.Order);
         return (permissions, [.. readable.Select(static keys => new KeyInterval(keys.Start, keys.IsSingleKey ? (byte[])[.. keys.Start.Span, 0] : keys.End))]);
     }
 }

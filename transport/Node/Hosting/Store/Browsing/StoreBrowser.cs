@@ -19,7 +19,8 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions permissio
     private const int PreviewBytes = 120;
     private const int ValueBytes = 16 << 10;
 
-    private static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder = Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
+    private static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder =
+        Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
 
     /// <summary>Lists the keys with a prefix. Keys that have a slash after the prefix are grouped into folders.</summary>
     public Listing<KeyRow> Keys(byte[] prefix, byte[] from) => Cut(KeysAndFolders(prefix, from), RowsMax);
@@ -35,7 +36,8 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions permissio
         {
             LeaseInfo times = lease.ToInfo(root.Header.Clock);
             int count = seesAll ? lease.Keys.Count : ReadableKeysOf(lease).Count();
-            return new LeaseRow(TextOf(lease.Id), times.Remaining.TotalSeconds, times.TimeToLive.TotalSeconds, count, [.. ReadableKeysOf(lease).Take(LeaseKeysMax)]);
+            return new LeaseRow(TextOf(lease.Id), times.Remaining.TotalSeconds,
+                times.TimeToLive.TotalSeconds, count, [.. ReadableKeysOf(lease).Take(LeaseKeysMax)]);
         }), RowsMax);
     }
 
@@ -127,6 +129,8 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions permissio
     {
         long bytes = record.ValueLength;
         int shown = (int)Math.Min(bytes, bytesMax);
-        return new(record.ModifyRevision, record.Version, record.Lease == 0 ? null : TextOf(record.Lease), bytes, shown == 0 ? default : root.Values.Load(record)[..shown].ToArray());
+        return new(record.ModifyRevision, record.Version, record.Lease == 0 ? null : TextOf(record.Lease), bytes, shown == 0
+            ? default
+            : root.Values.Load(record)[..shown].ToArray());
     }
 }

@@ -31,7 +31,9 @@ internal sealed class LagProbe(TimeSpan interval, TimeSpan lagThreshold, Func<IR
     /// <summary>Whether the node was behind at the last check. Thread-safe.</summary>
     public bool IsBehind => HasBeenBehindSince(TimeSpan.MinValue);
 
-    /// <summary>Returns whether the node is behind, and a whole <see cref="LagThreshold"/> period has passed since <paramref name="time"/>. Thread-safe.</summary>
+    /// <summary>
+    /// Returns whether the node is behind, and a whole <see cref="LagThreshold"/> period has passed since <paramref name="time"/>. Thread-safe.
+    /// </summary>
     public bool HasBeenBehindSince(TimeSpan time) => Volatile.Read(ref _behindSinceTicks) > time.Ticks;
 
     /// <summary>

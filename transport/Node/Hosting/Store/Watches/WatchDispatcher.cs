@@ -104,7 +104,8 @@ internal sealed class WatchDispatcher<TThreads>(IStore store, Action<bool> onUse
         while (true)
         {
             (StoreStatus status, bool isBehind, long compactRevision) = ReadStore(
-                (cursor, output), static (root, read) => (read.cursor.Read(root, read.output), read.cursor.IsBehind(root), root.Header.CompactRevision), cursor.NeedsTrees);
+                (cursor, output), static (root, read) => (read.cursor.Read(root, read.output), read.cursor.IsBehind(root), root.Header.CompactRevision),
+                cursor.NeedsTrees);
             if (status == StoreStatus.Ok)
             {
                 Skip(watch, cursor);

@@ -65,7 +65,8 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
         if (!IsOutdated(watch)) return;
         string why = condition.WhyWaiting ?? "The leader is not responding to it, or its disk or event loop cannot keep up.";
         throw new NotReadyException(
-            $"This node has not caught up with a leader for {_lag.LagThreshold.TotalSeconds:0.#} s, and may miss changes. Resume the watch on another node. {why}");
+            $"This node has not caught up with a leader for {_lag.LagThreshold.TotalSeconds:0.#} s, and may miss changes. Resume the watch on another node. "
+                + $"{why}");
     }
 
     /// <summary>

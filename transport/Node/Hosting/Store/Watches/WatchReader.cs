@@ -54,14 +54,16 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
                 _ = service.Access.Demand(context.Caller, shown);
                 if (batches.Count == 0 && (isProgressRequested || hub.Guard.Now >= watch.ProgressAt)) batches.Add(cursor.Progress());
                 if (batches.Count > 0) request.Options.Probe?.OnRead(batches[^1]);
-                if (service.Requests.Sampler is { } sampler && WeightOf(batches) is > 0 and var weight) sampler.OnEvents(weight, new KnownSubject(context.Caller, request.Keys.Start));
+                if (service.Requests.Sampler is { } sampler && WeightOf(batches) is > 0 and var weight)
+                    sampler.OnEvents(weight, new KnownSubject(context.Caller, request.Keys.Start));
                 foreach (WatchBatch batch in batches)
                 {
                     cancellationToken.ThrowIfCancellationRequested();
                     yield return batch;
                 }
 
-                if (batches.Count > 0 && request.Options.WithProgress) (watch.ProgressAt, watch.ReportedRevision) = (hub.Guard.Now + hub.ProgressInterval, batches[^1].Revision);
+                if (batches.Count > 0 && request.Options.WithProgress)
+                    (watch.ProgressAt, watch.ReportedRevision) = (hub.Guard.Now + hub.ProgressInterval, batches[^1].Revision);
                 batches.Clear();
                 loan?.Repay();
                 if (request.Options.Probe?.NeedsProgress(cursor.NextRevision - 1) == true)
@@ -121,7 +123,8 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
         finally
         {
             StoreMethods methods = context.CountedAs == RequestFrontEnd.Native ? StoreMethods.Native : StoreMethods.Embedded;
-            if (context.CountedAs is not null) service.Requests.Record(methods.Watch, outcome, TimeSpan.Zero, bytes: 0, new KnownSubject(context.Caller, request.Keys.Start));
+            if (context.CountedAs is not null)
+                service.Requests.Record(methods.Watch, outcome, TimeSpan.Zero, bytes: 0, new KnownSubject(context.Caller, request.Keys.Start));
         }
     }
 

@@ -68,7 +68,8 @@ internal sealed class ArchiveTask : IProgress<double>, IDisposable
     {
         lock (_gate)
         {
-            if (_step is { } step && Environment.TickCount64 >= step.DueMs) (_bar ??= new ProgressBar(_terminal.Error, step.Title, Steps)).Show((long)(value * Steps));
+            if (_step is { } step && Environment.TickCount64 >= step.DueMs)
+                (_bar ??= new ProgressBar(_terminal.Error, step.Title, Steps)).Show((long)(value * Steps));
         }
     }
 

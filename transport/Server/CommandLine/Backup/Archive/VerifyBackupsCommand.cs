@@ -5,7 +5,8 @@ namespace DEngine.Server.CommandLine.Archive;
 /// <summary>The <c>backup verify</c> command, which checks that every restore point that an archive lists can really be restored.</summary>
 internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(terminal, replays: true)
 {
-    protected override Command Define() => new("verify", "Read every file, replay the entries, and compare the state with the digests that the cluster has recorded");
+    protected override Command Define() =>
+        new("verify", "Read every file, replay the entries, and compare the state with the digests that the cluster has recorded");
 
     protected override int Run(BackupArchive archive, ArchiveTask task, ParseResult parsed)
     {
@@ -37,7 +38,8 @@ internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(te
 
     private void Show(ArchiveReport report)
     {
-        foreach (ArchiveFinding finding in report.Findings) Terminal.Out.WriteLine($"{(finding.IsFailure ? "FAULT" : "note")} in lineage {finding.History}: {finding.Message}");
+        foreach (ArchiveFinding finding in report.Findings)
+            Terminal.Out.WriteLine($"{(finding.IsFailure ? "FAULT" : "note")} in lineage {finding.History}: {finding.Message}");
         if (report.DeletedFiles > 0)
             Terminal.Out.WriteLine($"note: {Count(report.DeletedFiles, "file was", "files were")} deleted during verification, and not read");
         if (report.UncheckedStateMachines.Count > 0)
@@ -50,6 +52,7 @@ internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(te
         string result = report.IsSound
             ? "the archive is intact"
             : $"the archive has {Count(report.Findings.Count(static finding => finding.IsFailure), "fault", "faults")}";
-        Terminal.Out.WriteLine($"read {Count(report.FullBackups, "full backup", "full backups")} and replayed {Count(report.Entries, "entry", "entries")}: {result}");
+        Terminal.Out.WriteLine(
+            $"read {Count(report.FullBackups, "full backup", "full backups")} and replayed {Count(report.Entries, "entry", "entries")}: {result}");
     }
 }

@@ -21,7 +21,8 @@ internal static class LeaseArguments
             : text.Length == EtcdDigits && (text[0] == '0' || text.Any(char.IsAsciiLetter)) ? text
             : null;
         if (given.Tokens.Count == 0) return null;
-        if (long.TryParse(hex ?? given.Tokens[0].Value, hex is null ? NumberStyles.Integer : NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out long id)) return id;
+        if (long.TryParse(hex ?? given.Tokens[0].Value, hex is null ? NumberStyles.Integer : NumberStyles.AllowHexSpecifier,
+            CultureInfo.InvariantCulture, out long id)) return id;
         given.AddError($"{NameOf(given)}: found {ScreenText.Quote(given.Tokens[0].Value)}, allowed: "
             + "a whole number, 16 hexadecimal digits as etcdctl prints them, or hexadecimal digits with the prefix 0x");
         return null;
@@ -32,7 +33,8 @@ internal static class LeaseArguments
         string text = given.Tokens[0].Value;
         if (Duration.Seconds(text) is >= 0.1 and <= 9e9 and var seconds)
             return seconds;
-        given.AddError($"{NameOf(given)}: found {ScreenText.Quote(text)}, allowed: a number of seconds from 0.1 to 9000000000 without a comma, or with a unit: 500ms, 5m, 2h");
+        given.AddError($"{NameOf(given)}: found {ScreenText.Quote(text)}, allowed: "
+            + "a number of seconds from 0.1 to 9000000000 without a comma, or with a unit: 500ms, 5m, 2h");
         return null;
     }
 

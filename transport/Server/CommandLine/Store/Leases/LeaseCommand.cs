@@ -135,7 +135,8 @@ internal static class LeaseCommand
             OwnedLeasesResponseBody all = new(Revoked: 0, Next: null);
             do
             {
-                byte[] request = JsonSerializer.SerializeToUtf8Bytes(new OwnedLeasesRequest(owner, owner is null ? true : null, all.Next), ApiJson.Default.OwnedLeasesRequest);
+                byte[] request = JsonSerializer.SerializeToUtf8Bytes(
+                    new OwnedLeasesRequest(owner, owner is null ? true : null, all.Next), ApiJson.Default.OwnedLeasesRequest);
                 ClusterReply reply = await cluster.PostUntilDoneAsync("/leases/revoke", request, cancellationToken).ConfigureAwait(false);
                 if (reply.Status != HttpStatusCode.OK)
                     return reply;

@@ -144,7 +144,9 @@ internal sealed class RevertCommand(Terminal terminal)
         RestorePoint point = new() { Revision = parsed.GetValue(_revision), At = parsed.GetValue(_at), History = parsed.GetValue(_history) };
         if (parsed.GetValue(_from) is null)
         {
-            return await (point.At is { } time ? client.PlanRevertAsync(keys, time, cancellationToken) : client.PlanRevertAsync(keys, point.Revision!.Value, cancellationToken))
+            return await (point.At is { } time
+                ? client.PlanRevertAsync(keys, time, cancellationToken)
+                : client.PlanRevertAsync(keys, point.Revision!.Value, cancellationToken))
                 .ConfigureAwait(false);
         }
 
@@ -161,7 +163,8 @@ internal sealed class RevertCommand(Terminal terminal)
             ? $" --archive-key {ScreenText.Quote(keyFile)}"
             : "";
         string source = parsed.GetValue(_from) is { } location ? $" --from {ScreenText.Quote(location)}{key} --lineage {plan.ArchiveHistory}" : "";
-        return new RevertReport(terminal, _options.IsJson(parsed), plan, $"{revert} --revision {plan.Revision}{source}", $"{revert} --revision {plan.UndoRevision}");
+        return new RevertReport(terminal, _options.IsJson(parsed), plan,
+            $"{revert} --revision {plan.Revision}{source}", $"{revert} --revision {plan.UndoRevision}");
     }
 
     private async Task<bool> AskAsync(RevertPlan plan, CancellationToken cancellationToken)
@@ -176,7 +179,9 @@ internal sealed class RevertCommand(Terminal terminal)
 
     private async Task<RevertResult> ApplyAsync(RevertPlan plan, RevertReport report, CancellationToken cancellationToken)
     {
-        using ProgressBar? bar = plan.IsAtomic || !terminal.IsErrorScreen ? null : new ProgressBar(terminal.Error, $"reverting {RevertReport.Keys(plan.Count)}", plan.Count);
+        using ProgressBar? bar = plan.IsAtomic || !terminal.IsErrorScreen
+            ? null
+            : new ProgressBar(terminal.Error, $"reverting {RevertReport.Keys(plan.Count)}", plan.Count);
         plan.OnProgress = progress => bar?.Show(progress.Reverted + progress.Conflicts);
         return await plan.ApplyAsync(report.ShowConflict, cancellationToken).ConfigureAwait(false);
     }

@@ -24,7 +24,8 @@ internal sealed partial class ArchiveKey
 
     /// <returns>The key, or null if the line is not a key, or was modified so that its ID does not match its secret.</returns>
     public static ArchiveKey? TryParse(string line) =>
-        Line().Match(line) is { Success: true } found && found.Length == line.Length && new ArchiveKey(Convert.FromHexString(found.Groups["secret"].Value)) is var key
+        Line().Match(line) is { Success: true } found && found.Length == line.Length && new ArchiveKey(
+            Convert.FromHexString(found.Groups["secret"].Value)) is var key
         && key.Id.Equals(found.Groups["id"].Value, StringComparison.OrdinalIgnoreCase) ? key : null;
 
     /// <summary>Returns whether a text contains a key or is a key's secret, in which case no message may quote it.</summary>

@@ -72,7 +72,8 @@ internal static partial class NodeEncryption
 
     private static string Found(IOException unusable) => $"a file that cannot be used ({unusable.Message.TrimEnd('.')})";
 
-    private static ConfigurationException Rejection(string found, string allowed) => new([new ConfigurationMistake("start", null, FieldPaths.BackupKey, found, allowed)]);
+    private static ConfigurationException Rejection(string found, string allowed) =>
+        new([new ConfigurationMistake("start", null, FieldPaths.BackupKey, found, allowed)]);
 
     [LoggerMessage(870, LogLevel.Information, "[Node {Node}] Files written to the archive {Location} are encrypted with the key {KeyId} from {KeyFile}")]
     private static partial void Encrypts(ILogger logger, uint node, string location, string keyId, string keyFile);

@@ -47,7 +47,8 @@ internal sealed class ReadAheadArchive(IArchive archive, IReadOnlyList<ArchiveFi
 
         // The read-ahead distance grows with the number of opened files, so a reader that needs few files wastes few fetches.
         int filesMax = Math.Min(FilesMax, 4 * ++_opened);
-        for (_nextPlace = Math.Max(_nextPlace, place + 1); _nextPlace < order.Count && _ahead.Count < filesMax && order[_nextPlace].Bytes <= BytesMax - _bytesAhead;)
+        for (_nextPlace = Math.Max(_nextPlace, place + 1); _nextPlace < order.Count
+            && _ahead.Count < filesMax && order[_nextPlace].Bytes <= BytesMax - _bytesAhead;)
             Begin(new Fetch(_nextPlace++));
         return fetched is null ? archive.Open(name) : fetched.Content.Task.GetAwaiter().GetResult();
     }

@@ -53,7 +53,8 @@ public sealed class MachineReplay(BackupArchive archive, string name, Func<IStat
         }
 
         ArchiveFile full = end.Span.FullFor(Math.Min(FromRevision ?? end.Span.First.Index, end.Index));
-        using var scratch = new ScratchReplay(cancellable.Files, end.Span, archive.ScratchDirectory, services: null, _ => cancellationToken.ThrowIfCancellationRequested());
+        using var scratch =
+            new ScratchReplay(cancellable.Files, end.Span, archive.ScratchDirectory, services: null, _ => cancellationToken.ThrowIfCancellationRequested());
         var steps = new ArchivedSteps(scratch, full, end, name);
         using var comparison = new ReleaseComparison(name, create, UpdatedFrom, steps);
         return comparison.Run(cancellationToken);

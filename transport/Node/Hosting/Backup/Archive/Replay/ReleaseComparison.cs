@@ -88,7 +88,9 @@ internal sealed class ReleaseComparison : IDisposable
         if (!today.Reply.Span.SequenceEqual(old.Reply.Span)) return DescribeReplies(today, old);
         if (today.DataDigest == old.DataDigest) return null;
         (string Today, string Before) events = (today.DescribeEvents(), old.DescribeEvents());
-        return events.Today != events.Before ? At(today, ReplayDifferenceKind.Events, events) : At(today, ReplayDifferenceKind.Timers, (today.DescribeTimers(), old.DescribeTimers()));
+        return events.Today != events.Before
+            ? At(today, ReplayDifferenceKind.Events, events)
+            : At(today, ReplayDifferenceKind.Timers, (today.DescribeTimers(), old.DescribeTimers()));
 
         static string Outcome(ReplayedCode code) => code.Halt is { } halt ? $"halts: {halt}" : code.Reply.IsEmpty ? "continues" : Excerpt(code.Reply.Span, 0);
     }
@@ -118,7 +120,8 @@ internal sealed class ReleaseComparison : IDisposable
         $"{(from > 0 ? "…" : "")}{new ByteExcerpt(bytes.Slice(from, Math.Min(ShownBytes, bytes.Length - from)).ToArray(), bytes.Length - from)}";
 
     private static bool AreSame(MachineImage one, MachineImage? other) =>
-        other is not null && one.Pieces().SequenceEqual(other.Pieces(), EqualityComparer<byte[]>.Create(static (left, right) => left.AsSpan().SequenceEqual(right)));
+        other is not null
+            && one.Pieces().SequenceEqual(other.Pieces(), EqualityComparer<byte[]>.Create(static (left, right) => left.AsSpan().SequenceEqual(right)));
 
     private ReplayDifference? FindDifference(CancellationToken cancellationToken)
     {
@@ -225,7 +228,8 @@ internal sealed class ReleaseComparison : IDisposable
         saved = (ofToday, ofOld);
         if (AreSame(ofToday, ofOld)) return null;
         using var reread = new ReplayedCode(_name, _create(), ofOld);
-        if (reread.Halt is { } halt) return At(today, ReplayDifferenceKind.Halt, ($"halts: {halt}", Excerpt(old.DescribeState(), 0))) with { Exception = reread.Thrown };
+        if (reread.Halt is { } halt)
+            return At(today, ReplayDifferenceKind.Halt, ($"halts: {halt}", Excerpt(old.DescribeState(), 0))) with { Exception = reread.Thrown };
         bool isSame = today.Machine.ComputeDigest() is not 0 and var digest ? digest == reread.Machine.ComputeDigest() : AreSame(ofToday, reread.Save());
         return isSame ? null : At(today, ReplayDifferenceKind.State, Excerpts(today.DescribeState(), reread.DescribeState()));
     }

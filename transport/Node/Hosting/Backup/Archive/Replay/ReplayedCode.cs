@@ -127,19 +127,23 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
     public byte[] DescribeState()
     {
         var text = new ArrayBufferWriter<byte>();
-        foreach (ReadOnlyMemory<byte> part in _code.Service?.CaptureJson() ?? (Save()?.Pieces() ?? []).Select(static piece => (ReadOnlyMemory<byte>)piece)) text.Write(part.Span);
+        foreach (ReadOnlyMemory<byte> part in _code.Service?.CaptureJson() ?? (Save()?.Pieces() ?? []).Select(static piece => (ReadOnlyMemory<byte>)piece))
+            text.Write(part.Span);
         return text.WrittenSpan.ToArray();
     }
 
     /// <summary>Describes the events that the last step emitted.</summary>
     public string DescribeEvents() =>
-        Join(Data.Events.After(_dataBefore.Events.Newest.Number).Select(static stored => $"{stored.Name} {Encoding.UTF8.GetString(stored.Json.Span)}"), "emits no event");
+        Join(Data.Events.After(_dataBefore.Events.Newest.Number).Select(static stored => $"{stored.Name} {Encoding.UTF8.GetString(stored.Json.Span)}"),
+            "emits no event");
 
     /// <summary>Describes the last step's changes to timers, and the calls that it made.</summary>
     public string DescribeTimers() => Join(
-        TimersOf(Data).Except(TimersOf(_dataBefore)).Select(static timer => $"sets \"{timer.Key}\" for {DueOf(timer)}: {timer.Message} {Encoding.UTF8.GetString(timer.Json)}")
+        TimersOf(Data).Except(TimersOf(_dataBefore))
+            .Select(static timer => $"sets \"{timer.Key}\" for {DueOf(timer)}: {timer.Message} {Encoding.UTF8.GetString(timer.Json)}")
             .Concat(TimersOf(_dataBefore).Where(timer => Data.Timers.Find(timer.Key) is null).Select(static timer => $"ends \"{timer.Key}\""))
-            .Concat(Data.PendingCalls.All.Where(call => call.Id.Index == Index).Select(static call => $"calls \"{call.Id.Key}\": {call.Message} {Encoding.UTF8.GetString(call.Json)}")),
+            .Concat(Data.PendingCalls.All.Where(call => call.Id.Index == Index)
+            .Select(static call => $"calls \"{call.Id.Key}\": {call.Message} {Encoding.UTF8.GetString(call.Json)}")),
         "changes no timer");
 
     public void Dispose() => _set.Dispose();
