@@ -32,5 +32,5 @@ internal readonly record struct SlowdownTraffic(Senders Senders, int BatchSize)
     };
 
     /// <summary>Returns the load for a seed. The kinds of load rotate, so that a short sweep covers them all.</summary>
-    public static SlowdownTraffic Of(ulong seed) => Kinds[seed / Plans.Drawing.LastingFaultGenerator.SlowSpacing % (ulong)Kinds.Length];
+    public static SlowdownTraffic Of(ulong seed) => Kinds[seed / Plans.Generators.LastingFaultGenerator.SlowSpacing % (ulong)Kinds.Length];
 }

@@ -32,7 +32,7 @@ internal sealed partial class ClusterClient
     /// <returns>The error response, or null if authentication succeeded or is not required.</returns>
     private async Task<ClusterReply?> LogInAsync(UserCredentials credentials, CancellationToken cancellationToken)
     {
-        byte[] json = JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJson.Default.Login);
+        byte[] json = JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJson.Default.UserCredentials);
         ClusterReply reply = await SendCoreAsync(HttpMethod.Post, LoginPath, json, mayRetry: true, receive: null, cancellationToken).ConfigureAwait(false);
         (_hasLoggedIn, _token) = (true, reply.Status == HttpStatusCode.OK ? TokenIn(reply) : null);
 
@@ -45,7 +45,7 @@ internal sealed partial class ClusterClient
     {
         try
         {
-            return JsonSerializer.Deserialize(reply.Body, ApiJson.Default.LoginResponseBody)?.Token;
+            return JsonSerializer.Deserialize(reply.Body, ApiJson.Default.UserCredentialsResponseBody)?.Token;
         }
         catch (JsonException)
         {

@@ -9,7 +9,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Tests.Shared;
 using static DEngine.Core.Tests.PropertyTests.Recovery.LoneNode;
 using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryAssert;
-using Standing = DEngine.Core.Tests.PropertyTests.Recovery.PollRecord.MemberStatus;
+using MemberStatus = DEngine.Core.Tests.PropertyTests.Recovery.PollRecord.MemberStatus;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 

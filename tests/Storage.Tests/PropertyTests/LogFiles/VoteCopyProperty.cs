@@ -62,7 +62,7 @@ internal sealed class VoteCopyProperty : IDisposable
         half[28] = content.Standing;
         BitConverter.TryWriteBytes(half[32..], content.Reach);
         BitConverter.TryWriteBytes(half[40..], content.Owner);
-        BitConverter.TryWriteBytes(half[48..], content.Life);
+        BitConverter.TryWriteBytes(half[48..], content.IncarnationNumber);
         BitConverter.TryWriteBytes(half[56..], content.Committed);
         Seal(half, content.Committed > 0);
     }
@@ -95,7 +95,7 @@ internal sealed class VoteCopyProperty : IDisposable
         {
             if (i % 2 == 0 || _random.Chance(0.3))
                 half = new Half((2 * _random.Between(1, 3)) + (_random.Chance(0.75) ? i / 2 : 1 - (i / 2)), GenerateContent());
-            if (half.Content.Life % 10 == 0) half = half with { Content = half.Content with { Reach = LostReach } };
+            if (half.Content.IncarnationNumber % 10 == 0) half = half with { Content = half.Content with { Reach = LostReach } };
             halves[i] = half with { Content = half.Content with { Committed = i % 2 * half.Content.Committed } };
             Span<byte> target = bytes.AsSpan(i * HalfBytes, HalfBytes);
             Encode(target, half.Version, halves[i]!.Value.Content);
@@ -146,7 +146,7 @@ internal sealed class VoteCopyProperty : IDisposable
         _disk.Faults = new FailingDirectory();
         if (_random.Chance(0.3)) Succeeds(_disk.SyncDirectory);
         _disk.Faults = _faults;
-        VoteCopy due = GenerateContent() with { Owner = _owner, Life = IncarnationNumber };
+        VoteCopy due = GenerateContent() with { Owner = _owner, IncarnationNumber = IncarnationNumber };
         _faults.Chance = isNew ? 0.3 : 0;
         if (!Succeeds(() => _file.Open(due.Vote, (LogCompleteness)due.Standing, LogAddress.Unpack(due.Reach), due.Committed)))
         {

@@ -91,7 +91,7 @@ internal sealed partial class LogLifecycleProperty
         if (copy is { } reported) CheckTrustInCopy(found, reported, before, isCorrupted, mayHaveLost);
         CheckStartupWrites(before, corruption, isCorrupted);
         (_hasLost, _mayBeFilled, _committed, _owesDrop) = (false, found.MayBeFilled, (found.Committed, found.Committed), default);
-        _completeness = !found.MayBeFilled ? VoteCopy.Incomplete : State.BootId == 0 ? VoteCopy.MayBeFilled : VoteCopy.MayBeFilledInMemory;
+        _completeness = !found.MayBeFilled ? VoteCopy.Incomplete : State.BootId == 0 ? VoteCopy.MayBeRepaired : VoteCopy.MayBeRepairedInMemory;
         if (_before.Count > 0) CheckCopy();
         long closedIn = FindHealing()?.Segment ?? (found.Pieces?.Count > 0 ? NotClosed : _journal.Last.Segment);
         _tie = HasScar ? (_scar!.Segment, closedIn) : corruption.Kind == CorruptionKind.End ? (corruption.Place!.Segment, closedIn) : default;
@@ -114,7 +114,7 @@ internal sealed partial class LogLifecycleProperty
         long committed = isCorrupted || found.Recovery == RecoveryReason.Damaged
             ? 0
             : Math.Min(reported.Committed, Math.Max(State.Last, found.DroppedBefore - 1));
-        bool isInMemory = reported.Standing is VoteCopy.WholeInMemory or VoteCopy.MayBeFilledInMemory;
+        bool isInMemory = reported.Standing is VoteCopy.IntactInMemory or VoteCopy.MayBeRepairedInMemory;
         bool lackedNothing = isInMemory ? before.BootId != 0 && !mayHaveLost : reported.Standing != VoteCopy.Incomplete;
         if (found.Committed != committed || found.MayBeFilled != (before.Gap is not null && lackedNothing))
             throw Broken($"has {reported}, and starts with {found}");

@@ -188,7 +188,7 @@ internal sealed partial class LogLifecycleProperty
         if (_watch.IsCopyUncertain || Seen.IsCopyRejected) return;
         VoteCopy reported = VoteCopy.Read(_disk) ?? throw Broken("has a copy of its vote that cannot be read");
         byte completeness = State.Recovery != RecoveryReason.None ? _completeness ?? reported.Standing
-            : State.BootId == 0 ? VoteCopy.Whole : VoteCopy.WholeInMemory;
+            : State.BootId == 0 ? VoteCopy.Intact : VoteCopy.IntactInMemory;
         long committed = reported.Committed == _committed.Low ? _committed.Low : _committed.High;
         var due = new VoteCopy(State.Vote, completeness, _journal.Last.EndAddress, _options.Owner.Value, _options.Life, committed);
         if (reported != due) throw Broken($"has synced, and its copy says {reported}; it is to say {due}");
