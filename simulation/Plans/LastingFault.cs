@@ -2,7 +2,7 @@ namespace DEngine.Simulation.Plans;
 
 /// <summary>
 /// The lasting faults of a run, which begin when its other faults end. A run has at most two, and <see cref="SlowCommands"/> only by itself.
-/// See <see cref="Hardships.LastingFaultRun"/>.
+/// See <see cref="LastingFaults.LastingFaultRun"/>.
 /// </summary>
 [Flags]
 internal enum LastingFault : byte
@@ -27,7 +27,7 @@ internal enum LastingFault : byte
     /// <summary>A follower's disk is replaced by an empty one that is too small for the state, until the operator has deleted keys.</summary>
     SmallerDisk = 16,
 
-    /// <summary>Fast commands fill the nodes' windows, and then suddenly become slow. See <see cref="Hardships.SlowdownRun"/>.</summary>
+    /// <summary>Fast commands fill the nodes' windows, and then suddenly become slow. See <see cref="LastingFaults.SlowdownRun"/>.</summary>
     SlowCommands = 32,
 
     /// <summary>One member stays down until all the others have recovered.</summary>

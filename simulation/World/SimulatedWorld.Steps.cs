@@ -22,7 +22,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>Whether the safety phase is over, so that no more faults affect a quorum.</summary>
     public bool IsSettled { get; private set; }
 
-    /// <summary>The time that every command of a state machine takes, while a <see cref="Hardships.SlowdownRun"/> slows them down.</summary>
+    /// <summary>The time that every command of a state machine takes, while a <see cref="LastingFaults.SlowdownRun"/> slows them down.</summary>
     public TimeSpan? CommandTime { get; set; }
 
     /// <summary>Returns the position of the leader with the highest term, or <paramref name="other"/> if there is no leader.</summary>

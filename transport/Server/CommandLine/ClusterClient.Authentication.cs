@@ -45,7 +45,7 @@ internal sealed partial class ClusterClient
     {
         try
         {
-            return JsonSerializer.Deserialize(reply.Body, ApiJson.Default.UserCredentialsResponseBody)?.Token;
+            return JsonSerializer.Deserialize(reply.Body, ApiJson.Default.LoginResponseBody)?.Token;
         }
         catch (JsonException)
         {
