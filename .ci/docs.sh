@@ -9,6 +9,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 [ -n "${SOLUTION_BUILT:-}" ] || dotnet build tests/Tidy -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}"
 dotnet tool restore >/dev/null
 rm -rf artifacts/site artifacts/site-source
+dotnet docfx metadata docs/site/docfx.json --warningsAsErrors --logLevel warning
 dotnet run docs/site/stage.cs -- artifacts/site-source ${SOURCES_URL:+"$SOURCES_URL"}
-dotnet docfx docs/site/docfx.json --warningsAsErrors --logLevel warning
+dotnet docfx build docs/site/docfx.json --warningsAsErrors --logLevel warning
 echo "The site is in artifacts/site. To browse it: dotnet docfx serve artifacts/site"
