@@ -35,9 +35,12 @@ internal readonly record struct Excerpt(byte[] Start, int Length);
 /// <param name="Caller">See <see cref="ApplyContext.Caller"/>.</param>
 /// <param name="Kind">What caused the command.</param>
 /// <param name="Outcome">The outcome of the command.</param>
-/// <param name="Message">The name of a service's command, or the size of a batch; otherwise empty.</param>
-/// <param name="Key">The timer's key, or the caller's idempotency key. It is empty if there is none.</param>
-/// <param name="Command">The command, which is JSON unless the state machine is a custom <see cref="IStateMachine"/>.</param>
+/// <param name="Message">The name of a service's or database's command, the name of a call's request, or the size of a batch; otherwise empty.</param>
+/// <param name="Key">The key of the timer or the call, or the caller's idempotency key. It is empty if there is none.</param>
+/// <param name="Command">
+/// The command or the call's response, which is JSON unless the state machine is a custom <see cref="IStateMachine"/>. For a call that failed or was given
+/// up, it is plain text that describes the outcome.
+/// </param>
 /// <param name="Reply">The reply, or the text of the failure.</param>
 internal sealed record RecentCommand(
     long Index, long DateMs, string? Caller, RecentKind Kind, RecentOutcome Outcome, string Message, Excerpt Key, Excerpt Command, Excerpt Reply);

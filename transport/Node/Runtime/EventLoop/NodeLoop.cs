@@ -114,7 +114,8 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     internal PublishedClock ClusterClock { get; }
 
     /// <summary>
-    /// Called, on the event loop or on the thread pool, with the cause of a stall that has lasted half an election timeout. Set it before <see cref="Start"/>.
+    /// Called with the cause of a stall: the event loop has been delayed for half the minimum election timeout, or the thread pool has been blocked for
+    /// <see cref="PoolStallThreshold"/>. It runs on the event loop or on the timer thread, so it must not block. Set it before <see cref="Start"/>.
     /// </summary>
     internal Action<LoopStall>? OnStall { get; set; }
 
