@@ -42,7 +42,7 @@ internal static class JsonFiles
                     Disturbed = results.IsDisturbed(ratio),
                 },
             Release = results.Options.Builds.Release?.Name,
-            results.ComparedWithRelease,
+            BesideRelease = results.ComparedWithRelease,
             Variants = results.Options.Builds.Variants.ToDictionary(build => build.Name, results.CompareWithReference),
             results.Samples,
         });

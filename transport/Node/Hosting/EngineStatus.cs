@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Text.Json.Serialization;
 using DEngine.Runtime.EventLoop;
 
 namespace DEngine;
@@ -79,6 +80,7 @@ public sealed record EngineStatus
     /// the node does not count toward the quorum, and serves only eventually consistent reads. An "abandoned" node serves no requests at all.
     /// <see cref="EmbeddedEngine.GetReadinessAsync"/> says what to do.
     /// </summary>
+    [JsonIgnore]
     public string MembershipState => Standing;
 
     /// <summary>The earlier name of <see cref="MembershipState"/>.</summary>
