@@ -125,8 +125,7 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
                 + $"{Index} no longer give the same results. No data is lost. Undo the change, start the application, and stop it gracefully before you "
                 + $"change the code again. Or keep the new results: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync). "
                 + $"During development, {delete}",
-            HaltKind.Restore or HaltKind.ChangedDefault or HaltKind.Command =>
-                $"{Describe(name, node)} If the code has changed during development, {delete}",
+            HaltKind.Restore or HaltKind.ChangedDefault => $"{Describe(name, node)} If the code has changed during development, {delete}",
             _ => Describe(name, node),
         };
     }

@@ -239,6 +239,9 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         foreach (Replica replica in set.Replicas) CommitAppliedEntries(replica);
     }
 
+    /// <inheritdoc cref="CodeEdits.HasSecondMemberJoined"/>
+    public bool HasSecondMemberJoined() => _edits.HasSecondMemberJoined();
+
     /// <summary>Called before a graceful stop. Returns true if the node should wait until <see cref="WantsSnapshot"/> is false.</summary>
     /// <remarks>A replay that is incomplete or unchecked is not saved, because a rollback needs the log that the snapshot would replace.</remarks>
     public bool RequestSnapshotBeforeStop() =>

@@ -1,5 +1,6 @@
 using DEngine.Configuration;
 using DEngine.Core.StateMachine;
+using DEngine.Engine;
 using DEngine.Hosting.Tests.Archive;
 using DEngine.Hosting.Tests.Engine;
 
@@ -20,7 +21,7 @@ public sealed class EditAndRunTests
     }
 
     [Fact]
-    public async Task A_new_command_is_accepted_and_logged_and_stays_accepted_when_a_second_member_joins()
+    public async Task A_new_command_is_accepted_and_logged_and_a_second_member_can_join_with_the_edited_code()
     {
         await using var cluster = new EngineCluster(2, options =>
         {
@@ -30,13 +31,28 @@ public sealed class EditAndRunTests
         });
         await RunFirstAsync(cluster);
 
-        IServiceClient bank = await RestartAsync(cluster, () => new Bank(canWithdraw: true));
+        IServiceClient bank = await RestartAsync(cluster, () => new Bank(fee: 1, canWithdraw: true));
         Assert.Equal(70, await bank.SendAsync(new Withdraw(30)));
         await cluster.UntilLoggedAsync("without a new version: command=Withdraw");
 
         EmbeddedEngine second = await cluster.StartNodeAsync(2);
         await second.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         Assert.Equal(40, await second.Service("bank").SendAsync(new Withdraw(30)));
+        Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("has halted", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_release_with_a_new_version_can_be_stopped_and_rolled_back()
+    {
+        await using var cluster = new EngineCluster(1);
+        await RunFirstAsync(cluster);
+
+        // This release stores its new member before the version is raised, so the old code could not read its snapshot.
+        IServiceClient bank = await RestartAsync(cluster, () => new BankWithTips(version: 2, extraTip: 1));
+        Assert.Equal(110, await bank.SendAsync(new DepositWithTip(10)));
+
+        bank = await RestartAsync(cluster, () => new Bank());
+        Assert.Equal(110, await bank.SendAsync(new Deposit(0)));
     }
 
     [Fact]
@@ -155,11 +171,11 @@ public sealed class EditAndRunTests
 
     private sealed class BankWithTips : ReplicatedService<AccountWithTips>
     {
-        public BankWithTips()
-            : base(new AccountWithTips(0)) => AddCommand<DepositWithTip, int>((account, deposit, _) =>
+        public BankWithTips(int version = 1, int extraTip = 0)
+            : base(new AccountWithTips(0), version) => AddCommand<DepositWithTip, int>((account, deposit, _) =>
             {
-                var next = new AccountWithTips(account.Balance + deposit.Amount, account.Tips + deposit.Tip);
-                return (next, next.Balance + next.Tips);
+                var next = new AccountWithTips(account.Balance + deposit.Amount, account.Tips + deposit.Tip + extraTip);
+                return (next, next.Balance + next.Tips - extraTip);
             });
     }
 

@@ -183,6 +183,8 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)
         {
             // Nothing is lost: the next startup rebuilds the state from the previous checkpoint and the log.
+            if (timeout.IsCancellationRequested)
+                EngineLog.Notice(context.Log, context.NodeId, "The stop did not wait for a slow snapshot, so the next startup replays the log instead");
         }
     }
 
