@@ -49,7 +49,7 @@ internal sealed record CallResponse(Outcome Outcome, string? Text, long Revision
 /// <param name="Kind">The kind of request.</param>
 /// <param name="FrontEnd">The front end that it uses.</param>
 /// <param name="Node">The node that it is sent to, or 0 if the client chooses.</param>
-internal sealed record Call(long Number, CallKind Kind, Faces.FrontEnd FrontEnd, int Node)
+internal sealed record Call(long Number, CallKind Kind, FrontEnds.FrontEnd FrontEnd, int Node)
 {
     /// <summary>The call's operations on keys. A plain get, put or delete is described as a transaction, but sent as itself.</summary>
     public Txn? Request { get; init; }
