@@ -26,7 +26,7 @@ internal static class PagedCluster
 
     public static string ValueOf(int number) => $"value of {number:000} ".PadRight(2000, 'v');
 
-    public static DEngineClient ClientOf(RealCluster cluster) => DamagedValues.CorruptedValue.ClientOf(cluster);
+    public static DEngineClient ClientOf(RealCluster cluster) => CorruptedValues.CorruptedValue.ClientOf(cluster);
 
     /// <param name="cluster">A cluster with <see cref="Settings"/>, which this method starts.</param>
     /// <param name="before">Writes further keys into the first page.</param>
