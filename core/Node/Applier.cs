@@ -23,14 +23,15 @@ namespace DEngine.Core.StateMachine;
 
 /// <summary>
 /// Applies committed entries in order, exactly once each. An entry goes first to the session table, which decides whether it is executed, and then to the state
-/// machine. Use it only on the event loop. A run consists of any number of <see cref="Apply"/> calls followed by one <see cref="Publish"/>. Clients get their
-/// responses after the run, so that a client that has its reply can read the effect.
+/// machine. Use it only on the event loop. Entries are applied in batches: any number of <see cref="Apply"/> calls followed by one <see cref="Publish"/>.
+/// Clients get their responses after the batch is published, so that a client that has its reply can read what its command wrote.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Applier
 {
     /// <summary>
-    /// The branch of a history that was migrated from release 0.1.0-preview. No cluster generates this value, because a random branch is at most 2^63.
+    /// The branch ID of a log that was migrated from release 0.1.0-preview. A branch ID distinguishes the log before an accepted data loss from the log after
+    /// it. No cluster generates this value, because a random branch ID is at most 2^63.
     /// </summary>
     internal const ulong MigratedBranch = ulong.MaxValue;
 
@@ -207,7 +208,7 @@ public sealed class Applier
         }
     }
 
-    /// <summary>Ends a run, and makes everything applied so far visible to readers.</summary>
+    /// <summary>Ends a batch of entries, and makes everything applied so far visible to readers.</summary>
     public void Publish()
     {
         Access.Publish();
@@ -326,8 +327,8 @@ public sealed class Applier
 
         if (BelongsToAnotherUser(envelope.SessionId, caller))
         {
-            // Every copy of a command with a caller mark is rejected in the same way. A command without a mark may have been applied before authentication was
-            // enabled.
+            // A caller mark is the prefix that identifies a command's user. Every copy of a command that has one is rejected in the same way. A command
+            // without a mark may have been applied before authentication was enabled.
             reply = WriteNumber(caller.Kind == CallerKind.Anonymous ? (ulong)index : 0);
             return ApplyStatus.SessionExpired;
         }

@@ -120,7 +120,8 @@ public sealed partial class Node
 
         foreach (SnapshotRequest request in _raft.Effects.Snapshots)
         {
-            // An offer was captured in the previous pass. The time since then may have been spent in a state machine, and must not count against the disk.
+            // An offer (the state that is prepared for a peer) was captured in the previous pass. The time since then may have been spent in a state
+            // machine, and must not count as time that the disk took to read it.
             if (request is SnapshotRequest.ForStore { Job: StateOffer }) _raft.OnReadBegun(_now);
             _ports.Snapshots.Submit(request is SnapshotRequest.Store chunk && _installs is not null ? _installs.DeferBuild(chunk) : request);
         }

@@ -13,7 +13,8 @@ namespace DEngine.Core.Nodes;
 public sealed partial class Node
 {
     /// <summary>
-    /// Whether writes have outpaced the running save (<see cref="SaveScheduler.IsOutgrown"/>). If so, a leader holds back puts until the save ends.
+    /// Whether writes have outpaced the snapshot that is being saved (<see cref="SaveScheduler.IsOutgrown"/>). If so, a leader holds back puts until the
+    /// save ends.
     /// </summary>
     internal bool IsOutgrown => _saves.IsOutgrown(Memory.Budget);
 
@@ -36,8 +37,8 @@ public sealed partial class Node
     internal DiskPressure DiskPressure => _freeSpace.Pressure(_now);
 
     /// <summary>
-    /// Whether a member's disk is known to have no space for new data. Only the leader knows this about others, because a leader also sends its followers a
-    /// notice when it is their disks that are full.
+    /// Whether a member's disk is known to have no space for new data. Only the leader knows this about others. A follower cannot tell from the leader's
+    /// notice whether the leader's disk is full, because the leader sends the same notice when the followers' disks are full.
     /// </summary>
     internal bool IsDiskFull(NodeId member) => member == _raft.Id ? _freeSpace.IsOwnDiskFull(0) : _raft.IsLeader && _fullDisks.IsFull(member);
 

@@ -25,7 +25,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
 
     private AccessControl Access => applier.Access;
 
-    /// <summary>Whether this node has user data. A node without data or without a store has none, and only passes the rule on.</summary>
+    /// <summary>Whether this node has user data. A node without data or without a store has none, and only forwards the requirement to its peers.</summary>
     private bool HasUsers => applier.HasStore && !raft.LacksData;
 
     public void OnHandshake(in DirectoryStamp sender)

@@ -5,9 +5,9 @@ using DEngine.Protocol.Access;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Caches the passwords that have been verified and the tokens that are in use, at this node or at a peer. These proofs are kept only in memory, and no entry
-/// depends on them, so losing one only costs another authentication. A proof grants no permissions, because every check still looks up its user (A1). Only the
-/// event loop changes the proofs, and any thread may read them.
+/// Caches proofs, which are records that a password has been verified or that a token is in use, at this node or at a peer. Proofs are kept only in memory,
+/// and no entry depends on them, so losing one only costs another authentication. A proof grants no permissions, because every check still looks up its
+/// user (A1). Only the event loop changes the proofs, and any thread may read them.
 /// </summary>
 internal sealed class CredentialCache
 {

@@ -11,9 +11,9 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Shares each node's <see cref="CredentialCache"/> with every other member that stores data, from feature level 0.3.
-/// When a node fails, its clients then need no slow password hash at the next node, and their tokens remain valid there. A new proof is sent immediately.
-/// All proofs are sent over a new connection, and periodically in case a frame was dropped.
+/// Shares each node's <see cref="CredentialCache"/> with every other member that stores data, from feature level 0.3. The cache holds proofs, which record
+/// that a password has been verified or that a token is in use. When a node fails, its clients then need no slow password hash at the next node, and their
+/// tokens remain valid there. A new proof is sent immediately. All proofs are sent over a new connection, and periodically in case a frame was dropped.
 /// </summary>
 internal sealed class CredentialSharing(RaftNode raft, AccessControl access, MessageSender sender, INetwork network)
 {

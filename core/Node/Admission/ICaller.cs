@@ -6,6 +6,9 @@ namespace DEngine.Core.Service;
 /// <summary>The sender of a request. Each check looks the caller up in the current user data.</summary>
 internal interface ICaller
 {
-    /// <summary>Returns the caller's mark, or <c>default</c> if the caller has no valid credentials in the given user data.</summary>
+    /// <summary>
+    /// Returns the caller's mark, which identifies the caller in log entries and to the leader. Returns <c>default</c> if the caller has no valid credentials
+    /// in the given user data.
+    /// </summary>
     CallerMark MarkIn(AccessState accessState);
 }

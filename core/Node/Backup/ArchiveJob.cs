@@ -17,7 +17,10 @@ internal interface IArchivePort
     void Abandon(ArchiveJob.Full job);
 }
 
-/// <summary>Work on the archive, which the loop hands to another thread. That thread fills in the outcome.</summary>
+/// <summary>
+/// Work on the backup archive, which the event loop hands to another thread. That thread fills in the outcome. The archive holds full backups and runs,
+/// which are files of consecutive log entries. Its tip is the last entry that it covers, and a history is a folder with the files of one continuous log.
+/// </summary>
 internal abstract class ArchiveJob
 {
     /// <summary>Whether this is a long job. Runs (batches of log entries) must not wait for a long job.</summary>
@@ -73,8 +76,8 @@ internal abstract class ArchiveJob
     }
 
     /// <summary>
-    /// Merges consecutive files into one file of a higher tier, unless the only source already is such a file. It then reads that file back, and deletes the
-    /// files that it replaces.
+    /// Merges consecutive files into one file of a higher tier (merge level), unless the only source already is such a file. It then reads that file back,
+    /// and deletes the files that it replaces.
     /// </summary>
     internal sealed class Merge(ArchiveHistory history, IReadOnlyList<LoggedRun> sources, int tier, IReadOnlyList<LoggedRun> replaced) : ArchiveJob
     {

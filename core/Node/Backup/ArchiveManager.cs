@@ -21,11 +21,12 @@ internal sealed class ArchiveManager(
     /// <summary>Everything that was applied before this time can be restored. It is initially the node's startup time.</summary>
     private TimeSpan _restorableAt = startedAt;
 
-    /// <summary>The entry whose timestamp determines the age, or null if no entry is waiting or none is known.</summary>
+    /// <summary>The entry whose timestamp determines the age of the oldest unrestorable write, or null if there is no such write or none is known.</summary>
     private (long Index, TimeSpan Stamp)? _waiting;
 
     /// <summary>
-    /// The index of the last write, and the applied index including the idle entries after it, as of the last time that the archive had all writes.
+    /// The index of the last write and the applied index, as of the last time that the archive had all writes. The entries between the two are not writes, so
+    /// they do not count toward the age.
     /// </summary>
     private (long WriteIndex, long AppliedIndex) _idle;
 
@@ -77,7 +78,7 @@ internal sealed class ArchiveManager(
         // Archiving begins at feature level 0.4, so the archive never needs an earlier entry.
         if (raft.MembershipAt(appliedIndex).Level < FeatureLevel.Fourth) return appliedIndex;
 
-        // The tip's own entry is kept, because startup uses the first entry on disk as the log's base.
+        // The last archived entry (the tip) is kept, because startup uses the first entry on disk as the log's base.
         long through = Math.Min(appliedIndex, (_progress.Tip?.Point.Index ?? 0) - 1);
         RaftLog log = raft.Log;
         if (raft.LacksData || through > log.Base.Index)
@@ -86,8 +87,8 @@ internal sealed class ArchiveManager(
             return raft.LacksData ? appliedIndex : through;
         }
 
-        // If the disk is low on space or corrupted, the node waits only as long as a working archive needs for its next run. It does not wait at all once a gap
-        // is certain.
+        // If the disk is low on space or corrupted, the node keeps the entries only as long as a working archive needs to write its next batch. It does
+        // not wait at all if the log has already dropped entries that the archive lacks.
         _holdingSince ??= now;
         bool isDiskWaiting = raft.IsRoomShort || raft.DropDue > log.Base.Index;
         bool hasWaited = now - _holdingSince > 2 * options.RunIntervalOnShortDisk || _progress.Tip?.Point.Index < log.Base.Index;

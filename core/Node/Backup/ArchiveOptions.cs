@@ -2,7 +2,10 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Archive;
 
-/// <summary>When a leader writes to the archive, and how long files stay there.</summary>
+/// <summary>
+/// Determines when a leader writes to the backup archive, and how long files stay there. The archive holds full backups and runs, which are files of
+/// consecutive log entries.
+/// </summary>
 internal sealed record ArchiveOptions
 {
     public const int DefaultFilesPerMerge = 16;
@@ -44,7 +47,9 @@ internal sealed record ArchiveOptions
     /// <summary>Determines which full backups are kept beyond the retention period, from feature level 0.5.</summary>
     public MonthlyRetention Monthly { get; init; }
 
-    /// <summary>The number of files of one tier that are merged into one file, from feature level 0.5. If it is 0, no files are merged.</summary>
+    /// <summary>
+    /// The number of files of one tier (merge level) that are merged into one file of the next tier, from feature level 0.5. If it is 0, no files are merged.
+    /// </summary>
     public int FilesPerMerge { get; init; } = DefaultFilesPerMerge;
 
     /// <summary>The pause after a merge has failed. It is long because the cause is often a missing permission, which does not resolve itself.</summary>

@@ -8,9 +8,10 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.Archive;
 
 /// <summary>
-/// Decides what a node writes to the archive. A leader writes consecutive runs of applied entries, starting at the tip (B1). Concurrently, one long job at a
-/// time lists the archive, deletes expired files, writes a full backup, or merges runs. Applied entries are correct regardless of which node writes them. A
-/// deposed leader's jobs may therefore finish, and any node may write a full backup on request, or its final runs before it stops.
+/// Decides what a node writes to the backup archive. A leader writes runs, which are files of consecutive applied entries. Each run starts at the tip, the
+/// last entry that the archive covers (B1). Concurrently, one long job at a time lists the archive, deletes expired files, writes a full backup, or merges
+/// runs. Applied entries are correct regardless of which node writes them. A deposed leader's jobs may therefore finish, and any node may write a full
+/// backup on request, or its final runs before it stops. The files of one continuous log form a history, which has its own folder.
 /// </summary>
 internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort port, ArchiveOptions options)
 {
@@ -86,8 +87,8 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private bool HasDates => applier.Level >= options.LevelMin && applier.DateMs != 0 && History.IsFormed && !applier.LacksData;
 
     /// <summary>
-    /// Whether this node may write to the archive as the leader. The leader's first entry names its branch, so once that entry is applied, the applied entries
-    /// belong to the log's current history.
+    /// Whether this node may write to the archive as the leader. The leader's first entry carries the branch ID, which changes with an accepted data loss. Once
+    /// that entry is applied, the applied entries therefore belong to the log's current history.
     /// </summary>
     private bool MayWrite => raft.IsLeader && applier.Applied.Term == raft.Term && HasDates;
 
@@ -328,11 +329,11 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
             job, listed => Progress.Tip is { } known ? listed.History == known.History : listed.History.IsOf(History) && IsInLog(listed.Point));
         if (found is { } other && IsForeign(other.Tip.Point)) (found, Progress.Tip) = (null, null);
 
-        // Files that this leader cannot decrypt count as a hole, so a full backup follows, and no merge reads them.
+        // Files that this leader cannot decrypt are treated as missing, so a full backup follows, and no merge reads them.
         if (found is { LacksKey: true } locked) found = locked with { RestorableIndex = 0, RunsSinceFull = [] };
 
-        // The listing may miss any run that this leader wrote while it was in progress. It is therefore checked only up to the tip from before the listing,
-        // unless it shows another node's runs.
+        // The listing may miss any run that this leader wrote while it was in progress. The archive is therefore required to be restorable only up to
+        // the tip from before the listing. If the listing shows that another node's runs go further, their end becomes the tip and must be restorable.
         long requiredIndex = Math.Max(_gapEnd, job.Tip?.Point.Index ?? 0);
         if (found is { Tip: var end } && !(Progress.Tip?.Point.Index >= end.Point.Index) && !(Progress.Tip is not null && IsBeingWritten(end)))
             (Progress.Tip, requiredIndex) = (end, Math.Max(requiredIndex, end.Point.Index));
@@ -349,8 +350,8 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private bool IsBeingWritten(ArchiveTip end) => _short is ArchiveJob.Run run && run.Begun.Term == _term && run.LastIndex == end.Point.Index;
 
     /// <summary>
-    /// Begins a new history. Only a log that provably continues a folder may add to it (B2). A node that was reverted to a stale copy of its data directory
-    /// must not.
+    /// Begins a new history, in a new folder. A node may add to an existing folder only if its log provably continues the entries in that folder (B2). That
+    /// keeps a node that was reverted to a stale copy of its data directory from mixing different entries into the folder.
     /// </summary>
     private void BeginHistory(ArchiveJob.Survey job)
     {

@@ -6,7 +6,10 @@ using DEngine.Protocol.Archive;
 
 namespace DEngine.Core.Archive;
 
-/// <summary>Decides when a leader's next full backup is due.</summary>
+/// <summary>
+/// Decides when a leader's next full backup is due. Between full backups, the archive receives runs, which are files of consecutive log entries. The tip is
+/// the last entry that the archive covers.
+/// </summary>
 /// <param name="raft">Provides the size of the state.</param>
 /// <param name="applier">Provides the time and the date.</param>
 /// <param name="machines">The manager of the named state machines, or null if the node has none.</param>
@@ -28,8 +31,9 @@ internal sealed class FullBackupSchedule(RaftNode raft, Applier applier, Machine
     public TimeSpan? DueSince { get; private set; }
 
     /// <summary>
-    /// Whether a state machine needs a new full backup. Later code may be unable to replay the commands before a version upgrade, a skip or an adoption, so a
-    /// restore must not begin before one (B6). A replica that is not running yet is ignored, because it would only save its old state and those commands again.
+    /// Whether a state machine needs a new full backup. After its version was upgraded, a command was skipped or another state was adopted, later code may be
+    /// unable to replay the earlier commands, so a restore must not begin before that entry (B6). A replica that is not running yet is ignored, because it
+    /// would only save its old state and those commands again.
     /// </summary>
     public bool IsOwedToMachines
     {

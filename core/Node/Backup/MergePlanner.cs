@@ -3,8 +3,9 @@ using DEngine.Protocol.Archive;
 namespace DEngine.Core.Archive;
 
 /// <summary>
-/// Tracks the runs after the newest full backup, and decides which of them are merged into one file (B7). With the default of 16 files per merge, runs of five
-/// seconds become files of 80 seconds, those become files of 21 minutes, and those become files of almost six hours.
+/// Tracks the archive's runs (files of consecutive log entries) after the newest full backup, and decides which of them are merged into one file (B7). A
+/// file's tier is its merge level. With the default of 16 files per merge, runs of five seconds become files of 80 seconds, those become files of 21
+/// minutes, and those become files of almost six hours.
 /// </summary>
 internal sealed class MergePlanner(ArchiveOptions options)
 {
@@ -28,7 +29,10 @@ internal sealed class MergePlanner(ArchiveOptions options)
         _hasChanges = true;
     }
 
-    /// <summary>Replaces the known runs with those of a listing, up to the tip from before the listing. The listing may have missed later runs.</summary>
+    /// <summary>
+    /// Replaces the known runs with those of a listing, up to the last index that was archived before the listing began. The listing may have missed later
+    /// runs.
+    /// </summary>
     public void OnListed(IReadOnlyList<LoggedRun> listed, long tipIndex)
     {
         _runs.RemoveAll(run => run.Last.Index <= tipIndex);
@@ -86,7 +90,8 @@ internal sealed class MergePlanner(ArchiveOptions options)
     {
         (int first, int count, long bytes) = (0, 0, 0);
 
-        // A listing may miss both a merged file and its runs. The newest runs are left unmerged, so that a reader then sees a hole instead of an earlier end.
+        // A listing that runs during a merge may miss both the merged file and its sources. The newest runs are left unmerged, so that a reader then
+        // notices that entries are missing, instead of concluding that the archive ends earlier.
         for (int i = 0; i < chain.Count - Math.Max(1, options.FilesPerMerge / 2); i++)
         {
             LoggedRun run = chain[i];

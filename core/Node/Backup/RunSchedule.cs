@@ -34,7 +34,7 @@ internal sealed class RunSchedule(RaftNode raft, Applier applier, ArchiveOptions
         return true;
     }
 
-    /// <param name="tip">The archive's tip. The log must contain the entries after it, and at least one of them must be applied.</param>
+    /// <param name="tip">The last archived entry. The log must contain the entries after it, and at least one of them must be applied.</param>
     /// <param name="isIdle">Whether those entries only record elapsed time.</param>
     /// <param name="now">The time of the pass.</param>
     /// <returns>The run, or null if none is due. The run's entries stay valid until <see cref="OnRunEnded"/>.</returns>

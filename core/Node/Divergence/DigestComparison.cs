@@ -34,7 +34,8 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
     public long MismatchIndex { get; private set; }
 
     /// <summary>
-    /// Stops this node's reports. A leader then does not count it as <see cref="IsUpToDate"/>, and does not move leadership to it by preference.
+    /// Whether this node stops reporting its digest. A leader then does not count it as <see cref="IsUpToDate"/>, and does not move leadership to it by
+    /// preference.
     /// </summary>
     public bool WithholdsReports { private get; set; }
 

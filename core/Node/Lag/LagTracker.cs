@@ -46,8 +46,8 @@ internal sealed class LagTracker(RaftNode raft)
     }
 
     /// <summary>
-    /// Resets the tracker after a member has objected to this node's data directory. The leader sends the node nothing until it has admitted that directory as
-    /// a member.
+    /// Resets the tracker after a member has reported that it does not accept this node's data directory. The leader sends the node nothing until it has
+    /// admitted that directory as a member.
     /// </summary>
     public void OnIdentityNotice() => Forget();
 

@@ -15,7 +15,7 @@ namespace DEngine.Core.Nodes.Machines;
 /// <param name="options">The node's options.</param>
 internal sealed class CodeEdits(StateMachineSet set, RaftNode raft, NodeOptions options)
 {
-    /// <summary>What each replica's code has added, from the time when the node notices it until the log has recorded it.</summary>
+    /// <summary>The names of the commands and members that each replica's code has added, from when the node notices them until the log records them.</summary>
     private readonly Dictionary<Replica, string[]> _unrecorded = [];
 
     /// <summary>The value of <see cref="StateMachineSet.Changes"/> for which <see cref="_unrecorded"/> is valid.</summary>
@@ -24,7 +24,7 @@ internal sealed class CodeEdits(StateMachineSet set, RaftNode raft, NodeOptions 
     /// <summary>The data directory that a developer can delete to start again, or null if this cluster does not accept edits.</summary>
     public string? Directory => raft.Membership.Members.Length == 1 ? options.DevelopmentDirectory : null;
 
-    /// <summary>Whether the code has commands or command members that the cluster is about to accept.</summary>
+    /// <summary>Whether the code has new words (names of commands or of their members) that the cluster is about to accept.</summary>
     public bool HasNewWords(Replica replica) => MayAccept(replica) && NewWordsOf(replica).Any();
 
     /// <summary>Returns the command that makes the cluster accept the code's new words, or null if none is needed now.</summary>

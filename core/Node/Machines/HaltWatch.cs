@@ -7,13 +7,14 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>
-/// Detects a <see cref="LoneHalt"/>: another member has run a state machine without interruption since before this node halted it. A halt or a restart of that
-/// member counts as an interruption. So after a halt on all nodes, the nodes that are still waiting for the fix stay ready, along with those that have it.
+/// Detects a <see cref="LoneHalt"/>, which makes this node report that it is not ready: a state machine has halted here, while another member has run it
+/// without interruption since before the halt. A halt or a restart of that member counts as an interruption. So after a halt on all nodes, the nodes that
+/// are still waiting for the fix stay ready, along with those that have it.
 /// </summary>
 /// <remarks>
-/// A halt counts from the start of this process at the earliest, because each restart may bring different code. If that code fails before it has run the state
-/// machine once, copying a peer's state does not end the halt for this purpose. The state arrives within moments, and an orchestrator continues its rollout at
-/// the first probe that succeeds.
+/// A halt counts from the start of this process at the earliest, because each restart may bring different code. If that code fails before it has run the
+/// state machine once, the node stays unready even after it has copied a peer's state. Otherwise it would be ready within moments, and an orchestrator would
+/// continue to roll out the faulty code at the first probe that succeeds.
 /// </remarks>
 /// <param name="set">This node's state machines.</param>
 /// <param name="patience">

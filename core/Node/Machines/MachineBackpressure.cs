@@ -23,7 +23,8 @@ internal sealed class MachineBackpressure(StateMachineSet set, Replica replica, 
     private (int Changes, bool IsAny) _shortages = (-1, false);
 
     /// <summary>
-    /// Whether the event queue of this state machine, or of a service that it feeds, is so long that the passing of time alone must not add more work.
+    /// Whether the event queue of this state machine, or of a service that its handlers send commands to (that it feeds), is so long that timers and external
+    /// calls must not add more work.
     /// </summary>
     public bool HasLongQueue
     {

@@ -18,7 +18,10 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     /// <summary>What an error message calls the feature that a member lacks.</summary>
     private const string BatchFeature = "ProposeBatchAsync";
 
-    /// <summary>The words of this application's vocabulary that the cluster's version or a member lacks, each with the reason for rejecting it.</summary>
+    /// <summary>
+    /// The words (names of commands and of their members) that this application's code has, but the cluster's version or a member lacks. Each maps to the
+    /// rejection for a command that uses it.
+    /// </summary>
     private readonly Dictionary<string, Rejection> _unknown = new(StringComparer.Ordinal);
     private readonly MachineBackpressure _backpressure = new(set, replica, feeds, raft, network, options);
     private int _changes = -1;
@@ -106,7 +109,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
             ref readonly DirectoryStamp stamp = ref raft.StampOf(member.Id);
             if (stamp.AppliesBatches || stamp.Incarnation.IsNone) continue;
 
-            // A stamp from before the member's last restart says nothing about the release that it runs now.
+            // The stamp is what a member reported in its handshake. One from before the member's last restart says nothing about its current release.
             if (stamp.Continues(member.Incarnation) && network.IsConnected(member.Id))
                 return Reject(RejectionCause.MemberOutdated) with { Subject = BatchFeature, Node = member.Id };
         }

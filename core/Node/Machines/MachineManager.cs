@@ -118,7 +118,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// <summary>When the next tick is due, or null if there is nothing to manage.</summary>
     public TimeSpan? NextDeadline => !IsActive ? null : set.NeedsAttention || NextToCatchUp is not null ? TimeSpan.Zero : _nextTickAt;
 
-    /// <summary>A replica that has catch-up steps to take, or null if there is none.</summary>
+    /// <summary>A replica that has logged commands to replay in order to catch up, or null if there is none.</summary>
     public Replica? NextToCatchUp
     {
         get
@@ -185,7 +185,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         }
     }
 
-    /// <summary>Whether any replica has <see cref="Replica.HasUnsavedDefaults"/> set.</summary>
+    /// <summary>Whether the log has default values of a state machine that no snapshot has yet (<see cref="Replica.HasUnsavedDefaults"/>).</summary>
     public bool HasUnsavedDefaults
     {
         get
@@ -232,7 +232,10 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         return count;
     }
 
-    /// <summary>Called before the node applies its log at startup, so that durable state machines have reached their files when it begins to serve.</summary>
+    /// <summary>
+    /// Called before the node applies its log at startup. It commits the entries that the files of durable state machines already contain, so that the node
+    /// has applied those entries when it begins to serve.
+    /// </summary>
     public void OnStarting()
     {
         set.SetDevelopmentDirectory(_edits.Directory);
@@ -281,7 +284,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         if (sender is not null && set.Find(sender) is { } source) Feeds.Add(source, replica, set.Replicas);
         if (!set.IsIsolating || GateOf(replica).RejectionOf(command, isOfHandler: sender is not null, now, user) is not { } rejection) return null;
 
-        // The command is retried, because the log is about to record the code's new words.
+        // The command is retried, because the log is about to record the command and member names that the edited code has added.
         if (rejection.Cause == RejectionCause.VersionNotDeclared && _edits.HasNewWords(replica))
             rejection = new Rejection(CommandStatus.NoLeader, RejectionCause.MachinesUnannounced) { Machine = replica.Name };
 
@@ -428,9 +431,9 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         replica.Code?.Durable is { } durable ? new MachineDirectoryManager(replica, durable.Directories, ports.Snapshots, RetryInterval) : null);
 
     /// <summary>
-    /// Advances the commit index to what the files of a durable state machine contain. Otherwise a leader could wait forever: it sends no snapshot before it
-    /// has reached its files, and it may need the follower that waits for that snapshot in order to commit (U15). Doing this at startup is not enough, because
-    /// a replica that was halted at its checkpoint opens its files later, and the log may receive their last entry later.
+    /// Advances the commit index to the last entry that the files of a durable state machine contain. Otherwise a leader could wait forever: it sends no
+    /// snapshot before it has applied its log up to that entry, and it may need the follower that waits for the snapshot in order to commit (U15). Doing this
+    /// at startup is not enough, because a replica that was halted at its checkpoint opens its files later, and the log may receive their last entry later.
     /// </summary>
     private void CommitAppliedEntries(Replica replica)
     {

@@ -9,7 +9,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>
-/// Serves the state of a running replica to peers on which that state machine has halted. Each peer requests it through a <see cref="StateTransfer"/>.
+/// Serves the state of a running replica to peers on which that state machine has halted. Each peer requests it through a <see cref="StateTransfer"/>. The
+/// replica first serializes its state as of one entry, and that copy is called the offer. It consists of numbered pieces, which are sent in smaller chunks.
 /// </summary>
 internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender sender, ISnapshotPort port, NodeOptions options)
 {

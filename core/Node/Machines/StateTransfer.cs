@@ -8,7 +8,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes.Machines;
 
-/// <summary>Fetches the state of one state machine from a peer on which it runs, because it has halted on this node.</summary>
+/// <summary>
+/// Fetches the state of one state machine from a peer on which it runs, because it has halted on this node. The serialized state, called an image, consists
+/// of numbered pieces, and each piece arrives in one or more chunks.
+/// </summary>
 internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode raft, MessageSender sender, NodePorts ports, NodeOptions options)
 {
     private const int PausesDoubledMax = 6;

@@ -58,7 +58,7 @@ internal sealed class AdminRequestClient(
         if (_requests.Find(adminRequest => adminRequest.RequestId == response.Id && adminRequest.Target == from) is not { } adminRequest) return;
         OrderAnswer answer = response.Answer;
 
-        // A response that was sent without checking the token says nothing about another copy of the request.
+        // If the message carried a token, which allows a leader to act, these statuses do not rule out that a leader has acted on another copy of it.
         adminRequest.MayHaveActed |= adminRequest.Token != 0 && answer.Status is OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
         (adminRequest.RequestId, adminRequest.Token, adminRequest.Response, adminRequest.NextAt) =
             (null, response.Token, answer, now + (options.HeartbeatInterval / 2));
@@ -82,8 +82,8 @@ internal sealed class AdminRequestClient(
 
     private void Advance(PendingOrder adminRequest, TimeSpan now)
     {
-        // The first frames in each direction are lost while the connections are being opened. A request without a token has no effect, so it is safe to send
-        // twice.
+        // The first frames in each direction are lost while the connections are being opened. A leader acts only on a message with a token from its
+        // previous response, so a message without one is safe to send twice.
         if (adminRequest is { RequestId: { } id, Token: 0 } && now < adminRequest.RetryUntil)
         {
             adminRequest.NextAt = now + options.HeartbeatInterval < adminRequest.RetryUntil ? now + options.HeartbeatInterval : adminRequest.RetryUntil;
@@ -121,8 +121,9 @@ internal sealed class AdminRequestClient(
     }
 
     /// <summary>
-    /// Builds the next message for an admin request. A 0.2 leader executes any request that is marked as checked, so only a node that has caught up sets that
-    /// mark (A1). A request without a token may always have the mark, because it changes nothing, and its response reveals which release the leader runs.
+    /// Builds the next message for an admin request. A leader of release 0.2 executes any request whose IsChecked flag says that the caller was authorized, so
+    /// for such a leader, only a node that has caught up sets the flag (A1). A message without a token may always have the flag, because it changes nothing,
+    /// and its response reveals which release the leader runs.
     /// </summary>
     private OrderRequest RequestFor(PendingOrder adminRequest, ulong id)
     {

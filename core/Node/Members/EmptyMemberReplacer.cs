@@ -62,8 +62,8 @@ internal sealed class EmptyMemberReplacer(RaftNode raft, RaftOptions options, IN
         network.ConnectedAt(node) == (raft.Membership.FindOrDefault(node).Address ?? raft.Listed.FindOrDefault(node).Address);
 
     /// <summary>
-    /// Returns true if a sighting is still valid. It ends when the node falls silent, the leadership changes, or a response comes from the member's own
-    /// directory.
+    /// Returns true if a sighting, which records since when a node has responded from an empty directory, is still valid. It ends when the node falls silent,
+    /// the leadership changes, or a response comes from the member's own directory.
     /// </summary>
     private bool IsCurrent(Sighting seen, TimeSpan now) =>
         raft.IsLeader && raft.ProgressOf(seen.Peer.Id) == seen.Peer && seen.Peer is { IsReplaced: true, LeavesAt: 0 }

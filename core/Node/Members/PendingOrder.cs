@@ -46,7 +46,7 @@ public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
     /// <summary>When the next message is sent, or the outstanding one is abandoned.</summary>
     internal TimeSpan NextAt { get; set; }
 
-    /// <summary>The time until which a message without a token is retried.</summary>
+    /// <summary>The time until which a message without a token is retried. A leader acts only on a message with a token, so such a retry is harmless.</summary>
     internal TimeSpan RetryUntil { get; set; }
 
     internal OrderAnswer Response { get; set; }

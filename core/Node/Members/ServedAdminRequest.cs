@@ -76,7 +76,8 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
         if (known is not null && (_reached.Address != address || _reachedDirectory != known.Value.Identity)) return taken;
         if (_reached.Address != address) return new OrderAnswer(OrderStatus.OtherAddress, node, _reached.Address);
 
-        // The response may have come through a different address. A leader cannot test its own address, so it leaves that to the next leader.
+        // The node's response to the probe may have come through a different address, so the leader tests the new address before it records it. A leader
+        // cannot test its own address, so it steps down and leaves that to the next leader.
         if (node == raft.Id && !IsOnlyServer) return StepDown(now);
         if (node != raft.Id && !addresses.Try(node, address)) return new OrderAnswer(OrderStatus.NotHeard, node, address);
         if (known is { IsVoter: var isVoter })

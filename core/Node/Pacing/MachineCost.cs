@@ -23,8 +23,9 @@ internal sealed class MachineCost(string name, byte[] prefix, NodeOptions option
     public ReadOnlySpan<byte> Prefix => prefix;
 
     /// <summary>
-    /// A window grows only to what the cluster has completed in two of these periods. That is less than the half of the timeout after which the leader rejects
-    /// commands, even if the time goes into <c>CanApply</c>, which a follower cannot measure.
+    /// The count of this node's recently applied commands, which limits how many commands it may have in flight. That limit grows only to what the cluster has
+    /// completed in two periods, or two fifths of the forward timeout. The backlog thus stays below half of that timeout, at which the leader rejects commands,
+    /// even if the time goes into <c>CanApply</c>, which a follower cannot measure.
     /// </summary>
     public RecentUse Use { get; } = new(period: options.ForwardTimeout / 5);
 

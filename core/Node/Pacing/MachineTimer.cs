@@ -90,7 +90,7 @@ internal sealed class MachineTimer(NodeOptions options, Func<TimeSpan>? clock, I
         return rejection;
     }
 
-    /// <summary>Lets a replica that is catching up take steps for one slice, but no more steps than a pass applies entries.</summary>
+    /// <summary>Lets a replica that is catching up replay logged commands for one slice, but no more of them than a pass applies entries.</summary>
     public void CatchUp(Replica replica, long appliedIndex)
     {
         TimeSpan spent = TimeSpan.Zero;

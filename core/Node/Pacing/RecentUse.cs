@@ -1,9 +1,10 @@
 namespace DEngine.Core.Pacing;
 
 /// <summary>
-/// Counts the commands of this node's session that one state machine has applied recently, minus a penalty for those of other sessions. The count is high only
-/// while this node sends almost all commands and the cluster completes them quickly, which is when a large window is safe. Every node applies the same log,
-/// so the nodes need no messages to agree that at most one of them has such a window.
+/// Decides whether this node may use a large window, which is the number of commands that it may have in flight for one state machine. It counts the recently
+/// applied commands of this node's session, minus a penalty for those of other sessions. The count is high only while this node sends almost all commands and
+/// the cluster completes them quickly, which is when a large window is safe. Every node applies the same log, so the nodes need no messages to agree that at
+/// most one of them has such a window.
 /// </summary>
 /// <param name="period">The count covers the last one to two periods.</param>
 internal sealed class RecentUse(TimeSpan period)

@@ -35,8 +35,8 @@ internal sealed class GapFiller
     private LogFill? _fill;
 
     /// <summary>
-    /// The furthest-reaching entries that continue the log but are not in it yet. They wait for an accepted data loss, because writing them would end the gap
-    /// repair.
+    /// The furthest-reaching sequence of repaired entries that continues the log but is not in it yet. These entries are added only when a data loss is
+    /// accepted, because writing them earlier would end the repair of the remaining gaps.
     /// </summary>
     private List<Entry>? _joined;
     private TimeSpan _nextFillAt;

@@ -8,8 +8,9 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Begins an offer when a peer needs the complete state. A checkpoint cannot be sent, because pages differ from node to node. An offer pins the current state
-/// instead, and produces the bytes of a full snapshot from it. A node without checkpoints saves a snapshot: see <see cref="SaveReason.PeerNeedsState"/>.
+/// Begins an offer, which is the state that a leader prepares to send, when a peer needs the complete state. A checkpoint cannot be sent, because pages
+/// differ from node to node. An offer pins the current state instead, and produces the bytes of a full snapshot from it. A node without checkpoints saves a
+/// snapshot: see <see cref="SaveReason.PeerNeedsState"/>.
 /// </summary>
 internal sealed class OfferScheduler(RaftNode raft, Applier applier, PageManager pages, OfferSpace space, MachineTimer timer, TimeSpan retryInterval)
 {

@@ -11,8 +11,10 @@ namespace DEngine.Core.Nodes;
 internal sealed record OfferLacksSpace(long NeededBytes, long FreeBytes) : NodeEvent;
 
 /// <summary>
-/// Decides whether the disk has space for an offer, which copies the durable state machines to a scratch file (D7). Their size is only an estimate of the size
-/// of that copy. If it is too low, the copy stops at its floor. If it is too high, an occasional probe succeeds, which uses only space that no write needs.
+/// Decides whether the disk has space for an offer, which is the state that a leader prepares to send to a peer. An offer copies the durable state machines
+/// to a scratch file (D7), and their size is only an estimate of the size of that copy. If the estimate is too low, the copy stops when the free space reaches
+/// its floor, the number of bytes that it must leave free. Because the estimate may also be too high, a copy is occasionally tried anyway. Such a probe uses
+/// only space that no write needs.
 /// </summary>
 internal sealed class OfferSpace(FreeSpace space, MachineManager? machines, INodeObserver observer, TimeSpan retryInterval)
 {
@@ -21,7 +23,10 @@ internal sealed class OfferSpace(FreeSpace space, MachineManager? machines, INod
 
     private const int DoublingsMax = 6;
 
-    /// <summary>The estimated surplus with which the last copy failed anyway, plus a margin. It applies until the next probe is due.</summary>
+    /// <summary>
+    /// How much free space must be left beyond the estimated copy and its floor. It is the surplus with which the last copy failed anyway, plus a margin, and
+    /// applies until the next probe is due.
+    /// </summary>
     private long _requiredSurplus;
     private long _surplusAtBegin;
     private int _failures;

@@ -25,7 +25,10 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
 
     private const int WitnessEntriesMax = 256;
 
-    /// <summary>How long an operator has to roll back an unchecked release before the node saves its new defaults, and the unchecked state with them.</summary>
+    /// <summary>
+    /// How long the node postpones the snapshot that a release with new defaults requests, if the state that it replayed could not be checked. An operator can
+    /// roll the release back until then.
+    /// </summary>
     private static readonly TimeSpan RollbackWindow = TimeSpan.FromHours(24);
 
     private readonly SnapshotPolicy _policy = options.Snapshots;
@@ -210,9 +213,9 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     }
 
     /// <summary>
-    /// Returns true if the state machines need a snapshot now. A release with new defaults requests a snapshot at startup. If its replay was wrong, a rollback
-    /// needs the log that the snapshot would replace. So the snapshot waits for the comparison, and longer if that was inconclusive. Meanwhile, a changed
-    /// default still halts when the log is replayed.
+    /// Returns true if the state machines need a snapshot now. A release with new default values requests a snapshot at startup. If that release has replayed
+    /// the log wrongly, a rollback needs the log that the snapshot would replace. So the snapshot waits until the replayed state has been compared with the
+    /// majority's, and longer if that was inconclusive. Meanwhile, a changed default still halts the state machine when the log is replayed.
     /// </summary>
     private bool IsDueForMachines(TimeSpan now)
     {

@@ -98,7 +98,7 @@ public sealed record NodeRecovery
     /// snapshot.
     /// </param>
     /// <exception cref="StorageDamagedException">
-    /// Data that was once durable cannot be read, so the node cannot know what it has promised, or the only voter has lost its snapshot.
+    /// Data that was once durable cannot be read, so the node cannot know its votes and acknowledgments, or the only voter has lost its snapshot.
     /// </exception>
     /// <exception cref="InvalidDataException">The snapshot has a different version, or comes from a cluster with different session options.</exception>
     /// <exception cref="IOException">The device failed.</exception>

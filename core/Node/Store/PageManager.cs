@@ -60,7 +60,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
 
     public IPagedStore Store => store;
 
-    /// <summary>The gate that commands pass while the node is the leader and has no peers.</summary>
+    /// <summary>On a leader without peers, keeps a command out of the log until the values that it reads are in memory.</summary>
     public ValueGate Gate { get; } = new(store, raft, ports.Snapshots);
 
     /// <summary>
@@ -182,7 +182,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
         bool hasChanged = _reportedCorruption is not null != IsCorrupted;
         if (hasChanged) OnCorruptionChanged(corruption, now);
 
-        // When one corrupted value is gone, the next one is logged, so that an operator can give them up one by one.
+        // When one corrupted value is gone, the next one is logged, so that an operator can overwrite or delete them one by one.
         if (hasChanged || (corruption != _reportedCorruption && now >= _nextReportAt))
         {
             (_reportedCorruption, _nextReportAt) = (corruption, now + options.ElectionTimeoutMin);
@@ -198,8 +198,8 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
     }
 
     /// <summary>
-    /// Counts the offers that failed with a read error. A peer is waiting for this state, so if it stays unreadable on this node, another member has to lead
-    /// and send its own.
+    /// Counts the offers (states prepared for a peer) that failed with a read error. The peer is waiting for this state, so if it stays unreadable on this
+    /// node, another member has to lead and send its own.
     /// </summary>
     public void OnOfferMeasured(StateOffer offer)
     {

@@ -42,7 +42,7 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
     /// <summary>Lease expiry that is later than this has fallen behind the writers.</summary>
     private const long LatenessMsMax = 1000;
 
-    /// <summary>This many entries expire and drop more than all waiting writes can add.</summary>
+    /// <summary>The maximum number of entries in a round. That many can expire more leases and drop more changes than all waiting writes can add.</summary>
     private const int RoundEntriesMax = 8192;
 
     /// <summary>
@@ -143,8 +143,8 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
     }
 
     /// <summary>
-    /// Returns true if the only revision that is left in the history is too large for the disk. A marker is proposed only once for that revision, because the
-    /// quota may reject the marker.
+    /// Returns true if the only revision that is left in the history is too large for the disk. The newest revision is never compacted, so the caller proposes
+    /// a marker, a small write that creates a newer revision. That happens only once for each revision, because the quota may reject the marker.
     /// </summary>
     private bool IsNewestRevisionTooLarge(StoreEngine engine, long historyBytesOnDisk) =>
         engine.Keys is { HistoryRevisions: 1 } keys && keys.HistoryBytes > historyBytesOnDisk && engine.Header.Revision <= _settledRevision

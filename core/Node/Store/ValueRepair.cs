@@ -9,8 +9,8 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Core.Nodes;
 
 /// <summary>
-/// Requests the values that are corrupted in this node's pages from the other members, one window at a time (K6). A version's digest verifies its value, so any
-/// member can supply it, regardless of which node leads and of what else that member has lost.
+/// Requests the values that are corrupted in this node's pages from the other members, one window (a limited batch of values) at a time (K6). A version's
+/// digest verifies its value, so any member can supply it, regardless of which node leads and of what else that member has lost.
 /// </summary>
 /// <param name="store">Receives the repaired values.</param>
 /// <param name="raft">Provides the membership.</param>

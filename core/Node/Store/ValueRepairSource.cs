@@ -12,7 +12,7 @@ namespace DEngine.Core.Nodes;
 /// <summary>Responds to the requests of a peer's <see cref="ValueRepair"/>, for any kind of store. The values are read off the event loop (K6).</summary>
 internal sealed class ValueRepairSource(IStore store, ISnapshotPort jobs, MessageSender sender)
 {
-    /// <summary>Requests beyond two windows are dropped, and their sender retries them.</summary>
+    /// <summary>At most two of a peer's request batches are pending. Further requests are dropped, and their sender retries them.</summary>
     private const int PendingMax = 2 * ValueRepair.WindowValuesMax, PendingBytesMax = 2 * ValueRepair.WindowBytes;
 
     private int _pending;

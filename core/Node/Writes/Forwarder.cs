@@ -71,7 +71,8 @@ internal sealed class Forwarder(
 
     /// <summary>
     /// Whether no copy of a command can have been applied before its session expired. An applied copy would come after the index that was committed when the
-    /// command left this node, and the rejection names an index that is above every use of the session. A non-member knows no such commit index.
+    /// command left this node. The rejection names an index that is above every use of the session, so if the session was last used at or before that commit
+    /// index, no copy was applied. A non-member knows no such commit index.
     /// </summary>
     private bool IsRejectedInEveryCopy(in Forwarded forwarded, ReadOnlySpan<byte> reply) =>
         raft.IsMember && SessionReply.TryReadLastUseBefore(reply, out long index) && index <= forwarded.CommitIndex + 1;

@@ -1,6 +1,6 @@
 namespace DEngine.Core.Writes;
 
-/// <summary>Stores the replies of one run of applied entries contiguously in a reused buffer.</summary>
+/// <summary>Stores the replies of the entries that one pass applies contiguously in a reused buffer.</summary>
 internal sealed class ReplyBuffer
 {
     private byte[] _bytes = [];

@@ -7,7 +7,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.DiskSpace;
 
-/// <summary>Tracks the free space on a node's disk, and compares it with the thresholds in <see cref="DiskFloors"/> (D7).</summary>
+/// <summary>
+/// Tracks the free space on a node's disk, and compares it with the thresholds in <see cref="DiskFloors"/> (D7). Each threshold, or floor, is the number of
+/// bytes that one kind of write must leave free. A save is the writing of a snapshot or checkpoint, which lets the node drop old log entries.
+/// </summary>
 /// <param name="raft">Provides the sizes of the log and of the newest snapshot.</param>
 /// <param name="applier">Provides the applied index.</param>
 /// <param name="options">The node's limits.</param>
@@ -19,7 +22,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// <summary>The number of consecutive leaders whose truncated entries must fit on a disk.</summary>
     private const int CutTermsMax = 2;
 
-    /// <summary>On a low disk, a save waits until it frees more than the space left for new data and the reserve, divided by this number.</summary>
+    /// <summary>On a low disk, a save waits until the bytes that it frees exceed the space left for new data and the reserve, divided by this number.</summary>
     private const int FreedShareMin = 32;
 
     private const long HistoryShareOfLowDisk = 16, HistoryShareOfDisk = 4;

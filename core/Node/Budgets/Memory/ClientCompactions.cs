@@ -15,7 +15,8 @@ internal sealed class ClientCompactions
 
     /// <param name="commands">The number of compactions that the store has applied. A store that is restored from a snapshot starts at 0.</param>
     /// <param name="isLeftLong">
-    /// Whether another leader has kept more history than this node would. After a restart, that is the only sign until the next compaction.
+    /// Whether another leader has kept more history than this node would. After a restart, that is the only sign of a compacting client until its next
+    /// compaction.
     /// </param>
     /// <param name="now">The time of the pass.</param>
     public void Tick(long commands, bool isLeftLong, TimeSpan now)

@@ -26,7 +26,7 @@ internal sealed class DeletionCost
     /// <param name="command">The command without its caller mark. It must not be a plain put or swap.</param>
     /// <param name="present">The store with the current keys.</param>
     /// <param name="bytesMax">The limit.</param>
-    /// <param name="areLeasesPaid">Whether the data budget already covers the end of every lease, so that a revocation costs nothing more.</param>
+    /// <param name="areLeasesPaid">Whether the data budget already includes the memory for revoking every lease, so that a revocation costs no more.</param>
     public static DeletionCost Of(ReadOnlySpan<byte> command, StoreEngine present, long bytesMax, bool areLeasesPaid)
     {
         var cost = new DeletionCost(present, bytesMax);

@@ -2,7 +2,10 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Memory;
 
-/// <summary>The memory that a node may use, and each part's share of it. The shares overlap, and <see cref="Heap"/> makes them fit together.</summary>
+/// <summary>
+/// The memory that a node may use, and each component's share of it. The shares overlap, and <see cref="Heap"/> makes them fit together. A burst is data
+/// that temporarily accumulates beyond its share, until a snapshot or a compaction frees it.
+/// </summary>
 /// <param name="Bytes">The total memory, in bytes.</param>
 internal sealed record MemoryBudget(long Bytes)
 {

@@ -23,7 +23,9 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// <summary>The number of missed notices after which a voter is no longer considered. Otherwise a dead voter would limit the cluster forever.</summary>
     private const int MissedNoticesMax = 5;
 
-    /// <summary>History that exceeds a limit by more than the limit divided by this number is assumed not to have been kept to that limit.</summary>
+    /// <summary>
+    /// If history exceeds this node's limit by more than that limit divided by this number, the leader is assumed to have applied a higher limit.
+    /// </summary>
     private const int ExcessShare = 4;
 
     private readonly List<Voter> _voters = [];
@@ -83,7 +85,10 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
         }
     }
 
-    /// <summary>Whether puts or deletions may have to wait for memory that will be freed automatically.</summary>
+    /// <summary>
+    /// Whether there is a burst: a temporary excess of memory use that a commit, a compaction or a snapshot will free. Puts or deletions may have to wait
+    /// until then.
+    /// </summary>
     public bool IsBursting => ArePutsBursting || ledger.DeletionBytes > 0 || ledger.Growth.IndexBytes > DeletionBytesMax;
 
     /// <summary>The history limit that a leader enforces, or 0 if there is none.</summary>
@@ -152,7 +157,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     public long Shrink(long bytes) => Budget?.Shrink(bytes) ?? bytes;
 
     /// <summary>Forgets voters that have stopped reporting, and reports this node's budget to the leader. Call it at the end of a pass.</summary>
-    /// <param name="isOutgrown">See <see cref="Node.IsOutgrown"/>.</param>
+    /// <param name="isOutgrown">Whether writers have outpaced this node's snapshot. See <see cref="Node.IsOutgrown"/>.</param>
     /// <param name="now">The time of the pass.</param>
     public void Tick(bool isOutgrown, TimeSpan now)
     {
@@ -209,7 +214,8 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
         ReadOnlySpan<byte> command = unwrapped.Body;
         if (KeyValueCommand.TryRead(command, out KeyValueCommand simple) && simple.Operation != KeyValueOperation.Delete) return default;
 
-        // A store from an earlier release, or from a larger budget, may have leases that were never charged for their end.
+        // The data budget normally includes the memory that revoking each lease will take. A store from an earlier release, or from a larger budget, may
+        // have leases for which it does not.
         var cost = DeletionCost.Of(command, engine, budgetLeft, areLeasesPaid: DataBytes <= RejectionThresholdBytes);
         if (cost.HasRange && cost.Bytes > budgetLeft) return new Rejection(CommandStatus.StorageFull, RejectionCause.LargeDeletion);
 
