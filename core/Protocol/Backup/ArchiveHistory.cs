@@ -9,7 +9,8 @@ namespace DEngine.Protocol.Archive;
 /// <param name="Root">The root of the cluster's <see cref="HistoryId"/>. A restore changes it.</param>
 /// <param name="Branch">The branch of the cluster's <see cref="HistoryId"/>. An accepted data loss changes it.</param>
 /// <param name="Number">
-/// A number that a leader takes from its applied digest when it finds no folder that its own log continues. Users identify the history by this number alone.
+/// A number that distinguishes folders with the same root and branch. A leader starts a new folder if its log does not provably continue the entries in any
+/// existing one, and uses the low 32 bits of its applied digest as the number. Users identify the history by this number alone.
 /// </param>
 internal readonly record struct ArchiveHistory(ulong Root, ulong Branch, uint Number)
 {

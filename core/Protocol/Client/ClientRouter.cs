@@ -122,7 +122,7 @@ public sealed partial class ClientRouter
     /// <returns>False if the node belongs to a different cluster than the one that the client has used, in which case the connection is closed.</returns>
     public bool OnGreeted(long connection, NodeId node, NodeIdentity directory, HistoryId history, TimeSpan now, int payloadBytesMax = int.MaxValue)
     {
-        // Up to one dial in three is out of the usual order, and goes to one of the client's configured endpoints.
+        // The dialer may spend one dial in three on a configured endpoint out of turn, so trying every endpoint takes up to 1.5 dials for each.
         if (_connection == 0 && !_home.Admits(connection, dialsPerRound: _endpoints * 3 / 2, directory, history, now))
         {
             _port.HangUp(connection);
@@ -260,8 +260,8 @@ public sealed partial class ClientRouter
     }
 
     /// <summary>
-    /// Writes use backoff, and so would find a new leader long after its election. One of them is therefore retried as often as a read, which costs the log
-    /// nothing while it is rejected. The first response from a leader ends the backoff of the others.
+    /// Probes for a new leader. Writes use backoff, and so would find a new leader long after its election. One of them is therefore retried as often as a
+    /// read, which costs the log nothing while it is rejected. The first response from a leader ends the backoff of the others.
     /// </summary>
     private void WatchForLeader(CommandStatus status, TimeSpan now)
     {

@@ -23,7 +23,10 @@ public sealed partial class SessionClient
 
         public TimeSpan Deadline { get; } = deadline;
 
-        /// <summary>The fence that is passed to <see cref="IsFenceOpen"/> before each attempt, or 0 if the operation has none.</summary>
+        /// <summary>
+        /// The fence, which is the term in which the node must be the leader, or 0 if the operation has none. It is passed to <see cref="IsFenceOpen"/> before
+        /// each attempt.
+        /// </summary>
         public long Fence { get; init; }
 
         /// <summary>The counter that includes this operation until it is completed, if any.</summary>

@@ -65,7 +65,10 @@ public sealed partial class SessionClient
     /// <summary>The total size in bytes of the commands that are in flight or queued.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Whether an operation with this fence may be attempted now. A fence that has closed stays closed.</summary>
+    /// <summary>
+    /// Whether an operation with this fence may be attempted now. A fence is the term in which the node must be the leader for the operation to be sent. A
+    /// fence that has closed stays closed.
+    /// </summary>
     internal Func<long, bool>? IsFenceOpen { get; init; }
 
     private int Waiting => _priorityQueue.Count + _queued.Count;
@@ -295,8 +298,8 @@ public sealed partial class SessionClient
     }
 
     /// <summary>
-    /// Registers again while operations wait for the session. Otherwise a cluster with a long backlog would be kept busy by registrations that no
-    /// operation uses.
+    /// Registers again if operations are waiting for the session, and otherwise abandons the registration. A cluster with a long backlog would be kept busy by
+    /// registrations that no operation uses.
     /// </summary>
     private void RegisterOrDrop()
     {

@@ -5,8 +5,8 @@ using DEngine.Protocol.Services;
 namespace DEngine.Protocol.Client;
 
 /// <summary>
-/// An entry's payload, split into its layers: <c>[session][caller's mark][body]</c>. Any bytes can be unwrapped. The body is empty if the entry is not a
-/// command, or if its session header is unreadable.
+/// An entry's payload, split into its layers: <c>[session][caller's mark][body]</c>. The optional mark identifies who sent the command. Any bytes can be
+/// unwrapped. The body is empty if the entry is not a command, or if its session header is unreadable.
 /// </summary>
 internal readonly struct UnwrappedCommand
 {

@@ -39,7 +39,10 @@ internal readonly ref struct ClassifiedCommand
     /// <summary>The name of the state machine, or an empty string if the command is for the store or is a control command.</summary>
     public string Name => Kind == CommandKind.Store ? "" : NamePrefix.NameIn(Named);
 
-    /// <summary>Whether the command is encoded as a service's entry, which requires feature level 0.4. Batches are, for the sake of earlier releases.</summary>
+    /// <summary>
+    /// Whether the command is encoded as a service's entry, which requires feature level 0.4. Batches use that encoding too, so that earlier releases halt on
+    /// them instead of misreading them.
+    /// </summary>
     public bool HasServiceEncoding => Kind is CommandKind.Service or CommandKind.Batch;
 
     /// <summary>Whether it is a service's entry that a node sends for itself, such as a timer or a handler's progress, and not a call.</summary>

@@ -7,8 +7,8 @@ namespace DEngine.Protocol.Services;
 /// <summary>Reads the strings in a state machine's JSON that System.Text.Json cannot read by itself, namely those with a lone surrogate.</summary>
 internal static class ExactText
 {
-    // The first item of a sorted collection may name its sort order. No key is written this way, because escapes in keys are upper case. A release with feature
-    // level 0.1 rejects the lone surrogate, so it cannot mistake these marks for keys.
+    // These markers are written as the first item of a sorted collection, to name its sort order. No key is written this way, because escapes in keys are
+    // upper case. A release with feature level 0.1 rejects the lone surrogate, so it cannot mistake the markers for keys.
     public const string OrdinalMark = @"\udc00ordinal";
     public const string CultureMark = @"\udc00culture";
 

@@ -236,7 +236,7 @@ internal readonly record struct CallId(string Key, long Index, ulong Origin)
     public static CallId First { get; } = new("", 0, 0);
 }
 
-/// <summary>Identifies one handler of one event type. A class that handles two event types has two positions.</summary>
+/// <summary>Identifies one handler of one event type. A class that handles two event types has two IDs, whose progress is tracked separately.</summary>
 internal sealed record HandlerId(string Name, string Event)
 {
     /// <summary>The name that operators use, such as <c>Mailer:Sold</c>.</summary>

@@ -5,7 +5,8 @@ namespace DEngine.Protocol.Messages;
 
 /// <summary>
 /// Describes why a command was definitely not accepted, as known to the component that rejected it. It travels to the caller in place of the command's reply
-/// (<see cref="RejectionCodec"/>), and is turned into a message only there.
+/// (<see cref="RejectionCodec"/>), and is turned into a message only there. The subject (a name or a text), the amount and the limit are details whose
+/// meaning depends on the cause.
 /// </summary>
 /// <param name="Status">
 /// The status, which determines what the caller's session does. For example, it retries after <see cref="CommandStatus.NoLeader"/>. The status is also the
@@ -34,7 +35,7 @@ internal sealed record Rejection(CommandStatus Status, RejectionCause Cause)
 
     public static Rejection QuotasNeedUpgrade { get; } = NeedsLevel("Quotas", FeatureLevel.Fifth);
 
-    /// <summary>Whether the rejection is due to a quota or an owner's share, and not to a cluster-wide limit.</summary>
+    /// <summary>Whether the rejection is due to a quota, or to one user's share of the capacity for leases, and not to a cluster-wide limit.</summary>
     public bool IsQuotaOrShare => Cause is >= RejectionCause.LeaseShare and <= RejectionCause.QuotaUndecided;
 
     /// <inheritdoc cref="IsOwnQuota"/>

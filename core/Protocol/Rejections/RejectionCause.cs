@@ -1,8 +1,8 @@
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// The reason why a command is not appended to the log. Each member's comment says which properties of <see cref="Rejection"/> go with it.
-/// The values are sent on the wire, and must never change.
+/// The reason why a command is not appended to the log. Each member's comment says which properties of <see cref="Rejection"/> go with it: "the subject",
+/// "the amount", "the limit" and "the node" are its Subject, Amount, Limit and Node. The values are sent on the wire, and must never change.
 /// </summary>
 internal enum RejectionCause : byte
 {

@@ -8,7 +8,7 @@ namespace DEngine.Protocol.Messages;
 
 /// <summary>
 /// Encodes a <see cref="Rejection"/> as the reply that accompanies a rejection status: <c>[FE][u8 cause]</c> followed by <see cref="TaggedFields"/>. Releases
-/// before 0.5 know only two causes, each encoded as a word. Decoding never throws.
+/// before 0.5 know only two causes, which they encode as the plain text "memory" or "deletion". Decoding never throws.
 /// </summary>
 internal static class RejectionCodec
 {
@@ -72,7 +72,7 @@ internal static class RejectionCodec
             MemoryWord,
         RejectionCause.LargeDeletion => DeletionWord,
 
-        // This word makes an earlier release's session back off after "overloaded", and keeps it from blaming the disk after "storage full".
+        // The text "memory" makes an earlier release's session back off after "overloaded", and keeps it from blaming the disk after "storage full".
         >= RejectionCause.LeaseShare and <= RejectionCause.QuotaUndecided => MemoryWord,
         _ => default,
     };

@@ -1,6 +1,9 @@
 namespace DEngine.Protocol.Wire;
 
-/// <summary>The flow control of one watch. Node and client must compute the same weights, so these numbers are part of the wire format.</summary>
+/// <summary>
+/// The flow control of one watch. Each batch has a weight, which approximates its size in bytes, and the client returns that weight as credit when it has
+/// consumed the batch. Node and client must compute the same weights, so these numbers are part of the wire format.
+/// </summary>
 internal static class WatchWindow
 {
     /// <summary>The size of the window. A node starts no new batch while the batches that await credit have at least this weight.</summary>

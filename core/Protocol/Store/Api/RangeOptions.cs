@@ -79,6 +79,9 @@ public sealed record RangeResult(IReadOnlyList<KeyValueEntry> Entries, bool More
     /// <summary>Gets the revision of the store's latest change at the time of the read.</summary>
     public long StoreRevision { get; init; }
 
-    /// <summary>Replaces <see cref="Entries"/> if the query's <see cref="StoreQuery.Memory"/> declined to hold them.</summary>
+    /// <summary>
+    /// The entries in a form that is read later from the store. It is set instead of <see cref="Entries"/> if the query's <see cref="StoreQuery.Memory"/> had no
+    /// capacity to hold them.
+    /// </summary>
     internal UnreadPage? Unread { get; init; }
 }

@@ -1,8 +1,8 @@
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>
-/// The outcome of a command or a query. With any status other than <see cref="Ok"/>, nothing was changed. The values are stored in sessions and sent on the
-/// wire, and must never change.
+/// The outcome of a command or a query. With any status other than <see cref="Ok"/>, nothing was changed, and the reply may carry one number that explains
+/// the rejection, called its detail. The values are stored in sessions and sent on the wire, and must never change.
 /// </summary>
 internal enum StoreStatus : byte
 {

@@ -11,7 +11,8 @@ internal sealed record RangeQuery(KeyRange Keys, RangeOptions Options)
     public const int AfterLastStep = WholeRevision - 1;
 
     /// <summary>
-    /// The read sees only those changes of <see cref="RangeOptions.Revision"/> that were made by steps before this one (see <see cref="TxnOutcome"/>).
+    /// The read sees only those changes of <see cref="RangeOptions.Revision"/> that were made by steps before this one. The steps of a transaction are the
+    /// operations that it ran, numbered from 0 (see <see cref="TxnOutcome"/>).
     /// </summary>
     public int BeforeStep { get; init; } = WholeRevision;
 

@@ -4,5 +4,5 @@ namespace DEngine.Protocol.KeyValue;
 /// <param name="Watch">The watch request, which determines which changes match.</param>
 /// <param name="Offset">The number of the revision's changes that precede these events.</param>
 /// <param name="Count">The number of events.</param>
-/// <param name="Weight">The weight of the batch with its events, as <see cref="Wire.WatchWindow"/> counts it.</param>
+/// <param name="Weight">The size of the batch with its events for flow control, as <see cref="Wire.WatchWindow"/> counts it.</param>
 internal sealed record UnreadEvents(WatchRequest Watch, int Offset, int Count, int Weight);

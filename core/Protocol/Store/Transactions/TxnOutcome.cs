@@ -1,8 +1,9 @@
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>
-/// Turns the small reply to a transaction into its result. The operations that ran are its <em>steps</em>, numbered from 0 with a nested transaction before its
-/// own operations. The reply has a number for each: a put's new lease, a delete's count, 1 if a nested transaction succeeded. Entries are read from history.
+/// Builds the full result of a transaction from its small reply. The operations that ran are the transaction's <em>steps</em>. They are numbered from 0, and
+/// a nested transaction comes before its own operations. The reply has one number for each step: the new lease of a put, the count of a delete, or 1 if a
+/// nested transaction succeeded. The reply has no keys or values, so the entries of the result are read from the store's history.
 /// </summary>
 internal sealed class TxnOutcome
 {
