@@ -24,7 +24,7 @@ internal interface IStore
 
     /// <summary>
     /// Frees the memory of the keys, values, history and leases, except for what open views hold. Until the next <see cref="Restore"/>, nothing may be applied
-    /// or captured, and reads throw <see cref="StoreReleasedException"/>. Call it only on the event loop, between runs of entries.
+    /// or captured, and reads throw <see cref="StoreReleasedException"/>. Call it only on the event loop, when everything applied has been published.
     /// </summary>
     void Release();
 
@@ -35,8 +35,8 @@ internal interface IStore
     void Restore(IStateRestore restore, long appliedIndex);
 
     /// <summary>
-    /// Does the eviction and cleaning that earlier publishes deferred, so that an idle store also frees its memory. Call it only on the event loop, between
-    /// runs of entries.
+    /// Does the eviction and cleaning that earlier publishes deferred, so that an idle store also frees its memory. Call it only on the event loop, when
+    /// everything applied has been published.
     /// </summary>
     void Tidy();
 

@@ -2,7 +2,10 @@ using DEngine.Core.Log;
 
 namespace DEngine.Core.StateMachine.KeyValue;
 
-/// <summary>The run of entries that a node is applying. The default value has no entries, as for a store that gets its commands in another way.</summary>
+/// <summary>
+/// The consecutive log entries that a node is about to apply, which let the store prefetch memory for them. The default value has no entries, as for a store
+/// that gets its commands in another way.
+/// </summary>
 internal struct PreparedEntries(RaftLog log, long first, long last)
 {
     private long _prefetchedIndex = first - 1;

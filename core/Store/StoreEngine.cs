@@ -136,7 +136,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         _emptiedLeases.Clear();
     }
 
-    /// <summary>Ends a run of entries, and returns the current state in a form that any thread may read.</summary>
+    /// <summary>Ends a batch of applied entries, and returns the current state in a form that any thread may read.</summary>
     public PublishedRoot Freeze(long appliedIndex)
     {
         Invariant.Holds(!IsReleased, "a released store publishes nothing (R6)");
@@ -162,7 +162,7 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
         };
     }
 
-    /// <summary>Cleans the slabs that were not worth cleaning at a publish. Does nothing in the middle of a run of entries.</summary>
+    /// <summary>Cleans the slabs that were not worth cleaning at a publish. Does nothing while applied entries are waiting to be published.</summary>
     /// <param name="publishedIndex">The applied index of the newest published state.</param>
     /// <returns>True if the store has to publish again.</returns>
     public bool TryCleanLeftovers(long publishedIndex)

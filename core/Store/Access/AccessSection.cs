@@ -7,7 +7,7 @@ namespace DEngine.Core.StateMachine.Access;
 /// <summary>The snapshot section that holds users, roles and the owners of sessions. It is omitted until the first user or role has been created.</summary>
 internal static class AccessSection
 {
-    /// <summary>The piece size, which is small enough that a flipped bit can be repaired.</summary>
+    /// <summary>The size of the pieces in which the section is written to a snapshot. It is small enough that a flipped bit can be repaired.</summary>
     public const int PieceBytes = 1 << 10;
 
     public static ReadOnlyMemory<byte> Write(AccessState state, SessionTable sessions)

@@ -27,7 +27,10 @@ internal static class RootAccount
     /// <summary>Returns true if the root user exists and has the root role, so that one more entry could turn authentication on.</summary>
     public static bool IsIn(AccessState state) => state.FindUser(AccessFields.Root)?.Has(AccessFields.Root) == true;
 
-    /// <summary>Returns true if the rule requires authentication, but it is off in this state and no later entry has turned it off.</summary>
+    /// <summary>
+    /// Returns true if the state lacks the entry that enabled authentication: the node remembers that authentication is required, but it is off in this state,
+    /// and no later entry has turned it off.
+    /// </summary>
     public static bool IsMissing(in AuthRequirement rule, AccessState state, AcceptedLosses losses) =>
         rule.IsRequired && !state.IsEnabled && (state.Revision <= rule.At.Index || rule.IsDiscardedBy(losses));
 

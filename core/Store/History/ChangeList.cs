@@ -14,7 +14,10 @@ internal readonly record struct Change(long Revision, long Address, SlabTable Ro
     /// <summary>The version that was replaced or deleted, or null if the key did not exist.</summary>
     public Row? Replaced => Record.ReplacedAddress is > 0 and var address ? Rows[address] : null;
 
-    /// <summary>Returns true if this change precedes a step and key in the order within a revision. See <see cref="ChangeList.UnorderedMax"/>.</summary>
+    /// <summary>
+    /// Returns true if this change precedes a given step (the number of an operation in a transaction) and key in the order within a revision. See
+    /// <see cref="ChangeList.UnorderedMax"/>.
+    /// </summary>
     public bool IsBefore(int step, ReadOnlySpan<byte> key) => Record is var row && row.Step != step ? row.Step < step : row.KeyBytes.SequenceCompareTo(key) < 0;
 }
 

@@ -6,8 +6,8 @@ namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
 /// A set of leases in ascending order of ID. It is a persistent radix tree with a node wherever IDs first differ in a hexadecimal digit, so a change visits and
-/// copies a quarter of the nodes that it would in a binary tree. As in <see cref="KeyValueTree"/>, nodes with the writer's stamp are changed in place, and all
-/// others are copied.
+/// copies a quarter of the nodes that it would in a binary tree. As in <see cref="KeyValueTree"/>, each node has a stamp, a number that the writer advances
+/// whenever it shares the set with readers. Nodes with the writer's current stamp are not shared yet and are changed in place, and all others are copied.
 /// </summary>
 internal readonly struct LeaseSet : IEnumerable<LeaseRecord>
 {

@@ -50,7 +50,7 @@ internal interface IPagedStore : IStore
     /// <param name="snapshotBytes">The same size as for <see cref="WantsSave"/>. The larger it is, the more cleaning is worth doing in one save.</param>
     IPageWriting BeginSave(long snapshotBytes);
 
-    /// <summary>Opens a view of the published state for transfers to peers.</summary>
+    /// <summary>Begins an offer, which is a view of the published state that stays open for transfers to peers.</summary>
     /// <param name="capture">A capture of the same state, made for <see cref="CapturePurpose.Offer"/>. The offer disposes of it.</param>
     StateOffer BeginOffer(SnapshotCapture capture);
 

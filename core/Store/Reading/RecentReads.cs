@@ -3,9 +3,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// Caches the records that gets have copied out of the slabs, so that the next get of a key needs neither a tree descent nor a copy. The writer only marks the
-/// keys that it changes. A record is current as long as its key's mark is not later than the state that the record was read from (R6). Any thread may read and
-/// add records.
+/// Caches the records that gets have copied out of the slabs, so that the next get of a key needs neither a tree descent nor a copy. The writer does not
+/// update the cache. It only sets a mark: it stores the revision of each change in a table that is indexed by the key's hash. A cached record is current as
+/// long as its key's mark is not later than the state that the record was read from (R6). Any thread may read and add records.
 /// </summary>
 /// <param name="marks">The number of marks, which must be a power of two. Keys that share a mark only cause each other extra copies.</param>
 /// <param name="bytesMax">The limit on the total size of the records.</param>

@@ -3,7 +3,10 @@ namespace DEngine.Core.StateMachine.Sessions;
 /// <summary>One client's session. It is also a node in the session table's list, which is ordered by last use.</summary>
 internal sealed class Session(ulong id, int window)
 {
-    /// <summary>The session ID, which is derived from the position of the entry that opened the session and from the log's branch at that time.</summary>
+    /// <summary>
+    /// The session ID, which is derived from the position of the entry that opened the session and from the log's branch ID at that time. The branch ID changes
+    /// when a data loss is accepted.
+    /// </summary>
     internal ulong Id { get; } = id;
 
     /// <summary>The login ID of the user that opened the session, or 0 if no user did.</summary>

@@ -3,9 +3,10 @@ using System.Buffers.Binary;
 namespace DEngine.Core.StateMachine.Sessions;
 
 /// <content>
-/// The snapshot encoding of sessions, which is little-endian. A u64 branch is followed by the sessions, least recently used first, in pieces of whole sessions.
-/// Each session has a u64 ID, a u64 last used index, a u64 acknowledged-below sequence number, a u32 reply count, and the replies
-/// (<see cref="RememberedReplies"/>). Nothing is written if there are no sessions and the branch is 0.
+/// The snapshot encoding of sessions, which is little-endian. A u64 branch ID, which distinguishes the log before an accepted data loss from the log after it,
+/// is followed by the sessions, least recently used first, in pieces of whole sessions. Each session has a u64 ID, a u64 last used index, a u64
+/// acknowledged-below sequence number, a u32 reply count, and the replies (<see cref="RememberedReplies"/>). Nothing is written if there are no sessions and
+/// the branch ID is 0.
 /// </content>
 internal sealed partial class SessionTable
 {

@@ -37,7 +37,7 @@ internal sealed partial class SessionTable
     /// </summary>
     internal long? LeastRecentUse => _leastRecent?.LastUsedIndex;
 
-    /// <summary>Records the branch that the log is on from now on (<see cref="HistoryId.Branch"/>).</summary>
+    /// <summary>Records the log's new branch ID (<see cref="HistoryId.Branch"/>), which changes when a data loss is accepted.</summary>
     internal void OnBranch(ulong branch) => _branch = branch;
 
     /// <summary>

@@ -1,8 +1,8 @@
 namespace DEngine.Core.StateMachine.Times;
 
 /// <summary>
-/// Records either a range of consecutive store changes with the dates of the first and the last, or one step of the cluster's date. Dates are in milliseconds
-/// since 1970.
+/// One record in the timeline that maps dates to revisions. A mark is either a range of consecutive store changes with the dates of the first and the last,
+/// or a step, which is a jump of the cluster's date. Dates are in milliseconds since 1970.
 /// </summary>
 /// <param name="Index">The index of the first change, or of the entry that recorded the step.</param>
 /// <param name="Revision">The store's revision after the mark. For a range of changes, this is the index of the last change.</param>

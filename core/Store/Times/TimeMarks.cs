@@ -3,7 +3,8 @@ using System.Collections.Immutable;
 namespace DEngine.Core.StateMachine.Times;
 
 /// <summary>
-/// An immutable, bounded list of marks, oldest first. Each of the newest marks covers one second. A mark that leaves that tier is merged with the others of its
+/// An immutable, bounded list of marks, oldest first. A mark records the dates of consecutive store changes, or a jump (step) of the cluster's date. The
+/// marks are kept in tiers of decreasing precision. Each of the newest marks covers one second. A mark that leaves that tier is merged with the others of its
 /// minute, then of its hour and of its day, and is finally dropped. Only the number of marks triggers this, so a store that rarely changes keeps one-second
 /// precision for a long time. The tier sizes are part of feature level 0.4, because all replicas must merge marks identically.
 /// </summary>

@@ -3,9 +3,10 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Core.StateMachine.Times;
 
 /// <summary>
-/// Finds the revision that the store had at a date: after every change up to that date, and before any later change (L6). Steps of the date divide a timeline
-/// into runs, in each of which the date only increases. A date can have a result if exactly one run covers it. A date that no run covers has a result if
-/// exactly one step skipped over it, as happens in a period without a leader, during which nothing changed.
+/// Finds the revision that the store had at a date: after every change up to that date, and before any later change (L6). The timeline consists of marks,
+/// each of which records the dates of some changes, or a step (a jump of the cluster's date). The steps divide the timeline into runs, which are periods in
+/// which the date only increases. A date can have a result if exactly one run covers it. A date that no run covers has a result if exactly one step skipped
+/// over it, as happens in a period without a leader, during which nothing changed.
 /// </summary>
 internal sealed class TimeSearch
 {
@@ -56,7 +57,8 @@ internal sealed class TimeSearch
     }
 
     /// <summary>
-    /// Looks up one date. If there is no exact result, the result contains the dates on both sides of the obstacle, which may not have exact results either.
+    /// Looks up one date. If there is no exact result, the result contains the dates on both sides of the interval that cannot be resolved. Those dates may
+    /// not have exact results either.
     /// </summary>
     private TimeResponse Lookup(long dateMs)
     {

@@ -4,7 +4,10 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.Times;
 
-/// <summary>Records when the store's revisions were created, as of one entry (L6). It depends only on the log. Immutable, so any thread may read it.</summary>
+/// <summary>
+/// Records when the store's revisions were created, as of one entry (L6). It is a list of marks, each of which records the dates of consecutive changes, or
+/// a jump (step) of the cluster's date. It depends only on the log. Immutable, so any thread may read it.
+/// </summary>
 /// <param name="closed">All marks but the newest.</param>
 /// <param name="newest">The newest mark, which the next change may be merged into.</param>
 internal sealed class Timeline(TimeMarks closed, TimeMark newest)

@@ -7,7 +7,7 @@ namespace DEngine.Core.StateMachine.Times;
 /// <summary>Adds applied entries to the <see cref="Timeline"/>, and publishes it. Use it only on the event loop, except for <see cref="Query"/>.</summary>
 internal sealed class TimelineRecorder
 {
-    /// <summary>All marks but the newest, or null if no entry has had a date yet.</summary>
+    /// <summary>All marks (the timeline's records of changes and date jumps) but the newest, or null if no entry has had a date yet.</summary>
     private TimeMarks? _closed;
     private TimeMark _newest;
     private Timeline? _published;

@@ -40,7 +40,7 @@ internal sealed class BranchNode(long stamp) : TreeNode(stamp)
         return low;
     }
 
-    /// <summary>Returns the child that would hold a key, and prefetches its heads and slots.</summary>
+    /// <summary>Returns the child that would hold a key, and prefetches its slots and its heads (the abbreviated keys that a search compares first).</summary>
     internal TreeNode Descend(ReadOnlySpan<byte> key)
     {
         TreeNode child = _children[ChildFor(key)];

@@ -11,9 +11,10 @@ internal sealed class KeyValueTree(NodeFill fill, RowStore rows) : KeyValueTree<
 
 /// <summary>
 /// The writer's side of the store: a persistent (copy-on-write) B+tree of row addresses, ordered by the unsigned bytes of the key. Use it from one thread only.
-/// Any thread may read the view that <see cref="Freeze"/> returns. A write descends from the root once, splitting full nodes and refilling minimally filled
-/// ones on the way, so that it never has to go back up. It copies only the published nodes on its path. Most changes copy one leaf or nothing; see
-/// <see cref="TreeView"/>.
+/// Any thread may read the view that <see cref="Freeze"/> returns. Each node has a stamp, which is the value that a counter had when the node was created, and
+/// every freeze advances that counter. The writer owns the nodes with the current stamp, and changes them in place. A write descends from the root once,
+/// splitting full nodes and refilling minimally filled ones on the way, so that it never has to go back up. It copies only the published nodes on its path.
+/// Most changes copy one leaf or nothing; see <see cref="TreeView"/>.
 /// </summary>
 internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
     where TSteps : struct, ISteps

@@ -17,7 +17,7 @@ internal readonly record struct NodeFill(int CountMax)
     internal StepLimits Limits { get; init; }
 
     /// <summary>
-    /// The maximum number of rows in a slab. It depends on the node size, so small nodes also mean small slabs and few marks for <see cref="RecentReads"/>.
+    /// The maximum number of rows in a slab. It depends on the node size, so small nodes also mean small slabs and a small <see cref="RecentReads"/> cache.
     /// </summary>
     internal int SlabRowsMax => CountMax * CountMax;
 

@@ -51,6 +51,6 @@ internal abstract class TreeNode
         return copy;
     }
 
-    /// <summary>Recomputes the heads. Call it after slots have moved between neighbors.</summary>
+    /// <summary>Recomputes the heads, the abbreviated keys that a search compares first. Call it after slots have moved between neighbors.</summary>
     internal abstract void Reindex(SlabTable rows);
 }

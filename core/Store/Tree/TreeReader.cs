@@ -21,7 +21,7 @@ internal static class TreeReader
 
     /// <summary>Finds the address of a key's version, which is 0 if the key is not in the tree.</summary>
     /// <returns>
-    /// False if the view is not held, and the writer has advanced by more than one run of entries and overwritten a slot that the lookup needs.
+    /// False if the view is not held, and the writer has overwritten a slot that the lookup needs after publishing a newer view.
     /// </returns>
     internal static bool TryFind<TSteps>(TreeView view, ReadOnlySpan<byte> key, out long address)
         where TSteps : struct, ISteps

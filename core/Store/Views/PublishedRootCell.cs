@@ -8,7 +8,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// <list type="number">
 /// <item>Release: everything that the writer stored before <see cref="Publish"/> (nodes, rows, changes, the bytes of keys and values, the root's own fields) is
 /// visible to a reader that sees the reference, because the reference is stored by an exchange and loaded by an acquire read.</item>
-/// <item>Freeze: nodes carry the stamp of the run of entries that created them, and the tree moves to a new stamp before the root is published
+/// <item>Freeze: nodes carry a stamp that identifies the batch of entries that created them, and the tree moves to a new stamp before the root is published
 /// (<see cref="KeyValueTree{TSteps}.Freeze"/>). In older nodes, the writer only replaces slots, and the newest root's <see cref="TreeView"/> undoes those
 /// replacements.</item>
 /// <item>Overwrite: the writer stores the undo note, and then the slot with release semantics. A reader loads an address with acquire semantics. It loads a
@@ -16,10 +16,11 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// changing.</item>
 /// <item>Append: the writer adds rows and values after all those that any root references. It replaces a slab's array only with a copy, which it stores with
 /// release semantics.</item>
-/// <item>Recent: the writer marks a key before it publishes the key's change, and a reader loads the mark after the root. A record in <see cref="RecentReads"/>
-/// that is not older than the mark is therefore the key's version in that root, or in a later published root.</item>
-/// <item>Hold: a reader marks the root and then checks whether it is still the newest. The writer replaces the root and then checks for the mark. With a full
-/// fence between the two steps on each side, one of them sees the other: either the writer does not modify that root's nodes, or the reader tries again.</item>
+/// <item>Recent: the writer sets a key's mark, the revision of its last change, before it publishes that change, and a reader loads the mark after the root.
+/// A record in <see cref="RecentReads"/> that is not older than the mark is therefore the key's version in that root, or in a later published root.</item>
+/// <item>Hold: a reader flags the root as held and then checks whether it is still the newest. The writer replaces the root and then checks the flag. With a
+/// full fence between the two steps on each side, one of them sees the other: either the writer does not modify that root's nodes, or the reader tries
+/// again.</item>
 /// <item>Atomicity: the tree, index and count are reached through one reference, which is loaded and stored atomically. They cannot come from two different
 /// states.</item>
 /// <item>Monotonicity: all roots pass through one location, whose stores every thread sees in the same order. A thread's second read is never older than its
