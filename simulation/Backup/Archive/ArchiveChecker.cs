@@ -14,8 +14,9 @@ using DEngine.Storage.Archive;
 namespace DEngine.Simulation.Archives;
 
 /// <summary>
-/// Checks the archive during a run: which restore points it gains (B1) and loses (B4), what nodes report about it, and which entries they retain for it (B3).
-/// <see cref="ArchiveRestoreChecker"/> restores the points at the end of the run.
+/// Checks the backup archive during a simulation: which restore points it gains (B1) and loses (B4), what nodes report about it, and which entries they
+/// retain for it (B3). <see cref="ArchiveRestoreChecker"/> restores the points at the end. The archive has one folder, called a history, for each continuous
+/// log. A history holds full backups, log files (runs), and gaps, which record entries that were dropped before they were archived.
 /// </summary>
 internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryArchive archive)
 {
@@ -65,8 +66,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         if (job is ArchiveJob.Survey) seen.HasFoundBranch = archive.Files.Any(file => file.History.IsOf(running.Raft.Membership.History));
         if (job is ArchiveJob.Survey) seen.LastListed = _lastLogged;
 
-        // A log file may have reached the archive without this leader's knowledge. So the entries after the leader's own tip count, unless a listing has shown
-        // it more.
+        // A gap begins after the last entry that the leader knows to be archived (its tip). A later log file may have reached the archive without the
+        // leader's knowledge, so the entry after the tip is accepted as dropped too, unless a listing has shown the leader that the archive goes further.
         if (job is ArchiveJob.Gap { Previous.Index: var tip } && seen.LastListing.Term == job.Begun.Term
             && tip >= seen.LastListing.LastListed && tip < _lastForfeited)
             _forfeited.Add(tip + 1);
@@ -182,8 +183,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         stretches.Select(stretch => stretch.LastIndexOn(branch, world.Branches)).Append(0).Max();
 
     /// <summary>
-    /// Checks that any restore points deleted from a stretch had expired. A point covers all the time until the next point of its history, so that next point
-    /// must be older than the retention period too.
+    /// Checks that any restore points deleted from a restorable range had expired. A point covers all the time until the next point of its history, so that
+    /// next point must be older than the retention period too.
     /// </summary>
     private void CheckDeletion(RestorableRange before)
     {

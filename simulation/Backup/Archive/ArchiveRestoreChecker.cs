@@ -24,7 +24,7 @@ namespace DEngine.Simulation.Archives;
 
 /// <summary>
 /// Checks at the end of a run that the archive is complete, and that every restore point that it lists, or has ever listed, restores to the model's state (B2,
-/// B5).
+/// B5). A history is the archive folder of one continuous log, and a span is a range of consecutive restore points in one history.
 /// </summary>
 internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, SimulatedArchive archive)
 {

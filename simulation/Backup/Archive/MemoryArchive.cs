@@ -76,7 +76,8 @@ internal sealed class MemoryArchive : IArchive
 
     private void Put(string name, byte[] bytes)
     {
-        // Monthly marks are not passed on to the copy. It has every log file, so none of its backups is kept without a log.
+        // The marker files that identify monthly backups are not passed on to the copy. A marker says that a backup is kept without its log, and the
+        // copy has every log file.
         if (name.EndsWith(ArchiveFile.MonthlyMark, StringComparison.Ordinal))
         {
             _marks.Add(name);

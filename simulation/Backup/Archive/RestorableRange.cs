@@ -22,7 +22,10 @@ internal readonly record struct RestorableRange(ArchiveHistory History, long Fir
 
     public bool Contains(long index) => index >= FirstIndex && index <= Last.Index;
 
-    /// <summary>Returns the index of this stretch's last point that is a state of <paramref name="branch"/>, or 0 if there is none.</summary>
+    /// <summary>
+    /// Returns the index of this range's last point that is a state of <paramref name="branch"/>, or 0 if there is none. A branch is one version of the
+    /// committed log, and an accepted data loss starts another.
+    /// </summary>
     public long LastIndexOn(CommittedStates branch, CommittedBranches branches)
     {
         CommittedStates own = branches.Of(Last.Position);
