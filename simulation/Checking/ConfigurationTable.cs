@@ -10,12 +10,14 @@ internal enum ConfigurationAddResult
 }
 
 /// <summary>
-/// Stores the configurations that were already searched without success. A configuration consists of the required steps that are placed, the resulting state,
-/// and the optional steps used. Configurations are compared exactly, never by hash alone, because a collision would cause a wrong verdict.
+/// Stores the configurations that the linearizability search has already explored without success. The search places steps (operations) one by one into a
+/// sequential order. A required step must be placed, and an optional one, whose outcome is unknown, may be left out. A configuration consists of the required
+/// steps that are placed, the resulting state, and the optional steps used. Configurations are compared exactly, never by hash alone, because a collision
+/// would cause a wrong verdict.
 /// </summary>
 internal sealed class ConfigurationTable(int configurationsMax, OptionalSets sets)
 {
-    // Windows of placed steps are usually short. This limit stops a history with very long-running operations from using all memory.
+    // The bitmap of placed steps usually has few 64-bit words. This limit stops a history with very long-running operations from using all memory.
     private const int WordsPerConfigurationMax = 4;
     private const int BucketsMin = 1024;
 
