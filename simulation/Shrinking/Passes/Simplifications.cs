@@ -7,7 +7,10 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>Proposes simpler replacements for a decision, simplest first. Their cost decides which of them are actually easier to read.</summary>
+/// <summary>
+/// Proposes simpler replacements for a decision (a fault or an operation of a recorded run), simplest first. The shrinker accepts a replacement only if it
+/// lowers the scenario's cost, which measures how hard the scenario is to read.
+/// </summary>
 internal static class Simplifications
 {
     private static readonly DiskOperationKind?[] Operations = [DiskOperationKind.Sync, DiskOperationKind.Write];
