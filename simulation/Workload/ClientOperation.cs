@@ -51,7 +51,10 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
     /// <summary>The newest entry that had been acknowledged to any client when the operation began.</summary>
     public LogPosition Acknowledged { get; init; }
 
-    /// <summary>The branch of the committed log on which <see cref="CountMin"/> holds.</summary>
+    /// <summary>
+    /// The branch of the committed log for which <see cref="CountMin"/> was computed. Accepting a data loss starts a new branch, on which that minimum
+    /// does not apply.
+    /// </summary>
     public CommittedStates? CountedOn { get; set; }
 
     /// <summary>The lowest counter value that the operation may return.</summary>

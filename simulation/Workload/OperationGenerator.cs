@@ -58,7 +58,7 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
         {
             Value = GenerateValue(function, number, ref random),
 
-            // A scenario does not list the operations after the faults, so a skip among them could not be read or replayed.
+            // A scenario does not list the operations that follow the faults. If one of them moved the clock forward, nobody could see or replay that.
             TimeSkip = function == ClientFunction.Add && isUnderFaults ? _timeSkips.Generate(now, ref random) : TimeSpan.Zero,
             Aim = function == ClientFunction.Add && isUnderFaults ? _timeSkips.DrawAim(now, client, number) : DeadlineAim.None,
             Consistency = asks ? consistency : ReadConsistency.Linearizable,
@@ -112,7 +112,7 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
             case ClientFunction.Append:
                 return $"{client}-{number};";
             default:
-                // Short values never leave memory.
+                // In a run with page files, most values are padded, because a short value always stays in memory and would never be read from a page.
                 string value = $"c{client}-{number}".PadRight(plan.Pages.PageBytes > 0 && number % 4 != 0 ? 40 : 0, '.');
                 return random.Chance(Load.LongValues) ? value.PadRight((int)random.Between(100, Load.ValueLengthMax), '.') : value;
         }

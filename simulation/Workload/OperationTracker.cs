@@ -30,7 +30,10 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
 
     private string Client => $"client {client}";
 
-    /// <summary>Responds to a service's query immediately. Returns the rest of the operation, which for a query is the increment that carried it.</summary>
+    /// <summary>
+    /// If the step is a query for the application's service, runs the query immediately. Commands and queries for the application are stored in the value
+    /// of a counter increment step, so the step is then returned as a plain increment. Any other step is returned unchanged.
+    /// </summary>
     public OperationStep ExecuteQuery(OperationStep step)
     {
         if (!IsForService(step) || !world.Machine!.IsQuery(MachineDefinition.Unescape(step.Value))) return step;
@@ -188,7 +191,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
 
     private bool IsForService(OperationStep step) => plan.Machine is { IsService: true } && IsForMachine(step);
 
-    /// <summary>Returns whether the step is a state machine command, which replaces the increment that carries it.</summary>
+    /// <summary>Returns whether the step is a state machine command. Such a command is stored in the value of an increment step, and is sent instead of it.</summary>
     private bool IsForMachine(OperationStep step) => plan.Machine is not null && step is { Function: ClientFunction.Add, Value.Length: > 0 };
 
     /// <summary>Encodes a command or a batch as a host does. The simulator's own commands have one byte, so a longer proposal stands for a batch.</summary>

@@ -23,7 +23,7 @@ internal static class QuotaGenerator
             return deletes ? user : random.Chance(0.8) ? user with { Leases = random.Next(2) } : user with { RequestsPerSecond = random.Between(1, 9) };
         }
 
-        // An append is a simulator-specific command, whose size a leader cannot determine.
+        // If the workload has appends, the registers get no quota. An append is a simulator-specific command, whose size a leader cannot determine.
         var prefix = new Quota(QuotaKind.Prefix, Prefixes[random.Next(Prefixes.Length - (load.WeightOf(ClientFunction.Append) > 0 ? 1 : 0))]);
         return deletes ? prefix : random.Chance(0.5) ? prefix with { Keys = random.Next(7) } : prefix with { Bytes = random.Next(300) };
     }

@@ -52,7 +52,8 @@ internal sealed class SimulatedClient : ISessionPort
     /// <param name="index">The zero-based index of the client.</param>
     /// <param name="before">The previous client, whose connection this one may share.</param>
     /// <param name="decides">
-    /// Whether the client generates its own operations from the start. Otherwise it performs only the operations that it is given, until it has a goal.
+    /// Whether the client generates its own operations from the start. Otherwise it performs only the operations that it is given, until it gets a goal:
+    /// a number of operations that must succeed after the faults have ended.
     /// </param>
     public SimulatedClient(SimulatedWorld world, RunPlan plan, int index, bool decides, SimulatedClient? before)
     {

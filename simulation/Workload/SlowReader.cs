@@ -94,7 +94,7 @@ internal sealed class SlowReader
 
     private StoreView Open()
     {
-        // This reader closes its view only when it finishes, so a view that was given up earlier was revoked by the node.
+        // This reader closes its view only when it finishes. If the previous view is already released, the node must have revoked it.
         _wasRevoked |= _opened is { IsReleased: true };
         return _opened = _node.Store.Open(ViewOptions.Revocable | (_readsEvents ? ViewOptions.WithoutTrees : ViewOptions.None));
     }

@@ -12,7 +12,10 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Workload;
 
-/// <summary>One client's transactions, queries, watch, lease and lock. Its requests travel as writes and scans do.</summary>
+/// <summary>
+/// Generates one client's transactions, queries, and watch, lease and lock operations, and checks their results. Its commands reach a node in the same
+/// way as the client's plain writes, and its queries in the same way as its scans.
+/// </summary>
 internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client)
 {
     private const string LockPrefix = "lock/";

@@ -30,8 +30,8 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
     public KeyValueView View() => new(Root);
 
     /// <summary>
-    /// Returns the store's newest view. Within a run of entries it may be ahead of <see cref="View"/>, because an append publishes the store in order to read
-    /// it.
+    /// Returns the store's newest view. While a batch of entries is being applied, it may be ahead of <see cref="View"/>, because an append command
+    /// publishes the inner store's state early in order to read the key's current value.
     /// </summary>
     public KeyValueView NewestView() => new(NewestRoot());
 
