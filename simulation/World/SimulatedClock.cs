@@ -4,7 +4,7 @@ namespace DEngine.Simulation.World;
 /// A node's monotonic clock, which is true time with an offset and a rate. It never goes backward, but may stop, run fast and jump ahead. A restart gives it a
 /// new offset, as a reboot does.
 /// </summary>
-/// <param name="nominalRate">Local seconds per true second when nothing is wrong with it.</param>
+/// <param name="nominalRate">The clock's rate without a fault, in local seconds per true second.</param>
 internal sealed class SimulatedClock(double nominalRate)
 {
     private readonly List<(TimeSpan At, TimeSpan By)> _jumps = [];

@@ -28,9 +28,9 @@ internal sealed partial class SimulatedWorld
     public bool HasUsedForeignDirectory { get; private set; }
 
     /// <summary>
-    /// Returns whether a data directory may be rolled back to its image. The directory then counts as wiped, provided that every other node can detect the
-    /// rollback: each must have a committed configuration on disk that names a later incarnation than the image's. An image from when the node was the only
-    /// member is never used, because the node could become leader before it learns of the others.
+    /// Returns whether a data directory may be rolled back to its image, which is a copy that was taken earlier. That is allowed only if a wipe would be, and
+    /// if every other node can detect the rollback: each must have a committed configuration on disk that names a later incarnation than the image's. An
+    /// image from when the node was the only member is never used, because the node could become leader before it learns of the others.
     /// </summary>
     public bool MayRollBack(int position)
     {

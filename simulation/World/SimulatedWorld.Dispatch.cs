@@ -116,8 +116,8 @@ internal sealed partial class SimulatedWorld
             if (until > Queue.Now) Contents.Add(Quantity.DiskWaits);
         }
 
-        // A slow state machine does not block the disk threads. The event loop receives everything that has arrived before it runs its next pass, so the pass
-        // is scheduled last.
+        // A slow state machine blocks only the event loop, so disk events are not deferred. The loop receives all waiting inputs before its next pass, so
+        // the pass is deferred one tick longer than the other events.
         bool isOfDisk = happened.Kind is EventKind.DiskDone or EventKind.FlushDue or EventKind.LogScrub or EventKind.SnapshotStep or EventKind.SnapshotScrub;
         if (!isOfDisk && until <= Queue.Now && node.BusyUntil > Queue.Now) until = node.BusyUntil + new TimeSpan(happened.Kind == EventKind.Pump ? 1 : 0);
         if (until <= Queue.Now) return false;

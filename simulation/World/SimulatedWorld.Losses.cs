@@ -6,7 +6,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>The operator's actions when a majority has lost data, and the checks of what they would cost.</summary>
+/// <summary>The operator's actions when a majority of the nodes has lost data, and the checks of whether the committed entries have survived.</summary>
 internal sealed partial class SimulatedWorld
 {
     /// <summary>Whether an operator has accepted a possible data loss so that the cluster could continue.</summary>

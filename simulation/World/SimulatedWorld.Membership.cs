@@ -35,7 +35,7 @@ internal sealed partial class SimulatedWorld
     /// </summary>
     public uint NonceOf(int position, int incarnation) => (uint)_streams.Of(Concern.Incarnation, position, incarnation).NextUInt64();
 
-    /// <summary>The history of a cluster that was formed before the run.</summary>
+    /// <summary>Returns the lineage ID for a cluster that was formed before the run.</summary>
     private HistoryId FormedHistory()
     {
         ulong root = 1 + (_streams.Of(Concern.History, 0).NextUInt64() >> 1);

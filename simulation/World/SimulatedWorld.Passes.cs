@@ -24,8 +24,8 @@ internal sealed partial class SimulatedWorld
 
     /// <summary>
     /// Runs the rest of the world while a node is stalled in the middle of a pass. The other nodes receive what it has already sent, and clients may see the
-    /// results before the pass resumes. Events for the stalled node wait for the end of the pass. The stall ends early at a decision or an external step,
-    /// because those happen only between passes.
+    /// results before the pass resumes. Events for the stalled node wait for the end of the pass. The stall ends early when the simulator is due to choose
+    /// or perform a fault or a client operation, because those happen only between passes.
     /// </summary>
     private void RunDuringPass(SimulatedNode busy, ThreadReadStep read)
     {
@@ -59,7 +59,7 @@ internal sealed partial class SimulatedWorld
         home.Checker.Check(node.Position, running);
         if (!node.ReadThroughGate(read)) return;
 
-        // A read from a diverged state that has not been detected yet is not evidence against the other nodes.
+        // If the node's state has diverged and that is not detected yet, the read is not checked, because its value is expected to be wrong.
         if (node.HasDiverged) return;
         DivergenceChecker.OnServed(node, running);
         KeyValueView view = node.View();

@@ -12,7 +12,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>Applies steps to the world, and ends the faults.</summary>
+/// <summary>Performs steps (faults, client operations and operator actions) on the world, and ends the safety phase, in which faults are injected.</summary>
 internal sealed partial class SimulatedWorld
 {
     private readonly Aftermath[] _left;

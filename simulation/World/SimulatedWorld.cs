@@ -258,7 +258,8 @@ internal sealed partial class SimulatedWorld
         {
             if (happened.IsDecision)
             {
-                // Do not evaluate the condition after a decision. A replay has no decisions, so it would evaluate the condition at different times.
+                // Do not evaluate the condition after a decision, which is an event that randomly chooses the next fault or operation. A replay has no such
+                // events, so it would evaluate the condition at different times.
                 Decide(happened);
                 continue;
             }
@@ -372,7 +373,10 @@ internal sealed partial class SimulatedWorld
 
     public void OnMoment(SimulatedNode node, Moment moment) => _nemesis.OnMoment(moment, node.Position);
 
-    /// <summary>Signals that a client gives up or restarts, without notifying the node that it contacted last.</summary>
+    /// <summary>
+    /// Tells the nemesis that a client gives up or restarts, so that it can inject a fault into the node that the client contacted last. The node itself
+    /// is not notified.
+    /// </summary>
     public void OnClientMoment(int node, Moment moment) => _nemesis.OnMoment(moment, node);
 
     public void OnRoleChange(SimulatedNode node, RoleChange change)

@@ -2,7 +2,9 @@ using DEngine.Simulation.World.Network;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>The kinds of simulation events.</summary>
+/// <summary>
+/// The kinds of simulation events. The last kinds are decisions: events of a random run that choose the next fault or client operation.
+/// </summary>
 internal enum EventKind : byte
 {
     /// <summary>A frame from <c>From</c> arrives at <c>Node</c>. <c>Number</c> is the frame's id.</summary>
@@ -116,7 +118,7 @@ internal enum EventKind : byte
     /// <summary>A decision that makes an operator take a backup.</summary>
     BackupDue,
 
-    /// <summary>A decision that restarts a client at a moment of node <c>Number</c>, or at a random time if <c>Number</c> is -1.</summary>
+    /// <summary>A decision that restarts a client, in reaction to an event on node <c>Number</c>, or at a random time if <c>Number</c> is -1.</summary>
     ClientRestarts,
 
     /// <summary>A decision that makes an operator change a node's release, or request the newest feature level.</summary>

@@ -5,7 +5,10 @@ using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>Detects changes of a node's state since the last check, after which older messages describe a situation that no longer exists.</summary>
+/// <summary>
+/// Detects when a node commits as leader, starts to follow a new leader, or finishes recovering. Messages from before such a change are outdated, so
+/// these are good moments to inject a fault.
+/// </summary>
 internal sealed class TurningPoints
 {
     private long _ledTerm;

@@ -16,7 +16,8 @@ internal sealed class BadSectors
 
     public bool AreIn(string file, long offset = 0, long length = int.MaxValue) => _places.Exists(place => Overlaps(place, file, offset, length));
 
-    /// <returns>Whether the operation fails.</returns>
+    /// <summary>Applies a disk operation to the bad sectors. A write clears those that it overlaps, and a create or delete clears all of the file's.</summary>
+    /// <returns>True if the operation is a read that touches a bad sector, and so must fail.</returns>
     public bool Strike(DiskOperation operation)
     {
         if (operation.Kind is DiskOperationKind.Create or DiskOperationKind.Delete) _ = _places.RemoveAll(place => place.File == operation.File);

@@ -7,8 +7,9 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// The pending faults of one disk, and a record of where its bytes were written. A group of records is confirmed once another group has been written after it
-/// was known to be durable. The storage must distinguish corruption in a confirmed group from a torn tail.
+/// The pending faults of one disk, and a record of where its bytes were written. A group is the log records that are written between two syncs. It is
+/// confirmed once it is durable and a later group has been written and synced. Corruption is injected only into confirmed groups, because only there
+/// must the storage be able to tell it from a torn tail.
 /// </summary>
 internal sealed class DiskFaults : IDiskFaults
 {
@@ -54,7 +55,7 @@ internal sealed class DiskFaults : IDiskFaults
     /// <inheritdoc cref="Files"/>
     public FallbackCheckpointChecker? Spares { get; set; }
 
-    /// <summary>The value that <see cref="TakeWriteRejection"/> would return.</summary>
+    /// <summary>Whether a write has been rejected for lack of space since the last call of <see cref="TakeWriteRejection"/>.</summary>
     public bool HasRejected => _hasRejected;
 
     public void Arm(DiskFaultStep step) => _armed.Add(new Armed(step, step.Count));

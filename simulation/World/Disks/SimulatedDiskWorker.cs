@@ -12,8 +12,8 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Disks;
 
 /// <summary>
-/// Drives a node's <see cref="LogWork"/> as the disk thread does in production: one step at a time, each of which takes simulated time. A crash can interrupt
-/// it anywhere.
+/// Drives a node's <see cref="LogWork"/> as the disk thread does in production: one step at a time. A step is one round of writing and syncing the log,
+/// and takes simulated time. A crash can interrupt it anywhere.
 /// </summary>
 internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, SimulatedNode node, DiskFaults faults)
 {

@@ -28,8 +28,9 @@ internal sealed class StepReads
     }
 
     /// <summary>
-    /// Checks the amount that the step read. The step may verify one portion and the sent bytes, up to the end of a chunk. A chunk's header is read twice, and
-    /// may be the entire chunk.
+    /// Checks how many bytes the step read. In addition to the bytes that it sends, a step may verify one portion (the configured amount of snapshot data
+    /// per step) and the sent bytes, and may continue to the end of a chunk. The allowance for verifying is doubled, because a chunk's header is read twice
+    /// and a chunk may consist of nothing else.
     /// </summary>
     public void EndStep(NodeId node, SnapshotResult? result, long portionBytes)
     {

@@ -59,7 +59,8 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
     }
 
     /// <summary>
-    /// Checks the state in which the node begins to send messages. Only the vote copy may be unsynced, because it claims no more than the log does.
+    /// Checks that everything is synced when the node begins to send messages. The exception is the vote copy (the hard-state file, which duplicates the
+    /// log's term and vote). It may be unsynced, because it contains nothing that the log does not.
     /// </summary>
     public void OnStarted()
     {

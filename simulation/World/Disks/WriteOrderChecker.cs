@@ -27,7 +27,10 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
     /// <summary>Records a batch. Call it before the batch is passed to the log worker.</summary>
     public void OnSubmitted(PersistBatch batch) => Waiting.Enqueue(batch);
 
-    /// <summary>Checks a write before it is attempted. The write is an entire batch, part of a batch, or something that overtakes the batches.</summary>
+    /// <summary>
+    /// Checks a write before it is attempted. The write is an entire batch, part of a batch, or a deletion of old entries (a drop) that the worker performs
+    /// ahead of the waiting batches. Such a drop must not cover an entry that an earlier batch has yet to write.
+    /// </summary>
     public void OnWrite(PersistBatch write)
     {
         if (write.Recovery == RecoveryReason.None) CheckEndOfRecovery(write, Waiting.Peek());
@@ -44,7 +47,10 @@ internal sealed class WriteOrderChecker(NodeId node, Func<int> countWaiting)
         }
     }
 
-    /// <summary>Checks, after a step has stopped for lack of disk space, that every drop that could go ahead has been attempted.</summary>
+    /// <summary>
+    /// Called when a write was rejected for lack of disk space. Deleting old entries frees space, so this checks that the worker has attempted every
+    /// requested deletion that does not depend on an unwritten batch.
+    /// </summary>
     public void OnRejected()
     {
         long unwritten = long.MaxValue;

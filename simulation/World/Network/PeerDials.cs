@@ -6,9 +6,9 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.World.Network;
 
 /// <summary>
-/// Tracks the incarnation with which each peer responds at its address, as seen through a node's connection to it. A connection opens some time after both
-/// processes have started, if the links between them are open then, and lasts until the peer's process ends. The last response stays valid until the address is
-/// dialed again.
+/// Simulates what a node learns by dialing its peers: which incarnation (one startup on a data directory) is running at each peer's address. A connection
+/// opens some time after both processes have started, if the links between them are open then, and lasts until the peer's process ends. The node keeps
+/// the last incarnation that it learned until it dials the address again.
 /// </summary>
 internal sealed class PeerDials(SimulatedWorld world, RunPlan plan)
 {

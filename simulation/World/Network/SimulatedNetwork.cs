@@ -11,15 +11,15 @@ using DEngine.Simulation.Scenarios.Steps;
 namespace DEngine.Simulation.World.Network;
 
 /// <summary>
-/// Simulates the links between nodes, and between clients and nodes: delay, reordering, bandwidth, the nemesis's faults on individual frames, and cuts and
-/// clogs of any shape. Endpoints are positions, with the nodes first and then the clients.
+/// Simulates the links between nodes, and between clients and nodes: delay, reordering, bandwidth, the nemesis's faults on individual frames, cuts (which
+/// drop all frames on a set of links) and clogs (which hold them back for a time). Endpoints are numbered by position, nodes first and then clients.
 /// </summary>
 internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis nemesis)
 {
     private readonly RandomStreams _streams = new(plan.Seed);
     private readonly LinkState[,] _links = new LinkState[plan.NodeCount + plan.Workload.ClientCount, plan.NodeCount + plan.Workload.ClientCount];
 
-    /// <summary>The number of frames so far, keyed by <see cref="FrameName.Subject"/>.</summary>
+    /// <summary>The number of frames so far for each combination of link, message kind and term, which <see cref="FrameName.Subject"/> encodes.</summary>
     private readonly Dictionary<long, long> _ordinals = [];
     private readonly List<CutState> _cuts = [];
     private readonly Echoes[] _echoes = [.. Enumerable.Range(0, plan.NodeCount).Select(_ => new Echoes())];
@@ -36,7 +36,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
     /// <summary>The observer that is notified of all events, or null if there is none.</summary>
     public IWorldWatcher? Watcher { get; set; }
 
-    /// <summary>The script in which all fates other than normal delivery are recorded, or null if they are not recorded.</summary>
+    /// <summary>The script that records every frame that is lost, delayed, duplicated or corrupted, or null if nothing is recorded.</summary>
     public RunScript? Recording { get; set; }
 
     /// <summary>Sends a frame from one node, which runs on the given data directory, to another.</summary>
@@ -180,7 +180,10 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         return fate;
     }
 
-    /// <summary>Returns the name of a frame. Messages that have a term begin with it, and the others get term 0.</summary>
+    /// <summary>
+    /// Returns the name that identifies a frame in a script: its link, kind, term and ordinal. The term is the first field of the messages that have one,
+    /// and the other messages get term 0.
+    /// </summary>
     private FrameName NameOf(int from, int to, ReadOnlySpan<byte> frame)
     {
         var kind = (MessageKind)frame[FrameFormat.HeaderBytes];

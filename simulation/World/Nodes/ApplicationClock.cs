@@ -10,7 +10,7 @@ namespace DEngine.Simulation.World.Nodes;
 /// <summary>
 /// The clock with which one process times its state machines. Each call takes a random time. Most calls are cheap and a few are slow. In some periods every
 /// command is slow, on one node or on all, so the engine's estimate of the cost is suddenly wrong. All calls are cheap once the faults have ended.
-/// A <see cref="LastingFaults.SlowdownRun"/> has only its own slowdown.
+/// In a <see cref="LastingFaults.SlowdownRun"/>, no call is slow at random, and only the slowdown that the run injects applies.
 /// </summary>
 internal sealed class ApplicationClock(SimulatedWorld world, RunPlan plan, SimulatedNode node) : IMachineCallWatcher
 {

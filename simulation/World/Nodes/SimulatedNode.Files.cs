@@ -48,7 +48,8 @@ internal sealed partial class SimulatedNode
     }
 
     /// <summary>
-    /// Updates the checker on a snapshot request. Every deletion follows a request, so it does not matter if the node knows a leader only between two requests.
+    /// Tells the fallback checkpoint checker when the node may delete older checkpoints again. A node that lost a snapshot must keep them all while it is
+    /// recovering and knows no leader. Checking this only on snapshot requests is enough, because every deletion follows a request.
     /// </summary>
     private void OnSnapshotRequest(SnapshotRequest request)
     {

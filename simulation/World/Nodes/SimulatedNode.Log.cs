@@ -11,7 +11,10 @@ namespace DEngine.Simulation.World.Nodes;
 /// <summary>The checkers that watch the log while the process runs.</summary>
 internal sealed partial class SimulatedNode
 {
-    /// <summary>The options for a log on a copy of the directory, which must not touch the machine's note of a failed sync.</summary>
+    /// <summary>
+    /// The options for opening a log on a copy of the directory. They omit the machine note, a marker outside the directory that records a failed sync,
+    /// because a trial on a copy must not change it.
+    /// </summary>
     public WriteAheadLogOptions LogOptionsForCopy() => LogOptions() with { MachineNote = null };
 
     private WatchedLog Watch(WriteAheadLog log, NodeRecovery recovery, DirectoryLife incarnation)

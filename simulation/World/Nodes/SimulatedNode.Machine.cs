@@ -35,13 +35,13 @@ internal sealed partial class SimulatedNode
     /// <summary>The operations of the embedding application, or null while the process is down.</summary>
     private HostOperations? _operations;
 
-    /// <summary>Whether the node was restarted with <c>handlers.hold</c>. The hold ends when the faults end.</summary>
+    /// <summary>Whether the node was restarted with <c>handlers.hold</c>, which suspends a service's timers and calls. The hold ends when the faults end.</summary>
     private bool _beganHeld;
 
     /// <summary>The clock that times the application's code, or null if that code takes no time in this run.</summary>
     private ApplicationClock? _applicationClock;
 
-    /// <summary>The host's tenure, or null if hosts in this run work for an entire term.</summary>
+    /// <summary>Tracks the period in which the host may run leader services. Null if hosts in this run work for an entire term.</summary>
     private HostTenure? _tenure;
 
     /// <summary>The true time until which a slow state machine blocks the event loop.</summary>
@@ -182,7 +182,7 @@ internal sealed partial class SimulatedNode
         Running.SubmitCommand(NoClientToken, EntryKind.Command, CommandBuffer.Copy(order.ToBytes()).Fill(0, 0, 0), Now);
     }
 
-    /// <summary>Checks the entries that this leader proposed in a pass only because time has passed.</summary>
+    /// <summary>Checks the entries that this leader proposed in a pass because a deadline passed: fired timers, and outside calls that it gave up.</summary>
     /// <param name="logged">The end of the log before the pass.</param>
     private void NoticeDeadlines(long logged)
     {

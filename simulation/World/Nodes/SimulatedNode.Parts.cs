@@ -11,8 +11,9 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.World.Nodes;
 
 /// <summary>
-/// Removes parts of a data directory while no process is using it. In the log, only data before the durable end that the vote copy records is removed. There is
-/// no guarantee that a loss beyond that point is detected, because a torn write looks the same (D10).
+/// Removes parts of a data directory while no process is using it. The vote copy (the hard-state file, which duplicates the term and vote) records how far
+/// the log is durable, and only log data before that point is removed. There is no guarantee that a loss beyond that point is detected, because a torn
+/// write looks the same (D10).
 /// </summary>
 internal sealed partial class SimulatedNode
 {

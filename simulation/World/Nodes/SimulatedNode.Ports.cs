@@ -74,7 +74,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// <summary>The value of <see cref="IncarnationNumber"/> when the node last saved a snapshot of its own.</summary>
     public int IncarnationOfLastSave { get; private set; }
 
-    /// <summary>The number of reads that the node was cleared to serve, among those that no client waits for.</summary>
+    /// <summary>How many of the reads that the simulator submitted directly, without a client, the node has reported as ready to serve.</summary>
     public int OwnReadsServed { get; private set; }
 
     public void OnFrame(int from, SimulatedFrame sent)
@@ -272,7 +272,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (saved.Snapshot.Last.Index > Running.Raft.DurableIndex) _world.OnMoment(this, Moment.Outrun);
     }
 
-    /// <summary>Records a page cleaning. A page with live values has left the state, so a save has moved those values.</summary>
+    /// <summary>Records that a save has cleaned a page: it moved the page's live values to other pages, and removed the page from the state.</summary>
     private void OnCleaning()
     {
         _world.Contents.Add(Quantity.Cleanings);
@@ -459,7 +459,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (token == NoClientToken) return;
         if (status == ReadStatus.Ready) DivergenceChecker.OnServed(this, Running);
 
-        // A read from a diverged state that has not been detected yet is not evidence against the other nodes.
+        // If the node's state has diverged and that is not detected yet, the response is dropped, so that the checkers do not report its wrong value.
         if (status != ReadStatus.Ready) _world.Respond(this, (long)token, new NodeResponse { ReadStatus = status });
         else if (HasDiverged || !ReadsFromPages(Encoding.UTF8.GetBytes(_world.RequestOf((long)token).Key))) _world.LoseResponse((long)token);
         else RespondToRead((long)token, appliedIndex);

@@ -5,7 +5,7 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Nodes;
 
-/// <summary>The actions that mostly scenarios perform on a node, and the counters that show that a line has had an effect.</summary>
+/// <summary>The node actions that are used mainly by scenarios, and the counters that show whether a scenario's line has had an effect.</summary>
 internal sealed partial class SimulatedNode
 {
     /// <summary>A counter that increases whenever a file is corrupted or lost.</summary>

@@ -338,7 +338,10 @@ internal sealed partial class SimulatedNode
         _mayHaveDropped |= _mayLackUnsynced && unsynced != Unsynced.Kept;
     }
 
-    /// <summary>Schedules a crash between two effects of a pass, after which the process stays down for <paramref name="down"/>.</summary>
+    /// <summary>
+    /// Schedules a crash in the middle of a pass, after which the process stays down for <paramref name="down"/>. The crash happens at the given count of
+    /// effects from now. An effect is one output of the node: a sent frame, a disk request or a response.
+    /// </summary>
     public void CrashAtEffect(long count, TimeSpan down) => (_effectsUntilCrash, _downAfterEffect) = (count, down);
 
     /// <summary>Cancels all pending faults of the process.</summary>
