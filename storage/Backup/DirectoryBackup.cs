@@ -39,7 +39,10 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
     /// <summary>The directory that the log of <see cref="OtherLog"/> claims to belong to, or none if it does not record that.</summary>
     public NodeIdentity OwnerOfOtherLog { get; init; }
 
-    /// <summary>Whether the machine has the directory's <see cref="IMachineNote"/>. The note is kept for the node's next startup.</summary>
+    /// <summary>
+    /// Whether the machine has the directory's <see cref="IMachineNote"/>, a marker outside the directory that records a failed sync. The marker is not
+    /// removed, because the node's next startup needs it.
+    /// </summary>
     public bool HasMachineNote { get; init; }
 
     /// <summary>The log options that the node ran with.</summary>
@@ -114,7 +117,8 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         if (RootAccount.IsMissing(directory.AuthRequirement, applier.Access.State, found.Members?.Losses ?? default)) Append(applier, RootAccount.Requiring);
         if (RootPassword is { } password) Append(applier, RootAccount.Resetting(password));
 
-        // The first attempt of a salvage may have fallen back to an older checkpoint whose directory is gone, so it discards no state machine.
+        // In its first attempt, a salvage may have fallen back to an older checkpoint whose state machine files are gone. A later attempt may still save
+        // that state machine, so only the later attempts discard one.
         bool discardsUnusable = Salvage is { LeavesKeysOut: true };
         List<string> warnings = (machine as IMachineSetHolder)?.Set.PrepareCapture(snapshots, found.Snapshot, discardsUnusable) ?? [];
         save(applier, applier.Level > found.Level ? applier.Level : found.Level, snapshots);

@@ -6,8 +6,8 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Backups;
 
 /// <summary>
-/// Keeps the commands of a log in a temporary file, because the log may not fit into memory, and only its end shows which entries count. Other entries stay in
-/// memory: they are short, and startup reads the membership from them. Not thread-safe.
+/// Keeps the commands of a log in a temporary file while the log is read. The log may not fit into memory, and entries cannot be applied as they are read,
+/// because a later record may truncate them. Other entries stay in memory: they are short, and startup reads the membership from them. Not thread-safe.
 /// </summary>
 /// <param name="disk">The disk that holds the file, from the first command until this object is disposed of.</param>
 internal sealed class ScratchPayloads(IDisk disk) : IDisposable

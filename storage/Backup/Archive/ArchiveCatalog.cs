@@ -2,7 +2,10 @@ using DEngine.Protocol.Archive;
 
 namespace DEngine.Storage.Archive;
 
-/// <summary>The contents of an archive as one listing shows them, based only on the file names. Files with other names are ignored.</summary>
+/// <summary>
+/// The contents of an archive as one listing shows them, based only on the file names. Files with other names are ignored. An archive holds full backups
+/// and runs, which are files of consecutive log entries. A span is a range of indexes that a backup and an unbroken chain of runs can restore.
+/// </summary>
 internal sealed class ArchiveCatalog
 {
     private const int ListingsMax = 4;

@@ -13,7 +13,7 @@ internal enum ArchiveFileKind
     /// <summary>A backup, in the format of every other backup.</summary>
     Full,
 
-    /// <summary>Committed entries, as they were written or merged: see <see cref="ArchiveRun"/>.</summary>
+    /// <summary>A file of consecutive committed entries, either as first written or merged from smaller files. See <see cref="ArchiveRun"/>.</summary>
     Run,
 
     /// <summary>An empty file that stands for entries which were never archived.</summary>

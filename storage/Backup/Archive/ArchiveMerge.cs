@@ -4,14 +4,16 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Storage.Archive;
 
-/// <summary>Writes consecutive runs as one compressed file, reads that back, and only then deletes what it replaces (B7).</summary>
+/// <summary>
+/// Merges consecutive runs (archive files of log entries) into one compressed file. It reads that file back, and only then deletes the runs (B7).
+/// </summary>
 internal static class ArchiveMerge
 {
     public static void Do(IArchive archive, ArchiveJob.Merge job)
     {
         try
         {
-            // A single source is a merged file whose runs an earlier job did not delete.
+            // If there is only one source, an earlier job has already written the merged file, but did not delete the runs that it replaces.
             ArchiveFile merged = job.Sources is [var only] ? ArchiveFile.Of(job.History, only) : Write(archive, job);
             ReadBack(archive, merged, ArchiveFile.Of(job.History, job.Sources[0]));
             job.Merged = merged.Logged;

@@ -14,8 +14,8 @@ using DEngine.Storage.Snapshots;
 namespace DEngine.Storage.Archive;
 
 /// <summary>
-/// Rebuilds the states of a span by loading a full backup and then applying the entries in order. Wherever the archive has recorded a digest, the state must
-/// match it (B5). Not thread-safe, and every method blocks.
+/// Rebuilds the states of a span (an unbroken range of archived indexes) by loading a full backup and then applying the entries of the runs (the
+/// archive's log files) in order. Wherever the archive has recorded a digest, the state must match it (B5). Not thread-safe, and every method blocks.
 /// </summary>
 /// <remarks>
 /// Methods throw <see cref="InvalidDataException"/> for a file that is missing, truncated or corrupted, and for a state that differs from the cluster's.

@@ -14,7 +14,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Archive;
 
 /// <summary>
-/// A file of consecutive committed entries. Its checksum also covers its name, so a renamed or misplaced file is rejected. See docs/internals/archive.md.
+/// A run: an archive file of consecutive committed entries. Its checksum also covers its name, so a renamed or misplaced file is rejected.
+/// See docs/internals/archive.md.
 /// </summary>
 /// <param name="Previous">The state before the first entry.</param>
 /// <param name="Entries">The entries. Their payloads are stored in small arrays, like those in a node's log.</param>
@@ -81,7 +82,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
         return bytes + piece.WrittenCount;
     }
 
-    /// <summary>Writes the entries as a compressed file of a tier.</summary>
+    /// <summary>Writes the entries as a compressed, merged file. Its tier is its merge level, which is higher than that of the files it replaces.</summary>
     public static ArchiveFile WriteMerged(IArchive archive, ArchiveJob.Run job, int tier)
     {
         var plain = new ArrayBufferWriter<byte>(PieceBytes + job.Entries.Sum(static entry => entry.Payload.Length + EntryHeaderBytes));

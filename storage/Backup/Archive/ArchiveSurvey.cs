@@ -7,7 +7,7 @@ namespace DEngine.Storage.Archive;
 
 /// <summary>
 /// Analyzes a listing of a cluster's files for the leader: how far each lineage reaches, and which files no point within the retention period needs (B4). An
-/// archive may have millions of runs, so only those after a lineage's newest backup are kept in memory.
+/// archive may have millions of runs (files of log entries), so only those after a lineage's newest backup are kept in memory.
 /// </summary>
 internal static class ArchiveSurvey
 {
@@ -41,12 +41,14 @@ internal static class ArchiveSurvey
         job.Expired = FindExpired(job, histories.Values, unfinished, marks);
     }
 
-    /// <summary>Deletes expired files. Backups are deleted first, so that an interrupted deletion leaves no span that begins and then breaks off.</summary>
+    /// <summary>
+    /// Deletes expired files. Backups are deleted before log files, so that an interrupted deletion leaves no backup whose following entries are missing.
+    /// </summary>
     public static void Prune(IArchive archive, ArchiveJob.Prune job, StepLimits limits = default)
     {
         Delete(job.Names);
 
-        // Even if the storage was full, it now has space for these marker files.
+        // Create the markers of the monthly backups after the deletion, which has freed space for them if the storage was full.
         foreach (string mark in job.Marks)
         {
             using IArchiveUpload upload = archive.Create(mark);
@@ -69,7 +71,7 @@ internal static class ArchiveSurvey
     private static ArchiveJob.Prune? FindExpired(
         ArchiveJob.Survey job, ICollection<Listed> histories, List<(string Name, ArchiveFile Meant)> unfinished, SortedSet<string> marks)
     {
-        // Only a lineage with a backup of its own can replace the older lineages.
+        // Delete nothing until the leader's current lineage has a full backup. Until then, the older lineages are all that can be restored.
         if (histories.FirstOrDefault(listed => listed.History == job.Tip?.History) is not { NewestFull: { } newest } own) return null;
         List<string> names =
             [.. unfinished.Where(upload => IsOwn(upload.Meant.History) && upload.Meant.Last.Time < newest.Last.Time).Select(static upload => upload.Name)];
@@ -86,7 +88,7 @@ internal static class ArchiveSurvey
             {
                 string mark = full.Name + ArchiveFile.MonthlyMark;
 
-                // A single node that lacks the setting must not delete a year's backups when it becomes the leader.
+                // Keep marked monthly backups if this node has no monthly retention. Otherwise one misconfigured node would delete them all as leader.
                 if (job.Monthly.Months == 0 && marks.Contains(mark)) continue;
                 if (!monthly.Contains(full)) names.AddRange(marks.Contains(mark) ? [full.Name, mark] : [full.Name]);
                 else if (!marks.Contains(mark)) newMarks.Add(mark);
@@ -106,8 +108,8 @@ internal static class ArchiveSurvey
     }
 
     /// <summary>
-    /// Selects the monthly backups to keep. A month counts only if it has a backup, so neither an idle year nor a clock that jumps ahead deletes the older
-    /// backups.
+    /// Selects the monthly backups to keep: the first backup of each of the newest months. Months without a backup are not counted, so neither an idle year
+    /// nor a clock that jumps ahead deletes the older backups.
     /// </summary>
     private static HashSet<ArchiveFile> FindMonthly(IEnumerable<ArchiveFile> fulls, MonthlyRetention retention)
     {
@@ -166,8 +168,8 @@ internal static class ArchiveSurvey
                 if (run.FirstIndex <= reach + 1 && run.Last.Index > reach) (reach, bytes) = (run.Last.Index, bytes + run.Bytes);
             }
 
-            // A backup may be ahead of the runs, and the entries in between must still be archived. Only the entries before the first backup that has its log
-            // need not be.
+            // Find the index after which the leader continues to archive. A backup may be ahead of the runs, and the entries in between must still be archived.
+            // Only the entries before the oldest backup can be skipped. Monthly backups are ignored here, because they are kept without their log.
             ArchivePoint firstFull = Fulls.Where(file => !marks.Contains(file.Name + ArchiveFile.MonthlyMark))
                 .MinBy(static file => file.Last.Index)?.Last ?? full;
             var tip = new ArchiveTip(History, firstFull.Index > _lastLogged.Index ? firstFull : _lastLogged);

@@ -15,7 +15,10 @@ internal readonly record struct FoundPoint(ArchiveSpan Span, long Index)
     public override string ToString() => $"--revision {Index} --lineage {Span.History.Id}";
 }
 
-/// <summary>Finds the single entry that a <see cref="RestorePoint"/> refers to, or rejects the point. A nearby point is never substituted.</summary>
+/// <summary>
+/// Finds the single entry that a <see cref="RestorePoint"/> refers to, or rejects the point. A nearby point is never substituted. It searches the
+/// archive's spans, which are the unbroken ranges of indexes that can be restored.
+/// </summary>
 internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
 {
     private const int ChoicesShownMax = 4;
@@ -78,7 +81,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     {
         if (LineageOverlap.In(catalog) is not { } overlap) return;
 
-        // The first file that reaches the point is no older than the point.
+        // Points from before the overlap are unambiguous. The date of the first file that reaches the point is an upper bound for the point's date.
         if (found.Span.Fulls.Concat(found.Span.Runs).Where(file => file.Last.Index >= found.Index).Min(static file => file.Last.DateMs) < overlap.SinceMs)
             return;
         IEnumerable<string> choices = overlap.Histories.Take(ChoicesShownMax)
@@ -133,8 +136,8 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         List<FoundPoint> found = [];
         foreach (IGrouping<ArchiveHistory, ArchiveSpan> history in spans.GroupBy(static span => span.History))
         {
-            // If the date jumps over the requested time, that counts as a period without a leader, unless the date has moved back since, or has also passed
-            // through that time normally.
+            // The date may jump over the requested time because the clock was adjusted, or because the cluster had no leader. The state before such a jump
+            // is accepted only if the date never passed through that time normally, and has not since moved back before it.
             (FoundPoint Point, bool IsStep)[] crossings = [.. history.SelectMany(span => CrossingsOf(span, atMs)).Distinct()];
             bool countsSteps = Array.TrueForAll(crossings, static crossing => crossing.IsStep)
                 && history.MaxBy(static span => span.Last.Index)!.Last.DateMs > atMs;

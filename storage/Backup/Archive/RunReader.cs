@@ -1,9 +1,12 @@
 namespace DEngine.Storage.Archive;
 
-/// <summary>Reads the runs of one listing, even if the leader has merged them since. Not thread-safe.</summary>
+/// <summary>
+/// Reads runs (archive files of log entries) that an earlier listing showed. If the leader has since merged a run into a larger file and deleted it, the
+/// entries are read from that file. Not thread-safe.
+/// </summary>
 internal sealed class RunReader(IArchive archive)
 {
-    /// <summary>A merged file may itself be merged before it is read.</summary>
+    /// <summary>How often the archive is listed again for one run. Once is not enough, because a merged file may be merged again before it is read.</summary>
     private const int ListingsMax = 4;
 
     private IReadOnlyList<ArchiveFile> _mergedFiles = [];

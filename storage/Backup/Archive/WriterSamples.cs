@@ -1,9 +1,9 @@
 namespace DEngine.Storage.Archive;
 
 /// <summary>
-/// Selects the runs that show which encryption keys a series of runs needs, because only a file's header names its key, and a series may have thousands of
-/// files. A node keeps one key while it runs, and a term has one leader. Other nodes add runs of that term only at its end, and merged files have a tier of
-/// their own.
+/// Selects a few runs (archive files of log entries) that together use every encryption key of a series of runs. Only a file's header names its key, and
+/// a series may have thousands of files. A node uses one key until it restarts, and a term has one leader, so a term's runs share a key. The exceptions
+/// are runs that other nodes add at the end of the term, and merged files, which are sampled separately for each tier (merge level).
 /// </summary>
 internal static class WriterSamples
 {

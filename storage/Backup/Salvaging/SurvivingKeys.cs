@@ -29,8 +29,9 @@ internal sealed class SurvivingKeys
             lost.UnnamedVersions += Enumerable.Range(0, listed.Slots).Count(listed.IsAlive);
         }
 
-        // The history comes after the live versions that are older than it. A version in a page's last slot proves nothing, because the change that replaces it
-        // may be in the next page.
+        // Pages hold the live versions from before the history first, and then the history's changes. If a page after the last lost one still has such an
+        // old version, the lost page held no change. A version in a page's last slot proves nothing, because it may have been written only for the change
+        // that replaces it, which may be in the next page.
         _mayLackChanges = manifest.FirstRevision != long.MaxValue && !_newest.Values.Any(version =>
             version.Position > _lastGap && version.Exists && version.Record.ModifyRevision < manifest.FirstRevision && version.Slot < version.Page.Slots - 1);
     }
