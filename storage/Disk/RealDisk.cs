@@ -126,7 +126,7 @@ public sealed class RealDisk : IDisk
     {
         get
         {
-            // In this order, a pending write that happens in between can only make the result too small.
+            // Read the pending bytes before the free space. A write that completes in between is then counted twice, which can only make the result too small.
             long pending = PendingBytes?.Invoke() ?? 0, free = FreeBytesIn(_directory);
             return free == long.MaxValue ? free : Math.Max(0, free - pending);
         }

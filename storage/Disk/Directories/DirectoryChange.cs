@@ -85,7 +85,8 @@ internal sealed class DirectoryChange : IDisposable
     /// <summary>Begins to replace the node's files with one snapshot. The node's files are not touched until that snapshot is durable.</summary>
     /// <param name="disk">The disk, which must have no unfinished change.</param>
     /// <param name="write">
-    /// Writes the snapshot and its pages durably to the disk that it is given. It returns a note, which <see cref="FinishRecover"/> returns later.
+    /// Writes the snapshot and its pages durably to the disk that it is given. It returns a text, which is stored in the marker file, so that
+    /// <see cref="FinishRecover"/> can return it even in a later process.
     /// </param>
     public static void BeginRecover(IDisk disk, Func<IDisk, string> write)
     {
@@ -113,7 +114,7 @@ internal sealed class DirectoryChange : IDisposable
     /// <summary>Completes what <see cref="BeginRecover"/> has begun, in this process or an earlier one.</summary>
     /// <param name="disk">The disk, which must have the marker of the recover command.</param>
     /// <param name="moveAway">Durably moves the given files of the old node out of the directory.</param>
-    /// <returns>The note.</returns>
+    /// <returns>The text that was stored in the marker file when the change began.</returns>
     public static string FinishRecover(IDisk disk, Action<IReadOnlyList<string>> moveAway)
     {
         byte[] note;

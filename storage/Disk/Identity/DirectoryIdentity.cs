@@ -8,7 +8,8 @@ namespace DEngine.Storage.Identity;
 
 /// <summary>
 /// Manages the file that records a data directory's owner, its identity, and its current incarnation (Z8). The file has two copies, so that one corrupted
-/// sector does not turn a member into an unknown node. An identity stands for the log next to it: if the log is gone, a new random identity is generated (Z4).
+/// sector does not turn a member into an unknown node. An identity is valid only with the log in the same directory. If the log is gone, a new random
+/// identity is generated, so that the other nodes do not mistake the empty directory for the old one (Z4).
 /// </summary>
 /// <remarks>
 /// The copies in an existing file are overwritten in place, the second only after the first is durable. So startup needs no free disk space, and if a crash
