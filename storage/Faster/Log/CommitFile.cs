@@ -5,9 +5,9 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Faster.Log;
 
 /// <summary>
-/// The file that records how much of a <see cref="FasterLogStorage"/> is durable. Commits alternate between two locations, so that the previous commit stays
-/// intact while the next is written. Each commit is stored twice, some pages apart, so that a single unreadable page loses none. The file gets its name only
-/// when it contains a durable commit.
+/// The file that records how much of a <see cref="FasterLogStorage"/> is durable. Each sync of the log writes such a record, called a commit, which is
+/// unrelated to a Raft commit. Commits alternate between two locations, so that the previous commit stays intact while the next is written. Each commit is
+/// stored twice, some pages apart, so that a single unreadable page loses none. The file gets its name only when it contains a durable commit.
 /// </summary>
 /// <remarks>
 /// One of the two copies of a commit is intact on the device at any time, wherever a write was interrupted. So if neither copy can be read, the commit is

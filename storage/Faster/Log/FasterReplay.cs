@@ -13,7 +13,7 @@ internal readonly record struct EntryLocation(long Address, uint ChainBefore);
 /// <summary>
 /// Replays the records of a commit, so that later records supersede earlier ones. It verifies every record, up to the last one of the commit.
 /// </summary>
-/// <param name="commit">The commit, which determines which records count.</param>
+/// <param name="commit">The record of the last sync, which gives the range of durable records and the checksum that they must end with.</param>
 /// <param name="keepEntry">See <see cref="FasterLogOptions.KeepEntry"/>.</param>
 internal sealed class FasterReplay(FasterCommit commit, Func<Entry, Entry>? keepEntry)
 {

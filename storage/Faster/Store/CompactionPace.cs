@@ -1,8 +1,8 @@
 namespace DEngine.Storage.Faster.KeyValue;
 
 /// <summary>
-/// Keeps the writer from outrunning a compaction, because the files could otherwise grow without limit (S3). After an initial lead, the writer may add one byte
-/// for every two that have been compacted. So it waits for only a few pages at a time, however large the files are.
+/// Keeps the writer from outrunning a compaction, because the files could otherwise grow without limit (S3). After an initial allowance, the writer may add
+/// one byte for every two that have been compacted. So it waits for only a few pages at a time, however large the files are.
 /// </summary>
 internal sealed class CompactionPace(long leadBytes)
 {
