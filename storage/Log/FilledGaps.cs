@@ -1,9 +1,9 @@
 namespace DEngine.Storage.Wal;
 
 /// <summary>
-/// Tracks the segments that may only be removed from a log together: a segment with a gap, and the following ones up to the segment in which the gap was filled
-/// or abandoned. Those segments can be interpreted only together with the gap: without it, nothing shows whether the entries in between are missing or were
-/// given up. Both replay and writing update it.
+/// Tracks the segments that may only be removed from a log together. A gap is a part of a segment that can no longer be read. It is later either filled
+/// with entries from a peer, or abandoned. The segments from the gap up to the one that records that outcome can be interpreted only together: without the
+/// gap, nothing shows whether the entries in between are missing or were given up. Both replay and writing update this class.
 /// </summary>
 internal sealed class FilledGaps
 {

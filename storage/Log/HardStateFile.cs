@@ -55,8 +55,8 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
     private LogAddress _durableReach;
 
     /// <summary>
-    /// A placeholder for a reach that is unreadable or beyond the end of the log, used while the log is being opened and the consequences are recorded. No log
-    /// ever gets to this address.
+    /// A placeholder for the log's durable end (its reach). Startup writes it when the recorded end is unreadable or lies beyond the actual end of the log.
+    /// No log ever gets to this address, so if that startup is interrupted, the next one also concludes that the end is lost.
     /// </summary>
     public static LogAddress LostReach => new(int.MaxValue, 0);
 
@@ -121,7 +121,8 @@ internal sealed class HardStateFile(IDisk disk, NodeIdentity owner = default, ui
             Committed = found.Committed;
         }
 
-        // If opening the log was interrupted between the two slots, it knew the term and vote, and nothing has been acted on since.
+        // The placeholder shows that a startup was interrupted between writing the two slots. That startup knew the term and vote, and the node has not
+        // voted since, so one readable slot is enough.
         if (readable == 2 || Reach == LostReach) return Newest;
 
         // A write that has landed in the wrong slot may be all that is left of a vote (E1).

@@ -82,8 +82,8 @@ public sealed record LogInspection
         if (sequences.Count == 0) throw new FileNotFoundException("The directory contains no log segments (wal-*.log).");
         using var copy = new HardStateFile(disk);
 
-        // Read the copy before the log, because the node may be running, and a log only grows. A read that overlaps a write is not corruption, so it is
-        // retried.
+        // Read the hard-state file before the log. If the node is running, the log only grows, so it then reaches at least as far as that file says. A read
+        // that overlaps a write may fail without any corruption, so it is tried twice.
         bool isCopyCorrupted = (copy.Read() ?? copy.Read()) is null && copy.Exists;
         var replay = new LogReplay(disk, copy.Reach, new WriteAheadLogOptions())
         {

@@ -29,12 +29,15 @@ public readonly ref struct LoggedRecord
     public long Length => Header.Total;
 
     /// <summary>
-    /// Whether the record is an entry: one that is appended, that replaces the entry at its index and all later ones, that restarts the log, or that fills a
-    /// gap.
+    /// Whether the record is an entry: one that is appended, that replaces the entry at its index and all later ones, that restarts the log, or that restores
+    /// a lost entry from a peer's copy.
     /// </summary>
     public bool IsEntry => Header.Kind is RecordKind.Entry or RecordKind.Restart or RecordKind.Fill;
 
-    /// <summary>Whether the record is an entry that fills a gap. The segments from the gap to this record are removed from the log only together.</summary>
+    /// <summary>
+    /// Whether the record restores a lost entry from a peer's copy. The segments from the unreadable data up to this record are removed from the log only
+    /// together.
+    /// </summary>
     public bool IsFill => Header.Kind == RecordKind.Fill;
 
     /// <summary>Whether the record stands for records that could no longer be read.</summary>

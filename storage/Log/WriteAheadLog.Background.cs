@@ -8,7 +8,10 @@ namespace DEngine.Storage.Wal;
 /// </content>
 public sealed partial class WriteAheadLog : IBackgroundSync
 {
-    /// <summary>What the sync in progress covers, or null if there is none or a sync on this thread has covered more.</summary>
+    /// <summary>
+    /// The log's end and commit index when the background sync began. It is null if no such sync is in progress, or if a later sync on this thread has already
+    /// made more durable.
+    /// </summary>
     private (LogAddress End, long Committed)? _background;
 
     void IBackgroundSync.BeginSync(ISyncThread thread)

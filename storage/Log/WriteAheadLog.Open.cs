@@ -30,13 +30,15 @@ public sealed partial class WriteAheadLog
         LogReplay replay = ReadNeeded(sequences, copy, snapshot);
         bool isNew = replay.RecordCount == 0 && replay.End.Sequence == 1 && !replay.MayLackEnd;
 
-        // The copy of the term and vote is durable before the first segment exists. Without the copy, a log that looks empty may have had a vote.
+        // The hard-state file, which is the second copy of the term and vote ("the copy" below), is durable before the first segment exists. Without
+        // it, a log that looks empty may have had a vote.
         if (!_hardStates.Exists && !_options.IsForReading) throw LogErrors.CopyGone();
         HardState hardState = Newer(replay, copy);
         bool isMissed = replay.IsCorrupted && !(replay.IsComplete && LackedNothing(replay, orUnsynced: true));
         LogIncarnation incarnation = replay.Incarnation.Next(_options, isMissed || replay.MayLackEnd, _lossMarker.Exists);
 
-        // Only the copy shows that this log is from an earlier incarnation, so the copy keeps that incarnation until the log itself records the fact (Z8).
+        // The log is a stale copy if the hard-state file has an older incarnation number than the directory expects. Nothing else shows that, so the
+        // file keeps the old number until the log itself has recorded that it is superseded (Z8).
         bool isOlder = _hardStates.IncarnationNumber > 0 && _hardStates.IncarnationNumber < _options.LifeKnown;
         if (isOlder) (incarnation, _hardStates.IncarnationToWrite) = (incarnation with { Recovery = RecoveryReason.Superseded }, _hardStates.IncarnationNumber);
         LogCompleteness completeness = CompletenessOf(replay, incarnation);
@@ -56,13 +58,14 @@ public sealed partial class WriteAheadLog
         _isUsable = true;
         if (replay.Entries.IsEmpty && replay.DroppedBefore <= snapshot.Index + 1) _restartsAt = replay.DroppedBefore;
 
-        // A later startup does not trust the vote in a guessed header.
+        // If a segment header had to be rebuilt, a later startup does not trust the vote in it, so the vote is written again as a record.
         bool isVoteNews = !replay.IsHardStateCertain || hardState != replay.HardState || replay.LostHeaders.Count > 0;
         bool isNews = incarnation != replay.Incarnation || replay.IsCorrupted != isMissed || replay.CoveredBefore > 0 || replay.IsTailLost
             || replay.Lost.Count + replay.LostHeaders.Count > 0;
         long firstSegment = replay.Segments[0].Sequence > replay.FirstNeeded ? replay.Segments[0].Sequence : 0;
 
-        // The records after the corruption no longer count. The log has to record that, because the corrupted segment may be deleted before them.
+        // If the gap cannot be filled from peers, the entries after it are given up. The log has to record that with a truncation, because the corrupted
+        // segment may be deleted before the later ones, which would then look valid.
         bool isCut = isMissed && !IsFillable(completeness);
         if (isNews || isVoteNews || firstSegment > 0)
             Begin(incarnation, isVoteNews ? hardState : null, replay.CoveredBefore,
@@ -87,7 +90,10 @@ public sealed partial class WriteAheadLog
     /// <summary>
     /// Makes the control records that were written while opening the log durable. From then on, the copy of the term and vote describes the actual state.
     /// </summary>
-    /// <param name="isCopyOutdated">Whether the copy has kept an old reach or incarnation only until the log recorded its consequences.</param>
+    /// <param name="isCopyOutdated">
+    /// Whether the hard-state file still has a placeholder for the log's end, or an old incarnation number. It kept them only until the log had durably
+    /// recorded that the node is recovering, so they are overwritten now.
+    /// </param>
     private void SyncOpening(bool isCopyOutdated)
     {
         (_isReachWithheld, _hardStates.IncarnationToWrite) = (false, _options.Incarnation);
@@ -160,8 +166,8 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Returns what the log lacks in the new incarnation. It lacks no more than a gap only if, according to both the log and the copy, it lacked nothing before
-    /// (Y5).
+    /// Returns whether the log is complete in the new incarnation, has only a gap that peers may fill, or may lack more. Filling the gap is enough only if
+    /// both the log and the hard-state file say that nothing was missing before the corruption (Y5).
     /// </summary>
     private LogCompleteness CompletenessOf(LogReplay replay, LogIncarnation incarnation)
     {
@@ -225,8 +231,9 @@ public sealed partial class WriteAheadLog
         _files.SyncDirectory();
         _syncedThrough = end;
 
-        // Only now is the log durable up to the address that the copy records. If the log may lack its end, the copy records that until the log does. It cannot
-        // keep the old address for this, because a new segment or the first control record written while opening may pass it (D10).
+        // The hard-state file may record the log's end only now that the log is synced. If the end may be lost, the file gets an unreachable placeholder
+        // until the log itself has recorded the loss. The old address would not do, because a new segment or the first control record of this startup
+        // may pass it, which would hide the loss (D10).
         _hardStates.Open(hardState, completeness, replay.MayLackEnd ? HardStateFile.LostReach : end, _committed);
         _files.SyncDirectory();
     }

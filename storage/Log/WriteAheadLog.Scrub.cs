@@ -99,8 +99,8 @@ public sealed partial class WriteAheadLog
 
         if (highest >= _extent.First) return isNews ? highest : 0;
 
-        // A corrupted segment may have to wait for a gap to be filled. It may also be the segment that records that the log is based on a snapshot, in which
-        // case the drop records that instead (K2).
+        // Nothing can be dropped while the corrupted segment waits for lost entries to be restored from a peer. If that segment holds the record that the
+        // log begins after a snapshot, the drop record must carry that index instead, so that it is not lost with the segment (K2).
         if (CountDroppable(open, _extent.First) > 0) DropSegments(open, Math.Max(_extent.First, _restartsAt));
         return 0;
     }

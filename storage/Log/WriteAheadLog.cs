@@ -23,7 +23,8 @@ namespace DEngine.Storage.Wal;
 public sealed partial class WriteAheadLog : ILogStorage
 {
     /// <summary>
-    /// The most bytes of the log that may be durable before the copy of the term and vote durably records them. Each such piece costs one additional sync.
+    /// The most bytes of the log that may be durable before the hard-state file durably records that they are. Each such amount costs one additional sync.
+    /// That file holds the second copy of the term and vote, and is called "the copy" in this class.
     /// </summary>
     private const long UnsyncedReachBytesMax = 1 << 20;
 
@@ -230,9 +231,9 @@ public sealed partial class WriteAheadLog : ILogStorage
     }
 
     /// <summary>
-    /// Drops the segments that a gap holds back. Segments from a gap onward are dropped only together with the segment in which the gap was closed. If that one
-    /// is still being written to and none of them has a needed entry, it is closed early, because a log that rejects commands for lack of their space would
-    /// never fill it (D7).
+    /// Frees the segments that are kept only because of a gap, which is an unreadable part of the log. The segments from a gap up to the one in which it was
+    /// repaired or given up can be dropped only together. If the last of them is the active segment, and none has a needed entry, it is closed early. It would
+    /// otherwise never reach its size limit, because the node rejects commands until that space is freed (D7).
     /// </summary>
     private void DropHeldBack()
     {
@@ -402,8 +403,9 @@ public sealed partial class WriteAheadLog : ILogStorage
     }
 
     /// <summary>
-    /// Durably marks the log as incomplete before a batch after which peers can no longer fill it. That is the case if a leader's entries replace those after a
-    /// gap, or if a recovery begins, which is based on more than the log shows.
+    /// Durably records in the hard-state file that the log is incomplete, before a batch after which restoring the lost entries from peers would no longer
+    /// make it complete. That is the case if a leader's entries replace those after the gap, or if the batch begins a recovery, whose cause the log itself
+    /// may not show.
     /// </summary>
     private void MarkIncompleteBefore(PersistBatch batch)
     {

@@ -1,9 +1,10 @@
 namespace DEngine.Storage.Wal.Format;
 
 /// <summary>
-/// Whether a log that is read back has everything that its node has ever acknowledged. It is stored with the copy of the term and vote, because a corrupted log
-/// cannot show this itself. The copy records <see cref="Whole"/> after the log does, and any other status before the log does. These values are stored on disk,
-/// so never renumber them.
+/// Whether a log that is read back has everything that its node has ever acknowledged. It is stored in the hard-state file (the second copy of the term and
+/// vote), because a corrupted log cannot show this itself. That file is set to <see cref="Whole"/> only after the log has recorded that it is complete, and
+/// to any other status before the log records it, so that a crash never leaves the file too optimistic. These values are stored on disk, so never renumber
+/// them.
 /// </summary>
 internal enum LogCompleteness : byte
 {

@@ -21,7 +21,7 @@ namespace DEngine.Storage.Wal.Format;
 /// <param name="Owner">The identity of the directory that the log belongs to, or none if it is unknown.</param>
 /// <param name="GuessedAt">
 /// If the header was corrupted and has been rebuilt, the address at which the log ended at that time (<see cref="LogAddress.Packed"/>), and otherwise 0. A
-/// rebuilt header has the index, term and vote that were known then, which may be incomplete.
+/// rebuilt header is only a guess: it has the index, term and vote that the replay knew then, which may differ from the original ones.
 /// </param>
 /// <param name="IsRecycled">Whether the file still holds records from its previous use after the records of this segment.</param>
 internal readonly record struct SegmentHeader(

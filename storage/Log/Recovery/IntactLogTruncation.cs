@@ -4,9 +4,9 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Wal.Recovery;
 
 /// <summary>
-/// Recognizes a log that lacked nothing when a startup truncated it because its snapshot was lost, and that has not changed since (Y4). Such a startup writes
-/// two consecutive records: one that the node is recovering, and a truncation of all entries. A startup that finds the log itself corrupted writes a record of
-/// its own before these two.
+/// Recognizes a log that was intact when a startup emptied it because its snapshot was lost, and that has not changed since. The node then still knows the
+/// last index that it had acknowledged (Y4). Such a startup writes two consecutive records: one that says that the node is recovering, and a truncation of
+/// all entries. A startup that finds the log itself corrupted writes another recovery record before these two, so its log does not match.
 /// </summary>
 internal sealed class IntactLogTruncation
 {
@@ -23,8 +23,8 @@ internal sealed class IntactLogTruncation
     {
         bool marksCorruption = record.Kind == RecordKind.Life && (RecoveryReason)record.Term == RecoveryReason.Damaged;
 
-        // The truncation of an empty log names the snapshot on which the log is based. The truncation that marks a lost end names none. A log also looks empty
-        // once the segments with its entries are dropped, but it still knows where it ended.
+        // If the log was already empty, its last index is that of its snapshot, which the truncation record carries in its term field. That field is 0 if
+        // the truncation marks a lost end. A log is also empty once the segments with its entries are dropped, and its extent then has the last index.
         if (_hasRecoveryJustBegun && record is { Kind: RecordKind.Truncate, Index: 1 })
             LastIndex = extent.IsEmpty ? Math.Max(record.Term, extent.Last) : extent.Last;
         else if (!marksCorruption && record.Kind is not (RecordKind.HardState or RecordKind.Drop)) LastIndex = 0;

@@ -40,8 +40,8 @@ internal static class LogErrors
         new($"All log segments are missing, although {HardStateFile.Name} shows that this node had a log ({voted}). {Advice}");
 
     /// <summary>
-    /// Reports that both the log and its record in the copy are gone. A new log under the directory's old identity would count as a member that has promised
-    /// nothing (Z8).
+    /// Reports that the log is gone, and that the hard-state file has no record of it either. If the node began a new log under the directory's old identity,
+    /// its peers would still count it as the same member, although it has forgotten its votes and acknowledged entries (Z8).
     /// </summary>
     public static StorageDamagedException GoneWithCopy() =>
         new($"All log segments are missing, and {HardStateFile.Name} has no record of a log, although the data directory contained one at an earlier startup. "

@@ -5,7 +5,10 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Wal.Recovery;
 
-/// <summary>Handles the records that a replay cannot read as they were written.</summary>
+/// <summary>
+/// Handles the records that a replay cannot read as they were written. Unreadable records leave a gap in the entries, which peers may fill later. Startup
+/// overwrites each such region with a record that marks it as lost, so that later replays can tell known corruption from new corruption.
+/// </summary>
 internal sealed partial class LogReplay
 {
     private readonly List<ByteRepair> _repairs = [];
@@ -46,8 +49,8 @@ internal sealed partial class LogReplay
     public bool IsTailLost { get; private set; }
 
     /// <summary>
-    /// Whether the log may lack its end. A lost end leaves no trace in the log itself, and an unreadable part of the copy may have recorded that the log went
-    /// further (D10).
+    /// Whether the log may lack its end. A lost end leaves no trace in the log itself. Only the hard-state file records how far the log went, so the end is
+    /// also uncertain if a part of that file is unreadable (D10).
     /// </summary>
     public bool MayLackEnd => IsTailLost || IsReachUncertain;
 
@@ -135,8 +138,8 @@ internal sealed partial class LogReplay
             return begins;
         }
 
-        // Continue as if the replay began here, which it will once the earlier segments are dropped. It must not find a gap then that it has not seen now
-        // (D10).
+        // Take the starting index from this header, as a replay will once the earlier segments are dropped. Otherwise that later replay could find a gap
+        // that this one has not reported (D10).
         if (!_isStartKnown) (_extent, _isStartKnown) = (new LogExtent(begins.NextIndex, begins.NextIndex - 1), true);
         HardState = begins.HardState;
         IsHardStateCertain = true;
@@ -257,8 +260,9 @@ internal sealed partial class LogReplay
     }
 
     /// <summary>
-    /// Schedules the rewriting of lost-region marks and guessed headers that place the log's end beyond its current end, because the end has been lost since.
-    /// Otherwise new records would count as older than those marks, and the log would never be complete again.
+    /// Schedules the rewriting of lost-region records and rebuilt headers. Each stores the address at which the log ended when it was written, and only records
+    /// after that address can declare the corruption resolved. If the log's end has been lost since, that address is beyond the current end. New records would
+    /// then count as older than the corruption, and the log would never be complete again.
     /// </summary>
     private void MarkAgain()
     {
@@ -324,8 +328,8 @@ internal sealed partial class LogReplay
     }
 
     /// <summary>
-    /// Handles a record that the node has begun a new incarnation, or again holds everything that was lost when the record was written. Unreadable data that
-    /// was not marked as lost by then has been corrupted since (Y2).
+    /// Handles a record that says that the node has restarted, or that it has recovered its lost entries. Such a record resolves only the corruption that was
+    /// already marked as lost when it was written. Any other unreadable data has been corrupted since, and still counts as lost (Y2).
     /// </summary>
     private void OnIncarnation(LogIncarnation incarnation, LogAddress at)
     {

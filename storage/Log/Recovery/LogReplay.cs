@@ -14,7 +14,8 @@ namespace DEngine.Storage.Wal.Recovery;
 /// </summary>
 /// <param name="disk">The directory.</param>
 /// <param name="reach">
-/// Everything before this address was once durable, according to the copy of the term and vote. The default value means that this is unknown.
+/// Everything before this address was once durable, according to the hard-state file (the second copy of the term and vote). The default value means that
+/// this is unknown.
 /// </param>
 /// <param name="options">The options, which give the log's owner and what may be repaired.</param>
 internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAheadLogOptions options)
@@ -67,8 +68,8 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     public long RecordCount { get; private set; }
 
     /// <summary>
-    /// Whether a part of the copy is corrupted, and may have recorded that the log was durable further on. What looks like a torn end of the log may then have
-    /// been a vote.
+    /// Whether a part of the hard-state file is corrupted. That part may have recorded a later durable end of the log, so what looks like a torn write at the
+    /// end of the log may have been a durable vote.
     /// </summary>
     public bool IsReachUncertain { get; init; }
 
@@ -113,8 +114,9 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         MarkAgain();
         DateGuesses();
 
-        // The unreadable data may have been the record that the missing segments are not needed, either now or in an earlier opening that ended before it
-        // rewrote that record. Corruption that the node has recovered from is no explanation, because the opening that found it wrote the record first.
+        // Missing first segments are an error unless a drop record says that they are not needed. That record may be among the unreadable data, which this
+        // startup found, or an earlier one that ended before it rewrote the record. Corruption that the node has fully recovered from does not explain
+        // missing segments, because the startup that found it rewrote the drop record first.
         bool isNoteLost = IsCorrupted || Incarnation.Recovery == RecoveryReason.Damaged;
         if (sequences[first] > FirstNeeded && !isNoteLost) throw LogErrors.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
         if (!IsCorrupted) return;
@@ -215,7 +217,8 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
             case RecordKind.Lost:
                 Chain = (uint)record.Term;
 
-                // Records that were written before this region was marked do not account for its corruption.
+                // This record holds the address at which the log ended when the region was marked as lost. Records before that address were written
+                // without knowledge of this corruption.
                 _corruptedAt = Math.Max(_corruptedAt, record.Index);
                 _marked.Add((new LostRegion(address, (int)record.Total, record.PreviousChecksum, (uint)record.Term), LogAddress.Unpack(record.Index)));
                 ReportLost(address.Sequence, address.Offset, "this data was previously marked as lost");
@@ -252,7 +255,8 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
     private void Fill(in Entry entry)
     {
-        // A node that had no entry before the gap fills it starting from its snapshot. Any readable earlier entries may have been replaced (Y5).
+        // This entry was restored from a peer. If the node had no entry before the gap, the restored entries begin right after its snapshot. Any readable
+        // entries before them are dropped, because they may be ones that a leader had replaced (Y5).
         if (!_entries.ContinuesFills(entry.Index) && _entries.IsSeen && Entries.IsEmpty)
         {
             _entries.Drop(entry.Index);

@@ -5,9 +5,10 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Wal.Recovery;
 
 /// <summary>
-/// Holds the entries that a replay has found so far, in index order, each with what is known about its predecessor. Where records could not be read, entries
-/// may be missing, or may be present although others had replaced them. So two entries count as consecutive only if that is certain. The node gets the part
-/// before the first gap. The pieces after it may belong to a different history of the log, but each piece is consistent in itself.
+/// Holds the entries that a replay has found so far, in index order, each with the term of its predecessor if that is known. Where records could not be
+/// read, entries may be missing, or may be present although others had replaced them. So two entries count as consecutive only if that is certain, and
+/// otherwise there is a gap between them. The node gets the entries before the first gap. Each contiguous piece after it is consistent in itself, but may
+/// belong to an earlier version of the log. A fill is an entry that was restored from a peer's copy to close a gap.
 /// </summary>
 internal sealed class SparseLog
 {
@@ -27,13 +28,17 @@ internal sealed class SparseLog
     private bool _isFilled;
     private bool _isEndKnown = true;
 
-    /// <summary>Whether everything that cannot be read now was already unreadable when the next record was written.</summary>
+    /// <summary>
+    /// Whether the node that wrote the next record already knew of all the corruption that this replay has found. If so, it saw the same entries as the replay
+    /// does. Otherwise, records that are unreadable now may have changed its log.
+    /// </summary>
     public bool IsSeen
     {
         get;
         set
         {
-            // A fill follows what was certain when it was written, and not what a later startup has seen (Y5).
+            // Insert the pending fills before the value changes. Whether a fill follows the entry before it depends on what the node knew when it wrote the
+            // fill, and not on corruption that a later startup found (Y5).
             if (value != field) Settle();
             field = value;
         }
