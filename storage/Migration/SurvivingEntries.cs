@@ -5,7 +5,7 @@ namespace DEngine.Storage.Migration;
 
 /// <summary>
 /// Finds the entries of an old log that follow its snapshot. A later record can replace an entry, so the log is read twice: the first pass determines which
-/// runs of records survive, and the second returns them. Memory use grows with the number of conflicts, not of entries.
+/// runs (sequences of consecutively written entries) survive, and the second returns them. Memory use grows with the number of conflicts, not of entries.
 /// </summary>
 internal sealed class SurvivingEntries
 {
