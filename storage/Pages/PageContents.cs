@@ -10,7 +10,7 @@ internal static class PageContents
     /// Returns the live versions from the page's summary, which has a checksum. If the summary cannot be read, the rows come from the slabs instead.
     /// </summary>
     /// <param name="reads">Reads the page files.</param>
-    /// <param name="page">The page. It is marked as flawed if its summary is missing or differs from what was written.</param>
+    /// <param name="page">The page. It is marked as corrupted if its summary is missing or differs from what was written.</param>
     /// <param name="rows">The rows of a state that has the page. Versions that this state has dropped may be omitted.</param>
     public static IEnumerable<Row> Of(IPageReads reads, Page page, Func<SlabTable> rows)
     {
@@ -22,7 +22,7 @@ internal static class PageContents
         }
         catch (StorageDamagedException failure) when (failure.IsReadFailure)
         {
-            // A read error does not make the page flawed.
+            // A read error does not show that the page is corrupted, so the page is not marked.
         }
 
         return summary is null ? FromSlabs(page, rows)

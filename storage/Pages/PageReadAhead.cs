@@ -6,8 +6,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// Reads the values of a window of versions in disk order, without filling the cache. Values that are close together take a single read, and the reads run
-/// concurrently. Use it only on the snapshot thread.
+/// Reads the values of a batch of versions (the window) in disk order, without filling the cache. Values that are close together take a single read, and
+/// the reads run concurrently. Use it only on the snapshot thread.
 /// </summary>
 /// <param name="files">The directory's page files.</param>
 /// <param name="volume">The volume that has the versions. It keeps their pages while this object is in use.</param>

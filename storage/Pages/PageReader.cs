@@ -16,7 +16,7 @@ internal static class PageReader
     /// <summary>Reads one long value.</summary>
     /// <returns>The value, or null if it is corrupted or missing.</returns>
     /// <param name="reads">Reads the page files.</param>
-    /// <param name="page">The page. It is marked as flawed if the value is missing or differs from what was written.</param>
+    /// <param name="page">The page. It is marked as corrupted if the value is missing or differs from what was written.</param>
     /// <param name="slot">The version's slot in the page.</param>
     /// <param name="row">The version.</param>
     public static ReadOnlyMemory<byte>? ReadValue(IPageReads reads, Page page, int slot, in Row row)

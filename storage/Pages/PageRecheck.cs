@@ -40,7 +40,8 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
     {
         _volume.Failed.HasUndecided = false;
 
-        // A page is abandoned at its first failure. So undecided locations come first and keep their position, and lost values take turns.
+        // The recheck of a page stops at its first failure, so the order matters. Locations that are not yet known to be lost come first, the most often
+        // failed one first, so that it reaches a verdict. Values that are already lost come last, the least often tried first, so that each is retried.
         IEnumerable<FailedRead> places = _volume.Failed.All
             .OrderBy(IsLost).ThenBy(failed => IsLost(failed) ? failed.FailedRechecks : -failed.FailedRechecks).ThenBy(static failed => failed.Key);
         return places.GroupBy(static failed => failed.Page).SelectMany(Recheck);

@@ -11,7 +11,7 @@ namespace DEngine.Storage.Pages;
 /// </summary>
 /// <param name="files">The directory's page files.</param>
 /// <param name="volume">The volume, which is in use until this object is disposed of.</param>
-/// <param name="notes">The version notes that were taken with the capture.</param>
+/// <param name="notes">The lists of versions that were added and dropped between the previous capture and this one.</param>
 /// <param name="state">The captured state. It needs no view, because only this thread retires pages.</param>
 /// <param name="snapshotBytes">The bytes that the save writes in addition to the pages.</param>
 internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes notes, PublishedRoot state, long snapshotBytes) : IPageWriting
@@ -83,8 +83,8 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     private static double LiveShareOf(Page page) => (double)page.LiveBytes / page.Bytes;
 
     /// <summary>
-    /// Marks the pages whose files are missing as flawed. A page that another program has deleted may still be open or cached, and no checkpoint may list it
-    /// unnoticed.
+    /// Marks the pages whose files are missing as corrupted, so that they are rewritten. A page that another program has deleted may still be readable
+    /// through an open file or the cache, so the new checkpoint could otherwise list a file that does not exist.
     /// </summary>
     private void MarkMissing()
     {

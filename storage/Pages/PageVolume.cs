@@ -6,8 +6,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// Holds the values of one state. A put leaves its value in a slab, as in the in-memory store. The writer records which versions are added and dropped, and
-/// hands these notes to the snapshot thread with each capture. That thread therefore sees exactly the captured state, and neither thread needs a lock.
+/// Holds the values of one state of a paged store. A put leaves its value in a slab, as in the in-memory store. The writer (the event loop) keeps notes,
+/// which list the versions that it adds and drops, and hands them to the snapshot thread with each capture. That thread therefore sees exactly the captured
+/// state, and neither thread needs a lock.
 /// </summary>
 internal sealed class PageVolume : IValueStore
 {
@@ -246,8 +247,8 @@ internal sealed class PageVolume : IValueStore
 
     private string Lose(in Row record, Page page, string corruption)
     {
-        // The next checkpoint records the corruption. It also forgets a version that has died in the meantime, which a reader of an older state may report
-        // here.
+        // Request a save for the page's first lost value, so that a checkpoint records the corruption. A reader of an older state may report a version
+        // here that has since been dropped, and that save also removes it from the lost values.
         bool isNews = !HasLostIn(page);
 
         // The next read reopens the file, which an operator may have restored.

@@ -10,8 +10,8 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Pages;
 
 /// <summary>
-/// Presents a paged state as the bytes of a full snapshot. The store's part is generated again from a read view for each pass over the bytes. The other parts
-/// can be captured only once, so they are kept in a scratch file.
+/// An offer, which is the state that a leader has prepared to send to a peer. It presents a paged state as the bytes of a full snapshot. The store's part is
+/// generated again from a read view for each pass over the bytes. The other parts can be captured only once, so they are kept in a scratch file.
 /// </summary>
 /// <param name="files">The page files of the data directory.</param>
 /// <param name="capture">

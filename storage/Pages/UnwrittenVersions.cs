@@ -11,7 +11,7 @@ namespace DEngine.Storage.Pages;
 internal sealed class UnwrittenVersions
 {
     /// <summary>
-    /// The note for each version, indexed by the offset from the first address. A default element means that the version has since been dropped.
+    /// The size and checksum of each version, indexed by the offset from the first address. A default element means that the version has since been dropped.
     /// </summary>
     private readonly List<NewVersion> _versions = [];
 
