@@ -343,7 +343,10 @@ public sealed class RawNode : IDisposable
                 + "and call AddLearner.";
     }
 
-    /// <summary>Enforcing a version would change what existing logs mean and would reject commands that run today, so the node only reports it.</summary>
+    /// <summary>
+    /// Returns a warning if the state machine declares a version, which a raw node ignores. Enforcing the version would change what existing logs mean, and
+    /// would reject commands that run today.
+    /// </summary>
     private static IEnumerable<string> UnsupportedFeaturesOf(IStateMachine stateMachine)
     {
         if (stateMachine is not IVersionedStateMachine { Version: > 0 } versioned) yield break;
