@@ -8,8 +8,8 @@ using DEngine.Storage.Pages;
 namespace DEngine.Storage.Snapshots;
 
 /// <summary>
-/// Manages the files that hold state machine images in a data directory. No file stays open between calls, so any thread may read, and deleting a file frees
-/// its disk space.
+/// Manages the files that hold state machine images in a data directory. An image is the serialized state of one state machine, stored as a sequence of
+/// pieces. No file stays open between calls, so any thread may read, and deleting a file frees its disk space.
 /// </summary>
 /// <param name="disk">The disk. The caller keeps ownership of it.</param>
 /// <param name="reserveBytes">The disk space that a scratch file must leave free (D7).</param>
