@@ -1,8 +1,8 @@
 namespace DEngine.Testing;
 
 /// <summary>
-/// The conformance cases for a state machine that gets batches. Its state may contain indexes, times and IDs, so a batch need not give the same state as
-/// single commands. The cases therefore look for a batch that has only the effect of its first command.
+/// The conformance cases for a state machine that gets batches, which are several commands in one log entry. Its state may contain indexes, times and IDs,
+/// so a batch need not give the same state as single commands. The cases therefore check only that a batch changes more than its first command alone does.
 /// </summary>
 internal static class BatchCases
 {

@@ -7,6 +7,7 @@ namespace DEngine.Testing;
 /// of the <see cref="Cases"/> against a new <see cref="StateMachineFixture"/>. Run <see cref="StateMachineConformance"/> with the same fixture too.
 /// </summary>
 /// <remarks>
+/// A receipt is a numbered record of the applied entries, which the node passes to Publish and the state machine must store atomically with its state.
 /// The suite simulates a crash by copying the open directory between two calls, so the state machine must not open its files exclusively. It cannot detect
 /// a write that is not atomic within one call, or a missing fsync.
 /// </remarks>

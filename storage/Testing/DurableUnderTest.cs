@@ -6,7 +6,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Testing;
 
-/// <summary>Calls a durable state machine as a node would, and records the state that belongs to each of its receipts.</summary>
+/// <summary>
+/// Calls a durable state machine as a node would, and records the state that belongs to each of its receipts. A receipt is a numbered record of the
+/// applied entries, which the state machine must store atomically with its state.
+/// </summary>
 /// <param name="fixture">Creates the state machine and its commands.</param>
 /// <param name="folder">Provides the directories.</param>
 internal sealed class DurableUnderTest(StateMachineFixture fixture, TestFolder folder) : IDisposable

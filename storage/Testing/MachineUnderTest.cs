@@ -41,7 +41,7 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
         return this;
     }
 
-    /// <summary>Applies the next commands of the stream in runs of the given length, and publishes after each run.</summary>
+    /// <summary>Applies the next commands of the stream in groups of the given length, and publishes after each group.</summary>
     public MachineUnderTest Run(int count, int runLength = 7)
     {
         for (int done = 0; done < count; done += runLength)
