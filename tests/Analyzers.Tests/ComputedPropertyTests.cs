@@ -4,7 +4,7 @@ using static DEngine.Analyzers.Tests.Compiler;
 
 namespace DEngine.Analyzers.Tests;
 
-/// <summary>JSON writes computed properties too, and nodes compare what it writes.</summary>
+/// <summary>The JSON serializer also writes computed properties, and nodes compare the serialized state, so such properties must be deterministic.</summary>
 public sealed class ComputedPropertyTests
 {
     [Fact]
