@@ -11,7 +11,10 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Identity;
 
-/// <summary>When a leader's message contradicts a node's log, the node is abandoned (Y6, Y7) or the message is rejected (M2).</summary>
+/// <summary>
+/// Covers a leader's message that contradicts a node's log. Either the node is abandoned, which means that it holds entries that the cluster has given up
+/// and must no longer take part (Y6, Y7), or the message is rejected as one that no correct leader could send (M2).
+/// </summary>
 public sealed class ContradictionTests
 {
     private static readonly LogPosition Committed = new(1, 2);

@@ -9,7 +9,10 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Identity;
 
-/// <summary>Covers how a node determines the standing of its own directory, and how that affects its behavior (Z4, Z6).</summary>
+/// <summary>
+/// Covers how a node determines whether the cluster accepts its data directory (its standing: member, replaced, removed, stale copy or of another
+/// cluster), and how that affects its behavior (Z4, Z6).
+/// </summary>
 public sealed class OwnDirectoryTests
 {
     private static readonly HistoryId Foreign = new(0, 8, 8);

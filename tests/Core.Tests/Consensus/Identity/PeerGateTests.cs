@@ -4,7 +4,10 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Identity;
 
-/// <summary>Covers whether a frame from n2 is admitted, based on its directory stamp (Z4). The log records n2's second incarnation.</summary>
+/// <summary>
+/// Covers whether a frame from n2 is admitted, based on its directory stamp, which identifies its data directory and incarnation (Z4). The log records
+/// n2's second incarnation. A fork is an incarnation that was started from a copy of the same directory.
+/// </summary>
 public sealed class PeerGateTests
 {
     private static readonly DirectoryStamp Fork = StampOf(2) with { Incarnation = new Incarnation(2, 99) };

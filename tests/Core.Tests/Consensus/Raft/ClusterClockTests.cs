@@ -27,7 +27,10 @@ public sealed class ClusterClockTests
         Assert.InRange(clock.Stamp(now), now - TimeSpan.FromMilliseconds(1), now);
     }
 
-    /// <summary>The leader of term 2 has lost a minute. A node that took it back later would fire that term's timers a minute early.</summary>
+    /// <summary>
+    /// The cluster time of the leader of term 2 is a minute behind that of term 1. If a node later jumped forward to the time of term 1, the timers that were
+    /// set in term 2 would fire a minute early.
+    /// </summary>
     [Fact]
     public void Time_that_a_leader_has_lost_is_not_regained_from_an_earlier_term()
     {

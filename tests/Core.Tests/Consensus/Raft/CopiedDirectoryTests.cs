@@ -59,7 +59,8 @@ public sealed class CopiedDirectoryTests
     }
 
     /// <summary>
-    /// Followers never contact each other, so each seems silent once the leader is gone. That must not make a copy its next incarnation.
+    /// Followers never contact each other, so each seems silent to the other once the leader is gone. A node must not conclude from that silence that the
+    /// other follower has restarted, and accept a copy in its place.
     /// </summary>
     [Fact]
     public void A_copy_of_a_follower_takes_no_majority_away_when_the_leader_dies()

@@ -30,7 +30,7 @@ internal sealed class ScriptedRaft : INetwork
     {
     }
 
-    /// <summary>Creates a node that started one election timeout ago, in the term of its last entry, so it protects no leader.</summary>
+    /// <summary>Creates a node in the term of its last entry. It started one election timeout ago, so it no longer withholds its vote after startup.</summary>
     public ScriptedRaft(
         Membership members, string? listed = null, Entry[]? log = null, long committed = 0, LogPosition snapshot = default, DirectoryStamp? directory = null,
         RecoveryReason recovery = default)

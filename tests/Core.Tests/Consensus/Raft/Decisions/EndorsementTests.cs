@@ -7,7 +7,8 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 namespace DEngine.Core.Tests.Raft.Decisions;
 
 /// <summary>
-/// A follower's read needs no round if follower and leader are a majority (R9). Each leader is in term 3 and has committed entry 4.
+/// A follower's read request can carry an endorsement, which states that the follower still follows this leader in this term. If the two nodes are a
+/// majority, the leader needs no heartbeat round to confirm the read (R9). Each leader is in term 3 and has committed entry 4.
 /// </summary>
 public sealed class EndorsementTests
 {

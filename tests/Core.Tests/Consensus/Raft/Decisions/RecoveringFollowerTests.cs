@@ -5,7 +5,10 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>How a leader brings a recovering node back (Y1).</summary>
+/// <summary>
+/// Covers how a leader brings back a node that is recovering from lost entries. The leader names a target, which is a position in its log, and the
+/// recovery ends when the node has caught up to that position (Y1).
+/// </summary>
 public sealed class RecoveringFollowerTests
 {
     [Fact]

@@ -7,7 +7,10 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>Covers confirmation rounds and the reads, lease and tenure that depend on them (thesis §6.4, E5).</summary>
+/// <summary>
+/// Covers the heartbeat rounds that confirm leadership, and what depends on them: reads, the lease, and the tenure, which is the period in which a leader
+/// may run leader services (thesis §6.4, E5).
+/// </summary>
 public sealed class RoundTests
 {
     [Fact]

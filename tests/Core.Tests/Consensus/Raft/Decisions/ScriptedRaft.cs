@@ -70,10 +70,10 @@ internal sealed class ScriptedRaft : INetwork
 
     public MembershipStage[] Standings => [.. Events.OfType<MembershipEvent>().Select(reported => reported.Stage)];
 
-    /// <summary>Returns the node at startup, while it still protects a leader that it may have had.</summary>
+    /// <summary>Returns the node at startup, while it still withholds its vote in case it had a leader before the restart.</summary>
     public static ScriptedRaft Start(RaftSetup? setup = null) => new(setup ?? new RaftSetup());
 
-    /// <summary>Returns the node once it no longer protects a leader.</summary>
+    /// <summary>Returns the node one election timeout after startup, when it no longer withholds its vote.</summary>
     public static ScriptedRaft Rested(RaftSetup? setup = null) => Start(setup).Wait(1000);
 
     /// <summary>Returns the node as a leader whose first entry, by default 3:4, is on every disk.</summary>
