@@ -41,7 +41,7 @@ public sealed class ElectionTests
     }
 
     [Fact]
-    public void A_node_that_sees_a_candidate_with_a_shorter_log_is_needed_until_a_leader_makes_contact()
+    public void A_node_that_rejects_a_candidate_with_a_shorter_log_is_marked_as_needed_until_a_leader_makes_contact()
     {
         _election.OnShorterCandidate();
         Assert.True(_election.IsNeeded);

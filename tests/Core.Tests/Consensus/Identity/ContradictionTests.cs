@@ -77,7 +77,7 @@ public sealed class ContradictionTests
     [InlineData(8, 2, true)]
     [InlineData(8, 3, false)]
     [InlineData(7, 2, false)]
-    public void A_node_of_another_branch_is_abandoned_if_it_holds_more_of_the_lost_terms_than_was_kept(ulong branch, long keptIndex, bool isAbandoned)
+    public void A_node_is_abandoned_if_its_log_has_entries_that_the_leaders_accepted_loss_discarded(ulong branch, long keptIndex, bool isAbandoned)
     {
         ScriptedRaft n1 = Follower();
         var kept = new LogPosition(1, keptIndex);
@@ -100,7 +100,7 @@ public sealed class ContradictionTests
     [InlineData(0, 0)]
     [InlineData(1, 1)]
     [InlineData(4, 3)]
-    public void A_leader_elected_after_a_loss_begins_a_branch_and_names_the_lost_terms_before_its_own(long givenUpTerm, long lostTerm)
+    public void A_leader_elected_after_an_accepted_loss_starts_a_new_branch_and_records_the_last_lost_term(long givenUpTerm, long lostTerm)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3", log: [Noop(3, 1)]).Elect(givenUpTerm);
         Assert.Equal(Formed.Root, n1.Raft.History.Root);
@@ -111,7 +111,7 @@ public sealed class ContradictionTests
     [Theory]
     [InlineData(1, 1)]
     [InlineData(9, 2)]
-    public void A_leader_responds_to_a_claim_that_it_cannot_confirm_with_its_own_entry_or_the_end_of_its_log(long claimedIndex, long ownIndex)
+    public void A_leader_responds_to_an_acknowledgment_of_an_entry_that_it_lacks_with_a_contradiction_notice(long claimedIndex, long ownIndex)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Propose();

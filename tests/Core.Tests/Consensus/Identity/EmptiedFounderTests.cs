@@ -19,7 +19,7 @@ public sealed class EmptiedFounderTests
     [InlineData("1 2l? 3l?", "1 2l 3l", true)]
     [InlineData("1 2l", "1", false)]
     [InlineData("1 3 4", "1", false)]
-    public void One_node_of_another_cluster_stops_a_founder_that_is_the_only_voter_and_never_knew_it(string members, string listed, bool stops)
+    public void A_sole_voter_stops_leading_when_a_node_that_it_has_never_known_reports_another_cluster(string members, string listed, bool stops)
     {
         ScriptedRaft n1 = new ScriptedRaft(members, listed).Elect();
         n1.Raft.OnGreeting(N2, OfFormerCluster, n1.Now);
@@ -69,7 +69,7 @@ public sealed class EmptiedFounderTests
     [InlineData("new 1 2 3", false, 0, false)]
     [InlineData("new 1w 2 3", false, 0, false)]
     [InlineData("new 1w 2 3", false, 5, true)]
-    public void Without_bootstrap_an_empty_voter_votes_for_no_first_leader_but_a_witness_votes_for_a_restored_node(
+    public void With_bootstrap_off_an_empty_node_grants_no_vote_unless_it_is_a_witness_and_the_candidate_was_restored(
         string members, bool bootstrap, ulong backup, bool votes)
     {
         RaftNode node = Start(members, bootstrap);

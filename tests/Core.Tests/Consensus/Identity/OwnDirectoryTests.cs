@@ -84,7 +84,7 @@ public sealed class OwnDirectoryTests
     [InlineData("1 2 3", "1 2 3", false)]
     [InlineData("1", "1 2 3", true)]
     [InlineData("1 2 3", "1", true)]
-    public void A_node_yields_to_another_cluster_only_if_its_log_or_its_file_names_it_alone(string members, string listed, bool yields)
+    public void A_node_stops_for_another_cluster_only_if_it_is_the_only_member_in_its_log_or_its_configuration_file(string members, string listed, bool yields)
     {
         var n1 = new ScriptedRaft(members, listed);
         foreach (NodeId from in (NodeId[])[N2, N3]) n1.Raft.OnGreeting(from, Wiped with { History = Foreign }, n1.Now);

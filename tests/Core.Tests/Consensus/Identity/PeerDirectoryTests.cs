@@ -92,7 +92,7 @@ public sealed class PeerDirectoryTests
     [InlineData("leads", true)]
     [InlineData("follows", false)]
     [InlineData("waits", true)]
-    public void A_follower_leaves_it_to_its_leader_to_accept_a_new_incarnation_that_responds_at_no_address(string role, bool isAdmitted)
+    public void A_follower_with_a_leader_rejects_a_new_incarnation_of_a_peer_whose_address_does_not_respond(string role, bool isAdmitted)
     {
         var n1 = new ScriptedRaft("1 2 3");
         if (role == "leads") n1.Lead();
@@ -147,7 +147,7 @@ public sealed class PeerDirectoryTests
     }
 
     [Fact]
-    public void An_incarnation_before_the_logged_one_is_notified_of_that_one_unless_it_sends_a_notice_itself()
+    public void A_sender_with_an_outdated_incarnation_is_told_the_logged_one_unless_its_own_message_is_an_identity_notice()
     {
         var n1 = new ScriptedRaft("1 2 3");
         Assert.False(n1.Admits(2, StampOf(2, incarnation: 1), MessageKind.IdentityNotice));

@@ -96,7 +96,7 @@ public sealed class PeerGateTests
     }
 
     [Fact]
-    public void A_new_fork_is_an_incarnation_of_the_seen_directory_that_is_not_in_its_past_and_was_not_the_last_one_rejected()
+    public void A_fork_is_new_only_if_it_diverges_from_the_known_directory_and_was_not_the_last_incarnation_rejected()
     {
         Assert.False(_gate.IsNewFork(N2, Fork));
         Check(StampOf(2));

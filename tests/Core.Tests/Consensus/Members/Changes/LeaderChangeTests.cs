@@ -164,7 +164,7 @@ public sealed class LeaderChangeTests
     [InlineData("1 2 3x", true)]
     [InlineData("1 2 3l", true)]
     [InlineData("1 2", true)]
-    public void A_voter_has_taken_a_place_if_it_had_no_vote_or_another_directory_before(string before, bool hasTakenPlace) =>
+    public void A_voter_is_a_recent_replacement_if_it_previously_had_no_vote_or_another_directory(string before, bool hasTakenPlace) =>
         Assert.Equal(hasTakenPlace, new ScriptedRaft(before, log: [Naming(1, 1, "1 2 3")]).Raft.IsRecentReplacement(N3));
 
     [Theory]
@@ -174,7 +174,7 @@ public sealed class LeaderChangeTests
     [InlineData("1 2", "1 2", true, true)]
     [InlineData("1", "1", true, true)]
     [InlineData("1 2 3", "1 2 3", true, false)]
-    public void A_node_may_have_left_if_the_log_names_it_or_is_compacted_and_a_voter_seems_to_be_missing(
+    public void A_node_may_be_a_former_member_if_an_earlier_membership_lists_it_or_a_compacted_log_seems_to_lack_a_voter(
         string before, string after, bool isCut, bool mayHaveLeft)
     {
         var n1 = new ScriptedRaft(before, log: [Naming(1, isCut ? 2 : 1, after)], snapshot: isCut ? new LogPosition(1, 1) : default);

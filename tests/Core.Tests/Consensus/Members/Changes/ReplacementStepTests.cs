@@ -53,14 +53,14 @@ public sealed class ReplacementStepTests
     [InlineData(true, true, false, ReplacementReason.NeverMember)]
     [InlineData(true, false, false, ReplacementReason.NotCommitted)]
     [InlineData(true, true, true, ReplacementReason.NotCommitted)]
-    public void A_non_member_joins_if_it_has_an_address_and_is_to_stay_a_learner_or_may_be_new(
+    public void A_non_member_is_added_only_if_it_is_listed_and_either_stays_a_learner_or_is_allowed_to_be_new(
         bool isListed, bool votes, bool mayBeNew, ReplacementReason reason) =>
         Assert.Equal(reason, Advance(new ScriptedRaft("1 2 3").Lead(), new Replacement(N4, isListed, votes, mayBeNew)).Reason);
 
     [Theory]
     [InlineData(false, ReplacementReason.WasRemoved)]
     [InlineData(true, ReplacementReason.NotCommitted)]
-    public void A_permanently_removed_node_joins_only_if_it_may_be_new(bool mayBeNew, ReplacementReason reason) =>
+    public void A_permanently_removed_node_is_added_again_only_if_the_request_allows_a_new_member(bool mayBeNew, ReplacementReason reason) =>
         Assert.Equal(reason, Advance(new ScriptedRaft("1 2 3 4!").Lead(), new Replacement(N4, true, becomesVoter: false, mayBeNew)).Reason);
 
     [Theory]

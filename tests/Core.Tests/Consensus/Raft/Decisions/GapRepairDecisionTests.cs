@@ -72,7 +72,7 @@ public sealed class GapRepairDecisionTests
     }
 
     [Fact]
-    public void A_log_is_not_extended_by_a_piece_of_an_older_term_nor_under_a_leader()
+    public void A_log_is_not_extended_with_entries_of_an_older_term_or_while_the_node_has_a_leader()
     {
         ScriptedRaft node = Start(Corrupted);
         node.Raft.TryExtend([.. Entries(3, 1, 1)], node.Now);

@@ -78,7 +78,7 @@ public sealed class LeaderTests
     [Theory]
     [InlineData(0, true)]
     [InlineData(1, false)]
-    public void A_peer_that_owes_a_response_is_probed_after_the_last_entry_sent_to_it_unless_that_is_compacted(int unsent, bool isAsked)
+    public void A_peer_with_an_unacknowledged_append_is_probed_at_the_last_sent_entry_unless_that_entry_is_compacted(int unsent, bool isAsked)
     {
         ScriptedRaft node = Leading(new() { Options = new RaftOptions { InflightMessagesMax = 1 } }).Propose();
         if (unsent > 0) node.Propose();
@@ -132,7 +132,7 @@ public sealed class LeaderTests
     [InlineData(1, 1)]
     [InlineData(0, 0)]
     [InlineData(-1, 0)]
-    public void A_peer_that_counts_itself_while_the_leader_does_not_is_reminded_of_its_recovery(long round, int reminders) =>
+    public void A_peer_that_confirms_a_round_while_the_leader_considers_it_recovering_is_sent_its_recovery_target_again(long round, int reminders) =>
         Assert.Equal(reminders, Targets(Leading().TimeOut().From(2, Notice(RecoveryStep.Request, 7)).From(2, new HeartbeatResponse(3, round))).Length);
 
     [Theory]

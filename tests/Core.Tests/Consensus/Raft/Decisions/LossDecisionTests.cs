@@ -45,7 +45,7 @@ public sealed class LossDecisionTests
     [InlineData("w1 2 3", "w1 2 3", true)]
     [InlineData("1 2 3", "(1) 2 3", true)]
     [InlineData("(1) 2 3", "(1) 2 3", false)]
-    public void When_all_have_reported_a_loss_a_node_that_is_or_may_be_a_voter_accepts_it_once(string committed, string logged, bool accepts)
+    public void A_possible_voter_accepts_the_loss_once_when_all_peers_report_that_they_have_lost_entries(string committed, string logged, bool accepts)
     {
         ScriptedRaft node = Start(Lost with { Members = committed, Logged = (3, logged) });
         RecoveryNotice response = Ask(node);
@@ -87,7 +87,7 @@ public sealed class LossDecisionTests
     [InlineData(RecoveryReason.Damaged, false, false)]
     [InlineData(RecoveryReason.Damaged, true, true)]
     [InlineData(RecoveryReason.Superseded, false, true)]
-    public void A_quorum_of_known_members_that_holds_nothing_ends_the_recovery_of_any_node_but_a_stale_copy(RecoveryReason reason, bool isInitial, bool goesOn)
+    public void A_recovery_ends_if_a_quorum_of_known_members_reports_empty_logs_unless_the_node_is_a_stale_copy(RecoveryReason reason, bool isInitial, bool goesOn)
     {
         ScriptedRaft node = Start(new() { Recovery = reason, IsInitial = isInitial });
         RecoveryNotice response = Ask(node) with { Reason = RecoveryReason.None, Last = LogPosition.Origin };
@@ -141,7 +141,7 @@ public sealed class LossDecisionTests
     [InlineData("(1) 2 3", 2)]
     [InlineData("(1) 2 3", 3)]
     [InlineData("w1 2 3", 3)]
-    public void A_node_that_cannot_lead_responds_to_accept_loss_with_a_voter_although_its_own_log_is_as_long(string members, long reported)
+    public void A_node_that_cannot_lead_names_a_voter_in_its_accept_loss_response_even_if_its_own_log_is_as_long(string members, long reported)
     {
         ScriptedRaft node = Start(Lost with { Members = members });
         node.From(2, Ask(node) with { Last = At(2, reported) });
@@ -189,7 +189,7 @@ public sealed class LossDecisionTests
         Assert.True(AcceptedBehindLongerLog().Append(2, At(2, 3), 3).Raft.IsRecovering);
 
     [Fact]
-    public void A_commit_that_only_the_log_remembers_does_not_end_an_accepted_loss()
+    public void A_commit_index_that_was_only_read_from_disk_does_not_end_the_recovery_after_an_accepted_loss()
     {
         ScriptedRaft node = Start(Lost with { Committed = 3 });
         RequestAcceptLoss(node);

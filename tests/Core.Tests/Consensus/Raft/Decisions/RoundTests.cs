@@ -114,7 +114,7 @@ public sealed class RoundTests
     [InlineData(2000, 500)]
     [InlineData(2001, 1000)]
     [InlineData(5000, 1000)]
-    public void A_tenure_has_no_gap_with_a_member_that_has_a_shorter_timeout_and_other_members_cost_no_extra_heartbeats(uint protectsMs, int intervalMs)
+    public void The_heartbeat_interval_shrinks_only_for_a_member_with_a_short_timeout_so_that_the_tenure_has_no_gap(uint protectsMs, int intervalMs)
     {
         ScriptedRaft node = TunedWithPeer(protectsMs);
         for (int beat = 0; beat < 10; beat++)

@@ -35,7 +35,7 @@ public sealed class TimerTests
     [Theory]
     [InlineData(4999, Role.Follower)]
     [InlineData(5000, Role.PreCandidate)]
-    public void A_node_does_not_campaign_while_a_promise_of_its_previous_incarnation_binds_it(int ms, Role role) =>
+    public void A_restarted_node_does_not_campaign_until_the_leader_protection_time_of_its_previous_incarnation_has_passed(int ms, Role role) =>
         Assert.Equal(role, Start(new() { ProtectedMs = 5000 }).Wait(ms).Tick().Raft.Role);
 
     [Theory]
