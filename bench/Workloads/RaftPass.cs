@@ -7,7 +7,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Bench.Workloads;
 
-/// <summary>A <see cref="RaftNode"/> in an environment that has no latency and stores nothing.</summary>
+/// <summary>
+/// Drives a <see cref="RaftNode"/> through passes (iterations of the event loop) for the workloads, in an environment that has no latency and stores
+/// nothing.
+/// </summary>
 internal sealed class RaftPass
 {
     public static readonly NodeId Self = new(1), Second = new(2), Third = new(3);

@@ -22,7 +22,7 @@ internal sealed class StorePuts : IWorkload
     private long _index;
 
     /// <param name="runLength">
-    /// The number of puts after which the state is published. With 0, it is not published again after setup, so all puts belong to one run.
+    /// The number of puts after which the state is published to readers. With 0, it is not published again after setup.
     /// </param>
     public StorePuts(int runLength)
     {
