@@ -119,7 +119,10 @@ internal sealed class LeaderState
         return true;
     }
 
-    /// <summary>Appends a no-op if the voters' date has changed or, with <paramref name="whenIdle"/>, if the log has long been idle.</summary>
+    /// <summary>
+    /// Appends a no-op if the voters' wall clocks no longer agree with the date that the log has recorded. With <paramref name="whenIdle"/>, it also appends one
+    /// if the log has long been idle, so that the log records how much time has elapsed.
+    /// </summary>
     public void RecordTimes(bool whenIdle)
     {
         if (_transfer.IsInProgress || !_log.TryBeginDateCheck()) return;
@@ -142,7 +145,7 @@ internal sealed class LeaderState
         }
         else if (match.Index < _state.Backlog.Base.Index)
         {
-            // The entry has left both the log and the backlog, so its term cannot be compared.
+            // The entry has left both the log and the backlog (compacted entries that are kept on disk), so its term cannot be compared.
             follower.OnClaim(match.Index);
         }
         else if (!_state.Backlog.Contains(match))

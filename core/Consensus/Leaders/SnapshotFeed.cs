@@ -8,7 +8,8 @@ namespace DEngine.Core.Leaders;
 
 /// <summary>
 /// Sends snapshots to followers that the leader's log cannot help (paper §7): those that need compacted entries, and those whose state needs a repair. It also
-/// decides which compacted entries the backlog keeps, so that a follower can avoid a snapshot.
+/// decides which compacted entries the backlog keeps on disk, so that a follower can avoid a snapshot. What it sends is a snapshot file or an offer, which is a
+/// snapshot that the leader generates from its live state because it has no file that a follower could use.
 /// </summary>
 internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTracker followers)
 {
@@ -31,7 +32,10 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
     /// <summary>The oldest entry that can be sent to a follower. A witness never reads the backlog, because its snapshot is cheaper.</summary>
     public long FirstIndexFor(PeerProgress follower) => follower.IsWitness ? state.Log.FirstIndex : state.Backlog.Base.Index + 1;
 
-    /// <summary>Gives up a hopeless repair, and starts a delivery if the follower's next entry has been compacted. Called in every pass.</summary>
+    /// <summary>
+    /// Gives up a repair that has stalled or can no longer be carried out, and makes the follower wait for a snapshot if its next entry has been compacted.
+    /// Called in every pass.
+    /// </summary>
     public void UpdateStage(PeerProgress follower)
     {
         if (follower.IsUnderRepair && (Resources.IsStateCorrupted || !MayPause(follower.Id) || follower.Stall.HasExpired)) follower.GiveUpRepair(state.Now);
@@ -113,7 +117,10 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
         return needed;
     }
 
-    /// <summary>A follower cannot respond to heartbeats until it has stored the term. On a full disk, that may have to wait for a snapshot.</summary>
+    /// <summary>
+    /// Handles a follower that has reported corrupted pages or a full disk, and starts a repair if it needs one. The report counts as a sign that the follower is
+    /// alive, because it cannot respond to heartbeats until it has stored the term. On a full disk, that may have to wait for a snapshot.
+    /// </summary>
     private void OnBlockedFollower(PeerProgress follower, bool needsRepair)
     {
         if (!log.HasCommittedInTerm || Resources.IsStateCorrupted || follower.IsWitness) return;
@@ -123,7 +130,8 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
     }
 
     /// <summary>
-    /// A follower gets no entries during a repair. That is allowed if commits continue without it, or if they never could, so that waiting gains nothing.
+    /// Whether the leader may stop sending entries to a follower, as it does during a repair. It may if the other live voters can commit without that follower.
+    /// It also may if they could never be a quorum without it, because postponing the repair would then gain nothing.
     /// </summary>
     private bool MayPause(NodeId follower) => !state.Membership.IsQuorum(voter => voter != follower)
         || state.Membership.IsQuorum(voter => voter != follower && followers.IsAlive(voter, state.Now) && followers.Find(voter) is not { IsUnderRepair: true });

@@ -27,7 +27,10 @@ internal sealed class StepDownBackoff(RaftOptions options)
     /// <summary>How many times the limit for a stall has been doubled.</summary>
     public int Doublings { get; private set; }
 
-    /// <summary>The node does not campaign before this time, unless another node has led meanwhile. With the longest log, it would win again.</summary>
+    /// <summary>
+    /// The node does not campaign before this time, unless another node has led meanwhile. After stepping down for a stall it has the longest log, so it would
+    /// otherwise be elected again.
+    /// </summary>
     public TimeSpan AbstainsUntil { get; private set; } = TimeSpan.MinValue;
 
     public TimeSpan NextHandOverForSpaceAt { get; private set; }

@@ -74,7 +74,10 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         return isVoter || !becomesVoter ? new ReplacementStep(ReplacementStage.Done) : Make(MembershipTarget.Voter, raft, now);
     }
 
-    /// <summary>The node may have been elected since an earlier request, whose response was lost, completed its replacement.</summary>
+    /// <summary>
+    /// Handles a request to replace the leader itself. It is rejected unless the leader has recently become a voter. In that case the request is probably a retry:
+    /// an earlier request completed the replacement, its response was lost, and the node has been elected since.
+    /// </summary>
     private static ReplacementStep StepForLeader(RaftNode raft)
     {
         if (!raft.Membership.IsVoter(raft.Id) || !raft.IsRecentReplacement(raft.Id)) return Reject(ReplacementReason.IsLeader);

@@ -21,7 +21,8 @@ public sealed class Effects
     public Outbox Outbox { get; } = new();
 
     /// <summary>
-    /// Votes, vote requests and acknowledgments. They are promises, so they must not be sent before the state behind them is durable (invariant D1).
+    /// Messages that promise something to a peer: votes, vote requests and acknowledgments. They must not be sent before the state that they report is durable
+    /// (invariant D1).
     /// </summary>
     public Outbox AfterPersist { get; set; } = new();
 

@@ -109,7 +109,10 @@ public sealed partial class RaftNode
     /// <summary>Reports a response from a node other than the one that was asked (M2). The caller ignores that response.</summary>
     internal void ReportWrongResponder(NodeId from, NodeId asked) => Refuse(from, ImpossibleWord.StolenAnswer, from.Value, asked.Value);
 
-    /// <summary>Creates a follower's request for a read index. It endorses the leader if this node counts toward a quorum (R9).</summary>
+    /// <summary>
+    /// Creates a follower's request for a read index. If this node counts toward a quorum, the request includes an endorsement: this node's term and data
+    /// directory, which confirm the leader for this one request and may save it a confirmation round (R9).
+    /// </summary>
     internal ReadIndexRequest NewReadRequest(ulong id, ReadConsistency consistency)
     {
         Invariant.Holds(Role == Role.Follower && !Leader.IsNone, "only a follower that knows its term's leader requests a read index (R9)", Role, Leader);
@@ -150,8 +153,8 @@ public sealed partial class RaftNode
     private bool IsSecondLeader(NodeId from, long term) => term == Term && !Leader.IsNone && Leader != from;
 
     /// <summary>
-    /// Tells the leader, as soon as the entries are durable, that the log matches up to a position. The response carries the latest round that this node has
-    /// heard, so that a leader which distrusts older responses can recognize a new one.
+    /// Tells the leader, as soon as the entries are durable, that the log matches up to a position. The response carries the latest confirmation round that this
+    /// node has received. A leader that ignores older responses, because the data directory may have been copied, recognizes a new one by that number.
     /// </summary>
     private void Acknowledge(NodeId leader, LogPosition match) =>
         Effects.AfterPersist.Send(leader, new AppendAccepted(Term, match, Confirmable(_match.RoundIn(Term)), RecoveryMark, Identity));

@@ -3,7 +3,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Raft;
 
-/// <summary>Writes to the disk, and their completions. Each write has a ticket: see <see cref="PersistTickets"/>.</summary>
+/// <summary>
+/// Writes to the disk, and their completions. Each write has a ticket, which is its sequence number: see <see cref="PersistTickets"/>.
+/// </summary>
 public sealed partial class RaftNode
 {
     /// <summary>Whether the disk has no space for the submitted writes. The node waits for space, and that alone does not end its leadership.</summary>

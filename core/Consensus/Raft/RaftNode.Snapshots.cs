@@ -20,13 +20,14 @@ public sealed partial class RaftNode
     public SnapshotId Snapshot => _state.Snapshot;
 
     /// <summary>
-    /// Whether <see cref="Snapshot"/> is a checkpoint, which refers to this node's own pages. Followers then get one of the <see cref="Offers"/> instead.
+    /// Whether <see cref="Snapshot"/> is a checkpoint, which refers to this node's own pages and so cannot be sent. Followers then get a snapshot that the leader
+    /// generates from its live state: see <see cref="Offers"/>.
     /// </summary>
     internal bool HasCheckpoint => _state.HasCheckpoint;
 
     internal LogBacklog Backlog => _state.Backlog;
 
-    /// <summary>The files that store the <see cref="Backlog"/>, or null if no backlog is kept.</summary>
+    /// <summary>The files that store the <see cref="Backlog"/> of compacted entries for lagging followers, or null if no backlog is kept.</summary>
     internal IBacklogFiles? BacklogFiles
     {
         init => _state.UseBacklogFiles(value);
@@ -55,8 +56,9 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// Called with an entry that an earlier process has applied. If the log has that entry, it is committed, even if the log had not yet recorded that commit
-    /// index (D11). The evidence is stored outside the log, and may come from a history that was given up, so equal positions are not enough.
+    /// Advances the commit index at startup to an entry that an earlier process is known to have applied. If the log has that entry, it is committed, even if
+    /// the log had not yet recorded that commit index (D11). The record that it was applied is stored outside the log, and may predate an accepted data loss,
+    /// after which another entry can have the same position. So the entry's timestamp and history branch must match too.
     /// </summary>
     /// <param name="position">The position of the entry.</param>
     /// <param name="time">The cluster time in its stamp.</param>
@@ -208,8 +210,8 @@ public sealed partial class RaftNode
     private bool RepairsState(LogPosition last) => Resources.IsStateCorrupted && !IsLeader && last.Index >= CommitIndex;
 
     /// <summary>
-    /// Called when a snapshot without data has been discarded. If this node has since learned that it is a witness, nothing is reported, and the leader sends
-    /// the snapshot again.
+    /// Called when a witness's snapshot, which has no data, has been discarded because this node did not consider itself a witness. If this node has since
+    /// learned that it is one, nothing is reported, and the leader sends the snapshot again.
     /// </summary>
     internal void OnSnapshotNotAgreed(SnapshotId snapshot, TimeSpan now)
     {

@@ -5,8 +5,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>
-/// The reports on their own logs that the members have sent to a recovering node while there was no leader. If a majority is recovering, no leader can be
-/// elected. The longest remaining log is known only when every member has reported, including the learners (Y3).
+/// Collects the reports in which the members describe their own logs to a recovering node (one that may have lost entries that it acknowledged) while there is
+/// no leader. If a majority is recovering, no leader can be elected, and the cluster can continue only by accepting the loss and electing the node with the
+/// longest remaining log. That log is known only when every member has reported, including the learners (Y3).
 /// </summary>
 internal sealed class RecoveryReports
 {
@@ -108,8 +109,8 @@ internal sealed class RecoveryReports
     public void BeginRequest() => RequestNumber++;
 
     /// <summary>
-    /// Records a member's response to a request. A report from before the request, from any incarnation, says nothing about the member's current state. But the
-    /// end of its log from before a disk corruption is remembered, because the nodes do not give up those entries by themselves (Y3).
+    /// Records a member's response to a request, unless it has already responded to a later one. If the member reports a corrupted log that is shorter than
+    /// before, the earlier end of its log is remembered too, because only an operator may give up entries that were lost to corruption (Y3).
     /// </summary>
     public void Add(NodeId node, long requestNumber, in RecoveryNotice notice)
     {
@@ -119,8 +120,8 @@ internal sealed class RecoveryReports
     }
 
     /// <summary>
-    /// Whether the latest reports show a quorum that has lost nothing and has empty logs, which means that nothing was ever committed. In a cluster that was
-    /// still being formed, those nodes cannot continue without this one, nor can it without them.
+    /// Whether the latest reports show a quorum that has lost nothing and has empty logs, which means that nothing was ever committed. This node must then end
+    /// its recovery without a leader, because a cluster that was still being formed needs its vote to elect the first one.
     /// </summary>
     public bool IsNothingCommitted(Membership membership) => membership.IsQuorum(
         voter => _reports.TryGetValue(voter, out Report report) && IsFresh(report) && !report.KnowsLeader && report.Reason == RecoveryReason.None

@@ -6,7 +6,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Recovery;
 
-/// <summary>The state that a node starts with, whether it has lost data with a snapshot, and what it must write to disk first.</summary>
+/// <summary>
+/// The decisions that a node makes at startup: which state it starts with, whether a missing or corrupted snapshot has cost it data, and what it must write to
+/// disk first.
+/// </summary>
 internal sealed record StartupPlan
 {
     public required HardState HardState { get; init; }
@@ -39,7 +42,7 @@ internal sealed record StartupPlan
         // A corrupted snapshot loses no data if the log reaches its end, from an older snapshot or from the first entry.
         bool isLost = facts.IsSnapshotMissing || (facts.CorruptedSnapshots is [var newest, ..] && log.LastIndex < newest.Last.Index);
 
-        // An empty log is truncated too, because that record lets a later startup see that the node lacks only the snapshot.
+        // An empty log is truncated too, because the truncation record lets a later startup see that the node lacks only the snapshot.
         bool lacksOnlySnapshot = isLost && facts.Entries.Count == 0 && found.Recovery == RecoveryReason.None
             && facts.RequiredSnapshotIndex > facts.Snapshot.Last.Index;
         string corruption = SnapshotCorruptionOf(facts);
@@ -78,7 +81,8 @@ internal sealed record StartupPlan
         : string.Join("; ", facts.SnapshotProblems);
 
     /// <summary>
-    /// A snapshot's term may reach the disk before the node's record of that term. The node cannot have voted in a term that it never wrote down.
+    /// Returns the term and vote to start with. A received snapshot may reach the disk before the node has stored the snapshot's term. The node then starts in
+    /// that term without a vote, because it cannot have voted in a term that it never stored.
     /// </summary>
     private static HardState HardStateOf(HardState stored, LogPosition snapshot) =>
         stored.Term >= snapshot.Term ? stored : new HardState(snapshot.Term, NodeId.None);

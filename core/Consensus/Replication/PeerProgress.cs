@@ -31,7 +31,10 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
 {
     private long _probedNext;
 
-    /// <summary>The steps that the leader has done on the current offer, and on all offers for this follower.</summary>
+    /// <summary>
+    /// The leader's progress in generating a snapshot from its live state (an offer) for this follower: the step count of the current offer, and a counter that
+    /// rises with the progress of any offer.
+    /// </summary>
     private (long Current, long All) _offerSteps;
 
     /// <summary>No repair starts before this time, because the last one has stalled.</summary>
@@ -74,7 +77,10 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// </summary>
     public long ReplacedInRound { get; private set; }
 
-    /// <summary>Acknowledgments up to this round are ignored (see <see cref="OnForked"/>), or -1 if none are.</summary>
+    /// <summary>
+    /// Acknowledgments up to this confirmation round are ignored, because they may predate a copy of the data directory (see <see cref="OnForked"/>). It is -1
+    /// if none are ignored.
+    /// </summary>
     public long ForkedInRound { get; private set; } = -1;
 
     /// <summary>The first round whose response is certainly from this member, and not from an earlier one with the same id.</summary>
@@ -129,7 +135,7 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     /// <summary>A number that rises while the leader prepares a snapshot for the follower, and while the follower receives and installs it.</summary>
     internal long SnapshotProgress => _offerSteps.All + (Transfer?.Progress ?? 0);
 
-    /// <summary>What the leader has to keep, so that the follower does not have to start again.</summary>
+    /// <summary>The entries and the snapshot that the leader has to keep, so that the follower does not have to start catching up again.</summary>
     internal SyncPin Pin
     {
         get
@@ -266,8 +272,8 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     }
 
     /// <summary>
-    /// Records that the follower claims entries up to an index that the leader has compacted. They cannot be compared, so they do not count. A probe moves back
-    /// there, which leads to a snapshot.
+    /// Records that the follower has acknowledged entries up to an index that the leader has compacted. The leader cannot compare their terms with its own, so
+    /// the match index does not advance. If it is probing, it moves the next index back to just after that index, so that the follower is sent a snapshot.
     /// </summary>
     public void OnClaim(long index)
     {

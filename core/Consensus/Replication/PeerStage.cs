@@ -21,7 +21,9 @@ internal enum PeerStage : byte
     /// <summary>The logs match. The leader pipelines appends within the in-flight window.</summary>
     Replicating,
 
-    /// <summary>The leader has no snapshot that is new enough. It sends only heartbeats until it has saved one, or prepared an offer.</summary>
+    /// <summary>
+    /// The leader has no snapshot that is new enough. It sends only heartbeats until it has saved one, or is ready to generate one from its live state.
+    /// </summary>
     AwaitingSnapshot,
 
     /// <summary>The leader sends the chunks of a snapshot.</summary>

@@ -16,15 +16,15 @@ internal enum SnapshotReason : byte
 }
 
 /// <summary>
-/// The data of the stages in which a follower needs a snapshot. One delivery can take several transfers, because the leader may have to drop a snapshot, or
-/// replace a stalled one by a newer one.
+/// Tracks the effort to get a snapshot to one follower, from when it needs one until it has installed one. A delivery can take several transfers, because the
+/// leader may have to drop a snapshot, or replace a stalled one with a newer one. That replacement is called a renewal.
 /// </summary>
 /// <param name="reason">Why the follower needs a snapshot.</param>
 /// <param name="neededIndex">The first value of <see cref="NeededIndex"/>.</param>
 /// <param name="stall">The follower's timer.</param>
 internal sealed class SnapshotDelivery(SnapshotReason reason, long neededIndex, StallTimer stall)
 {
-    /// <summary>A state counts as shrunk if it has lost one part in this many.</summary>
+    /// <summary>A state counts as shrunk if its size has fallen by more than the original size divided by this number.</summary>
     private const int ShrunkShare = 8;
 
     private const int RenewalGrowthMax = 64;
@@ -52,7 +52,10 @@ internal sealed class SnapshotDelivery(SnapshotReason reason, long neededIndex, 
 
     private TimeSpan RenewalLimit => HasStateShrunk ? stall.HurriedLimit : stall.Limit * _renewalGrowth;
 
-    /// <summary>The loss is compared with the whole snapshot, which may be mostly the application's state.</summary>
+    /// <summary>
+    /// Whether the leader's state has become much smaller since the snapshot was taken, so that a newer snapshot may fit on the follower's disk. The decrease is
+    /// compared with the size of the whole snapshot, which may be mostly the application's state.
+    /// </summary>
     private bool HasStateShrunk => _capturedBytes - stall.Last.StateBytes > Math.Max(_capturedBytes, Transfer?.Snapshot.Bytes ?? 0) / ShrunkShare;
 
     /// <summary>Called in every pass, after the timer has been updated.</summary>
@@ -65,8 +68,8 @@ internal sealed class SnapshotDelivery(SnapshotReason reason, long neededIndex, 
     }
 
     /// <summary>
-    /// Whether a renewal must wait for another follower that is making progress, and would have to start again. A new offer affects only the followers that
-    /// share the old one. A new snapshot file can affect any follower, because saving it deletes old files and entries.
+    /// Whether a renewal must wait for another follower that is making progress, and would have to start again. Replacing an offer (a snapshot that is generated
+    /// from the live state) affects only the followers that share it. A new snapshot file can affect any follower, because saving it deletes old files and entries.
     /// </summary>
     public bool RenewalWaitsFor(PeerProgress other)
     {

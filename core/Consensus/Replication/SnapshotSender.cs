@@ -67,7 +67,7 @@ internal sealed class SnapshotSender(SnapshotPolicy policy, StepLimits limits = 
     /// <summary>Records that a read has completed.</summary>
     public void EndRead(TimeSpan now)
     {
-        // A read that an earlier incarnation requested may complete without having been counted here.
+        // A read that was requested before the node last restarted may complete without having been counted here.
         if (PendingReads > 0) PendingReads--;
         _readProgressAt = now;
     }

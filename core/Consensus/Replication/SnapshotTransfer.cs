@@ -36,7 +36,7 @@ public sealed class SnapshotTransfer(SnapshotId snapshot)
     /// <summary>All bytes of the snapshot if it is held in memory, and otherwise empty.</summary>
     public ReadOnlyMemory<byte> InMemory { get; init; }
 
-    /// <summary>The offer that generates the snapshot's bytes when no file holds them, or null.</summary>
+    /// <summary>The offer, which generates the snapshot's bytes from the leader's live state when no file holds them, or null.</summary>
     internal StateOffer? Offer { get; init; }
 
     /// <summary>Whether the bytes come from one of the leader's snapshot files, which later saves delete.</summary>

@@ -7,7 +7,7 @@ namespace DEngine.Core.Replication;
 /// </summary>
 internal sealed class VoterDates
 {
-    /// <summary>With fewer voters only a recorded date can outvote a clock.</summary>
+    /// <summary>The number of voters that it takes for correct clocks to outvote a wrong one. With fewer, only a recorded date can do that.</summary>
     private const int OutvotingVotersMin = 3;
 
     private readonly List<Reading> _readings = [];

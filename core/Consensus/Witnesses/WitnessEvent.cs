@@ -8,7 +8,9 @@ namespace DEngine.Core.Witnesses;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum WitnessStage : byte
 {
-    /// <summary>This leader commits with a witness in place of a server: new writes have fewer full copies.</summary>
+    /// <summary>
+    /// This leader commits with a witness (a voter that stores no data) in place of a server (a voter that does), so new writes have fewer full copies.
+    /// </summary>
     ReliedOn,
 
     /// <summary>The servers are a quorum by themselves again.</summary>
