@@ -22,7 +22,7 @@ internal sealed class LogParts
     /// <summary>The size of the entries in the next write.</summary>
     public long CurrentBytes { get; private set; }
 
-    /// <summary>Whether the current part has the last of the replacement entries that close a gap, and more of the batch follows.</summary>
+    /// <summary>Whether the current part has the last of the entries that replace corrupted ones, and more of the batch follows.</summary>
     public bool ClosesGap { get; private set; }
 
     /// <summary>Whether the whole batch has been written.</summary>
@@ -68,9 +68,9 @@ internal sealed class LogParts
     }
 
     /// <summary>
-    /// Builds the next part. First come the prefix removal, the hard state and the entries that close a gap. The end of the recovery depends on those entries,
-    /// so it goes with the last of them. Next come the truncation together with the first new entries, and then the remaining entries. The end of a recovery
-    /// without a gap goes with the last of these.
+    /// Builds the next part. First come the prefix removal, the hard state and any entries that replace corrupted ones. Those replacements end the node's
+    /// recovery, so the record that ends it goes with the last of them. Next come the truncation together with the first new entries, and then the remaining
+    /// entries. If the batch has no replacements, a change of the recovery state goes with the last new entry.
     /// </summary>
     private void Cut(PersistBatch batch)
     {

@@ -10,8 +10,8 @@ namespace DEngine.Core.Persistence;
 /// comes first, which writes wait for disk space, and how the log shuts down. The owner decides on which thread and when steps run: a dedicated thread in
 /// production, and the event queue in the simulator. Use it from one thread at a time.
 /// <para>
-/// The disk always holds a prefix of what was submitted: no batch is written before an older one (D9). The only exception is a drop, which removes only entries
-/// that a durable snapshot covers. While a batch waits for disk space, a later drop may overtake it (D7).
+/// The disk always holds a prefix of what was submitted: no batch is written before an older one (D9). The only exception is a drop, which removes the oldest
+/// entries of the log once a durable snapshot covers them. While a batch waits for disk space, a later drop may overtake it in order to free space (D7).
 /// </para>
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -277,7 +277,7 @@ public sealed class LogWork
             if (part.DropBefore is not null) _freeSpace.Measure();
             DroppedBefore = Math.Max(DroppedBefore, part.DropBefore ?? 0);
 
-            // The entries after a closed gap are written only once the closing of the gap is durable.
+            // After the entries that replace corrupted ones, sync before the rest of the batch is written, so that the repair is durable first.
             if (_parts.ClosesGap) Sync();
         }
 
@@ -323,8 +323,8 @@ public sealed class LogWork
                 (_part.TruncateFrom, _part.RestartsAfter) = (from, batch.RestartsAfter);
                 _part.HardState = hardState;
 
-                // Include only the drops of earlier batches, because a batch's own drop is written with that batch. A drop beyond the truncation belongs to a
-                // log that restarts, which requests it again.
+                // Include only the drops of earlier batches, because a batch's own drop is written with that batch. A drop beyond the truncation point is left
+                // out. It occurs when a snapshot replaces the whole log, and the node then requests that drop again.
                 _part.DropBefore = dropped > 0 && dropped <= from ? dropped : null;
             }
 

@@ -3,7 +3,10 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Snapshots;
 
-/// <summary>An <see cref="ISnapshotStorage"/> from which startup can reinstate a snapshot that an earlier startup has set aside.</summary>
+/// <summary>
+/// An <see cref="ISnapshotStorage"/> from which startup can reinstate a snapshot that an earlier startup has set aside, that is, taken out of use without
+/// deleting it because it could not be read.
+/// </summary>
 internal interface ISetAsideSnapshots
 {
     /// <summary>Returns the snapshots that have been set aside, newest first. Positions that also have a snapshot in use are omitted.</summary>

@@ -36,12 +36,12 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     /// <param name="snapshotIndex">The last index that the newest snapshot covers.</param>
     /// <param name="transferIndex">The last index of the oldest snapshot that is being sent to a peer. The entries after it must be kept.</param>
     /// <param name="appliedIndex">
-    /// The index up to which entries have been applied. Later entries still have to be read from the log. For an archive, this index may be before the log's
-    /// base. The disk then keeps the base's entry, because otherwise the log would lose one more entry at every startup.
+    /// The index up to which entries have been applied, and archived if there is an archive. Later entries still have to be read from the log. Archiving may lag
+    /// so that this index is before the log's base. The disk then keeps the base's entry, because otherwise the log would lose one more entry at every startup.
     /// </param>
     /// <param name="keepsLeast">True to keep nothing that the newest snapshot covers, apart from <paramref name="retainedBytes"/>.</param>
     /// <param name="beforeDrop">Called with the index of the last entry to drop, before the entries are dropped.</param>
-    /// <param name="retainedBytes">The size up to which the log keeps its usual entries despite <paramref name="keepsLeast"/>.</param>
+    /// <param name="retainedBytes">The size up to which the log keeps entries for lagging followers despite <paramref name="keepsLeast"/>.</param>
     /// <returns>True if the disk should drop the entries before the start of the log.</returns>
     public bool Compact(
         RaftLog log, long snapshotIndex, long transferIndex, long appliedIndex, bool keepsLeast, Action<long>? beforeDrop = null, long retainedBytes = 0)

@@ -48,7 +48,7 @@ public abstract record SnapshotRequest
     /// <param name="InMemory">The whole snapshot, or empty if it is not held in memory.</param>
     public sealed record Read(NodeId Peer, long Term, SnapshotId Snapshot, long Offset, int Length, ReadOnlyMemory<byte> InMemory = default) : SnapshotRequest
     {
-        /// <summary>The offer that generates the bytes if no file holds them.</summary>
+        /// <summary>The offer that generates the bytes from the leader's live state, or null if a file or memory holds them.</summary>
         internal StateOffer? Offer { get; init; }
     }
 

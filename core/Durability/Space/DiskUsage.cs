@@ -1,6 +1,8 @@
 namespace DEngine.Core.DiskSpace;
 
-/// <summary>Describes what a node has stored, as far as it affects the size of the next save. The default value is an empty node.</summary>
+/// <summary>
+/// Describes what a node has stored, as far as it affects the size of the next save (snapshot or checkpoint). The default value is an empty node.
+/// </summary>
 internal readonly record struct DiskUsage
 {
     /// <summary>The file size of the newest snapshot or checkpoint, excluding its pages, or 0 if there is none.</summary>
@@ -11,7 +13,10 @@ internal readonly record struct DiskUsage
     /// <summary>The size of the versions that a paged store has not written to a page yet.</summary>
     public long UnwrittenBytes { get; init; }
 
-    /// <summary>The number of bytes that one step of cleaning pages writes, or null if the node saves full snapshots and has nothing to clean.</summary>
+    /// <summary>
+    /// The number of bytes that one step of cleaning (rewriting pages to reclaim their dead space) writes, or null if the node saves full snapshots and has no
+    /// pages to clean.
+    /// </summary>
     public long? CleaningBytes { get; init; }
 
     /// <summary>The size of the leader's state, if the node cannot apply its log and needs that state instead.</summary>

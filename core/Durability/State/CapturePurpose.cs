@@ -25,7 +25,10 @@ internal abstract record CapturePurpose
     /// </summary>
     public sealed record Checkpoint : CapturePurpose;
 
-    /// <summary>The state for a peer that needs all of it. A paged store writes nothing, because the offer reads the store's part from the pages.</summary>
+    /// <summary>
+    /// The state for an offer, which is a snapshot that a leader generates while it sends it to a peer. A paged store writes nothing to this capture, because the
+    /// offer reads the store's data directly from its pages.
+    /// </summary>
     public sealed record Offer : CapturePurpose
     {
         /// <summary>What a paged store returns as its capture.</summary>

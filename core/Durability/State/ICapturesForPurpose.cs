@@ -11,7 +11,7 @@ internal interface ICapturesForPurpose
 
     /// <summary>
     /// Captures any state machine. An application's own state machine is always captured in full. That is correct even if it wraps a store, because the node
-    /// does not see that store, and so never requests a checkpoint or an offer.
+    /// does not see that store, and so never asks for a capture that omits the store's pages.
     /// </summary>
     static IStateCapture Capture(IStateMachine machine, CapturePurpose purpose) =>
         machine is ICapturesForPurpose aware ? aware.CaptureFor(purpose) : new CheckedCapture(machine.Capture());
