@@ -6,7 +6,10 @@ internal sealed class MachineRecord
     /// <summary>Whether the state machine has received a command.</summary>
     public bool IsUsed { get; set; }
 
-    /// <summary>The cluster's version, with the words that its commands may use, and the defaults of all its versions so far.</summary>
+    /// <summary>
+    /// The version of the code that is in effect in the cluster, the hashes of the names that its commands may use, and the default values of the stored members
+    /// in all versions so far.
+    /// </summary>
     public MachineCode Code { get; set; } = MachineCode.None;
 
     /// <summary>The total size of all the state machine's commands so far.</summary>
@@ -23,7 +26,10 @@ internal sealed class MachineRecord
     /// <summary>Whether the record has nothing that a snapshot must store (U2).</summary>
     public bool IsBlank => !IsUsed && Halts.Count == 0;
 
-    /// <summary>Takes the version and the words of a member's code. The defaults stay, because data that was stored with them may still be there.</summary>
+    /// <summary>
+    /// Takes the version, and the names that commands may use, from a member's code. The recorded default values stay, because data that was stored with them may
+    /// still exist.
+    /// </summary>
     public void TakeVersion(MachineCode code) => Code = new MachineCode(code.Version, code.Words, []) { Defaults = Code.Defaults };
 
     public static MachineRecord Read(BinaryReader reader)

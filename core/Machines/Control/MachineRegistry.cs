@@ -6,7 +6,7 @@ namespace DEngine.Core.StateMachine.Control;
 
 /// <summary>
 /// Holds the replicated metadata of the application's state machines: which code each member runs, the cluster's versions, and the results that the replicas
-/// have reported. It converts log entries to steps for the replicas, and runs no application code.
+/// have reported. It converts log entries to steps, which are the units of work that a replica executes, and runs no application code.
 /// </summary>
 internal sealed class MachineRegistry
 {
@@ -91,7 +91,8 @@ internal sealed class MachineRegistry
 
     public static MachineStep OnCommand(MachineRecord record, StepKind kind, in ApplyContext context, ReadOnlyMemory<byte> command)
     {
-        // Nodes count nothing below this feature level. Otherwise their counts would differ, because they would start from different snapshots.
+        // Below this feature level, neither the size nor the change is recorded. Otherwise the nodes' records would differ, because they would start from
+        // different snapshots.
         if (context.Level >= FeatureLevel.Second)
         {
             record.Bytes += command.Length + MachineStep.OverheadBytes;
@@ -134,7 +135,7 @@ internal sealed class MachineRegistry
             case MachineControl.Raise:
                 return Raise(control.Name, record, context, steps);
 
-            // The request has no effect if a second member has joined since it was sent, because that member may not know the new words (U7).
+            // The request has no effect if a second member has joined since it was sent, because that member may not know the new commands (U7).
             case MachineControl.AcceptEdit when context.Level >= FeatureLevel.Sixth && record.IsUsed && _members is [var only]:
                 if (CodeOf(only, control.Name) is { } edited && edited.Version == record.Code.Version) record.TakeVersion(edited);
                 break;
@@ -161,8 +162,8 @@ internal sealed class MachineRegistry
     }
 
     /// <summary>
-    /// Records the defaults that nodes announce for the cluster's version. The first default that is announced for a stored member becomes the cluster's
-    /// permanently. Code with a newer version records none, so a release that is rolled back leaves no trace.
+    /// Records the default values of stored properties that nodes announce for the cluster's version. The first default that is announced for a property becomes
+    /// the cluster's permanently. Code with a newer version records none, so a release that is rolled back leaves no trace.
     /// </summary>
     private void KeepDefaults(string name, MachineRecord record)
     {

@@ -3,7 +3,10 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Control;
 
-/// <summary>The kind of a step. The values are stored in snapshots, so never renumber them.</summary>
+/// <summary>
+/// The kind of a step, which is the work that a log entry requires of a replica. "The subject" below is the step's numeric argument, whose meaning depends on
+/// the kind. The values are stored in snapshots, so never renumber them.
+/// </summary>
 internal enum StepKind : byte
 {
     /// <summary>Applies the step's bytes as a command.</summary>
@@ -23,7 +26,9 @@ internal enum StepKind : byte
     /// <summary>A majority reported the step's digest for their replies, at the check whose index is the subject.</summary>
     RepliesAgreed = 5,
 
-    /// <summary>A majority reported the step's digest and shape for their state, at the check whose index is the subject.</summary>
+    /// <summary>
+    /// A majority reported the step's digest and shape (the identifier of the state's format) for their state, at the check whose index is the subject.
+    /// </summary>
     StateAgreed = 6,
 
     /// <summary>Skips the command whose index is the subject.</summary>

@@ -10,7 +10,7 @@ internal interface IDeferredWrites
     long PendingBytes { get; }
 
     /// <summary>
-    /// Gets whether the current group should end now, because the disk is low, and only published changes can release their space in that log.
+    /// Gets whether the changes so far should be published now, because disk space is low, and only published changes can release their space in that log.
     /// </summary>
     bool WantsPublish { get; }
 }

@@ -5,11 +5,14 @@ using DEngine.Core.StateMachine.Named;
 
 namespace DEngine.Core.StateMachine.Durable;
 
-/// <summary>One step that the files of a durable state machine contain.</summary>
+/// <summary>
+/// Records one step (the work for one log entry) that has been applied to the files of a durable state machine. It is part of a receipt, which the state
+/// machine stores atomically with those changes.
+/// </summary>
 /// <param name="Index">The index of the step's entry.</param>
 /// <param name="Term">The term of that entry.</param>
 /// <param name="Fingerprint">See <see cref="FingerprintOf"/>.</param>
-/// <param name="Replies">The replica's chain of replies after the step.</param>
+/// <param name="Replies">The hash chain over the replica's replies after the step.</param>
 /// <param name="Reply">The reply, or null if it was too long for a session to keep.</param>
 internal readonly record struct RecordedStep(long Index, long Term, ulong Fingerprint, ulong Replies, ReadOnlyMemory<byte>? Reply)
 {
@@ -32,7 +35,7 @@ internal readonly record struct RecordedStep(long Index, long Term, ulong Finger
 /// <param name="Directory">The <see cref="StateDirectory.Id"/> of the directory for which the receipt was written.</param>
 /// <param name="Number">See <see cref="StateReceipt.Number"/>.</param>
 /// <param name="StateDigest">The <see cref="IStateMachine.StateDigest"/> after the receipt's steps.</param>
-/// <param name="DivergedIndex">The check at which the state differed from the majority's, or 0.</param>
+/// <param name="DivergedIndex">The log index of the comparison at which the state differed from the majority's, or 0.</param>
 /// <param name="Time">The <see cref="AppliedEntry.Time"/> of the receipt's last step, if it has any steps.</param>
 /// <param name="Branch">The <see cref="AppliedEntry.Branch"/> of the receipt's last step, if it has any steps.</param>
 internal readonly record struct ReceiptFooter(ulong Directory, long Number, ulong StateDigest, long DivergedIndex, TimeSpan Time, ulong Branch);

@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>Where a node keeps its images.</summary>
+/// <summary>Where a node keeps its images, which are the serialized states of its state machines.</summary>
 /// <param name="Files">The files that hold images, or null if images are kept only in memory.</param>
 /// <param name="Limits">Limits that the simulator overrides.</param>
 internal readonly record struct ImageSpace(IImageFiles? Files, StepLimits Limits = default)

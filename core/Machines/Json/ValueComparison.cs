@@ -12,7 +12,7 @@ namespace DEngine.Core.StateMachine.Json;
 /// </summary>
 /// <param name="root">The path of the value, such as <c>state.Orders</c>.</param>
 /// <param name="rules">The JSON rules, or null to treat all equal values as identical, as for replies at feature level 0.1.</param>
-/// <param name="holes">The holes whose paths the comparison fills in.</param>
+/// <param name="holes">The collections that were replaced with placeholders in the JSON. The comparison records the path of each.</param>
 internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>? holes = null)
 {
     private const string Changed =

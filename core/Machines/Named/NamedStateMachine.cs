@@ -77,8 +77,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal int Version { get; } = (machine as IVersionedStateMachine)?.Version ?? 0;
 
     /// <summary>
-    /// See <see cref="CheckResult.Shape"/>. A custom state machine without a version has no shape, because one that has already been released may write equal
-    /// states as different pieces.
+    /// Identifies the format in which the code writes its state: see <see cref="CheckResult.Shape"/>. It is 0 for a custom state machine without a version, so
+    /// that its state is never compared, because one that has already been released may write equal states as different pieces.
     /// </summary>
     internal uint Shape => (machine as IDescribedStateMachine)?.Shape ?? (uint)Version;
 
@@ -144,7 +144,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         else kept.Write([Deferred, .. text]);
     }
 
-    /// <summary>Writes a reply from a receipt as a session keeps it.</summary>
+    /// <summary>Writes a reply that a durable state machine's files have recorded, in the form in which a session keeps it.</summary>
     internal static void WriteRecorded(IBufferWriter<byte> kept, in RecordedStep step)
     {
         if (step.Reply is not { } reply) return;

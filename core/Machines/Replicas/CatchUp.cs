@@ -4,8 +4,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// One attempt to bring a rebuilt state up to date by executing the journal. It looks ahead for operators' decisions, because a skip or an adoption changes the
-/// meaning of earlier steps. A new decision therefore ends the attempt. Use it only on the event loop.
+/// One attempt to bring a halted replica's rebuilt state up to date by executing its journal, which holds the steps (commands and other work from the log)
+/// since that state. It first looks ahead for operators' decisions to skip a command or to adopt a node's state, because those change the meaning of earlier
+/// steps. A new decision therefore ends the attempt. Use it only on the event loop.
 /// </summary>
 internal sealed class CatchUp
 {
@@ -44,7 +45,9 @@ internal sealed class CatchUp
     /// <summary>The newest step in which an operator has adopted this node's state, or null if there is none.</summary>
     public MachineStep? Adoption { get; }
 
-    /// <summary>What a majority agreed on before this entry does not bind the replica, because its state was adopted. It is 0 without an adoption.</summary>
+    /// <summary>
+    /// The index at which an operator adopted this replica's state, or 0 if none did. The replica is not compared with what a majority agreed on before that.
+    /// </summary>
     public long AdoptedIndex { get; }
 
     public bool Skips(long index) => _skipped.Contains(index);

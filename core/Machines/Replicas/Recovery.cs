@@ -11,14 +11,15 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// Brings a replica back into service. It is created when the replica halts or is restored from a snapshot, and dropped when the replica runs again. Use it
 /// only on the event loop.
 /// <para>
-/// A halted replica builds a state from an image, its own or a peer's. It then catches up by executing the steps since that image. A durable state machine
-/// whose files are ahead of the node finally replays: it matches each step with a receipt until the node has reached the files (U15). A failure in any stage
-/// halts the replica again, within the same recovery.
+/// A halted replica builds a state from an image (a serialized state), its own or a peer's. It then catches up by executing the steps, that is, the commands
+/// and other work from the log, since that image. The files of a durable state machine may already contain steps that the node has not reached. In that case a
+/// third stage, replaying, follows: each step is matched with its record in the files instead of being executed, until the node has caught up with the files
+/// (U15). A failure in any stage halts the replica again, within the same recovery.
 /// </para>
 /// </summary>
 internal sealed class Recovery(Replica replica, StateMachineSet set)
 {
-    /// <summary>The failing commands that a salvage skips, although the log has no request to skip them.</summary>
+    /// <summary>The failing commands that a salvage (an offline, last-resort backup) skips, although the log has no request to skip them.</summary>
     private readonly HashSet<long> _skippedBySalvage = [];
 
     /// <summary>A peer's state that has arrived, and has not been built yet.</summary>

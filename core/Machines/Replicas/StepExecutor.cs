@@ -7,7 +7,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
-/// <summary>Executes a replica's steps with the application's code, and halts the replica if that code fails. Use it only on the event loop.</summary>
+/// <summary>
+/// Executes a replica's steps (commands and other work from the log) with the application's code, and halts the replica if that code fails. Use it only on the
+/// event loop.
+/// </summary>
 internal sealed class StepExecutor(Replica replica, NamedStateMachine code, ReplicaChecks checks, StateMachineSet set)
 {
     /// <param name="step">A step whose version the code supports.</param>
@@ -70,7 +73,9 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
         }
     }
 
-    /// <summary>Takes the outcome of a step from a receipt, if the files of a durable state machine are already past that step.</summary>
+    /// <summary>
+    /// Takes the outcome of a step from its receipt (the record of it in a durable state machine's files), if those files are already past that step.
+    /// </summary>
     /// <returns>False if the step has to be executed.</returns>
     private bool TryReplay(in MachineStep step, bool isSkipped, IBufferWriter<byte>? reply)
     {

@@ -139,7 +139,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>Returns the reason why a caller may not use this command name, or null if it may. It runs no application code. Thread-safe.</summary>
     public Rejection? RejectionOfName(ServiceCommand.Call call)
     {
-        // The name must match exactly here, because the leader uses it to check the words of the command.
+        // The name must match in case too, because the leader checks it against the command names that the members have announced.
         bool isKnown = Messages.Find(call.Message) is CommandType { Role: MessageRole.Command } type
             && type.Name == call.Message && (type.IsExposed || !call.IsRemote);
         return isKnown ? null : new(CommandStatus.Malformed, RejectionCause.UnknownMessage) { Subject = Messages.DescribeUnknown(call.Message, call.IsRemote) };

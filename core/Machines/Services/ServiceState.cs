@@ -35,7 +35,10 @@ internal sealed class ServiceState<TState> : ServiceCore
     public TState State => _published.State;
 
     /// <inheritdoc cref="IDescribedStateMachine.Shape"/>
-    /// <remarks>The shape does not depend on the version number, so a new version that fails to preserve the old behavior is detected.</remarks>
+    /// <remarks>
+    /// This hash does not depend on the version number, so the states of two versions are still compared. That detects a new version that fails to preserve the
+    /// old behavior.
+    /// </remarks>
     public uint Shape => field != 0 ? field : field = new Vocabulary(Format.First).ShapeWith(DescribeEnvironment);
 
     public override ServiceData Applied { get => _applied.Data; protected set => _applied = _applied with { Data = value }; }

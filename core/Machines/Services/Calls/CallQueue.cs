@@ -4,10 +4,11 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// Decides which calls of one type are attempted during one tenure of a leader, and keeps their outcomes until the log accepts them (U12). New calls and
-/// retries take turns, and retries leave a quarter of the slots free. Inherited calls are retried from a separate queue with its own throttle, so their number
-/// has no effect on any other call. Attempts have no effect on when a call expires (<see cref="CallType.LeftAt"/>), unless they produce an outcome. None of
-/// this is replicated: the next leader retries every pending call. Use it from only one thread at a time.
+/// Decides which external calls of one type a leader attempts during one tenure (a period in which it may do leader-only work), and keeps their outcomes until
+/// the log accepts them (U12). New calls and retries take turns, and retries leave a quarter of the concurrency slots free. Calls that were made before this
+/// tenure are inherited. They are retried from a separate queue with its own throttle, so their number has no effect on any other call. Attempts have no effect
+/// on when a call expires (<see cref="CallType.LeftAt"/>), unless they produce an outcome. None of this is replicated: the next leader retries every pending
+/// call. Use it from only one thread at a time.
 /// </summary>
 internal sealed class CallQueue
 {
@@ -57,8 +58,8 @@ internal sealed class CallQueue
     }
 
     /// <summary>
-    /// The calls that can time out. It remains valid after <see cref="Close"/>, so a node that is elected again does not give up a call whose outcome it still
-    /// holds.
+    /// The calls that can time out. A call is excluded while its outcome waits here for the log to accept it. The object remains valid after
+    /// <see cref="Close"/>, so a node that is elected again does not time out such a call.
     /// </summary>
     public ExpiringCalls Expiring { get; } = new();
 

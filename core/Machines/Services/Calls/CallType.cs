@@ -26,7 +26,9 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     /// </summary>
     public TimeSpan? GiveUpTimeout { get; set; }
 
-    /// <summary>The queue of this node's newest tenure, or null if the node has had none. The host sets it, and the event loop reads it.</summary>
+    /// <summary>
+    /// The queue from this node's latest period as leader, or null if it has had none. The host sets it, and the event loop reads it.
+    /// </summary>
     public CallQueue? Queue { get; set; }
 
     /// <summary>
@@ -51,8 +53,8 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     /// the backlog nor another leader change extends it (U12).
     /// </summary>
     /// <remarks>
-    /// Elapsed time can lose any amount between two terms, because it must never make a timer or a lease early. A deadline must not be late, so the time that
-    /// the date shows to be lost counts toward it.
+    /// The cluster's elapsed time may miss any amount of real time between two terms, because it must never make a timer or a lease expire early. A deadline
+    /// must not be late, however. So if the date has advanced further than the elapsed time since the call was made, the difference counts toward the deadline.
     /// </remarks>
     /// <param name="call">A pending call of this type.</param>
     /// <param name="now">The service's time.</param>

@@ -4,12 +4,13 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// Lists the calls of one type that the leader gives up when they time out: all pending calls, except those whose outcome this node holds (U12).
+/// Lists the pending external calls of one type that the leader gives up when they time out (U12). A call is left out if the external system has already
+/// responded to this node and the outcome is only waiting to be written to the log, because a timeout would replace that outcome with "unknown".
 /// The <see cref="CallQueue"/> reports the outcomes, and the event loop calls <see cref="In"/>.
 /// </summary>
 internal sealed class ExpiringCalls
 {
-    /// <summary>The calls whose outcome this node holds. The set is immutable because another thread reads it.</summary>
+    /// <summary>The calls that have a response which the log has not accepted yet. The set is immutable because another thread reads it.</summary>
     private ImmutableHashSet<CallId> _responded = [];
 
     /// <summary>

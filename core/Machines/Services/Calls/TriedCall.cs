@@ -39,7 +39,7 @@ internal sealed class TriedCall(PendingCall call)
     /// <summary>Whether the call has been attempted before, either by this leader or possibly by an earlier one.</summary>
     public bool IsRetry { get; set; }
 
-    /// <summary>Whether the call was made before this tenure began.</summary>
+    /// <summary>Whether the call was made before this node's current period as leader began.</summary>
     public bool IsInherited { get; set; }
 
     public int Failures { get; set; }
