@@ -95,7 +95,7 @@ internal sealed record DistanceCommand(string Etcd = "etcd", int Rounds = 6)
         MarkdownTable.Write(["case", "limit", "etcd", "by gRPC", "relative to etcd", "native", "relative to etcd"], rows, textColumns: 1);
     }
 
-    /// <returns>For each round, the turn of each side.</returns>
+    /// <returns>For each round, the result of each compared system's turn, which is one short burst of load.</returns>
     private async Task<List<LoadOutcome[]>> TakeTurnsAsync(DistanceCase line, Side[] sides, CancellationToken cancellationToken)
     {
         int count = (line.Callers + CallersPerConnection - 1) / CallersPerConnection;
