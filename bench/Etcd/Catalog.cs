@@ -18,7 +18,7 @@ internal sealed record Ratio(string? Key, string Label, string Ours, string? The
     public bool LowerIsBetter => !Etcd.Figure.IsRate(Figure) && !IsInverted;
 }
 
-/// <summary>The cases, and the ratios that are made of them.</summary>
+/// <summary>Lists the cases of the comparison with etcd, and the ratios that are computed from their results.</summary>
 internal static class Catalog
 {
     public const string Machine = "machine", Expiry = "native-expiry", GrowthSmall = "growth-100k", GrowthLarge = "growth-1m";
@@ -164,7 +164,7 @@ internal static class Catalog
             selected.UnionWith(matches);
         }
 
-        // The machine is measured only in alternation with the case that it is compared with.
+        // The case that measures the machine's own minimum latency runs only in alternation with the case that it is compared with, so select that too.
         if (selected.Contains(Machine)) selected.UnionWith(Ratios.Where(ratio => ratio.Theirs == Machine).Select(ratio => ratio.Ours));
         return selected;
     }

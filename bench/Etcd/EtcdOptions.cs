@@ -21,7 +21,7 @@ internal sealed record EtcdOptions(Contenders Builds, string Output, string Data
     /// <summary>The seconds for which a case is measured in each of the <see cref="Rounds"/>.</summary>
     public double Window { get; init; } = 2.8;
 
-    /// <summary>The number of turns that each cluster gets in a load case.</summary>
+    /// <summary>The number of turns (short bursts of load, alternating with the other clusters) that each cluster gets in a load case.</summary>
     public int Turns => Math.Max(1, (int)Math.Round(Rounds * Window / Statistics.Turns.Seconds));
 
     /// <summary>Seconds of load that a new DEngine cluster gets before it is measured, so that the JIT has finished.</summary>

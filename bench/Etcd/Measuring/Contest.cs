@@ -54,7 +54,7 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         results.Announce($"{subject.Name}: warming up");
         await WarmUpAsync(cancellationToken);
 
-        // The measured turns are charged for the work that they leave behind, so the warm-up's leftover work must finish first.
+        // The CPU time of background work that is left after the last measured turn is added to the results, so the warm-up's own must finish first.
         await SettleAsync(cancellationToken);
         results.Announce($"{subject.Name}: measuring");
         Dictionary<Entrant, List<Sample>> turns = entrants.ToDictionary(entrant => entrant, _ => new List<Sample>());

@@ -2,7 +2,7 @@ using DEngine.Bench.Etcd.Systems;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>One turn of load, as a <see cref="Worker"/> runs it.</summary>
+/// <summary>One turn of load, which is a fixed number of requests, as a <see cref="Worker"/> runs it.</summary>
 /// <param name="Case">The case to run.</param>
 /// <param name="Endpoint">The endpoint of the node that receives the load.</param>
 /// <param name="Tls">The TLS files, or null for plain text.</param>

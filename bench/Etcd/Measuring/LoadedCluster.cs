@@ -4,7 +4,10 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>Three nodes and the processes that generate their load. All of them are suspended between calls to this class.</summary>
+/// <summary>
+/// Three nodes and the processes that generate their load. The compared clusters take turns on the machine, so all of these processes are suspended between
+/// calls to this class.
+/// </summary>
 internal sealed class LoadedCluster : IDisposable
 {
     /// <summary>
@@ -77,7 +80,10 @@ internal sealed class LoadedCluster : IDisposable
         return new Sample(Product.Label(load.Name), figures, others.Read()) { Failed = outcome.Failed, Error = outcome.Error, Latencies = outcome.Latencies };
     }
 
-    /// <summary>Adds to a turn its share of the work that was left after the last turn. That work counts as if it had run on all processors.</summary>
+    /// <summary>
+    /// Adds to a turn's result its share of the background work that the nodes still had to do after their last turn, so that deferring work gains nothing. That
+    /// work counts as if it had run on all processors.
+    /// </summary>
     public static Sample Charge(Sample turn, LoadCase load, double cpuSecondsPerRequest)
     {
         if (turn.Failed > 0 || load.IsLocal) return turn;

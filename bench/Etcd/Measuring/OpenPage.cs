@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace DEngine.Bench.Etcd.Measuring;
 
-/// <summary>Sends the live page's requests without a browser, which would take processor time from the nodes.</summary>
+/// <summary>Sends the requests of a node's live web page without a browser, which would take processor time from the nodes.</summary>
 internal sealed class OpenPage(string endpoint) : IDisposable
 {
     /// <summary>The page lists keys every two seconds.</summary>

@@ -48,7 +48,8 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
     public void Add(params IEnumerable<Sample> samples) => _samples.AddRange(samples.Where(sample => sample.Round > 0 || sample.Failed > 0));
 
     /// <summary>
-    /// Returns a figure of a case. It comes from the case's own contest if it had one, and otherwise from the first contest in which it took part.
+    /// Returns a figure of a case. A contest measures one case in alternation with those that it is compared with, so a case can be measured in several. The
+    /// figure comes from the case's own contest if it had one, and otherwise from the first contest in which it took part.
     /// </summary>
     public Estimate? Of(string name, string figure, Build? build = null, string? contest = null)
     {
@@ -98,7 +99,7 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
 
     public bool IsDisturbed(Ratio ratio) => IsDisturbed(ratio.Ours) || (ratio.Theirs is not null && ContestOf(ratio.Ours) is null && IsDisturbed(ratio.Theirs));
 
-    /// <summary>Returns whether any side of this case was disturbed.</summary>
+    /// <summary>Returns whether other processes used too much of the machine while any of the systems in this case was measured.</summary>
     public bool IsDisturbed(string name) => Series
         .Where(series => series.Key.Contest is { } contest ? contest == name : options.Builds.All.Any(build => build.Label(name) == series.Key.Case))
         .Any(IsDisturbed);

@@ -14,7 +14,7 @@ internal sealed record Contenders(Build Today)
     /// <summary>The builds that are compared with the reference.</summary>
     public IReadOnlyList<Build> Others => Release is null ? Variants : [Today, .. Variants];
 
-    /// <summary>All the builds, including the reference twice.</summary>
+    /// <summary>All the builds. The reference appears twice, so that its two clusters show how much identical builds differ.</summary>
     public IReadOnlyList<Build> All => [Reference, Reference.Twin(), .. Others];
 
     /// <param name="text">
