@@ -39,7 +39,7 @@ internal sealed class BulkLoad(LargeStoreClient client, WrittenKeys ledger)
         });
 
     /// <summary>Reads every key from the node's own state, and compares every byte. The node must have applied all acknowledged writes.</summary>
-    /// <exception cref="InvalidDataException">A key does not have a value that the ledger allows.</exception>
+    /// <exception cref="InvalidDataException">A key's value is not one that the recorded writes could have left.</exception>
     public Task VerifyAsync(CancellationToken cancellationToken) => Parallel.ForAsync(
         0,
         ledger.Keys,

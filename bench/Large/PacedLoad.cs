@@ -2,7 +2,10 @@ using System.Diagnostics;
 
 namespace DEngine.Bench.Large;
 
-/// <summary>Sends individual puts of random keys at a steady rate, and records each in the ledger. A writer that was delayed catches up afterward.</summary>
+/// <summary>
+/// Sends individual puts of random keys at a steady rate, and records each so that the store can be verified later. A writer that was delayed catches up
+/// afterward.
+/// </summary>
 internal sealed class PacedLoad(LargeStoreClient client, WrittenKeys ledger, int putsPerSecond)
 {
     private const int Writers = 16;
