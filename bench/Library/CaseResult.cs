@@ -3,7 +3,7 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Library;
 
-/// <summary>The turns of one case.</summary>
+/// <summary>The results of one case. The systems are measured alternately, and each short measurement is a turn.</summary>
 /// <param name="Case">The load.</param>
 /// <param name="Rounds">For each round, the turn of each system.</param>
 /// <param name="IsDisturbed">Whether other processes used a noticeable share of the machine.</param>

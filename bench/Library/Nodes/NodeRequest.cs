@@ -19,18 +19,18 @@ internal sealed record NodeSetup(NodeKind Kind, int Index, string Directory, str
 /// <param name="IsWarmUp">Whether the turn is not measured.</param>
 internal sealed record LoadTurn(int InFlight, int BatchSize, double Seconds, SqlOperation Sql, bool IsWarmUp);
 
-/// <summary>A request to a <see cref="NodeHost"/>. An empty order only asks for the node's status.</summary>
+/// <summary>A request to a <see cref="NodeHost"/>. An empty request only asks for the node's status.</summary>
 /// <param name="Start">Starts a node.</param>
 /// <param name="Load">Runs a turn.</param>
 /// <param name="HandOver">Asks the leader to hand over to the first node.</param>
 /// <param name="Stop">Stops the node, and keeps the process.</param>
 internal sealed record NodeRequest(NodeSetup? Start = null, LoadTurn? Load = null, bool HandOver = false, bool Stop = false);
 
-/// <summary>A node's status after an order.</summary>
+/// <summary>A node's status after a request.</summary>
 /// <param name="IsLeader">Whether the node is the leader.</param>
 /// <param name="Applied">The number of commands that the node has applied.</param>
 /// <param name="JitSeconds">The time that the process has spent compiling since it started.</param>
-/// <param name="Turn">The result of the order's load.</param>
+/// <param name="Turn">The result of the request's load, or null if it had none.</param>
 internal sealed record NodeReply(bool IsLeader, long Applied, double JitSeconds, TurnResult? Turn);
 
 /// <summary>The result of one turn.</summary>
