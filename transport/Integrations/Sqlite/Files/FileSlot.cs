@@ -48,7 +48,8 @@ internal sealed class FileSlot : IDisposable
     }
 
     /// <summary>
-    /// Captures the published state. The first capture after a restart is normally that of the comparison, and the integrity check follows it.
+    /// Captures the published state. The first capture after a restart is normally taken to compare this replica with its peers.
+    /// The integrity check starts when a capture has completed.
     /// </summary>
     public DatabaseSnapshotWriter Capture() => _file is { } file
         ? new DatabaseSnapshotWriter(file.Directory, file.Readers) { OnCompleted = () => _integrityCheck?.Start(file) }

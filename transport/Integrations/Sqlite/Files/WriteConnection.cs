@@ -8,8 +8,9 @@ using SQLitePCL;
 namespace DEngine.Sqlite;
 
 /// <summary>
-/// The only connection that writes to a database, used by the event loop. A batch of commands and its receipt share one transaction. All members report a
-/// failure of this node's files as an <see cref="IOException"/>. Any exception rolls the transaction back, and the engine then opens the database again.
+/// The only connection that writes to a database, used by the event loop. A batch of commands shares one transaction with its receipt, which is the
+/// engine's record of what the database has applied. All members report a failure of this node's files as an <see cref="IOException"/>.
+/// Any exception rolls the transaction back, and the engine then opens the database again.
 /// </summary>
 internal sealed class WriteConnection : IDisposable
 {
@@ -201,7 +202,7 @@ internal sealed class WriteConnection : IDisposable
         _truncator.Poll(Space.AvailableBytes);
     }
 
-    /// <summary>A halted replica must not hold on to the space of its transaction, because the node needs space to log a skip.</summary>
+    /// <summary>Rolls back and frees the transaction's disk space, which the node needs to log a request to skip the command that halted it.</summary>
     private void RollBack()
     {
         if (!_isInTransaction) return;

@@ -21,7 +21,8 @@ internal static class ChangeCounters
         }
         else
         {
-            // The application has chosen another build of SQLite. This is slower, and has the same effect. No receipt has the number 0.
+            // The application has chosen another build of SQLite. Inserting and deleting a row with the rowid 0 is slower, and has the same effect.
+            // The engine's own table never has such a row otherwise.
             own.Run($"INSERT INTO {Table} VALUES (0, x'')");
             own.Run($"DELETE FROM {Table} WHERE number = 0");
         }

@@ -11,7 +11,8 @@ namespace DEngine.Sqlite;
 internal readonly record struct RuleSet(bool IsCurrent)
 {
     /// <summary>
-    /// Snapshots have no log entry, so the first entry under the current rules runs this statement. The number is "DE" and the feature level.
+    /// Records in the database that the current rules apply. A snapshot has no log entry from which to read the feature level, so the first entry under
+    /// the current rules runs this statement. The number encodes "DE" and the feature level.
     /// </summary>
     public const string RecordSql = $"PRAGMA application_id = {ApplicationId}";
 
@@ -53,7 +54,7 @@ internal readonly record struct RuleSet(bool IsCurrent)
     /// <summary>Returns a sentence to append to an error that only the old rules cause.</summary>
     public static string AfterUpgrade(string change) => $" After `dengine upgrade`, {change}.";
 
-    /// <summary>A context that a test has created has no level.</summary>
+    /// <summary>Returns the rules for a feature level. A context that a test has created has no level, and gets the current rules.</summary>
     public static RuleSet Of(FeatureLevel level) => new(level >= FeatureLevel.Sixth || level == FeatureLevel.None);
 
     public static RuleSet RecordedIn(SqliteConnection connection) => new(connection.SelectNumber("PRAGMA application_id") != 0);

@@ -72,7 +72,7 @@ internal static class SchemaRules
         {
             if (token.Is("ROLLBACK")) yield return SqlText.RollbackMessage;
 
-            // Compiling a trigger does not reveal these: the copy has no receipts, and a pragma is authorized only when it runs.
+            // Compiling a trigger does not reveal these reads: the copy lacks the engine's own table, and a pragma is authorized only when it runs.
             if (item.Type == "trigger" && (previous.Is("FROM") || previous.Is("JOIN"))
                 && (token.IsName(WriteConnection.ReceiptTable) || token.Value.StartsWith("pragma_", StringComparison.OrdinalIgnoreCase)))
                 yield return $"A command cannot read {token.Value}.";

@@ -47,7 +47,8 @@ internal sealed record TimeExpressions(string[] Functions, string[] Selects, boo
         bool isFound = false;
         while (!isFound && raw.sqlite3_step(select) == raw.SQLITE_ROW) isFound = DateFunctions.IsCurrentTime(raw.sqlite3_column_blob(select, 0));
 
-        // A value that cannot be computed has not reached a date function. A partial index or a CASE can exclude such a row. A scan must be complete.
+        // If a row's time value cannot be computed, it has not reached a date function, because a partial index or a CASE has excluded the row.
+        // That error is ignored when one row is checked, but not in a scan of the table, where it would leave later rows unchecked.
         if (raw.sqlite3_reset(select) is var result && !(HasRowids && result == raw.SQLITE_ERROR)) connection.Check(result);
         if (isFound) throw WriteRules.Reject(DateFunctions.RepeatableMessage);
     }

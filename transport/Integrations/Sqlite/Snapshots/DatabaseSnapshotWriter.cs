@@ -26,7 +26,9 @@ internal sealed class DatabaseSnapshotWriter : IStateCapture
 
     /// <param name="directory">The database, or null for the initial state.</param>
     /// <param name="readers">The other readers of the database, or null if it is not open.</param>
-    /// <param name="includesEverything">Whether to write a copy of this node's file, with its receipts, which replicas cannot compare.</param>
+    /// <param name="includesEverything">
+    /// Whether to also write the receipts, which are this node's records of what it has applied. Replicas cannot compare such a snapshot.
+    /// </param>
     public DatabaseSnapshotWriter(DatabaseDirectory? directory, ReaderSet? readers = null, bool includesEverything = false)
     {
         _writer = new BinaryWriter(_buffer);

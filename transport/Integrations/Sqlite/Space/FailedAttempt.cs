@@ -12,7 +12,7 @@ internal sealed class FailedAttempt
     /// <summary>The log grows and shrinks by small amounts all the time, which does not justify a retry.</summary>
     private const long NoiseBytes = 1 << 20;
 
-    /// <summary>Another user of the volume may have released its space before the failure was measured.</summary>
+    /// <summary>An entry is retried after this long even without more free space, because space may have been freed before it was measured.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(5);
 
     private (long Index, DiskFullException Failure, string Directory, long FreeBytes, long Timestamp)? _last;

@@ -18,7 +18,7 @@ internal sealed class SpaceGuard(SqliteConnection connection, DatabaseDirectory 
     /// <summary>Below this much free space, each command is checked on its own.</summary>
     private const long LowBytes = 64 << 20;
 
-    /// <summary>Covers the pages in the small cache, which only the commit writes, and the receipt.</summary>
+    /// <summary>The space that a commit needs, for the pages in the small cache and for the engine's record of what was applied.</summary>
     private const long CommitBytes = 1 << 20;
 
     private const long ReserveBytes = DiskFloors.DefaultReserveBytes;

@@ -7,8 +7,8 @@ using Microsoft.Data.Sqlite;
 namespace DEngine.Sqlite;
 
 /// <summary>
-/// Builds an ordinary SQLite file from a snapshot. A copy of the node's pages would also contain deleted rows and the replies in its receipts, and VACUUM INTO
-/// does not promise to keep rowids.
+/// Builds an ordinary SQLite file from a snapshot. A copy of the node's pages would also contain deleted rows and the replies that the engine has
+/// recorded for applied commands, and VACUUM INTO does not promise to keep rowids.
 /// </summary>
 internal static class DatabaseExport
 {

@@ -31,7 +31,7 @@ internal static class NodeImport
             using var directory = new OfflineDirectory(path);
             long rows = 0;
 
-            // The directory is marked before the files are read, so a node that is killed at any point cannot start without its rows.
+            // The directory is marked as being restored before the files are read, so a node that is killed at any point cannot start without its rows.
             (_, string? warning) = OfflineBackups.Restore(
                 directory, () => WriteBackup(directory, targets, progress, out rows), bump: 0, share => progress.Report($"{share:P0}"));
             if (warning is not null) progress.Warn($"The import has succeeded, but {warning}.");
