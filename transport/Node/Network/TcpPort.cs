@@ -168,7 +168,8 @@ public sealed partial class TcpPort : IAsyncDisposable
 
     /// <summary>
     /// Closes the connections of peers from an unrelated lineage. An empty node accepts any peer, and may form a cluster afterwards. A peer from another
-    /// cluster then has to repeat the handshake and be rejected, because a follower sends no frame from which this node would learn of that cluster.
+    /// cluster must then repeat the handshake, where it is rejected. Otherwise the mismatch could go unnoticed, because a follower sends no frame that
+    /// would reveal its cluster.
     /// </summary>
     private void CloseOtherHistories()
     {
@@ -489,7 +490,9 @@ public sealed record TcpPortServices
     /// <summary>Gets the callback that is invoked for every peer that connects.</summary>
     public required Action<NodeId, DirectoryStamp> OnPeerSeen { get; init; }
 
-    /// <summary>Invoked for each frame from a peer that sends no receipts. It may be called on any thread.</summary>
+    /// <summary>
+    /// Invoked for each frame from a peer that is too old to report how many bytes it has received. It may be called on any thread.
+    /// </summary>
     internal Action<NodeId, MessageKind>? OnPeerMessage { get; init; }
 
     /// <summary>

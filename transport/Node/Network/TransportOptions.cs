@@ -46,7 +46,7 @@ public sealed record TransportOptions : ConnectionOptions
     /// </summary>
     internal TimeSpan PeerSilenceTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The interval between two receipts on a connection that a peer has dialed.</summary>
+    /// <summary>The interval at which this node tells a peer, on a connection that the peer has dialed, how many bytes it has received.</summary>
     internal TimeSpan ReceiptInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>

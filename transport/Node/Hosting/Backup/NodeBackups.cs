@@ -33,7 +33,7 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
     }
 
     /// <summary>
-    /// Writes a backup unless too many are running. A backup whose caller has stopped waiting still counts, because it still holds its capture.
+    /// Writes a backup unless too many are running. That includes a backup whose caller has stopped waiting, because it still holds its state open.
     /// </summary>
     private async Task<long> WriteWithinLimitAsync(Administrator? by, Stream destination, ReadConsistency consistency, CancellationToken cancellationToken)
     {

@@ -51,7 +51,8 @@ internal static partial class OfflineBackups
     /// <summary>Creates a data directory from a backup file, for a CLI command.</summary>
     /// <param name="target">The directory to restore into. It must contain no data.</param>
     /// <param name="fetch">
-    /// Returns the path of the backup file. The directory is marked before the call, so that no node starts on it if the process is killed in the meantime.
+    /// Returns the path of the backup file. The directory is marked as being restored before the call, so that no node starts on it if the process is
+    /// killed in the meantime.
     /// </param>
     /// <param name="bump">See <see cref="RevisionBump"/>.</param>
     /// <param name="onProgress">Receives the fraction of the work that is done. It may throw to abort the restore.</param>
@@ -111,7 +112,7 @@ internal static partial class OfflineBackups
     /// </summary>
     /// <param name="target">The directory that contains the node's files.</param>
     /// <param name="rootPassword">The new password for root, or null to keep the current one.</param>
-    /// <param name="services">The application's state machines, which a durable one needs to be saved, or null if they are not available.</param>
+    /// <param name="services">The application's state machines, or null if they are unavailable. Saving a durable one requires its code.</param>
     /// <param name="salvage">Leaves out what is corrupted. If null, corruption fails the recovery.</param>
     /// <returns>
     /// The index of the backup's last entry, the reason why acknowledged entries may be missing (empty if none are), and a warning about free space, if any.

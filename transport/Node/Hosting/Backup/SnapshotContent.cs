@@ -34,8 +34,8 @@ internal sealed class SnapshotContent
     public bool IsOfEtcd { get; private init; }
 
     /// <summary>
-    /// The reason why no state can be built from a file whose pieces are all readable, or null if that is not the case. The application's code would not change
-    /// this result.
+    /// The reason why no state can be built from the file although all of its chunks are readable. It is null if the state was built, or if a chunk
+    /// is unreadable. The application's code would not change this result.
     /// </summary>
     public string? WhyNoStart { get; private set; }
 

@@ -4,8 +4,8 @@ using DEngine.Threads;
 namespace DEngine.DependencyInjection;
 
 /// <summary>
-/// Runs a leader service while this node has a tenure (E5). A timer cancels the service when the tenure ends, so a hung event loop cannot keep it running.
-/// Neither the cancellation nor the renewals depend on the thread pool.
+/// Runs a leader service while this node has a tenure, which is the period in which a leader may run such services (E5). A timer cancels the
+/// service when the tenure ends, so a hung event loop cannot keep it running. Neither the cancellation nor the renewals depend on the thread pool.
 /// </summary>
 /// <param name="tenures">The node's leader tenures.</param>
 /// <param name="name">The service's name, for the log and the health check.</param>

@@ -111,7 +111,8 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
         }
         catch (IOException)
         {
-            // The disk may be full. The next check tries again, and until then it is harmless that the file records a longer promise than necessary.
+            // The disk may be full. The next check tries again. Until then, the file may record a longer period than necessary in which this node
+            // must not vote against its leader, which is harmless.
         }
     }
 }

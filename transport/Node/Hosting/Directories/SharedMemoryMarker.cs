@@ -4,8 +4,9 @@ using DEngine.Storage.Wal;
 namespace DEngine.Engine;
 
 /// <summary>
-/// A marker file in a memory-backed file system, which exists until the machine shuts down or restarts. Linux has such a file system. On other systems, every
-/// process is treated as a new boot of the machine (<see cref="MachineBoot"/>), so no marker is needed.
+/// A marker file which tells the next startup that the log's disk has failed, so that acknowledged entries may be lost. It is in a memory-backed
+/// file system, so it exists only until the machine shuts down or restarts. Linux has such a file system. On other systems, every process is
+/// treated as a new boot of the machine (<see cref="MachineBoot"/>), so no marker is needed.
 /// </summary>
 /// <param name="memory">The memory-backed directory.</param>
 /// <param name="owner">The identity of the data directory to which the marker refers.</param>

@@ -38,7 +38,7 @@ internal static class StoppedDirectory
     /// Whether the caller has already locked the directory, so that no node can run on it meanwhile. If not, this method locks it.
     /// </param>
     /// <param name="salvage">
-    /// The salvage whose current attempt decides what is left out. If it is null, the snapshot has every key, or this method fails.
+    /// Decides which corrupted data this attempt leaves out. If it is null, nothing is left out, and corruption makes this method fail.
     /// </param>
     /// <returns>The reason why acknowledged entries may be missing, or an empty string if none is missing.</returns>
     /// <exception cref="IOException">

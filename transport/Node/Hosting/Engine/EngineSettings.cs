@@ -114,7 +114,7 @@ internal static class EngineSettings
         {
             Memory = budget,
 
-            // The log retains the entries that are not archived yet, so several archive runs must fit into it.
+            // The log retains the entries that are not archived yet, so it must be able to hold the entries of several archive files.
             Archive = node.Archive with { RunBytesMax = (int)Math.Clamp(logBytes / 4, 1, node.Archive.RunBytesMax) },
             Snapshots = node.Snapshots with
             {
@@ -177,7 +177,7 @@ internal static class EngineSettings
     /// <summary>Returns the canonical form in which addresses are compared, or null if the text is not an address.</summary>
     public static string? ToAddress(string text) => NodeAddress.TryParse(text, out NodeAddress address) ? address.ToString() : null;
 
-    /// <summary>A short sleep on Windows can last 15 ms, so no write is held there.</summary>
+    /// <summary>Returns how long the leader may delay a write to batch it. It is zero on Windows, where a short sleep can last 15 ms.</summary>
     private static TimeSpan ToGatherInterval(DEngineOptions options) =>
         OperatingSystem.IsWindows() ? TimeSpan.Zero : TimeSpan.FromMicroseconds(options.Batching.GatherIntervalUs);
 

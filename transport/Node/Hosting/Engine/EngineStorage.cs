@@ -150,8 +150,9 @@ internal sealed class EngineStorage : IDisposable
     }
 
     /// <summary>
-    /// Persists how long this node protects a leader from now on (R3). If the previous incarnation used a longer period, that period stays on disk until it has
-    /// elapsed, because the node may be restarted again before the old promise has expired. Call it once, before sending anything to another node.
+    /// Persists the leader protection period, in which this node votes for no other node after it has heard from a leader (R3). If the previous
+    /// incarnation used a longer period, that period stays on disk until it has elapsed, because the node may be restarted again while it is still
+    /// bound by it. Call it once, before sending anything to another node.
     /// </summary>
     /// <param name="protection">How long after hearing from a leader the node votes for no other node.</param>
     /// <exception cref="IOException">The device failed.</exception>

@@ -29,7 +29,7 @@ internal sealed class HostedLeaderServices
     }
 
     /// <summary>Registers a run of a service. Returns false, without registering it, if <see cref="IsClosed"/> is true.</summary>
-    /// <param name="over">Completes when the run has ended, or counts as hung.</param>
+    /// <param name="over">Completes when the run has ended, or has been declared hung because it did not stop in time.</param>
     public bool TryAdd(Task over)
     {
         lock (_gate)

@@ -4,7 +4,9 @@ using DEngine.Threads;
 
 namespace DEngine.Engine;
 
-/// <summary>Tells the node's leader services when they may run, and transfers leadership on their behalf. Thread-safe.</summary>
+/// <summary>
+/// Tells the node's leader services when they may run, a period that is called a tenure, and transfers leadership on their behalf. Thread-safe.
+/// </summary>
 internal sealed class LeaderTenures(NodeContext context, NodeLoop loop, ClusterView view, MembershipAdmin admin, HostedLeaderServices services)
 {
     public NodeContext Context => context;

@@ -27,7 +27,7 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     /// </summary>
     private const int BudgetPerConnection = 128 << 10, BudgetPerTlsConnection = 256 << 10;
 
-    /// <summary>The share of the budget for calls beyond one on each connection.</summary>
+    /// <summary>The budget divided by this number is available for calls beyond one on each connection.</summary>
     private const int CallsShare = 4;
 
     private const int PendingWritesShare = 64;
@@ -44,8 +44,8 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     private const long PeerWindowBytesMax = 16 << 20;
 
     /// <summary>
-    /// The parts of the heap that are left to the garbage collector, the runtime and small buffers of a constant size. Data that shares the heap with an
-    /// application may take more of it, and shrinks its own limit when the application needs the memory.
+    /// The heap limit divided by one of these numbers is left to the garbage collector, the runtime and small buffers of a constant size. A node that
+    /// shares the heap with an application leaves less, because it lowers its own data limit when the application needs the memory.
     /// </summary>
     private const int HeadroomShare = 8, SharedHeadroomShare = 20;
 
@@ -56,7 +56,7 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     /// <summary>The fraction of the heap that an embedded node's store may use while the application uses almost none.</summary>
     private const double EmbeddedDataShare = 0.7;
 
-    /// <summary>An embedded node that installs a snapshot expects the cluster's data to be at most this part of the heap.</summary>
+    /// <summary>An embedded node that installs a snapshot expects the cluster's data to be at most the heap limit divided by this number.</summary>
     private const int EmbeddedMemberShare = 3;
 
     private static readonly StorageOptions StorageDefaults = new();

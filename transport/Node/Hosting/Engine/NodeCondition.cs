@@ -27,7 +27,7 @@ internal sealed class NodeCondition(
 
     private const string Replacing = "This node is being replaced. It becomes a voter again when it has caught up with the leader.";
 
-    /// <summary>Returns why this node is the leader but commits nothing, or null if that is not the case.</summary>
+    /// <summary>Returns why this node commits nothing although it is the leader. It returns null unless the node is such a stalled leader.</summary>
     public Func<string?> WhyStalled { get; init; } = static () => null;
 
     public Func<ValueWait> ValueWaitNow { get; init; } = static () => ValueWait.None;

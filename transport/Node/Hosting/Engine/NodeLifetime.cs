@@ -168,7 +168,8 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
 
     /// <summary>
     /// Waits briefly for a checkpoint that a state machine has requested, because stopping the loop would abandon it. The next startup opens the directory of a
-    /// durable state machine only if a checkpoint references it. A cluster of one member also saves its state now, so that its code can be edited.
+    /// durable state machine only if a checkpoint references it. A single-member cluster also saves its state now, so that the application's code can
+    /// be changed without replaying earlier commands through it.
     /// </summary>
     private async Task WaitForCheckpointAsync()
     {

@@ -37,8 +37,8 @@ internal sealed class PortReservation : IDisposable
     }
 
     /// <summary>
-    /// Replaces port 0 in the member's own address with the port of the listen address. Call it after the node has read its members, so that port 0 leaves no
-    /// address in the log, and the next startup may use another port.
+    /// Replaces port 0 in the member's own address with the port of the listen address. Call it only after the node has read its initial members.
+    /// The log then stores no address for this node, so the next startup may use another port.
     /// </summary>
     public static void ResolveMemberAddress(ClusterOptions cluster)
     {

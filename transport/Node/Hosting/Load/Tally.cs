@@ -30,7 +30,7 @@ internal sealed class Tally
         (MethodSeconds, ErrorKinds) = (Sum(MethodSeconds, other.MethodSeconds), Sum(ErrorKinds, other.ErrorKinds));
     }
 
-    /// <summary>Whether it has more than a share of the total by any measure.</summary>
+    /// <summary>Returns whether its count, bytes, time or errors exceed the given fraction of the total.</summary>
     public bool Exceeds(double share, Tally total) =>
         Count > share * total.Count || Bytes > share * total.Bytes || Seconds > share * total.Seconds || Errors > share * total.Errors;
 

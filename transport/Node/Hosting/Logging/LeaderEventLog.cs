@@ -22,7 +22,7 @@ internal sealed partial class LeaderEventLog(NodeId self, ILoggerFactory loggers
     private long _term;
     private volatile string? _whyStalled;
 
-    /// <summary>The reason why this node is the leader but commits nothing, or null if that is not the case. Thread-safe.</summary>
+    /// <summary>The reason why this node commits nothing although it is the leader. It is null unless the node is such a leader. Thread-safe.</summary>
     public string? WhyStalled => _whyStalled;
 
     /// <summary>Handles an event of the node. Call it only on the event loop.</summary>

@@ -57,7 +57,10 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
 
     public bool HasEnded => _hasEnded;
 
-    /// <summary>The latest value of <see cref="ServiceCore.Restores"/> after which the node's clock is known to have been published.</summary>
+    /// <summary>
+    /// The value that <see cref="ServiceCore.Restores"/> had when a reader last made the node publish its clock. If the two differ, a snapshot has
+    /// been restored since, and the clock must be published again before a query uses it.
+    /// </summary>
     public int ClockedRestores { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>

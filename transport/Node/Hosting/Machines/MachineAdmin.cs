@@ -115,7 +115,7 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
             throw new InvalidRequestException($"This node has no state machine of that name. Available: [{string.Join(", ", names)}].")
             { IsConfidential = true };
 
-        // The entry would keep its feature level permanently, so a hook that sets a timer could never run.
+        // The entry that raises the version would keep its low feature level permanently, so an OnVersionRaised that sets a timer could never run.
         if (request is MachineControl.Raise && level < FeatureLevel.Fourth && machines.TryFind(request.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
             throw new InvalidRequestException(
                 "This state machine's migration method OnVersionRaised requires feature level 0.4 (the cluster's data format version). "

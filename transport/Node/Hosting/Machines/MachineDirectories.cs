@@ -78,7 +78,7 @@ internal sealed class MachineDirectories(string dataDirectory, string name) : IS
 
     public void SetSyncFailed(StateDirectory directory, bool hasFailed) => Cleanup.Try(() =>
     {
-        // The marker needs no fsync: after a power loss, the receipts show what has reached the disk.
+        // The marker needs no fsync. After a power loss, the state machine's own records of applied entries show what has reached the disk.
         if (hasFailed) File.Create(directory.Path + SyncFailedSuffix).Dispose();
         else File.Delete(directory.Path + SyncFailedSuffix);
     });

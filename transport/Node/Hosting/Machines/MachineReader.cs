@@ -18,8 +18,8 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
             HostedMachine.Availability before = machine.CurrentAvailability;
             if (before.Outage is null)
             {
-                // A state machine that halts during the read may roll back to its last good state, so the result counts only if its availability has not
-                // changed.
+                // A state machine that halts during the read may roll back to its last good state, so the result is used only if its availability has
+                // not changed.
                 TResult result = read();
                 if (ReferenceEquals(before, machine.CurrentAvailability)) return result;
             }
@@ -34,7 +34,8 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
     {
         while (true)
         {
-            // A snapshot can take the state far ahead of the clock, which is otherwise published only at the end of that pass.
+            // A snapshot can take the state far ahead of the published clock, which is otherwise updated only at the end of that iteration of the
+            // event loop. So after a snapshot has been restored, publish the clock before running the query.
             int restores = machine.Service!.Restores;
             if (machine.ClockedRestores != restores) machine.ClockedRestores = await loop.AskAsync(PublishClock, cancellationToken).ConfigureAwait(false);
             TResult result = await ReadPublishedAsync(machine, Run, cancellationToken).ConfigureAwait(false);

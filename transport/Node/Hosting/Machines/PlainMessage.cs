@@ -7,7 +7,8 @@ using DEngine.Protocol.Services;
 namespace DEngine.StateMachines;
 
 /// <summary>
-/// A command or query that a remote caller has been authorized to send. It accepts and returns JSON in the plain form. See <see cref="MessageFormat"/>.
+/// A command or query that a remote caller has been authorized to send. It accepts and returns JSON in the plain form, which callers use, and
+/// converts it to and from the form that the log stores. See <see cref="MessageFormat"/>.
 /// </summary>
 internal sealed class PlainMessage(ServiceGateway gateway, RequestContext context, string service, MessageType type)
 {

@@ -47,7 +47,7 @@ internal sealed class ServiceGateway(
     /// <summary>Returns the service with this name, or null if this node has none.</summary>
     public ServiceCore? TryFind(string service) => machines.TryFind(service)?.Service;
 
-    /// <summary>Writes a command or a query in the stored form.</summary>
+    /// <summary>Writes a command or a query in the stored form, which is the JSON that the log holds.</summary>
     /// <exception cref="InvalidRequestException">The message has a value that different nodes would read differently.</exception>
     public static byte[] WriteStored(MessageType type, object message)
     {
@@ -61,7 +61,7 @@ internal sealed class ServiceGateway(
         }
     }
 
-    /// <summary>Reads a message in either the plain or the stored form.</summary>
+    /// <summary>Reads a message in either the stored form or the plain form, which is the JSON that remote callers use.</summary>
     /// <exception cref="InvalidRequestException">The JSON does not fit its type.</exception>
     public static object ReadPlain(MessageType type, ReadOnlySpan<byte> json)
     {

@@ -19,7 +19,7 @@ internal sealed class ServiceReplies(ServiceGateway gateway, string service) : I
         ServiceCommand.Call call = Decode(command);
         var question = new ServiceRead.Rejection(service, call.Message, call.IdempotencyKey.Length > 0, call.Json, outcome);
 
-        // The search runs the application's constructors, so it moves to the thread pool.
+        // Finding the cause runs the application's constructors, so it moves to the thread pool.
         if (question.MayHaveCause) _ = await Call.Of(Task.Run(() => gateway.ThrowCauseAsync(context, question, cancellationToken), CancellationToken.None));
         return false;
     }

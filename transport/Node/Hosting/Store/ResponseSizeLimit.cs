@@ -10,7 +10,7 @@ internal static class ResponseSizeLimit
     /// <summary>The upper limit. A message is a single block of memory, both on the node and in the client.</summary>
     public const long MessageBytesMax = 512 << 20;
 
-    /// <summary>A response may be an eighth of the budget. It is in memory twice, as objects and as a message, and so uses a quarter.</summary>
+    /// <summary>Divides the budget, so that a response may be an eighth of it. It is in memory twice, as objects and as a message.</summary>
     private const int BudgetShare = 8;
 
     /// <summary>Returns the size limit. However small the budget is, the limit is large enough for a page of the store and for the longest value.</summary>

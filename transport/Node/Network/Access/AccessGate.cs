@@ -17,8 +17,9 @@ namespace DEngine.Network.Access;
 /// </summary>
 /// <remarks>
 /// A node that cannot catch up with a leader makes no final rejection, because its users may be outdated or missing. It fails with
-/// <see cref="NotReadyException"/>, and the caller tries another node. Asking for credentials is not final, as long as the node has users to check them
-/// against.
+/// <see cref="NotReadyException"/>, and the caller tries another node. It may still ask for credentials, because the caller can then retry, provided
+/// that the node has users to check them against.
+/// An authorized caller gets a mark, which is the identity that accompanies its request into the log or to the leader.
 /// </remarks>
 /// <param name="loop">The node's event loop.</param>
 /// <param name="catchUp">Completes when the node has applied everything that is committed.</param>
@@ -205,7 +206,8 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         StoreRequest request = StoreRequest.OfRoot(by.Operation);
         bool isPresumed = RootAccount.IsPresumed(accessState);
 
-        // These permissions are also presumed on a node that has all of its users, but cannot rule out that authentication has been enabled since.
+        // A node presumes that only root has access if it is missing its users, but also if it has all of them and cannot rule out that
+        // authentication has been enabled since. In the second case, it can still check credentials.
         bool hasUsers = !isPresumed || !RootAccount.IsPresumed(State);
         Admission admission = MarkIfUnconfirmed(Admission.Of(accessState, by.Caller, request), by.Caller, by.HasCaughtUp, hasUsers);
         if (admission.IsAllowed) return null;

@@ -17,7 +17,8 @@ internal sealed class Caller : ICaller
     private long _arrivedAtMs;
 
     /// <summary>
-    /// Whether use had kept the token valid when the request arrived. It is cached here, because the node may forget that while a stream is open.
+    /// Whether earlier uses had extended the token's validity up to the arrival of this request. The result is cached here, because the node may forget
+    /// those uses while a stream is open.
     /// </summary>
     private volatile bool _wasInUse;
 

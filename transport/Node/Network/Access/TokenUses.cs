@@ -18,8 +18,8 @@ internal sealed class TokenUses(NodeLoop loop, TimeSpan lifetime)
     }
 
     /// <summary>
-    /// Posts a renewal to the event loop. If it is dropped, the token's next use posts another. A node without a leader would not learn of a revocation, so it
-    /// renews nothing.
+    /// Posts a renewal to the event loop. If it is dropped, the token's next use posts another. A node without a leader would not learn of a
+    /// revocation, so it renews nothing.
     /// </summary>
     private void Post(CredentialProof renewal) => loop.TryPost((node, _) =>
     {

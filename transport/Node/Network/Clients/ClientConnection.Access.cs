@@ -22,8 +22,8 @@ namespace DEngine.Network.Clients;
 internal sealed partial class ClientConnection
 {
     /// <summary>
-    /// The session ID that an unauthenticated caller is given. It is never written to the log, where it would evict another session. The client then proceeds
-    /// to send a command, whose rejection it understands.
+    /// The placeholder session ID that an unauthenticated caller is given. It is never written to the log, where it would evict another session. The
+    /// client then proceeds to send a command, and understands the rejection of that command.
     /// </summary>
     private const ulong NoSession = ulong.MaxValue;
 
@@ -114,8 +114,8 @@ internal sealed partial class ClientConnection
     }
 
     /// <summary>
-    /// Checks a provisional client that sends a request without logging in, using its certificate. Returns true if it gets no slot, in which case it has been
-    /// notified.
+    /// Tries to find a client slot, by its certificate, for a connection that is in a spare slot and sends a request without logging in. Returns true
+    /// if it gets none, in which case the client has been notified.
     /// </summary>
     private async Call<bool> RejectIfNoSlotAsync(MessageKind next)
     {

@@ -184,7 +184,7 @@ internal sealed partial class ClientConnection
             if (status != ReadStatus.Ready) return status;
             read.Outcome = result.Outcome;
 
-            // The scope accounts only for the entries of pages.
+            // The response's scope reserves memory only for the entries of pages, so any other response must reserve its own.
             if (result.Response is not { HasUnread: true } unread)
                 return Write(frames, read.Form, result, hasCapacity: _scope is not null && result.Response is not { Pages.Count: 0 });
             _longFrame = LongFrameOf(read.Form, unread);
@@ -232,8 +232,8 @@ internal sealed partial class ClientConnection
     }
 
     /// <summary>
-    /// Tries to reserve memory for a response. Responses that could be streamed from the store instead leave half of the memory to requests, however many of
-    /// their clients have stalled.
+    /// Tries to reserve memory for a response. A response that could be streamed from the store instead may use only the first half of the budget.
+    /// That leaves the other half to requests, however many clients have stopped reading.
     /// </summary>
     private bool TryHoldResponse(long bytes) =>
         (bytes <= ByteBudget.FreeBytes || _memory.Held + bytes <= _memory.BytesMax / 2 || !CanSendFromStore) && _memory.TryHold(ref _responseShare, bytes);

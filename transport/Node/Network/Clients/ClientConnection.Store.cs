@@ -21,7 +21,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     /// <summary>The connection's watches. The reading task creates this object for the first watch.</summary>
     private volatile ClientWatches? _watches;
 
-    /// <summary>The buffer in which the writing task encodes an attachment, to learn its length.</summary>
+    /// <summary>The buffer in which the writing task encodes an attachment (the payload after a message's fields), to learn its length.</summary>
     private ArrayBufferWriter<byte> _attachment = new();
 
     /// <summary>
@@ -33,7 +33,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     /// <summary>The result of the first query in <see cref="_longQueries"/>.</summary>
     private Task<ReadResult>? _longResponse;
 
-    /// <summary>The scope of <see cref="_longResponse"/>.</summary>
+    /// <summary>The scope of <see cref="_longResponse"/>, which holds the memory and other resources of that response until it is sent.</summary>
     private ResponseScope? _longScope;
 
     /// <summary>

@@ -13,8 +13,9 @@ using DEngine.Threads;
 namespace DEngine.Network.Clients;
 
 /// <summary>
-/// The watches of one native connection. Each has a task that queues its batches for the writing task. A watch reads no further batch from the store while its
-/// client owes flow-control credit or the queue is long, so the events that a slow reader has not received stay in the history.
+/// The watches of one native connection. Each has a task that queues its batches for the writing task. A batch's weight is its approximate size,
+/// and the client returns that weight as flow-control credit. A watch reads no further batch from the store while too much credit is outstanding or
+/// the queue is long, so the events that a slow reader has not received stay in the history.
 /// </summary>
 /// <param name="history">Returns the node's current lineage.</param>
 /// <param name="frameBytesMax">The size of the largest frame that the client accepts.</param>

@@ -22,7 +22,9 @@ public sealed class MemberList
     /// <param name="addressOf">
     /// Returns the configured address of a member, or an empty string. A log that was migrated from 0.1.0-preview has no addresses.
     /// </param>
-    /// <param name="except">This node, while it does not count as a member. A client leaves a node that does not list itself.</param>
+    /// <param name="except">
+    /// This node, while the cluster does not recognize it as a member. It is omitted from the list, which makes its clients switch to another node.
+    /// </param>
     internal void Set(Membership committed, Func<NodeId, string> addressOf, NodeId except = default)
     {
         MemberEndpoint[] next =

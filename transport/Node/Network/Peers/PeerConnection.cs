@@ -11,8 +11,8 @@ using DEngine.Runtime.Polling;
 namespace DEngine.Network.Peers;
 
 /// <summary>
-/// An accepted connection from a peer. Verified frames are passed to the event loop, in batches of as many as have arrived. Only receipts are sent on this
-/// connection.
+/// An accepted connection from a peer. Verified frames are passed to the event loop, in batches of as many as have arrived. This node sends only
+/// receipts on the connection, which periodically tell the peer how many bytes have been received.
 /// </summary>
 internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop loop, TransportOptions options, Action<NodeId, MessageKind>? onReceived)
 {

@@ -72,8 +72,8 @@ internal sealed class PeerLink
     public bool IsConnected => _frames.IsOpen;
 
     /// <summary>
-    /// Sets the directory stamp that this node sends from the next handshake on. Any change other than to the authentication rule, such as a new lineage,
-    /// triggers a new handshake immediately. Thread-safe.
+    /// Sets the directory stamp, which describes this node's data directory, that this node sends from the next handshake on. Any change other than to
+    /// the authentication rule, such as a new lineage, triggers a new handshake immediately. Thread-safe.
     /// </summary>
     public void SetDirectory(in DirectoryStamp stamp)
     {
@@ -306,7 +306,8 @@ internal sealed class PeerLink
     }
 
     /// <summary>
-    /// Reads receipts, which are all that the peer sends on this connection. If the peer sends no receipts, any data that arrives ends the connection.
+    /// Reads receipts, the periodic reports of how many bytes the peer has received. They are all that the peer sends on this connection. If the peer's
+    /// version has no receipts, any data that arrives ends the connection.
     /// </summary>
     private async Task ReceiveUntilClosedAsync(Stream stream, bool hasReceipts)
     {

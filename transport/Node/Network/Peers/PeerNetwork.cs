@@ -26,7 +26,8 @@ public sealed class PeerNetwork(
     private volatile PeerLink[] _links = [];
 
     /// <summary>
-    /// A second link to each peer that has been sent a heartbeat or a heartbeat response. On that link, they do not wait for entries or snapshots.
+    /// A second link to each peer that has been sent a heartbeat or a heartbeat response. On that link, those messages do not wait for entries or
+    /// snapshots.
     /// </summary>
     private volatile PeerLink[] _ahead = [];
     private DirectoryStamp _directory = own.Directory;
@@ -134,7 +135,8 @@ public sealed class PeerNetwork(
         {
             Adopt = Adopt,
 
-            // The second link takes the same network path. If it carries only responses to a peer that sends no receipts, it cannot detect the silence itself.
+            // Reconnect the second link too, because it takes the same network path. It cannot detect the silence itself if it carries only
+            // responses, and the peer is too old to report how many bytes it has received.
             OnSilent = (_, _) => Find(_ahead, route.Peer)?.Renew(),
         };
         link.SetAddresses(route.Addresses);

@@ -4,8 +4,9 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Network.Peers;
 
 /// <summary>
-/// Detects when a link's connection is open but nothing gets through. A peer that sends <see cref="Receipt"/>s is checked by its receipts, and an older peer by
-/// whether it responds to requests. Time is counted in ticks, so a pause of this process does not count against the peer. Thread-safe.
+/// Detects when a link's connection is open but nothing gets through. A peer that sends <see cref="Receipt"/>s, which report how many bytes it has
+/// received, is checked by those. An older peer is checked by whether it responds to requests. Time is counted in ticks, so a pause of this process
+/// does not count against the peer. Thread-safe.
 /// </summary>
 /// <param name="carriesHeartbeats">Whether this is the peer's second link, which carries heartbeats.</param>
 internal sealed class SilenceDetector(bool carriesHeartbeats)

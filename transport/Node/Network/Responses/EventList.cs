@@ -7,7 +7,10 @@ namespace DEngine.Network.Responses;
 /// <summary>The number of events that a watch has in one revision.</summary>
 internal readonly record struct RevisionEvents(long Revision, int Count);
 
-/// <summary>The events of a watch that are sent from the store's history. An item's position counts the changes of its revision up to it.</summary>
+/// <summary>
+/// The events of a watch that are read from the store's history while they are sent. An item's position is the number of changes in its revision, up
+/// to and including that item.
+/// </summary>
 /// <param name="scope">Holds the view that the events are read from.</param>
 /// <param name="watch">Selects the changes.</param>
 /// <param name="revisions">One or more revisions, in ascending order.</param>

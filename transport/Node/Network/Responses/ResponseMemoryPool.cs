@@ -7,8 +7,9 @@ using DEngine.Runtime.EventLoop;
 namespace DEngine.Network.Responses;
 
 /// <summary>
-/// The memory pool for a node's long responses. It holds only data that can be read from the store again, so it reclaims the oldest share when it needs space
-/// for another. As a result, no response waits for another response's client, and none is aborted. Thread-safe.
+/// The memory pool for a node's long responses. A share is the memory of one response's buffer. The pool holds only data that can be read from the
+/// store again, so it reclaims the oldest share when it needs space for another. As a result, no response waits for another response's client, and
+/// none is aborted. Thread-safe.
 /// </summary>
 /// <param name="bytesMax">The limit on the total size of all shares. A single share may exceed it.</param>
 [SuppressMessage("Design", "CA1001", Justification = "A semaphore that is only awaited has no handle.")]

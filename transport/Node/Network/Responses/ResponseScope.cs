@@ -5,8 +5,9 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Network.Responses;
 
 /// <summary>
-/// Holds the resources of one response until it has been sent: a loan for its entries, and the read view for its unread pages. A query opens that view once,
-/// and every <see cref="StoredList"/> of the response reads from it. Thread-safe, because a request may end while another thread is still reading for it.
+/// Holds the resources of one response until it has been sent: the memory that it has borrowed for its entries, and the read view for the pages of
+/// results whose entries are still in the store. A query opens that view once, and every <see cref="StoredList"/> of the response reads from it.
+/// Thread-safe, because a request may end while another thread is still reading for it.
 /// </summary>
 /// <param name="service">The node's request service.</param>
 /// <param name="pool">The front end's memory pool.</param>

@@ -4,8 +4,9 @@ using DEngine.Runtime.Polling;
 namespace DEngine.Network.Responses;
 
 /// <summary>
-/// Sends one long response piece by piece, as fast as its client reads it.
-/// While it waits for the client, it holds values only in the <see cref="ResponseMemoryPool"/>, which is why only methods that do not wait touch values.
+/// Sends one long response piece by piece, as fast as its client reads it. A piece is what is written between two flushes, and a window is the part
+/// of a long item that is currently encoded. While the writer waits for the client, it must hold values only in the
+/// <see cref="ResponseMemoryPool"/>, which can reclaim them. So only methods that do not wait touch values.
 /// After an exception, the response is incomplete, and the front end must not let the client mistake it for a complete one.
 /// </summary>
 internal sealed class ResponseWriter(PipeWriter body, ResponseMemoryPool pool, CancellationToken cancellationToken)

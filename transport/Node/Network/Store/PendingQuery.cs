@@ -32,14 +32,14 @@ internal interface IPendingRead : IReadReceiver
 }
 
 /// <summary>
-/// The result of a read: either the record of a get, which is null if the key is absent, or the response to a query. A get with a scope may have a response
-/// too.
+/// The result of a read: either the record of a get, which is null if the key is absent, or the response to a query. A get whose value may be
+/// streamed from the store can have a response too.
 /// </summary>
 internal readonly record struct ReadResult(KeyValueRecord? Record, StoreResponse? Response)
 {
     public RequestOutcome Outcome => RequestOutcomes.Of(Response?.Status ?? StoreStatus.Ok);
 
-    /// <summary>The entry of a get, or null if the key is absent or its page is unread.</summary>
+    /// <summary>The entry of a get, or null if the key is absent or its value has been left in the store to be streamed.</summary>
     public KeyValueEntry? Entry => Response?.Pages[0].Entries is [var entry] ? entry : Record?.ToEntry();
 
     /// <summary>The total size of the result's keys and values.</summary>

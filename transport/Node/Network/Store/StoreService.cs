@@ -122,7 +122,7 @@ internal sealed class StoreService
         in RequestContext context, in StoreRequest request, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
         QueryInAsync(context, request, (ResponseScope?)request.Query?.Memory, asked, resultOf, cancellationToken);
 
-    /// <summary>Executes a get or a query for a front end that streams from the store whatever its scope does not hold in memory.</summary>
+    /// <summary>Executes a get or a query for a front end that streams its response. Entries that exceed the scope's memory stay in the store.</summary>
     public Call<T> QueryInAsync<T>(
         in RequestContext context, in StoreRequest request, ResponseScope? scope,
         ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
@@ -203,7 +203,8 @@ internal sealed class StoreService
     }
 
     /// <summary>
-    /// Executes a get or a query against the newest published state. With a scope, pages may be left unread. Never call it on the event loop.
+    /// Executes a get or a query against the newest published state. With a scope, which holds the resources of a streamed response, entries may be
+    /// left in the store until they are sent. Never call it on the event loop.
     /// </summary>
     /// <exception cref="NotReadyException">The store has been closed.</exception>
     /// <exception cref="IOException">A value is on disk and cannot be read.</exception>

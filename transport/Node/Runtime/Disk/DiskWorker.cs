@@ -32,7 +32,7 @@ internal sealed class DiskWorker<TThreads> : IPersistence, ILogLoopHost
     /// <param name="storage">The log storage. Only this worker's thread uses it until the worker has stopped.</param>
     /// <param name="options">The limits on the worker's flushing and scrubbing.</param>
     /// <param name="name">The name of the thread.</param>
-    /// <param name="onDurable">Called on the worker's thread with the ticket up to which everything is durable.</param>
+    /// <param name="onDurable">Called on the worker's thread with the ticket (the sequence number of a write) up to which everything is durable.</param>
     /// <param name="onFullChanged">Called on the worker's thread when the disk becomes full (true) or is no longer full (false).</param>
     /// <param name="onFailed">Called on the worker's thread when the disk can no longer be used. The thread then ends.</param>
     /// <param name="onSynced">Called on the worker's thread with the duration of each group commit.</param>

@@ -24,7 +24,7 @@ internal enum HeapUse
 /// </summary>
 internal sealed class HeapAccount(HeapPlan plan)
 {
-    /// <summary>A connection works without a wide window, so windows must leave most of the clients' memory to calls.</summary>
+    /// <summary>Flow-control windows get at most the clients' memory divided by this number, because a connection works without a wide one.</summary>
     private const int WindowsShare = 4;
 
     /// <summary>Dividing the heap allocates, so it does not happen in every pass.</summary>
@@ -98,7 +98,7 @@ internal sealed class HeapAccount(HeapPlan plan)
             _ = ThreadPool.UnsafeQueueUserWorkItem(static account => account.Recount(), this, preferLocal: false);
         }
 
-        // A store that will be released shares the memory that is reserved for the incoming one.
+        // While a snapshot is installed, a store that will be released is not counted, because it shares the memory reserved for the incoming one.
         bool isInstalling = node.Lag.Stage is LagStage.ReceivesState or LagStage.BuildsState;
         long storeBytes = isInstalling && node.ReleasesStoreToInstall ? 0 : node.Memory.DataBytes + node.Memory.HistoryExcessBytes;
         Update(new HeapLoad(

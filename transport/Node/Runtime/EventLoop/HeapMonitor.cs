@@ -66,7 +66,8 @@ internal sealed class HeapMonitor(MachineManager machines)
             (_askedAt, _usedBytes) = (null, UsedAfter(GC.GetGCMemoryInfo()));
         }
 
-        // A snapshot frees the in-memory log, and that alone must not end the rejections.
+        // A full heap stays full until its live data is well below the threshold. A snapshot frees the in-memory log, and that alone must not
+        // make the node accept commands again.
         bool isFull = full.PromotedBytes > FullBytes - (machines.FullHeapBytes > 0 ? _heapBytes / ReliefShare : 0);
         machines.FullHeapBytes = isFull ? _heapBytes : 0;
 

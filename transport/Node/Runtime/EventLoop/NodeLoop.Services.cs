@@ -9,8 +9,8 @@ namespace DEngine.Runtime.EventLoop;
 public sealed partial class NodeLoop
 {
     /// <summary>
-    /// Returns the current term and the result of <see cref="Core.Orders.LeaderServices.Renew"/>, or no tenure if the loop has ended. The call completes on the
-    /// event loop, so it needs no thread pool thread.
+    /// Returns the current term and the result of <see cref="Core.Orders.LeaderServices.Renew"/>, which is the time until which a leader service may
+    /// run. There is no such time if the loop has ended. The call completes on the event loop, so it needs no thread pool thread.
     /// </summary>
     internal Call<(long Term, TimeSpan? Until)> RenewServiceAsync(object service)
     {

@@ -2,7 +2,9 @@ using DEngine.Core.Reads;
 
 namespace DEngine.Runtime.EventLoop;
 
-/// <summary>The thread-safe implementation of the read gate's permit.</summary>
+/// <summary>
+/// The thread-safe implementation of the read gate's permit, which tells other threads whether they may read without asking the event loop.
+/// </summary>
 /// <remarks>
 /// The writer uses a full fence, and the reader an acquiring read. The loop withdraws the permit with <see cref="Interlocked.Exchange(ref long, long)"/> before
 /// it appends the frame that discloses a commit index. The fence keeps those two writes in order, so a thread that has learned of that index in any way finds

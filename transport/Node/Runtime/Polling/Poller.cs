@@ -7,8 +7,8 @@ using DEngine.Tls;
 namespace DEngine.Runtime.Polling;
 
 /// <summary>
-/// The event loop's own socket poller. The loop sleeps here, reads the sockets that are ready, and runs their readers on its own thread, so a frame reaches its
-/// pass without the thread pool.
+/// The event loop's own socket poller. The loop sleeps here, reads the sockets that are ready, and runs their readers on its own thread, so a frame
+/// reaches the next pass (one iteration of the event loop) without going through the thread pool.
 /// </summary>
 internal sealed class Poller : IAlarm
 {

@@ -6,8 +6,9 @@ using DEngine.Runtime.Threads;
 namespace DEngine.Runtime.Snapshots;
 
 /// <summary>
-/// Runs reads in parallel, and starts no read after a step's time limit has expired. The calling thread reads too. Helper threads join it only when a read has
-/// had to wait for the device, and they end when they have been idle for a while. It supports one caller at a time.
+/// Runs reads in parallel. Each call to read is one step, which starts no further read after its time limit has expired. The calling thread reads
+/// too. Helper threads join it only when a read has had to wait for the device, and they end when they have been idle for a while. It supports one
+/// caller at a time.
 /// </summary>
 /// <param name="name">The name of the helper threads.</param>
 internal sealed class ParallelReaders(string name) : Readers

@@ -28,7 +28,7 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
     /// <param name="name">The name of the thread.</param>
     /// <param name="onResult">Called with each result, on the snapshot thread or on the thread that fetches values.</param>
     /// <param name="onFailed">Called when the disk can no longer be used, on the thread that failed, which then ends.</param>
-    /// <param name="onScrubbed">Called on the worker's thread for each piece that has been scrubbed.</param>
+    /// <param name="onScrubbed">Called on the worker's thread with the result of each step of scrubbing (checking stored data for corruption).</param>
     public SnapshotWorker(
         Func<TimeSpan, SnapshotWork> work, string name, Action<SnapshotResult> onResult, Action<Exception> onFailed, Action<ScrubStep>? onScrubbed = null)
     {

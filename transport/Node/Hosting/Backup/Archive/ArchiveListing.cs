@@ -3,7 +3,10 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Archive;
 
-/// <summary>What the names of an archive's files show: the spans that can be restored, and the holes.</summary>
+/// <summary>
+/// Describes what the names of an archive's files show: the spans of revisions that can be restored, and the holes, which cannot. An archive consists
+/// of full backups, runs (files of consecutive log entries) and gaps (files that record entries that the cluster could not archive).
+/// </summary>
 /// <param name="Histories">The IDs of the lineages, in the order in which they began.</param>
 /// <param name="Spans">The spans that can be restored, oldest first.</param>
 /// <param name="Holes">The holes, in no particular order.</param>

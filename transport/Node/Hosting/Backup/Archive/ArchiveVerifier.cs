@@ -4,7 +4,8 @@ namespace DEngine.Archive;
 
 /// <summary>
 /// Verifies every file of an archive. It loads each full backup as a restore would, and replays the entries up to the next full backup. A corrupted file
-/// therefore prevents the comparison of digests only up to that next backup. It blocks, and is not thread-safe.
+/// therefore prevents the comparison of digests only up to that next backup. A run is a file of consecutive log entries.
+/// This class blocks, and is not thread-safe.
 /// </summary>
 internal sealed class ArchiveVerifier(BackupArchive archive, IProgress<double>? progress, CancellationToken cancellationToken)
 {

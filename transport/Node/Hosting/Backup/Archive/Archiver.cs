@@ -7,8 +7,8 @@ using DEngine.Storage.Backups;
 namespace DEngine.Archive;
 
 /// <summary>
-/// Runs a leader's archive jobs on two dedicated threads, one for log runs and one for long jobs. The archive may hang, so nothing ever waits for these
-/// threads, and a backup's capture can be released before its job has finished.
+/// Runs a leader's archive jobs on two dedicated threads, one for files of log entries and one for long jobs. The archive may hang, so nothing ever
+/// waits for these threads, and a backup's capture (the state of the store that it holds open) can be released before its job has finished.
 /// </summary>
 internal sealed class Archiver : IArchivePort, IDisposable
 {

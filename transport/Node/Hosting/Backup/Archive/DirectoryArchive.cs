@@ -44,8 +44,8 @@ internal sealed class DirectoryArchive(string root) : IArchive
     {
         ThrowIfAbsent();
 
-        // This failure makes the leader list the archive immediately, so that it does not keep adding runs that no backup leads to. If the file is missing but
-        // its folder still has backups, another leader has merged it.
+        // This failure makes the leader list the archive immediately, so that it does not keep adding log files that no full backup precedes. If the file
+        // is missing but its folder still has backups, another leader has merged it into a larger file.
         if (Interlocked.Exchange(ref _lastWritten, null) is { } last && !File.Exists(last) && !FilesIn(new FileInfo(last).Directory!).Any(IsBackup))
             throw new IOException(
                 $"The most recently written archive file, {last}, is missing. "

@@ -23,7 +23,7 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
 
     /// <summary>
     /// Runs the check before startup, for a pod of the Helm chart, which exits instead of waiting. Kubernetes restarts the pod, and the chart's Job gives new
-    /// values only to pods whose node is not running.
+    /// values only to pods whose node is not running. So the pod must exit before it can receive corrected values.
     /// </summary>
     /// <exception cref="FirstStartRejectedException">The archive has a later state, or cannot be listed.</exception>
     public void ThrowIfLater(FirstStart start)

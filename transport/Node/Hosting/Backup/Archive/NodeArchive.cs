@@ -65,7 +65,7 @@ internal sealed partial class NodeArchive : IDisposable
     /// <summary>The reason why this node cannot list the archive, or null if it can or if it is not the leader.</summary>
     public string? ListingFailure => _loop!.Counters.Role == Role.Leader ? FailureOf(typeof(ArchiveJob.Survey)) : null;
 
-    /// <summary>The first start to check against the archive, or null if there is none.</summary>
+    /// <summary>The state with which this node forms a new cluster, to be compared with the archive, or null if no comparison is due.</summary>
     private FirstStart? FirstStart { get; init; }
 
     private bool NeedsUpgrade => _loop!.Counters.Members is { IsInitial: false } members && members.Level < _levelMin;
@@ -75,7 +75,7 @@ internal sealed partial class NodeArchive : IDisposable
     public static NodeArchive? Open(DEngineOptions options, EngineServices services, FirstStart? firstStart, ILogger log, Action<Exception> onFatal) =>
         options.Backup.To is not { } location ? null : new NodeArchive(OpenLocation(location, services), options, log, onFatal)
         {
-            // A strict first start has already been checked.
+            // In strict mode, the initial state has already been compared with the archive, before startup.
             FirstStart = services.IsFirstStartStrict ? null : firstStart,
             FirstStartCheck = new FirstStartCheck(options, services, log),
         };
@@ -172,7 +172,7 @@ internal sealed partial class NodeArchive : IDisposable
 
     private void OnFailed(ArchiveJob job, string text)
     {
-        // Either two leaders tried to merge the same runs, or files are lost, which the next listing reports.
+        // Either two leaders tried to merge the same log files, or files are lost, which the next listing reports.
         if (job is ArchiveJob.Merge { IsFileMissing: true }) return;
         if (job is ArchiveJob.Merge { IsFileCorrupted: true })
         {

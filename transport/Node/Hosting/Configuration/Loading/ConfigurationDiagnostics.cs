@@ -16,7 +16,7 @@ internal sealed class ConfigurationDiagnostics(ConfigurationOrigin whole)
     /// <summary>Whether parts of the file could not be read, so that a field which seems absent may be in those parts.</summary>
     public bool IsIncomplete { get; init; }
 
-    /// <summary>Whether a field that was not given has its default value. That is not true for options that were set in code.</summary>
+    /// <summary>Whether an error about a field that was not given calls its value the default. It is false for options that were set in code.</summary>
     public bool NamesDefaults { get; init; } = true;
 
     public IReadOnlyList<string> Notices => _notices;

@@ -14,7 +14,7 @@ internal sealed partial class MemberSources(ConfigurationLayers layers)
     /// <summary>The layer of each member's address, by the member's position.</summary>
     private readonly SortedDictionary<int, int> _addresses = [];
 
-    /// <summary>The latest layer that appears to hold a list of its own, rather than changes to an earlier one.</summary>
+    /// <summary>The latest layer that appears to hold a list of its own, rather than changes to an earlier layer's list.</summary>
     private int _listLayer = -1;
 
     /// <summary>Records a list that was given as one value.</summary>

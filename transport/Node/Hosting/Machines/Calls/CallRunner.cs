@@ -8,9 +8,9 @@ using DEngine.Threads;
 namespace DEngine.Calls;
 
 /// <summary>
-/// Makes the external calls of one type while this node has a tenure. A <see cref="CallQueue"/> decides what to do next (U12). This class makes the attempts,
-/// and writes their outcomes to the log. Waiting calls cost no work, because the runner sleeps until a call is made, an attempt ends, or the earliest retry
-/// delay expires.
+/// Makes the external calls of one type while this node has a tenure, which is the period in which a leader may run handlers.
+/// A <see cref="CallQueue"/> decides what to do next (U12). This class makes the attempts, and writes their outcomes to the log. Waiting calls cost
+/// no work, because the runner sleeps until a call is made, an attempt ends, or the earliest retry delay expires.
 /// </summary>
 internal sealed class CallRunner : IHandlerRunner
 {
@@ -87,7 +87,8 @@ internal sealed class CallRunner : IHandlerRunner
             }
         }
 
-        // A leader that has lost its majority gets no response to its writes, and must not count as hung because of that.
+        // Stop waiting for the log well before the stop timeout. A leader that has lost its majority gets no response to its writes, and the
+        // runner would otherwise be reported as hung.
         giveUp.CancelAfter(_leaderServices.StopTimeout / 2);
         while (Volatile.Read(ref _tasks) > 0) await _changed.WaitAsync().ConfigureAwait(false);
         lock (_gate) queue.Close();

@@ -8,9 +8,9 @@ using DEngine.Threads;
 namespace DEngine.Events;
 
 /// <summary>
-/// Runs one event handler while this node has a tenure. A <see cref="HandlerCursor"/> decides what to do next (U11). This class invokes the handler, and
-/// concurrently writes its progress to the log. The cursor outlives a tenure, so a node that becomes the leader again does not redeliver events that it has
-/// already handled.
+/// Runs one event handler while this node has a tenure, which is the period in which a leader may run handlers. A <see cref="HandlerCursor"/>
+/// decides what to do next (U11). This class invokes the handler, and concurrently writes its progress to the log. The cursor outlives a tenure, so
+/// a node that becomes the leader again does not redeliver events that it has already handled.
 /// </summary>
 internal sealed class HandlerRunner : IHandlerRunner
 {
@@ -50,7 +50,8 @@ internal sealed class HandlerRunner : IHandlerRunner
         await handling.ConfigureAwait(Quietly);
         _progressed.Set();
 
-        // A leader that has lost its majority gets no response to its writes, and must not count as hung because of that.
+        // Stop waiting for the log well before the stop timeout. A leader that has lost its majority gets no response to its writes, and the
+        // runner would otherwise be reported as hung.
         giveUp.CancelAfter(StopTimeout / 2);
         await Task.WhenAll(handling, recording).ConfigureAwait(false);
     }

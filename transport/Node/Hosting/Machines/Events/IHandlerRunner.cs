@@ -2,7 +2,7 @@ using DEngine.Network.Service;
 
 namespace DEngine.Events;
 
-/// <summary>Runs one of the application's event handlers or call handlers while this node leads.</summary>
+/// <summary>Runs one of the application's event handlers or call handlers during a tenure, the period in which a leader may run them.</summary>
 internal interface IHandlerRunner
 {
     /// <summary>

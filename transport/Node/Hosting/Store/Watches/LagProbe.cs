@@ -5,8 +5,8 @@ namespace DEngine.Store;
 
 /// <summary>
 /// Determines whether a node keeps up with its cluster, by repeatedly asking for a read to be confirmed. A read is confirmed only when a leader has reported
-/// its commit index and this node has applied it, so one probe covers every cause of lag. Only the time during which it was probing counts, because a late
-/// check says nothing about the node.
+/// its commit index and this node has applied it, so one probe covers every cause of lag. Only the time during which the probe was being checked
+/// is added to the lag, because a late check says nothing about the node.
 /// </summary>
 /// <param name="interval">The interval between probes while they succeed.</param>
 /// <param name="lagThreshold">How long the node may go unconfirmed before it counts as behind.</param>

@@ -16,7 +16,7 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     private readonly Lock _gate = new();
     private readonly AsyncSignal<RealThreads> _signal = new();
 
-    /// <summary>A span that contains every matching change from <see cref="_nextRevision"/> on, as far as the dispatcher has walked.</summary>
+    /// <summary>A span that contains every matching change from <see cref="_nextRevision"/> on, as far as the dispatcher has scanned the changes.</summary>
     private RevisionSpan _found;
     private long _nextRevision = request.Options.FromRevision;
     private long _progressAtTicks = long.MaxValue;
@@ -49,7 +49,9 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
         set => _isEvicted = value;
     }
 
-    /// <summary>The branch of the history that the watch reads, or 0 before its first read. Only the reader uses it.</summary>
+    /// <summary>
+    /// The branch that the watch reads, which is an ID that changes with each accepted data loss. It is 0 before the first read. Only the reader uses it.
+    /// </summary>
     public ulong Branch { get; set; }
 
     /// <summary>The time at which the watch must get a progress batch, unless it delivers something earlier.</summary>

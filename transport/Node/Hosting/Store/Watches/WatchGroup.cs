@@ -1,8 +1,8 @@
 namespace DEngine.Store;
 
 /// <summary>
-/// The watches of one key or interval. A walk records the matching changes here. At the end of the walk, each watch is notified once, however many changes
-/// match.
+/// The watches of one key or interval. While the dispatcher scans new changes, it records the matching ones here. At the end of the scan, each watch
+/// is notified once, however many changes match.
 /// </summary>
 internal sealed class WatchGroup(KeyRange keys)
 {

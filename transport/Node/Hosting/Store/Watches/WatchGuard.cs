@@ -11,7 +11,7 @@ namespace DEngine.Store;
 /// <summary>Decides whether this node may continue to serve a watch, based on what the event loop has published. Thread-safe.</summary>
 internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, MonotonicClock clock, TimeSpan electionTimeoutMax)
 {
-    /// <summary>The number of election timeouts for which the node may go unconfirmed. This is longer than a leader change takes.</summary>
+    /// <summary>The number of election timeouts for which the node may fail to confirm a read. This is longer than a leader change takes.</summary>
     public const int UnconfirmedTimeoutsMax = 3;
 
     /// <summary>Probes with lease reads, because a lease is sufficient proof and saves the leader a confirmation round.</summary>
@@ -36,7 +36,7 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
     /// <summary>Whether <see cref="ThrowIfEnded"/> ends the remote watches that are old enough.</summary>
     public bool IsBehind => _lag.IsBehind;
 
-    /// <summary>The current branch, which changes with each accepted data loss. It is 0 until the cluster is formed.</summary>
+    /// <summary>The current branch, which is an ID that changes with each accepted data loss. It is 0 until the cluster is formed.</summary>
     public ulong Branch => loop.Counters.Members.History.Branch;
 
     /// <summary>A revision that changes whenever users or roles change. Each watch then authorizes its caller again.</summary>

@@ -137,8 +137,8 @@ internal sealed class WatchReader(WatchHub? watches, ByteBudget memory)
         // the watch began.
         if (isFromNow) _ = await service.ConfirmAsync(service.Reads.Strong, cancellationToken).ConfigureAwait(false);
 
-        // A node that has just started hides its state. A remote caller that specified a revision is better served by another node, and the first read tells it
-        // so.
+        // A node that has just started does not serve its state until it is confirmed. A remote caller that specified a revision does not wait for
+        // that: its first read fails, and tells it to use another node.
         while (hub.Guard.IsHidden && (isFromNow || !watch.IsRemote))
         {
             hub.Guard.ThrowIfRejected();

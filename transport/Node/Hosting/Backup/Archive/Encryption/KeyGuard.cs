@@ -18,8 +18,8 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     private long _checkedTerm;
 
     /// <summary>
-    /// Whether the keys have been checked for the runs that a non-leader writes. Such a node writes runs only while it stops, and has no time to list the
-    /// archive before each run.
+    /// Whether the keys have been checked for the runs (files of log entries) that a non-leader writes. Such a node writes runs only while it stops,
+    /// and has no time to list the archive before each run.
     /// </summary>
     private volatile bool _hasCheckedForLastRuns;
     private int _hasWarned;
@@ -45,7 +45,8 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     /// <exception cref="IOException">The archive is unreachable.</exception>
     public void Review(ArchiveJob.Survey survey)
     {
-        // A leader that has not received a tip chooses its lineage after the listing, so in that case every lineage is checked.
+        // The tip is the end of what has been archived, and names the lineage. A leader that has not received it chooses its lineage after the
+        // listing, so in that case every lineage is checked.
         ArchiveHistory? present = FindPresent(survey, survey.Tip?.History)?.Tip.History;
         SurveyedHistory[] histories = [.. survey.Histories];
         foreach ((int index, SurveyedHistory listed) in survey.Histories.Index())

@@ -4,7 +4,7 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Archive.Replay;
 
-/// <summary>The step that a log entry required of a state machine, and whether an operator later skipped it.</summary>
+/// <summary>What a log entry required one state machine to do (a step), such as applying a command, and whether an operator later skipped it.</summary>
 internal readonly record struct ArchivedStep(MachineStep Step, bool IsSkipped);
 
 /// <summary>

@@ -5,8 +5,9 @@ using DEngine.Core.StateMachine.Replicas;
 namespace DEngine.Archive.Replay;
 
 /// <summary>
-/// Applies each archived step to both the current code and the previous release. Replies, timers and events are compared after every step. States are compared
-/// at intervals that grow with their size, so that the work stays proportional to the number of steps. A difference is then located by bisection.
+/// Applies each archived step (what one log entry requires of the state machine) to both the current code and the previous release. Replies, timers
+/// and events are compared after every step. States are compared at intervals that grow with their size, so that the work stays proportional to the
+/// number of steps. A difference is then located by bisection.
 /// </summary>
 internal sealed class ReleaseComparison : IDisposable
 {

@@ -11,7 +11,10 @@ using DEngine.StateMachines;
 
 namespace DEngine.Archive.Replay;
 
-/// <summary>One instance of the application's code in a replay. It runs in a node's own <see cref="Replica"/>, so it halts wherever a node would.</summary>
+/// <summary>
+/// One instance of the application's code in a replay. It runs in a node's own <see cref="Replica"/>, so it halts wherever a node would. It takes
+/// one step at a time. A step is what one log entry requires of the state machine, such as applying a command.
+/// </summary>
 internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
 {
     private readonly NamedStateMachine _code;
