@@ -7,7 +7,7 @@ using DEngine.Server.Running;
 
 if (args is [Supervisor.Name, string commandsPipe, string reports]) return Supervisor.Run(commandsPipe, reports);
 
-// S3 and the trace exporter use TLS without our own certificates.
+// S3 and the trace exporter use TLS even if the node has no certificates of its own, so the home directory is always checked.
 HomeDirectory.Ensure();
 
 // The AWS SDK's credential lookups and the export of traces use the default proxy. Connections to nodes use none.

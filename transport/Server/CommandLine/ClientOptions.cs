@@ -12,7 +12,7 @@ namespace DEngine.Server.CommandLine;
 /// <summary>The options of every command that talks to a cluster.</summary>
 /// <param name="terminal">Provides the environment variables, and receives the warnings.</param>
 /// <param name="oneNode">Whether the command targets one node, which must be specified. No other node is tried in its place.</param>
-/// <param name="isLengthy">Whether the timeout defaults to its maximum.</param>
+/// <param name="isLengthy">Whether the command can take a long time, so that its timeout defaults to the maximum.</param>
 /// <param name="withoutTimeout">For a command that has no timeout by default, the help text that says how long it waits.</param>
 internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLengthy = false, string? withoutTimeout = null)
 {

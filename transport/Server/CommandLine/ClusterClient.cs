@@ -42,7 +42,7 @@ internal sealed partial class ClusterClient : IDisposable
     private readonly Action<string> _warn;
     private bool _hasWarnedOfSilence;
 
-    /// <summary>The timeout of each step of connecting. It grows with the surveys' timeout, and stays above it.</summary>
+    /// <summary>The timeout of each step of connecting. It is raised to stay above the timeout of a survey (a readiness check of all endpoints).</summary>
     private TimeSpan _connectTime = TimeSpan.FromSeconds(2);
 
     public ClusterClient(IReadOnlyList<NodeAddress> endpoints, TimeSpan timeout, Action<string> warn)
@@ -73,7 +73,7 @@ internal sealed partial class ClusterClient : IDisposable
     /// <summary>The revision up to which a watch has received its events. Further requests resume after it.</summary>
     public long? LastEventId { get; set; }
 
-    /// <summary>The lineage in which a watch started.</summary>
+    /// <summary>The ID of the lineage (the cluster's history) in which a watch started. It is sent with further requests.</summary>
     private string? WatchedHistory { get; set; }
 
     /// <summary>The idempotency key that is sent with every request that has a body, except the authentication request, or null for none.</summary>
@@ -176,7 +176,7 @@ internal sealed partial class ClusterClient : IDisposable
                     await WarnOfSilenceAsync(survey).ConfigureAwait(false);
                     await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
 
-                    // With too little time left, healthy nodes would be reported as unresponsive.
+                    // Start a new survey only if enough time is left, because otherwise healthy nodes would be reported as unresponsive.
                     if (_timeout - Stopwatch.GetElapsedTime(start) is var left && left > Pause * 2)
                         survey = Survey = BeginSurvey(tries.PatienceWith(_timeout - left), cancellationToken);
                     break;
@@ -259,7 +259,8 @@ internal sealed partial class ClusterClient : IDisposable
         {
             using HttpRequestMessage request = new(method, TcpDialer.UrlOf(endpoint, path)) { Content = content };
 
-            // A node that rejects a large body may close the connection in the middle of it, and its definite response would be lost.
+            // A node that rejects a large body may close the connection in the middle of it, and its definite response would be lost. So ask the
+            // node first (Expect: 100-continue).
             request.Headers.ExpectContinue = json?.Length > ByteBudget.FreeBytes;
             if (_token is not null)
                 request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _token);

@@ -28,8 +28,8 @@ internal sealed class ClusterSurvey
     }
 
     /// <summary>
-    /// Returns whether an endpoint is worth sending the request to. It must respond, and no other endpoint may be ready, or count as a member, while this one
-    /// does not.
+    /// Returns whether an endpoint is worth sending the request to. A ready endpoint always is. Any other endpoint must have responded, and is skipped
+    /// if another endpoint is ready, or if another one reports that it is a member and this one does not.
     /// </summary>
     public async Task<bool> IsWorthAskingAsync(int endpoint)
     {

@@ -144,7 +144,7 @@ internal static class DEngineCommandLine
         RootCommand root = [];
         foreach (Command command in Groups(terminal).SelectMany(static group => group.Commands)) root.Add(command);
 
-        // Only the Helm chart's Jobs run these commands, so they are in no group. As hidden commands they would have no help of their own.
+        // Only the Helm chart's Jobs run these commands, so they are in no group. They are not hidden, because a hidden command has no help page.
         root.Add(new RolloutCommand(terminal).Build());
         root.Add(new ProvisionCertsCommand(terminal).Build());
         return root;

@@ -24,7 +24,7 @@ internal static class HelpOverview
         Exit codes: 0 success; 1 negative result; 2 usage error; 3 cluster unavailable or outcome unknown.
         """;
 
-    /// <summary>A command has one row, with the first line of its description.</summary>
+    /// <summary>Writes the overview. Each command gets one row, with the first line of its description.</summary>
     public static void Write(TextWriter output, IReadOnlyList<CommandGroup> groups)
     {
         int width = groups.SelectMany(static group => group.Commands).Max(static command => command.Name.Length);

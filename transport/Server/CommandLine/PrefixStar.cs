@@ -17,7 +17,7 @@ internal static class PrefixStar
         Option? option = command.Options.FirstOrDefault(static option => option.Name == "--prefix");
         bool isOfQuota = command.Parents.Any(static parent => parent.Name == "quota");
 
-        // These two commands undo the error, and need the asterisk to do so.
+        // These two commands remove a permission or a quota that was created with an asterisk by accident, so they need the asterisk.
         if (command.Name == "revoke-permission" || (isOfQuota && command.Name == "remove")) return null;
         if ((QuotaSubject.PrefixOf(parsed) ?? PrefixOf(parsed, option)) is not [.., '*'] given) return null;
         string flag = option is Option<bool> isPrefix && !parsed.GetValue(isPrefix) ? " with --prefix" : "";

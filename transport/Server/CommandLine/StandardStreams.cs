@@ -23,7 +23,7 @@ internal static class StandardStreams
         if (OperatingSystem.IsWindows()) return true;
         int flags = Control(descriptor, GetFlags);
 
-        // This is the lowest free descriptor, because the lower ones have already been claimed.
+        // If the descriptor is closed, occupy it with /dev/null. The open call returns the lowest free descriptor, and the lower ones are already taken.
         if (flags < 0) _ = OpenFile("/dev/null\0"u8.ToArray(), ReadAndWrite);
 
         // An inherited descriptor cannot have the close-on-exec flag. If the flag is set, the runtime has reused the descriptor for one of its own files.

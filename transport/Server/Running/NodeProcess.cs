@@ -56,7 +56,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
             foreach (ConfigurationMistake error in e.Errors)
                 terminal.Error.WriteLine(Describe(error));
 
-            // A service manager does not restart a node that exits with a usage error.
+            // A missing address is reported as fatal, because a service manager does not restart a node that exits with a usage error.
             return EnginePorts.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.UsageError;
         }
         catch (IOException e) when (e is WrongDirectoryException or UnusableDirectoryException or FirstStartRejectedException)

@@ -74,7 +74,8 @@ internal sealed partial class EtcdSettings
     private static partial Regex GoDuration();
 
     /// <summary>
-    /// Reads the member's settings. Its address has port 0, which keeps any address out of the log, because the next startup may use different URLs.
+    /// Reads the member's settings. Its address has port 0, so that no address is recorded in the Raft log, because the next startup may use different
+    /// URLs.
     /// </summary>
     private void ReadMember()
     {
@@ -95,7 +96,9 @@ internal sealed partial class EtcdSettings
         CheckDirectory();
     }
 
-    /// <summary>Checks the data directory. etcd's data is rejected even next to the node's own data, because either may be the newer.</summary>
+    /// <summary>
+    /// Checks the data directory. A directory with etcd's data is rejected even if it also has this node's data, because either may be newer.
+    /// </summary>
     private void CheckDirectory()
     {
         string directory = Options.Cluster.DbRootDir, ofEtcd = Path.Combine(directory, "member");

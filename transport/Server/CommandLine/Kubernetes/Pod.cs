@@ -30,7 +30,7 @@ internal sealed record Pod(string Name, PodPhase Phase, bool IsOutdated)
     /// <summary>The status that the pod's node reports, or null if the node does not respond or is not ready.</summary>
     public ReadyNode? Node { get; init; }
 
-    /// <summary>Whether this run of the rollout has seen the pod serve.</summary>
+    /// <summary>Whether this run of the rollout command has seen the pod serve, which means that both Kubernetes and its node reported it ready.</summary>
     public bool HasServed { get; init; }
 
     /// <summary>Whether the pod has served for long enough that DNS returns its current address to every peer.</summary>

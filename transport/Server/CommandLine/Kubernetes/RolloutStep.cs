@@ -15,13 +15,13 @@ internal enum RolloutAction
 internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod = null)
 {
     /// <summary>
-    /// Chooses the next step. A serving node is stopped only while all other pods serve. Any running node is stopped only while a majority of the voters serves
-    /// without it.
+    /// Chooses the next step. A pod serves if both Kubernetes and its node report it ready. A serving node is stopped only while all other pods serve.
+    /// Any running node is stopped only while a majority of the voters serves without it.
     /// </summary>
     public static RolloutStep Choose(IReadOnlyList<Pod> pods)
     {
-        // No majority depends on such a pod, and the new template may be what fixes it. A pod that has served is excluded, because it is only restarting: its
-        // old template works, and the new one may not.
+        // Replace an outdated pod whose node is not running first. No majority depends on it, and the new template may be what fixes it. A pod that
+        // has served is excluded, because it is only restarting: its old template works, and the new one may not.
         if (pods.FirstOrDefault(pod => pod is { IsOutdated: true, Phase: PodPhase.Idle, Node: null, HasServed: false }) is { } idle)
             return new(RolloutAction.Delete, $"replacing {idle.Name}, whose node is not running", idle);
 
@@ -32,7 +32,7 @@ internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod =
                 + "see `kubectl describe pod` and `kubectl logs` for details");
         }
 
-        // The leader is last, so that leadership moves once.
+        // The leader is replaced last, so that leadership moves only once.
         if ((down.FirstOrDefault() ?? pods.Where(pod => pod.IsOutdated).MinBy(pod => pod.Node!.IsLeader)) is not { } next)
         {
             return pods.Any(pod => pod.Node!.Voters > pods.Count)
@@ -58,7 +58,7 @@ internal sealed record RolloutStep(RolloutAction Action, string Text, Pod? Pod =
         if (next.Serves && staying.Any(pod => !pod.IsSettled))
             return new(RolloutAction.Wait, $"waiting until the other pods have been ready long enough to know each other's addresses; {next.Name} is next");
 
-        // The disruption budget rejects every eviction while two pods are down.
+        // The disruption budget rejects every eviction while two pods are down, so in that case the pod is deleted instead.
         return new(absent > 1 ? RolloutAction.Delete : RolloutAction.Evict, $"replacing {next.Name}", next);
     }
 }

@@ -6,8 +6,8 @@ namespace DEngine.Server.CommandLine.Locks;
 
 /// <summary>
 /// Detects whether a signal was sent to this whole process group, as Ctrl+C is, and so has already reached the command. A signal does not carry that
-/// information. An idle <c>cat</c> process, the witness, therefore stays in the group with its signals blocked, and Linux shows which signals are pending for
-/// it.
+/// information. An idle <c>cat</c> process (the witness process, unrelated to a Raft witness) therefore stays in the group with its signals blocked,
+/// and Linux shows which signals are pending for it.
 /// </summary>
 internal sealed class GroupSignalDetector : IDisposable
 {

@@ -38,7 +38,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         _command = await supervisor.ReadAsync().ConfigureAwait(false);
         if (_command < 0) throw new Win32Exception(-_command.Value);
 
-        // A signal to the group before this moment may have missed the command.
+        // Forget the signals that were sent to the group before this moment, because they may have missed the command.
         _signalDetector.Collect().Clear();
         Task<int?> exitCode = supervisor.ReadAsync();
         if (await ServeUntilAsync(exitCode).ConfigureAwait(false) && await exitCode.ConfigureAwait(false) is { } code)

@@ -71,7 +71,10 @@ internal static class MachineCommand
             : $"halted at entry {halted.Key} on {(halted.Count() == 1 ? "node" : "nodes")} {string.Join(", ", halted.Select(member => member.Id))}; ";
     }
 
-    /// <summary>The state machine's problem is the queried node's halt message, which may be followed by the progress of its repair.</summary>
+    /// <summary>
+    /// Returns whether the member's halt is the one that the queried node reports. The state machine's problem is the queried node's halt message,
+    /// which may be followed by the progress of its repair.
+    /// </summary>
     private static bool IsQueriedNodesHalt(MachineResponseBody machine, MachineMemberResponseBody member) =>
         member.Problem is { } halt && machine.Problem?.StartsWith(halt, StringComparison.Ordinal) == true;
 

@@ -69,7 +69,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
                 if (await FollowAsync(cluster, path, events, cancellationToken).ConfigureAwait(false) is { } end)
                     return end;
 
-                // Nodes that were reachable a moment ago may be restarting.
+                // From now on, wait for nodes that are down, because nodes that were reachable a moment ago may be restarting.
                 cluster.Waits = true;
                 await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
             }

@@ -54,7 +54,7 @@ internal sealed class RevertReport(Terminal terminal, bool isJson, RevertPlan pl
             terminal.Out.WriteLine($"skipped because of a lease, now or at that revision: {Keys(plan.CountOf(RevertAction.Leased))}");
         if (plan.IsAtomic) return;
 
-        // These come before the first write, so that they are there if this process is killed.
+        // Print these commands before the first write, so that the user has them even if this process is killed.
         terminal.Out.WriteLine("this is not atomic: it takes several revisions, and readers see each of them");
         terminal.Out.WriteLine($"if it is interrupted, continue with: {again}");
         terminal.Out.WriteLine($"or undo it with: {undo}");
