@@ -42,7 +42,10 @@ public sealed class DirectoryIdentityTests
         Assert.Equal(new NodeIdentity(1), Begin(new SimulatedDisk(), 0, hasLog: false).Directory);
     }
 
-    /// <summary>A startup that ends before it has waited for the earlier promises to expire leaves the stored time unchanged (R3).</summary>
+    /// <summary>
+    /// The file stores how long the node does not vote for others after it has heard from its leader. If a startup ends before it has waited
+    /// for that period, the stored value stays unchanged, so the next startup still has to wait for it (R3).
+    /// </summary>
     [Fact]
     public void The_identity_file_stores_how_long_the_node_protected_a_leader()
     {

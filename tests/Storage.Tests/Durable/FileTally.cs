@@ -21,8 +21,8 @@ public enum TallyMistake
 }
 
 /// <summary>
-/// Counts words. A command is a word, and the reply is its count. Each batch is one checksummed record in an append-only file, which has the changed counts
-/// and the receipt.
+/// A durable state machine for tests, which counts words. A command is a word, and the reply is its count. Each batch is one checksummed record
+/// in an append-only file. The record has the changed counts and the receipt, which is the engine's record of what the batch applied.
 /// </summary>
 internal sealed class FileTally(int version = 1) : IDurableStateMachine, IDisposable
 {

@@ -72,7 +72,7 @@ internal sealed class ClockedCluster : IDisposable
         RunUntil(() => this[id].LeaderId == id);
     }
 
-    /// <summary>Proposes a command, and returns the times that the leader's state machine received for it.</summary>
+    /// <summary>Proposes a command, and returns the elapsed time and the wall-clock date that the leader's state machine received for it.</summary>
     public Times Ask()
     {
         RawRequest request = this[_candidate].Propose(_machines[_candidate - 1].Encode(0), Now);

@@ -1,6 +1,6 @@
 namespace DEngine.Storage.Tests.Raw;
 
-/// <summary>Tests the date that a state machine receives when wall clocks are wrong (L5).</summary>
+/// <summary>Tests the date (the wall-clock time of an entry) that a state machine receives when the nodes' wall clocks are wrong (L5).</summary>
 public sealed class DateTests
 {
     private static readonly TimeSpan Year = TimeSpan.FromDays(365), Tolerance = TimeSpan.FromMilliseconds(150);

@@ -74,7 +74,8 @@ public sealed class UndecidedSnapshotTests : IDisposable
     }
 
     /// <summary>
-    /// The node commits the same entries under another leader, and its save overtakes the removal, which is queued after other requests.
+    /// The node rejects the received snapshot, commits the same entries under another leader, and saves its own snapshot at that position. The save
+    /// runs before the removal of the rejected snapshot, because the removal is queued after other requests.
     /// </summary>
     [Fact]
     public void Removing_a_rejected_snapshot_spares_the_own_snapshot_at_the_same_position()
@@ -98,7 +99,8 @@ public sealed class UndecidedSnapshotTests : IDisposable
     }
 
     /// <summary>
-    /// Its last chunk is queued before the node's decision on the first snapshot. The node would install that one, then reject the only file.
+    /// The last chunk of a snapshot without data, which is meant for a witness, is queued before the node's decision on the first snapshot. If it
+    /// replaced that file, the node would install the first snapshot, then reject the second, and so remove the only file.
     /// </summary>
     [Fact]
     public void A_snapshot_without_data_does_not_replace_a_received_one_of_the_same_position()

@@ -11,8 +11,8 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal.Calls;
 
 /// <summary>
-/// A log on its own disk, opened by one process after another. An entry takes 88 bytes, so 32 entries fill a segment up to the space that is
-/// reserved for control records.
+/// A test fixture that holds a log on its own simulated disk, and can reopen it as a restarted process would. An entry takes 88 bytes, so 32
+/// entries fill a segment up to the space that is reserved for control records.
 /// </summary>
 internal sealed class LogBench : IDisposable
 {

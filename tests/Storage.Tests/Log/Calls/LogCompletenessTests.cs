@@ -9,7 +9,10 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Wal.Calls;
 
-/// <summary>Tests the completeness status in the hard-state file, and its consequences (Y5). Boot ID 0 stands for disk-first mode.</summary>
+/// <summary>
+/// Tests the completeness status in the hard-state file. The status says whether the log holds everything that the node has acknowledged, and
+/// decides whether peers may repair a gap in it (Y5). Boot ID 0 stands for disk-first mode.
+/// </summary>
 public sealed class LogCompletenessTests : IDisposable
 {
     private readonly LogBench _bench = new();

@@ -9,10 +9,16 @@ using DEngine.Storage.Wal.Format;
 
 namespace DEngine.Storage.Tests.Wal.Incarnations;
 
-/// <summary>Tests a segment header that is unreadable after a lost entry, and is therefore rebuilt as a guess.</summary>
+/// <summary>
+/// Tests a segment header that is unreadable after a lost entry. Open cannot derive such a header from the earlier records, so it writes a
+/// guessed header, which records where the log ended at that time.
+/// </summary>
 public sealed class GuessedHeaderTests
 {
-    /// <summary>The leader's entry 11 is written before the log end that the guessed header records, and the end of the recovery after it.</summary>
+    /// <summary>
+    /// The log loses its tail, so it ends before the position that the guessed header records. The leader's entry 11 is then written before that
+    /// position, and the record that ends the recovery is written after it.
+    /// </summary>
     [Fact]
     public void Entries_written_after_the_log_lost_the_end_recorded_in_a_guessed_header_are_kept()
     {

@@ -13,9 +13,9 @@ using DEngine.Testing.Disk;
 namespace DEngine.Storage.Tests.Wal.Incarnations;
 
 /// <summary>
-/// Runs a node's log through several incarnations that are generated from a seed. Each ends at any disk operation, with or without a power loss,
-/// and synced data is corrupted: records, headers, the hard-state file and snapshots. Each startup must return all acknowledged entries, or
-/// report that something is missing.
+/// Runs a node's log through several incarnations (from a startup until the process ends), which are generated from a seed. Each ends at any
+/// disk operation, with or without a power loss. Between them, synced data is corrupted: records, headers, the hard-state file and snapshots.
+/// Each startup must return all acknowledged entries, or report that something is missing.
 /// </summary>
 internal sealed partial class LogIncarnations(ulong seed, bool isMemoryFirst) : IDisposable
 {

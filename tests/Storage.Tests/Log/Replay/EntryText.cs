@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Storage.Tests.Wal.Replay;
 
-/// <summary>Formats entries as "term:index", and separates the pieces of a log with "|".</summary>
+/// <summary>Formats entries as "term:index". A "|" separates the pieces of a corrupted log, which are its runs of consecutive entries.</summary>
 internal static class EntryText
 {
     public static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);

@@ -62,7 +62,10 @@ public sealed class ReplayedCorruptionTests
         Assert.Equal((true, isVoteCertain, 0), (replay.IsCorrupted, replay.IsHardStateCertain, replay.Headers.Count));
     }
 
-    /// <summary>Otherwise nothing is recorded, and the first startup that begins with the second segment finds the entries after a gap.</summary>
+    /// <summary>
+    /// The second segment's header shows that entry 2 is lost. If the replay ignored that, it would record nothing, and the first startup that
+    /// begins with the second segment would find the remaining entries after a gap.
+    /// </summary>
     [Fact]
     public void The_header_of_a_segment_reveals_its_lost_first_entry_even_if_the_first_header_of_the_log_is_a_guess()
     {

@@ -4,8 +4,10 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Tests.Wal.Replay;
 
 /// <summary>
-/// In a script, "2:5" is an entry, "+2:5" a fill record, and "?" a region that is unreadable now but was readable when the later records were
-/// written. From "seen" onward, the writer knew of the corruption. A result is the part before the first gap, followed by the other pieces.
+/// Tests which entries of a corrupted log are known to follow each other. In a script, "2:5" is the entry with term 2 and index 5, and "+2:5"
+/// is a fill record (that entry, repaired from a peer). "?" is a region that is unreadable now but was readable when the later records were
+/// written. From "seen" onward, the writer knew of the corruption, and from "unseen" onward it did not. Play maps the other words to calls.
+/// A result lists the entries before the first gap, followed by each other piece (a run of consecutive entries) after a "|".
 /// </summary>
 public sealed class SparseLogTests
 {

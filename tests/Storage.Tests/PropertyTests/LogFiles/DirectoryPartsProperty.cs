@@ -37,7 +37,10 @@ internal sealed class DirectoryPartsProperty : IDisposable
     private readonly CopyFate _copy;
     private readonly SegmentFate _segment;
 
-    /// <summary>Whether the hard-state file exists but is empty, as after an interrupted copy of the directory.</summary>
+    /// <summary>
+    /// Whether the hard-state file exists but is empty, as after an interrupted copy of the directory. In the names and messages of this class,
+    /// "the copy" is the hard-state file, which holds a second copy of the term and vote.
+    /// </summary>
     private readonly bool _isCopyEmpty;
     private DeterministicRandom _random;
 

@@ -12,8 +12,9 @@ using Xunit.Sdk;
 namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 
 /// <summary>
-/// Checks the hard-state file in isolation. It first reads files whose four halves are generated one by one according to
-/// docs/internals/wal-format.md, each intact or with one flaw. It is then written on a disk that rejects writes, and repaired after corruption.
+/// Checks the hard-state file, which holds a second copy of the vote, in isolation. The file has two slots with two halves each. The test first
+/// reads files whose four halves are generated one by one according to docs/internals/wal-format.md, each intact or with one flaw. It then
+/// writes the file on a disk that rejects writes, and has it repaired after corruption.
 /// </summary>
 internal sealed class VoteCopyProperty : IDisposable
 {

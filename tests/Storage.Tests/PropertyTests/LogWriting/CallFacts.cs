@@ -1,6 +1,6 @@
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <summary>The disk operations that one call of a log has requested, and their outcomes.</summary>
+/// <summary>Records the disk operations that one method call on a write-ahead log has requested, and their outcomes.</summary>
 internal sealed class CallFacts
 {
     /// <summary>The number of operations that change the disk.</summary>
@@ -35,6 +35,9 @@ internal sealed class CallFacts
 
     public bool HasUnsyncedSegmentName { get; set; }
 
-    /// <summary>Whether the segment before the log's first one has been removed, and the directory has not been synced since.</summary>
+    /// <summary>
+    /// Whether the segment before the log's first one has been removed, and the directory has not been synced since. Until that sync, a power loss
+    /// may restore the segment, and so join older dropped segments to the log again.
+    /// </summary>
     public bool HasUnsyncedBreak { get; set; }
 }

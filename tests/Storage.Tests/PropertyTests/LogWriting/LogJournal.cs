@@ -3,7 +3,10 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <summary>Every header and record of one log, in the order of writing. Durable &lt;= Count.</summary>
+/// <summary>
+/// The test's own list of every header and record that one log has written, in order. The first Count of them are written, and the first
+/// Durable of those are also synced.
+/// </summary>
 internal sealed class LogJournal
 {
     private static readonly LogState Empty = new();

@@ -2,20 +2,27 @@ using DEngine.Core.Persistence;
 
 namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 
-/// <content>Checks drops, and the space that they free (D7, S3).</content>
+/// <content>Checks drops, which remove the entries and segments that a snapshot has replaced, and the space that they free (D7, S3).</content>
 internal sealed partial class LogLifecycleProperty
 {
     private const long NotClosed = long.MaxValue;
 
     /// <summary>
-    /// The segment with a gap and the one in which it was closed, or the default if there is none. This range is dropped only together.
+    /// The range of segments from the one with a gap (a lost entry) to the one in which the gap was closed, or the default if there is no gap.
+    /// The log may drop these segments only all together.
     /// </summary>
     private (long From, long Through) _tie;
 
-    /// <summary>Whether segments may be kept longer, because startup found that an entry which had replaced theirs is lost.</summary>
+    /// <summary>
+    /// Whether the log may keep more segments than the model expects. A startup has found that an entry is lost which had replaced earlier
+    /// entries, so the log may still treat the segments of those earlier entries as needed.
+    /// </summary>
     private bool _mayKeepMore;
 
-    /// <summary>Whether a segment was certainly, or possibly, closed early while there was no space for its drop record.</summary>
+    /// <summary>
+    /// Whether the log must, or may, write a drop record at the next request for space. That is the case after it has closed a segment early,
+    /// but had no space for the drop record.
+    /// </summary>
     private (bool Must, bool May) _owesDrop;
 
     /// <summary>The size of a new segment, as a drop estimates it.</summary>

@@ -108,7 +108,10 @@ internal sealed partial class LogLifecycleProperty
             throw Broken($"has {State.Vote} and a snapshot of what precedes {State.RestsBefore}, and starts with {found}");
     }
 
-    /// <summary>The hard-state file's content applies only to the exact log for which it was written (D11, Y5).</summary>
+    /// <summary>
+    /// Checks that startup trusts the commit index and the completeness status in the hard-state file only if the log is still the one for which
+    /// they were written. Corruption makes the commit index unknown, and peers may repair a gap only if nothing else can be missing (D11, Y5).
+    /// </summary>
     private void CheckTrustInCopy(LogRecovery found, VoteCopy reported, LogState before, bool isCorrupted, bool mayHaveLost)
     {
         long committed = isCorrupted || found.Recovery == RecoveryReason.Damaged

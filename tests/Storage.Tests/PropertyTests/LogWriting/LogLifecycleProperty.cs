@@ -158,7 +158,10 @@ internal sealed partial class LogLifecycleProperty : IDisposable
         return outcome;
     }
 
-    /// <summary>A failure has a cause, is final, and leaves a loss marker if and only if acknowledged entries may be lost (D6).</summary>
+    /// <summary>
+    /// Checks that a failure has a cause, and leaves the log unusable. The log must write the loss marker, which warns the next startup, if and
+    /// only if acknowledged entries may be lost (D6).
+    /// </summary>
     private void CheckFailure(IOException error, bool mayBeRejected)
     {
         if (mayBeRejected ? !(Seen.HasFailed || Seen.IsCopyRejected) : !Seen.HasFailed && IsAtEase) throw Broken($"fails without a cause: {error.Message}");

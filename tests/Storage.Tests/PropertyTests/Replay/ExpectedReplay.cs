@@ -8,8 +8,9 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
 /// <summary>
-/// Computes how a startup must treat each header and record of a generated log, according to "Recovery" in docs/internals/wal-format.md. It
-/// computes no checksum and searches no file, because it knows where the parts are and how many bits of each are wrong.
+/// Computes how a startup must treat each part (a segment header or a record) of a generated log, according to "Recovery" in
+/// docs/internals/wal-format.md. It computes no checksum and searches no file, because it knows where the parts are and how many bits of each
+/// are wrong.
 /// </summary>
 internal sealed class ExpectedReplay
 {
@@ -63,7 +64,7 @@ internal sealed class ExpectedReplay
 
     public List<(long Sequence, uint Previous)> Guessed { get; } = [];
 
-    /// <summary>The headers that earlier startups have guessed.</summary>
+    /// <summary>The headers that earlier startups could not read or rebuild exactly, and therefore replaced with a guess.</summary>
     public List<LogPart> OldGuesses { get; } = [];
 
     /// <summary>The addresses that count as corrupted, each with words that its report must contain.</summary>
@@ -268,7 +269,10 @@ internal sealed class ExpectedReplay
         if (Corruptions.RemoveAll(corruption => corruption.Address >> 32 < FirstNeeded) > 0 && Corruptions.Count == 0) _knownFrom = 0;
     }
 
-    /// <summary>The end of a recovery resolves only the corruption that the node knew of (Y2).</summary>
+    /// <summary>
+    /// Applies an incarnation, which has the node's recovery reason. If it ends a recovery, it resolves the corruption found so far, but only if
+    /// the node already knew of all that corruption when it wrote the incarnation (Y2).
+    /// </summary>
     private void TakeIncarnation(LogIncarnation incarnation, long address)
     {
         Incarnation = incarnation;

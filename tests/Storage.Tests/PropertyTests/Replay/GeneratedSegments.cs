@@ -179,8 +179,8 @@ internal sealed class GeneratedSegments
     }
 
     /// <summary>
-    /// Simulates a startup that has marked a region as unreadable, after which a leader has sent a new log.
-    /// The end that the mark records may be lost too.
+    /// Simulates a startup that has overwritten an unreadable record with a lost record, or an unreadable header with a guessed one. A leader then
+    /// sends a new log. The replacement stores where the log ended at that time, and that end may since have been lost too.
     /// </summary>
     private void Mark()
     {

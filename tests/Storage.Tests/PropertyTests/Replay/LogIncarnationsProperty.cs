@@ -149,7 +149,7 @@ internal sealed class LogIncarnationsProperty(TestDice dice, SimulatedDisk disk)
         _node.HasGap = found.Recovery != RecoveryReason.None && (_node.HasGap || found.MayBeFilled);
         _node.AfterGap = mayBeFilled ? [.. found.Behind!.Select(entry => entry.Position)] : null;
 
-        // Pieces may come from dropped segments, which this startup has removed.
+        // The runs of entries that are kept for peers may come from dropped segments, which this startup has removed.
         bool keepsPieces = found.Recovery != RecoveryReason.None && places.Count == truth.Log.Count;
         _node.ForPeers = isMissing ? given : keepsPieces ? [.. found.Pieces!.SelectMany(piece => piece).Select(entry => entry.Position)] : [];
         (_node.Log, _node.Snapshot, _node.IsRecovering, _node.IsHalfFilled) = (kept, snapshot, found.Recovery != RecoveryReason.None || isMissing, false);

@@ -84,7 +84,8 @@ internal sealed class LogReplayChecker(ExpectedReplay expected, LogReplay replay
             if (!report.StartsWith(place, StringComparison.Ordinal) || !report.Contains(words, StringComparison.Ordinal)) Same(report, $"{place} {words}");
         }
 
-        // A mark that records an end beyond the current one is written again, because later records would otherwise count as older than the mark.
+        // A lost record stores where the log ended when it was written. If that is beyond the current end, the lost record is written again,
+        // because records that are appended later would otherwise count as older than it.
         IEnumerable<LostRegion> stale = expected.Accepted
             .Where(part => part.Kind == RecordKind.Lost && part.Index > expected.End && part.Sequence >= expected.FirstNeeded)
             .Select(part => new LostRegion(LogAddress.Unpack(part.Address), part.Length, part.Previous, part.Chain));

@@ -3,8 +3,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Tests.PropertyTests.Replay;
 
 /// <summary>
-/// A simple model of what is known of a corrupted log: a table by index, in which each record takes effect immediately. Two entries are joined
-/// if they have the same term, or if the second was written while the first was known to be in the log.
+/// A simple model of what is known of a corrupted log: a table by index, in which each record takes effect immediately. Two adjacent entries are
+/// joined if they have the same term, or if the second was written while the first was known to be in the log. A piece is a run of joined
+/// entries, and a fill record holds an entry that was repaired from a peer.
 /// </summary>
 internal sealed class PlainSparseLog
 {
@@ -52,7 +53,10 @@ internal sealed class PlainSparseLog
 
     public void MarkEndUnknown() => (_current, IsEndKnown) = ((long.MaxValue, 0), false);
 
-    /// <summary>A writer that continues after its fill records has joined them with the entries that it had there.</summary>
+    /// <summary>
+    /// Ends a repair. If the writer knew of all corruption and continued after its fill records, the repaired entries are joined with the entries
+    /// that it already had after the gap.
+    /// </summary>
     public void EndFill()
     {
         long next = _table.Keys.FirstOrDefault(index => index > _current.Through);
@@ -97,8 +101,8 @@ internal sealed class PlainSparseLog
     public List<LogPosition[]> PiecesAfter(long first) => [.. _aside, .. AfterIntact(first)];
 
     /// <summary>
-    /// Returns whether the log does not reach the snapshot's end by itself, has entries from there onward,
-    /// and none of those may be from another history.
+    /// Returns whether the snapshot covers the gap. That is true if the intact prefix ends before the snapshot does, the table has entries from the
+    /// snapshot's last index onward, and those entries do not contradict the snapshot.
     /// </summary>
     public bool ContinuesFrom(LogPosition snapshot, long first)
     {

@@ -10,7 +10,11 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Storage.Tests.Snapshots.Files;
 
-/// <summary>Stores snapshots on a disk that records its operations. Each has a header of 36 bytes, chunks of 100, and an end marker of 20.</summary>
+/// <summary>
+/// The base class of the snapshot file tests. It stores snapshots on a disk that records its operations. Each snapshot has a header of 36 bytes,
+/// chunks of 100, and an end marker of 20. A portion is the number of bytes that are synced or checked at a time, and the reserve is the free
+/// space that a snapshot leaves for the log.
+/// </summary>
 public abstract class SnapshotDirectory : IDiskFaults, IDisposable
 {
     protected const int Portion = 1000;
