@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Counts the open HTTP/2 calls per owner, and tracks the streams that can be evicted when the call limit is reached. Counting a call usually takes no lock.
-/// Thread-safe.
+/// Counts the open HTTP/2 calls per owner (a user, or the address of an unauthenticated client), and tracks the streams that can be evicted
+/// when the call limit is reached. Counting a call usually takes no lock. Thread-safe.
 /// </summary>
 internal sealed class CallOwners
 {
@@ -97,7 +97,7 @@ internal sealed class CallOwners
         _sweepAt = 64 + (2 * _holders.Count);
     }
 
-    /// <summary>The calls of one owner.</summary>
+    /// <summary>The calls of one owner. A holder without calls can be retired, which removes it from the table so that it counts no more calls.</summary>
     internal sealed class Holder(Owner owner)
     {
         /// <summary>The weighted number of open calls. It is far below zero once the holder is retired.</summary>

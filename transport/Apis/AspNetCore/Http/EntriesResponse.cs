@@ -4,7 +4,8 @@ using DEngine.Network.Responses;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Writes the responses of <c>/get</c> and <c>/scan</c>. Their entries are held by their scope, so they use none of the memory budget for requests.
+/// Writes the responses of <c>/get</c> and <c>/scan</c>. The request's response scope already accounts for the memory of their entries, so they
+/// use none of the memory budget for requests.
 /// </summary>
 internal static class EntriesResponse
 {

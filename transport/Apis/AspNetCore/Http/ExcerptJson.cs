@@ -6,8 +6,9 @@ using System.Text.Unicode;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Writes an excerpt as fields of the current object: <c>NAME</c> if it is a complete JSON value, and otherwise <c>NAME_text</c> or <c>NAME_base64</c>. A
-/// truncated excerpt also gets <c>NAME_is_cut</c>, and <c>NAME_bytes</c> if its full length is known.
+/// Writes an excerpt (the first bytes of a command, reply or state) as fields of the current object: <c>NAME</c> if it is a complete JSON
+/// value, and otherwise <c>NAME_text</c> or <c>NAME_base64</c>. A truncated excerpt also gets <c>NAME_is_cut</c>, and <c>NAME_bytes</c> if
+/// its full length is known.
 /// </summary>
 internal static class ExcerptJson
 {

@@ -5,8 +5,8 @@ using DEngine.Store;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Limits the requests that hold a connection for a long time, such as watches. A quarter of the connections stays available for the requests that they are
-/// waiting for.
+/// Limits the requests that hold a connection for a long time, such as watches, to three quarters of the node's connections. The other quarter
+/// stays available for short requests, such as the writes that those watches are waiting for.
 /// </summary>
 internal sealed class HeldConnections
 {

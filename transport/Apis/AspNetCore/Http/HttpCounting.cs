@@ -18,7 +18,7 @@ internal sealed class HttpCounting(NodeHandle node, IEnumerable<string> routes)
     private readonly FrozenDictionary<string, RequestMethod> _methods =
         routes.ToFrozenDictionary(route => route, route => RequestMethod.Of(RequestFrontEnd.Http, route, KindOf(route)), StringComparer.Ordinal);
 
-    /// <param name="notes">The notes of the request that has ended.</param>
+    /// <param name="notes">What the handlers recorded about the request that has ended: its method, outcome, key and size.</param>
     /// <param name="route">The request's path, or the route that represents it.</param>
     /// <param name="status">The response's status code.</param>
     public void End(RequestNotes notes, string? route, int status)

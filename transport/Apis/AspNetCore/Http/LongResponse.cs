@@ -20,7 +20,10 @@ internal static class LongResponse
         return new ResponseWriter(context.Response.BodyWriter, pool, cancellationToken);
     }
 
-    /// <summary>Creates a scope that is disposed when the request ends, and sets it as a feature of the request.</summary>
+    /// <summary>
+    /// Creates the scope that holds what a response reads from the store. The scope is set as a feature of the request, and is disposed when the
+    /// request ends.
+    /// </summary>
     public static ResponseScope ScopeOf(HttpContext context, StoreService service, HttpRequestLimits limits)
     {
         ResponseScope scope = new(service, limits.ResponsePool);

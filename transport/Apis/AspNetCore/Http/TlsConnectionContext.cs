@@ -13,8 +13,8 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Adapts a decrypted TLS connection to Kestrel. The stream is read continuously, as Kestrel reads a socket, because only then can a watch or a waiting lock
-/// request notice that its client has disconnected.
+/// Adapts a decrypted TLS connection to Kestrel. The stream is read continuously, as Kestrel reads a socket, because only then can a watch or a
+/// waiting lock request notice that its client has disconnected. A "wide" connection is an HTTP/2 connection that has larger output buffers.
 /// </summary>
 internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConnectionFeature, ITlsApplicationProtocolFeature
 {

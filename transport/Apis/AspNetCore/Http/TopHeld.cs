@@ -3,7 +3,10 @@ using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Server.Http;
 
-/// <summary>Lists the owners of the connections, watches and calls on all nodes, and of the leases and idempotency keys.</summary>
+/// <summary>
+/// The part of the <c>/top</c> response that shows who holds the cluster's limited resources. It lists the owners of the connections, watches
+/// and calls on all nodes, and of the leases and idempotency keys.
+/// </summary>
 /// <param name="Total">The total of the nodes that responded.</param>
 /// <param name="Owners">The owner with the largest share of a limit comes first.</param>
 /// <param name="Leases">The number of leases in the cluster.</param>

@@ -8,8 +8,8 @@ using DEngine.Server.Http;
 namespace DEngine.Server.Page;
 
 /// <summary>
-/// Serves the state that an open web UI polls twice a second: the node, the members, and the samples that it does not have yet. Only an administrator gets any
-/// names.
+/// Serves the state that an open web UI polls twice a second: the node, the members, and the activity samples that the web UI does not have
+/// yet. The quotas name users and key prefixes, so only an administrator gets them.
 /// </summary>
 internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
 {

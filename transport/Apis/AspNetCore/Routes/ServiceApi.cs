@@ -9,7 +9,8 @@ using DEngine.StateMachines;
 namespace DEngine.Server.Http;
 
 /// <summary>
-/// Serves the exposed commands, queries and events of the application's services, for callers in any language. All JSON is in the plain form.
+/// Serves the exposed commands, queries and events of the application's services, for callers in any language. All JSON is in the plain form,
+/// which is the form for remote callers and can differ from the JSON that the engine stores.
 /// </summary>
 internal sealed class ServiceApi(NodeHandle node, HttpRequestLimits limits)
 {

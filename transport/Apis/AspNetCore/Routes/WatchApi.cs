@@ -11,8 +11,8 @@ internal sealed class WatchApi(NodeHandle node, HttpRequestLimits limits)
     public const string LastEventHeader = "Last-Event-ID";
 
     /// <summary>
-    /// The header that identifies the lineage to which revisions belong. A client that sends it back when it resumes cannot unknowingly continue in a different
-    /// lineage.
+    /// The header that identifies the lineage to which revisions belong. A cluster begins a new lineage when it is restored from a backup or accepts
+    /// a loss, and may then reuse revisions. A client that sends the header back when it resumes cannot unknowingly continue in another lineage.
     /// </summary>
     public const string HistoryHeader = "DEngine-History";
 

@@ -8,7 +8,10 @@ using Google.Protobuf;
 
 namespace DEngine.Etcd.Gateway;
 
-/// <summary>Sends a <see cref="StreamedResponse"/> as the gateway's JSON.</summary>
+/// <summary>
+/// Sends a <see cref="StreamedResponse"/> as the gateway's JSON. The message is formatted first, with a gap for each list that is still in the
+/// store. The items of those lists are read and inserted into the gaps while the text is sent.
+/// </summary>
 internal sealed class LongJson
 {
     private readonly ArrayBufferWriter<byte> _text = new();

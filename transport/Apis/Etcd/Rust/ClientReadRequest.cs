@@ -3,7 +3,10 @@ using DEngine.Etcd.Serving;
 
 namespace DEngine.Etcd.Rpc.Rust;
 
-/// <summary>A d-engine read may have any number of keys. The node therefore keeps them encoded, and decodes them as it reads them.</summary>
+/// <summary>
+/// A read request from a client of the Rust library d-engine. It may have any number of keys, so the node keeps them encoded, and decodes them
+/// as it reads them.
+/// </summary>
 internal sealed partial class ClientReadRequest
 {
     private byte[] _encoded = [];

@@ -101,7 +101,8 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         ReadConsistency consistency = call.ConsistencyOf(ranges.Length > 0 && HasOnlySerializableReads(request));
         if (Array.Exists(ranges, range => range.Revision > 0 && range.Revision > call.Keys.Revision))
         {
-            // A read of a future revision must make the store reject the transaction, and write nothing, but only if its branch is taken.
+            // A read of a future revision must make the store reject the transaction and write nothing, but only if the read's branch is taken.
+            // Such a revision is therefore replaced with the largest one, which the store cannot have reached when it runs the transaction.
             long revision = await call.Store.GetRevisionAsync(consistency, context.CancellationToken).ConfigureAwait(false);
             foreach (RangeRequest range in ranges.Where(range => range.Revision > revision)) range.Revision = long.MaxValue;
         }

@@ -26,8 +26,8 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     private const string KeepAlivePath = "/etcdserverpb.Lease/LeaseKeepAlive";
 
     /// <summary>
-    /// The calls that are allowed beyond the call limit, so that a full node still passes health checks and admits an administrator. Long-running calls may use
-    /// only half of them.
+    /// The reserve: the number of calls that are allowed beyond the call limit, so that a full node still passes health checks and admits an
+    /// administrator. Long-running calls may use only half of them.
     /// </summary>
     private const int ReserveCalls = MemoryPlan.ReserveCalls;
 
@@ -108,7 +108,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     /// <returns>The number of calls by which the heap limit is exceeded, including this call. It is 0 or less if the call fits.</returns>
     private long ChargeHeap(Slot call)
     {
-        // Streams must not prevent the renewal of leases.
+        // A connection's first keepalive stream is charged as an ordinary call, so that other streams cannot prevent the renewal of leases.
         call.HeapUse = call.Method!.Kind == MethodKind.Waiting && !call.IsFirstKeepAlive ? HeapUse.Streams : HeapUse.Calls;
         call.Heap = node.Limits.Heap;
         long excessBytes = call.Heap?.Add(call.HeapUse, call.Bytes) ?? 0;

@@ -9,7 +9,7 @@ namespace DEngine.Etcd.Serving;
 /// <summary>The body of a gRPC request. A message is buffered whole before it is parsed, so a large one reserves memory as it arrives.</summary>
 /// <param name="context">The call.</param>
 /// <param name="memory">The call's memory reservation.</param>
-/// <param name="notes">The notes to which the bytes that are read are added.</param>
+/// <param name="notes">The request's data for the metrics, to whose size the bytes that are read are added.</param>
 /// <param name="admit">
 /// Checks the caller. It runs when the first bytes have arrived, so that a rejection is the response to a request. An exception from it ends the call like one
 /// from a handler.

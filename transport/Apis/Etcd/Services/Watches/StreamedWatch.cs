@@ -8,8 +8,10 @@ using WatchRequest = DEngine.Protocol.KeyValue.WatchRequest;
 namespace DEngine.Etcd.Services.Watches;
 
 /// <summary>
-/// One watch of a stream, which turns the store's batches into etcd's responses. The revisions of its <see cref="WatchHistory"/> share responses. Each later
-/// revision gets its own response, unless the watch has a <see cref="WatchBacklog"/>.
+/// One watch of a stream, which turns the store's batches into etcd's responses. The revisions of its <see cref="WatchHistory"/>, which precede
+/// its creation, share responses. Each later revision gets its own response, unless the watch lags (see <see cref="WatchBacklog"/>).
+/// The watches of a stream write one at a time, and a watch's turn is its exclusive access to the output. The events of an unread batch are
+/// still in the store, and are read while they are sent.
 /// </summary>
 internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCall call, WatchOutput output, ProgressBarrier progress, CancellationToken ending)
     : IWatchProbe, IAsyncDisposable
