@@ -3,14 +3,14 @@ using DEngine.Tidy.Source;
 
 namespace DEngine.Tidy;
 
-/// <summary>What the pages say of the code, and the code of the pages, as far as a machine can tell.</summary>
+/// <summary>Checks that the documentation and the code refer to each other correctly: citations, links, file names and make targets.</summary>
 public sealed partial class DocumentationTests
 {
     private const string IndexPage = "docs/README.md";
     private const string InvariantsPage = "docs/internals/invariants.md";
     private const string BugsPage = "docs/internals/consensus-pitfalls.md";
 
-    /// <summary>These pages name the reader's files.</summary>
+    /// <summary>The file names on these pages are those of the reader's own project, so they are not looked up in the repository.</summary>
     private const string TutorialPage = "docs/start/tutorial.md", SqlitePage = "docs/guides/sqlite.md", EntityFrameworkPage = "docs/guides/ef-core.md";
 
     private static readonly string[] SimulatorPages = ["simulation/scenarios.md", "simulation/checkers.md"];

@@ -6,7 +6,7 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace DEngine.Tidy;
 
-/// <summary>An IDE shows the XML comment of one member at a time.</summary>
+/// <summary>Checks the XML comments of the public API. An IDE shows the comment of one member at a time, so each must make sense alone.</summary>
 public sealed partial class IntelliSenseTests
 {
     /// <summary>The implicit usings of the Web SDK.</summary>

@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace DEngine.Tidy;
 
-/// <summary>The pages for users describe today's product.</summary>
+/// <summary>Checks that the pages for users describe only the current release, and leave older releases to the upgrade page.</summary>
 public sealed partial class ManualTests
 {
-    /// <summary>Its ratios look like the numbers of feature levels.</summary>
+    /// <summary>The benchmarks page is checked less strictly, because its ratios, such as 0.5, look like the numbers of feature levels.</summary>
     private const string BenchmarksPage = "docs/reference/benchmarks.md";
 
     private static readonly string[] PagesForUsers = ["README.md", "docs/", "examples/", "storage/Testing/", "transport/"];
@@ -52,7 +52,7 @@ public sealed partial class ManualTests
     [GeneratedRegex(@"(?<![\w.]|RELEASE=|d-engine before )0\.\d+\.\d+(?!\.?\d)")]
     private static partial Regex Release();
 
-    /// <summary>Such as "0.5" in a sentence, where it is no quantity, no start of a range and no argument in code.</summary>
+    /// <summary>Matches a number such as "0.5" in a sentence, unless it has a unit, starts a range or is an argument in code.</summary>
     [GeneratedRegex(@"(?<![\w.(=]|= )0\.[1-9](?!\.?\d|\w|%| +(?:s|ms|µs|seconds?|[KMG]i?B|times|to [1-9]\d*)\b)")]
     private static partial Regex NumberWithoutUnit();
 
