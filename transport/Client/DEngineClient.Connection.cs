@@ -16,7 +16,9 @@ using DEngine.Tracing;
 
 namespace DEngine;
 
-/// <content>Provides sockets and timers for the router, which makes the decisions.</content>
+/// <content>
+/// Provides sockets and timers for the router, which does no I/O itself but decides which node to use and when to retry a request.
+/// </content>
 public sealed partial class DEngineClient
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
@@ -29,7 +31,10 @@ public sealed partial class DEngineClient
     /// <summary>When a node last reported that it has no leader.</summary>
     private TimeSpan? _leaderlessAt;
 
-    /// <summary>The lineage of the node that the client is using, or used last.</summary>
+    /// <summary>
+    /// The lineage of the node that the client is using, or used last. A lineage identifies a cluster's history, and changes after a restore or an
+    /// accepted loss.
+    /// </summary>
     private HistoryId _history;
 
     private bool _isTickDue;

@@ -25,7 +25,10 @@ public sealed partial class DEngineClient
 
     private sealed class ServiceChannel(DEngineClient client, string name) : IServiceChannel
     {
-        /// <summary>A caller that has found no leader has used up its time, so it waits only briefly for the cause.</summary>
+        /// <summary>
+        /// How long a caller waits for the node to explain a "no leader" rejection. That caller has already used up its request timeout, so the wait
+        /// is short.
+        /// </summary>
         private static readonly TimeSpan LateCauseTimeout = TimeSpan.FromSeconds(1);
 
         private readonly byte[] _prefix = NamePrefix.Of(name);
@@ -61,7 +64,7 @@ public sealed partial class DEngineClient
         {
             ServiceResponse response = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
 
-            // Each such response has made the client switch away from the node.
+            // A failure that is local to one node makes the client switch away from that node, so each retry goes to another one.
             for (int tries = 1; response is ServiceResponse.Failure { IsNodeLocal: true } && tries < client.CountEndpoints(); tries++)
                 response = await AskAsync(read, consistency, cancellationToken).ConfigureAwait(false);
             return response is ServiceResponse.Failure failure ? throw ServiceErrors.Of(failure, read) : response;

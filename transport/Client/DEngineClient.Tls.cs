@@ -2,8 +2,10 @@ using DEngine.Tls;
 
 namespace DEngine;
 
-/// <content>Waiting does not fix a certificate, so a new client fails its requests early.
-/// It keeps reconnecting, and works once the files are correct.</content>
+/// <content>
+/// Handles TLS rejections. Waiting does not fix a certificate, so a client that has never connected fails its requests without waiting for their
+/// timeout. It keeps reconnecting, and works once the certificate files are correct.
+/// </content>
 public sealed partial class DEngineClient
 {
     /// <summary>The addresses that have failed in this round of connection attempts, and whether each failure was caused by a certificate.</summary>

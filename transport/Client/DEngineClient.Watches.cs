@@ -16,8 +16,8 @@ using DEngine.Threads;
 namespace DEngine;
 
 /// <content>
-/// Watches. A watch is a series of streams, each over one connection. The next stream opens only when the reader has drained the previous one, so a stalled
-/// reader holds one <see cref="WatchWindow"/>, however often the connection changes.
+/// Watches. A watch is a series of streams, each over one connection. The next stream opens only when the reader has drained the previous one,
+/// so a stalled reader holds at most one flow-control window of batches (see <see cref="WatchWindow"/>), however often the connection changes.
 /// </content>
 public sealed partial class DEngineClient
 {

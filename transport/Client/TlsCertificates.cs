@@ -13,7 +13,7 @@ public sealed class TlsCertificates
     private CertificateFiles? _files;
     private volatile CertificateSet _current;
 
-    /// <summary>The newest certificate set. It is also the current set, unless a node objects to it.</summary>
+    /// <summary>The newest certificate set. It is also the current set, unless a node's reload validator has rejected it.</summary>
     private CertificateSet _offered;
 
     private ReloadValidator? _reloadValidators;

@@ -4,9 +4,10 @@ using DEngine.Protocol.Wire;
 namespace DEngine.Connection;
 
 /// <summary>
-/// Decides when a watch grants credit to its node. A node sends at most one window per round trip, so the window grows fourfold whenever the reader has
-/// consumed all of it within a second. A stalled reader leaves a full window in this process's memory, so a client's watches share a limit on that growth. Use
-/// it only on the reader's thread.
+/// Implements the client's side of flow control for a watch. The window limits the weight (roughly the bytes) of the batches that the node may
+/// send ahead of the reader, and the client grants credit for more as the reader takes batches. A node sends at most one window per round trip,
+/// so the window grows fourfold whenever the reader has consumed all of it within a second. A stalled reader leaves a full window in this
+/// process's memory, so a client's watches share a limit on that growth. Use it only on the reader's thread.
 /// </summary>
 internal sealed class WatchCredit(WatchCredit.Pool pool)
 {

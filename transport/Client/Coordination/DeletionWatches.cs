@@ -5,9 +5,9 @@ using DEngine.Protocol.Client;
 namespace DEngine;
 
 /// <summary>
-/// The watches of a <see cref="KeyMonitor"/>. The first keys each get their own watch, so that releasing a lock wakes only the next waiter. Further keys that
-/// start with the same byte share a watch on their common prefix, so that no watch covers the whole store. A watch may fail, or may cover keys for which the
-/// user has no permission, but its keys are still polled.
+/// The watches with which a <see cref="KeyMonitor"/> learns of a key's deletion sooner than by polling. The first keys each get their own watch,
+/// so that releasing a lock wakes only the next waiter. Further keys that start with the same byte share a watch on their common prefix, so that
+/// no watch covers the whole store. A watch may fail, or may cover keys for which the user has no permission, but its keys are still polled.
 /// </summary>
 /// <param name="client">The key-value client.</param>
 /// <param name="gate">The monitor's lock, which is held when <see cref="Add"/> and <see cref="Remove"/> are called.</param>

@@ -7,7 +7,7 @@ using DEngine.Threads;
 
 namespace DEngine;
 
-/// <summary>Reads and follows the owner of a <see cref="LockQueue"/>.</summary>
+/// <summary>Reads and follows the leader of an election, which is the owner of the oldest key in a <see cref="LockQueue"/>.</summary>
 internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
 {
     private static readonly TimeSpan RejectedWatchPause = TimeSpan.FromSeconds(1);

@@ -243,7 +243,7 @@ internal sealed class LockContender : IAsyncDisposable
             if (_put is null) return true;
             await Call.After(_put);
 
-            // The condition keeps a delayed deletion from removing the key of the next turn.
+            // The next caller with the same lease and name puts the same key. The condition keeps a delayed deletion from removing that caller's key.
             Txn delete = (CreateRevision == 0 ? Txn.If() : Txn.If(HasKey)).Then(Txn.Delete(Key));
             while (!_lease.Loss.Ending.IsCancellationRequested && !_lease.HasNodeStopped)
             {

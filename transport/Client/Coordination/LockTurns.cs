@@ -1,7 +1,8 @@
 namespace DEngine;
 
 /// <summary>
-/// Queues the callers that request the same name with the same lease. They would share a key, so the store could not distinguish them. Thread-safe.
+/// Queues the callers that request the same lock name with the same lease, and lets one of them contend at a time, which is its turn. They would
+/// otherwise share a key, so the store could not distinguish them. Thread-safe.
 /// </summary>
 internal sealed class LockTurns
 {

@@ -3,7 +3,8 @@ using System.Diagnostics.CodeAnalysis;
 namespace DEngine;
 
 /// <summary>
-/// Signals the loss of something that a caller holds, through two tokens: one for the application, and one for the client's own waits. Thread-safe.
+/// Signals that a caller has lost a lease, a lock or something else that it holds. It does so through two cancellation tokens: one for the
+/// application, and one for the client's own waits. Thread-safe.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The sources have no timer, and their tokens outlive the holder.")]
 internal sealed class Loss

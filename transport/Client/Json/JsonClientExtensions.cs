@@ -74,7 +74,7 @@ public static class JsonClientExtensions
         bool isOnCallersThread = reading.IsCompleted;
         if (await reading is not { } stored) return null;
 
-        // Converters and constructors are the application's code.
+        // Converters and constructors are the application's code and may block, so they must not run on the client's own thread.
         return isOnCallersThread ? Parse() : await DedicatedThread.RunOnPoolOrThreadAsync(Parse);
 
         JsonEntry<T> Parse() => new(stored.Json(type), stored);

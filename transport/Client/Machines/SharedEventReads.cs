@@ -15,7 +15,8 @@ internal sealed class SharedEventReads
     private readonly Dictionary<string, Wait> _waits = [];
 
     /// <summary>
-    /// There are two queues, so that a reader that has caught up never waits for readers of older events. A new reader counts as a reader of older events.
+    /// The queues for readers that have just missed the waiting request, and for readers of older events. They are separate, so that a reader that
+    /// has caught up never waits for readers of older events. A new reader counts as a reader of older events.
     /// </summary>
     private readonly EventQueues _recent = new(), _behind = new();
 

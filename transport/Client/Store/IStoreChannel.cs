@@ -46,7 +46,8 @@ internal interface IStoreClient
     StoreCalls Calls { get; }
 
     /// <summary>
-    /// The client that locks and leases use instead of this one, if this one rejects writes that they would retry for as long as their lease is alive.
+    /// The client that locks and leases use instead of this one, or null to use this one. It is set if this client rejects writes, because locks and leases
+    /// would keep retrying those writes for as long as their lease is alive.
     /// </summary>
     IKeyValueClient? Unfenced => null;
 }

@@ -9,8 +9,8 @@ namespace DEngine.Store;
 internal sealed partial class StoreCalls
 {
     /// <summary>
-    /// Returned in place of a time to live when the lease must be renewed individually. A lease that the caller has no permission to renew has failed the
-    /// batch, and must not cause the other leases to be lost.
+    /// Returned in place of a time to live when the lease must be renewed individually. This happens when the whole batch fails because the caller has no
+    /// permission to renew one of its leases, which must not cause the other leases to be lost.
     /// </summary>
     private const long RenewAlone = -1;
 

@@ -1,8 +1,8 @@
 namespace DEngine.Threads;
 
 /// <summary>
-/// Notifies a caller, until it disposes of the probe, that work is waiting too long in the thread pool. All callers share one timer and one work item, which
-/// are idle while there is no caller. Callbacks run on the timer thread. Thread-safe.
+/// Detects a blocked thread pool by measuring how long an empty work item waits there, and notifies the caller until it disposes of the probe. All
+/// callers share one timer and one work item, which are idle while there is no caller. Callbacks run on the timer thread. Thread-safe.
 /// </summary>
 internal sealed class PoolProbe : IDisposable
 {

@@ -89,7 +89,7 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
         if (!SharedFields.IsLongLived(reference.Member) || !SharedFields.IsRead(reference)) return [];
         fields.OnRead(reference.Member);
 
-        // A void call, such as one to a metrics class, takes no data out of its object.
+        // A field that is only the receiver of a void call, such as one to a metrics class, gives the state machine no data, so it is not checked.
         bool isOnlyNotified = reference.Parent is IInvocationOperation { TargetMethod: { ReturnsVoid: true, MethodKind: MethodKind.Ordinary } method }
             && !method.TakesContext();
         return !isOnlyNotified && fields.Check(reference) is null ? [reference.Member] : [];

@@ -12,7 +12,10 @@ internal enum Risk
     Likely,
 }
 
-/// <summary>A hazard at one operation. The subject names the offending code in the message.</summary>
+/// <summary>
+/// A hazard, which is a cause of replica divergence, found at one operation. The subject is the text that names the offending code at the start
+/// of the diagnostic's message.
+/// </summary>
 internal sealed class Finding(Hazard hazard, string subject, Risk risk)
 {
     public Hazard Hazard => hazard;

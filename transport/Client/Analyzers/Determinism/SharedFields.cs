@@ -20,12 +20,12 @@ internal sealed class SharedFields(ProjectIndex project, MachineKind kind)
     /// <summary>Returns false if the reference only modifies the member, in a statement of its own.</summary>
     public static bool IsRead(IOperation reference) => !reference.IsAssigned() && ChangeAt(reference)?.IsStatement() != true;
 
-    /// <summary>Notes that the state machine reads a member.</summary>
+    /// <summary>Records that the state machine reads a member.</summary>
     public void OnRead(ISymbol member) => _read.Add(member.OriginalDefinition);
 
     /// <summary>
-    /// Returns whether a value that is stored in this member needs no warning, because the state machine never reads it, or because the read gets its own
-    /// warning.
+    /// Returns whether a value that is stored in this member needs no warning, because the state machine never reads it, or because the read gets
+    /// its own warning.
     /// </summary>
     public bool IsDeadEnd(ISymbol member) => IsOutsideState(member) && (!_read.Contains(member.OriginalDefinition) || Changes(member));
 

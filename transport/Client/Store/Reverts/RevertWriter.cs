@@ -9,7 +9,8 @@ namespace DEngine.Store;
 internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertChange> changes) : IDisposable
 {
     /// <summary>
-    /// The maximum number of keys in a batch. A nested transaction gets only what its parent leaves of the operation limit, and needs one operation.
+    /// The maximum number of keys in a batch. Each key is a nested transaction, which may use only the part of the operation limit that its parent has not
+    /// used, and which needs one operation.
     /// </summary>
     private const int BatchKeysMax = StoreLimits.OperationsMax - 1;
 
