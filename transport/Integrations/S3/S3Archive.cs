@@ -61,7 +61,7 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
             ListObjectsV2Response page =
                 _session.Call("s3:ListBucket", clients => clients.Standard.ListObjectsV2Async(request), outlastsSilence: token is not null);
 
-            // A listing that ends early would make an older point look like the last one.
+            // A listing that ends early would make an older restore point look like the latest one.
             if (page.IsTruncated is not { } hasMore || (hasMore && (string.IsNullOrEmpty(page.NextContinuationToken) || page.NextContinuationToken == token)))
                 throw new S3Failure("The S3 server returned an incomplete listing. Check that the endpoint is an S3 server that supports ListObjectsV2.");
             token = hasMore ? page.NextContinuationToken : null;

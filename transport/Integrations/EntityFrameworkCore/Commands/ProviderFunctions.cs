@@ -33,7 +33,7 @@ internal static class ProviderFunctions
         }
         catch (OutOfMemoryException failure)
         {
-            // This code halts the replica. Any other would roll the command back on this node alone.
+            // SQLITE_NOMEM halts the replica. Any other error code would roll the command back on this node alone.
             throw new SqliteException(failure.Message, raw.SQLITE_NOMEM);
         }
     }

@@ -6,7 +6,7 @@ namespace DEngine.EntityFrameworkCore;
 /// <summary>Applies a <see cref="StatementList"/>. Its behavior is replicated, so any change to it needs a new feature level.</summary>
 internal sealed class StatementCommandType(ListKind kind) : DatabaseCommandType(NameOf(kind))
 {
-    /// <summary>The key in <see cref="Exception.Data"/> under which a node's own exception has the position of the step that failed.</summary>
+    /// <summary>The key in <see cref="Exception.Data"/> that holds the position of the failed step, in an exception thrown on this node.</summary>
     public const string StepKey = "DEngine.Step";
 
     public static IEnumerable<StatementCommandType> CreateAll() =>
@@ -25,7 +25,7 @@ internal sealed class StatementCommandType(ListKind kind) : DatabaseCommandType(
         if (!RuleSet.Of(level).IsCurrent) throw new InvalidOperationException("EF Core needs a newer feature level. Run `dengine upgrade`.");
         var list = (StatementList)command;
 
-        // As on plain SQLite, foreign keys act until the script turns them off, which EF Core does to rebuild a table.
+        // As on plain SQLite, foreign keys are enforced until the script turns them off, which EF Core does to rebuild a table.
         if (kind == ListKind.Schema) database.EnforceForeignKeys(true);
         var run = new StatementRun(database, list);
         int position = 0;

@@ -16,7 +16,7 @@ internal sealed class ReplicatedHistoryRepository(HistoryRepositoryDependencies 
 
     private ReplicatedConnection Connection => (ReplicatedConnection)Dependencies.Connection;
 
-    /// <summary>Returns a query that has a row if the table lists a migration, or else one that has a row if it does not.</summary>
+    /// <summary>Returns a query that yields a row only if the migration is in the table, or, if <c>isListed</c> is false, only if it is not.</summary>
     public string GetConditionSql(string migrationId, bool isListed) =>
         $"SELECT 1 WHERE {(isListed ? "" : "NOT ")}EXISTS (SELECT 1 FROM {SqlGenerationHelper.DelimitIdentifier(TableName)} "
         + $"WHERE {SqlGenerationHelper.DelimitIdentifier(MigrationIdColumnName)} = {Literal(migrationId)} COLLATE NOCASE)";

@@ -13,7 +13,7 @@ internal sealed class SeedingLock(IHistoryRepository history, DatabaseClient cli
 
     IHistoryRepository IMigrationsDatabaseLock.HistoryRepository => history;
 
-    /// <summary>Acquires the lock, also if it has expired during a long migration.</summary>
+    /// <summary>Acquires the lock if it is not held, which includes a lock that has expired during a long migration.</summary>
     public async Task EnsureHeldAsync(bool blocks, CancellationToken cancellationToken)
     {
         if (options.FindExtension<CoreOptionsExtension>() is null or { Seeder: null, AsyncSeeder: null }) return;
@@ -26,7 +26,7 @@ internal sealed class SeedingLock(IHistoryRepository history, DatabaseClient cli
         }
         catch (StorageFullException)
         {
-            // The application must be able to start, so that it can delete rows.
+            // Continue without the lock: the application must be able to start, so that it can delete rows.
         }
     }
 

@@ -5,8 +5,8 @@ using Microsoft.EntityFrameworkCore.Update;
 namespace DEngine.EntityFrameworkCore;
 
 /// <summary>
-/// The keys that the earlier steps of a save will generate, by the values that they have until then. EF Core would wait for such a key before it sends the
-/// rows that use it. Here, all rows travel together, so each use becomes a <see cref="ReturnedValue"/>.
+/// The keys that the earlier steps of a save will generate, indexed by their temporary values. EF Core would wait for such a key before it sends the
+/// rows that use it. Here, all rows are sent in one command, so each use becomes a <see cref="ReturnedValue"/>.
 /// </summary>
 internal sealed class GeneratedKeys
 {

@@ -23,7 +23,8 @@ internal sealed class RowChange
         {
             if (column is not ({ IsWrite: true } or { IsRead: true, Entry.EntityState: EntityState.Added }) || keys.Find(column) is not { } key) continue;
 
-            // As long as its value is temporary, EF Core leaves the key of an entity's second table, or a foreign key with a default, to the database.
+            // EF Core lets the database generate the key of an entity's second table, or a foreign key with a default, while its value is temporary.
+            // Such a column must be written with the key that the earlier step generates.
             (column.IsRead, column.IsWrite) = (false, true);
             _references["@" + column.ParameterName] = key;
         }

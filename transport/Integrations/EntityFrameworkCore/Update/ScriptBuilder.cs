@@ -51,7 +51,7 @@ internal sealed class ScriptBuilder
     /// <returns>False if the pragma is left to the database, which rejects it.</returns>
     private bool TryAddPragma(SqlToken name, ReadOnlySpan<SqlToken> argument)
     {
-        // Any other shape could hide a further statement after a missing semicolon.
+        // Accept only "= value" or "(value)". Any other syntax could hide a further statement after a missing semicolon.
         if (argument is not [var opening, .. var value] || !(opening.Is('=') || opening.Is('('))) return false;
         if (opening.Is('(')) value = value is [.., var closing] && closing.Is(')') ? value[..^1] : [];
         if (value is [var sign, _] && sign.Is('-')) value = value[1..];

@@ -5,7 +5,10 @@ using Microsoft.Data.Sqlite;
 
 namespace DEngine.EntityFrameworkCore;
 
-/// <summary>Collects the steps of a <see cref="StatementList"/>. It numbers their parameters, so that rows of the same shape share one statement.</summary>
+/// <summary>
+/// Collects the steps of a <see cref="StatementList"/>. It replaces parameter names with numbers, so that steps whose SQL differs only in those names
+/// share one statement.
+/// </summary>
 internal sealed class StatementListBuilder
 {
     private readonly List<SqlStatement> _statements = [];

@@ -7,7 +7,7 @@ namespace DEngine.Extensions.Configuration;
 internal sealed class SettingsFollower(IKeyValueClient store, string folder, DEngineConfigurationOptions options, StoreSettings settings)
     : IHostedService, IDisposable
 {
-    /// <summary>The background loop. Its short pause lets reads alone keep the settings up to date while the node has no watch available.</summary>
+    /// <summary>The background loop. Its retry delay is short, so that polling keeps the settings up to date while the node has no watch available.</summary>
     private readonly RestartingWorker _following = new() { PauseInOutageMax = TransientErrors.RetryDelay };
     private readonly KeyRange _keys = KeyRange.Prefix(folder);
     private readonly TaskCompletionSource _firstRead = new(TaskCreationOptions.RunContinuationsAsynchronously);

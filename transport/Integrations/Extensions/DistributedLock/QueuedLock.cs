@@ -5,7 +5,7 @@ namespace DEngine.Extensions.DistributedLock;
 
 /// <summary>
 /// A lock or semaphore based on a queue of keys. A caller puts a key under <paramref name="placePrefix"/>, and holds the lock once fewer than
-/// <paramref name="maxCount"/> keys in <paramref name="rivals"/> are older. Older keys can only be removed, so that condition then stays true.
+/// <paramref name="maxCount"/> keys in <paramref name="rivals"/> are older than its own. Older keys can only be removed, so that condition stays true.
 /// </summary>
 internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, string name, string placePrefix, KeyRange rivals, int maxCount)
     : IDistributedLock, IDistributedSemaphore

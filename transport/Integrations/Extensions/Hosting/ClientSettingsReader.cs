@@ -5,8 +5,9 @@ using Microsoft.Extensions.Options;
 namespace DEngine.DependencyInjection;
 
 /// <summary>
-/// Reads a client's options from configuration sections and connection strings. The endpoints come from the latest layer that lists any, because a list that
-/// is merged from two files can span two clusters. Later layers can still override single elements of that list. Each instance is used once.
+/// Reads a client's options from configuration sections and connection strings. A layer is one configuration provider, and later layers override earlier
+/// ones. The endpoints come from the latest layer that lists any, because a list that is merged from two files can span two clusters. Later layers can
+/// still override single elements of that list. Each instance is used once.
 /// </summary>
 internal sealed partial class ClientSettingsReader(IConfiguration configuration)
 {
@@ -97,7 +98,10 @@ internal sealed partial class ClientSettingsReader(IConfiguration configuration)
 
     private Setting SettingOf(IConfigurationSection section, Form form) => new(form, section.Key, section.Value ?? "", section.Path, _layers.Of(section));
 
-    /// <summary>A single value has no elements to override, so a first element from any later layer begins a new list.</summary>
+    /// <summary>
+    /// Returns whether a later layer replaces the setting's endpoints. A single value has no elements to override, so a first element from any later layer
+    /// begins a new list.
+    /// </summary>
     private bool IsReplaced(Setting setting) => setting.Layer < _listLayer
         || (!setting.IsElement && _settings.Exists(other => other is { Form: Form.FirstElement, HasEndpoints: true } && other.Layer > setting.Layer));
 

@@ -27,7 +27,8 @@ internal sealed class LeaderHostedService<[DynamicallyAccessedMembers(Dynamicall
 }
 
 /// <summary>
-/// Runs a service for one tenure. The service gets its own task, and its cancellation callbacks their own thread, so neither can block the supervisor.
+/// Runs a leader service for one tenure, which is one period in which this instance is the leader. The service gets its own task, and its cancellation
+/// callbacks their own thread, so neither can block the supervisor.
 /// </summary>
 internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, BackgroundService> create, IServiceProvider root, ILogger log)
 {

@@ -8,8 +8,8 @@ namespace DEngine.DependencyInjection;
 internal sealed record Fence(long Number, KeyLeadership? Election = null);
 
 /// <summary>
-/// Decides which injected clients are fenced: those that a leader service resolves, in its own scope or in one that it creates. A singleton outlives the term,
-/// so it is never fenced, whoever resolves it first.
+/// Decides which injected clients are fenced, which means that they can write only while this instance is the leader. A client is fenced if a leader
+/// service resolves it, in its own scope or in one that it creates. A singleton outlives the term, so it is never fenced, whoever resolves it first.
 /// </summary>
 /// <param name="root">The root provider, which singletons receive.</param>
 internal sealed class ServiceFences(IServiceProvider root)

@@ -30,7 +30,7 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
 
     public DatabaseCommandType? Find(string name) => _byName.GetValueOrDefault(name);
 
-    /// <exception cref="InvalidRequestException">The command is not registered, or would not arrive intact.</exception>
+    /// <exception cref="InvalidRequestException">The command is not registered, or would lose a value in a JSON round trip.</exception>
     public byte[] Write(object command)
     {
         string name = command.GetType().Name;

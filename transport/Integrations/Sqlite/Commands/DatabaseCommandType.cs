@@ -31,7 +31,7 @@ internal abstract class DatabaseCommandType(string name)
     }
 
     /// <summary>Returns the command as it is stored in the log.</summary>
-    /// <exception cref="NotSupportedException">The command would not arrive intact. The message names the member.</exception>
+    /// <exception cref="NotSupportedException">The command would lose a value in a JSON round trip. The message names the member.</exception>
     public abstract byte[] Write(object command);
 
     /// <exception cref="System.Text.Json.JsonException">The JSON is not a command of this type.</exception>
@@ -44,6 +44,6 @@ internal abstract class DatabaseCommandType(string name)
     /// <param name="command">The result of <see cref="Read"/>.</param>
     /// <param name="context">The handler's context.</param>
     /// <param name="level">The feature level of the log entry.</param>
-    /// <exception cref="NotSupportedException">The reply would not arrive intact. The message names the member.</exception>
+    /// <exception cref="NotSupportedException">The reply would lose a value in a JSON round trip. The message names the member.</exception>
     public abstract byte[] Run(DatabaseWriter database, object command, DatabaseContext context, FeatureLevel level);
 }

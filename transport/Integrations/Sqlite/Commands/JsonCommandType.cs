@@ -13,7 +13,7 @@ namespace DEngine.Sqlite;
 internal sealed class JsonCommandType(
     string name, JsonTypeInfo contract, JsonTypeInfo replyContract, Func<DatabaseWriter, object, DatabaseContext, object?> handler) : DatabaseCommandType(name)
 {
-    /// <summary>The most common replies need no check, unless the application has its own converter for them.</summary>
+    /// <summary>Whether the round-trip check can be skipped. It can for a long, an int or a bool, unless the application has its own converter.</summary>
     private readonly bool _isReplyAlwaysIntact = (replyContract.Type == typeof(long) || replyContract.Type == typeof(int) || replyContract.Type == typeof(bool))
         && replyContract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly;
 
