@@ -129,7 +129,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     }
 
     [Fact]
-    public void An_offer_for_a_peer_reports_the_read_that_failed()
+    public void Preparing_the_state_to_send_to_a_peer_reports_the_read_that_failed()
     {
         using var node = new Storages(_disk);
         StateOffer offer = node.Store.BeginOffer(node.Applier.CaptureFor(new CapturePurpose.Offer(), level: FeatureLevel.Third));

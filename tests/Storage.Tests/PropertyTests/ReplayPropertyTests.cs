@@ -16,7 +16,7 @@ public sealed class ReplayPropertyTests
     public void A_log_that_is_corrupted_between_startups_returns_only_its_own_entries() => Seeds.Check(200, LogIncarnationsProperty.Run);
 
     [Fact]
-    public void The_pieces_of_a_corrupted_log_agree_with_a_plain_table() => Seeds.Check(100, SparseLogProperty.Run);
+    public void The_readable_runs_of_entries_in_a_corrupted_log_agree_with_a_simple_model() => Seeds.Check(100, SparseLogProperty.Run);
 
     [Fact]
     public void Records_and_headers_have_the_documented_bytes() => Seeds.Check(100, FormatProperty.Run);

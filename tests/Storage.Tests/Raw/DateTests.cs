@@ -79,7 +79,7 @@ public sealed class DateTests
     }
 
     [Fact]
-    public void A_node_that_has_started_from_a_snapshot_gives_later_commands_the_date_that_the_others_give()
+    public void A_node_that_started_from_a_snapshot_gives_later_commands_the_same_date_as_the_other_nodes()
     {
         using var cluster = new ClockedCluster(3) { EntriesPerSnapshot = 20 };
         cluster.Start(1, 2, 3);

@@ -9,7 +9,7 @@ public sealed class ElapsedTimeTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void A_kill_of_all_nodes_loses_little_more_than_two_seconds_of_the_time_with_a_leader(int nodes)
+    public void Killing_all_nodes_loses_at_most_about_two_seconds_of_elapsed_time(int nodes)
     {
         uint[] all = [.. Enumerable.Range(1, nodes).Select(id => (uint)id)];
         using var cluster = new ClockedCluster(nodes);
@@ -29,7 +29,7 @@ public sealed class ElapsedTimeTests
 
     /// <summary>The leader dies before the follower is back, so the follower can learn the time only from the third node.</summary>
     [Fact]
-    public void A_follower_that_restarts_and_leads_loses_no_time_in_which_there_was_a_leader()
+    public void A_follower_that_restarts_and_becomes_leader_loses_none_of_the_time_that_elapsed_under_the_old_leader()
     {
         using var cluster = new ClockedCluster(3);
         cluster.Start(1, 2, 3);

@@ -46,7 +46,7 @@ public sealed class UnsyncedLossMarkerTests : IDisposable
     }
 
     [Fact]
-    public void A_marker_that_exists_only_in_memory_counts_and_is_removed_without_changing_the_disk()
+    public void A_marker_that_exists_only_in_memory_is_found_and_is_removed_without_changing_the_disk()
     {
         _machine.Write();
         Assert.True(_note.Exists);

@@ -103,7 +103,7 @@ public sealed class AfterCorruptionTests
     }
 
     [Fact]
-    public void The_end_of_a_recovery_that_predates_the_corruption_discards_none_of_the_pieces_kept_for_peers()
+    public void A_recovery_that_ended_before_the_corruption_does_not_discard_the_entries_kept_for_peers()
     {
         using var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk, LogCorruptor.OneSegment))
@@ -124,7 +124,7 @@ public sealed class AfterCorruptionTests
     [Theory]
     [InlineData(false, 3)]
     [InlineData(true, 4)]
-    public void An_entry_that_overwrites_entries_before_a_gap_follows_them_once_a_repair_shows_that_they_were_in_the_log(bool isFilled, int sound)
+    public void An_entry_that_overwrites_entries_before_a_gap_is_joined_to_the_prefix_only_after_a_repair(bool isFilled, int sound)
     {
         var log = new SparseLog();
         for (long index = 1; index <= 5; index++) log.Add(StorageUnderTest.MakeEntry(1, index));
