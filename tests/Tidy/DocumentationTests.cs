@@ -135,7 +135,7 @@ public sealed partial class DocumentationTests
     }
 
     [Fact]
-    public void So_does_one_that_is_named_from_within_its_project()
+    public void Every_source_file_named_by_a_path_relative_to_its_project_exists()
     {
         Findings.MustBeExcepted(
             from page in Repository.Files("*.md").Where(page => page.StartsWith("docs/", StringComparison.Ordinal)
