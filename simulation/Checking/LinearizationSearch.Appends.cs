@@ -1,6 +1,8 @@
 namespace DEngine.Simulation.Checking;
 
-// The parts of the search that are specific to keys with appends: rules R3 and R6.
+// The parts of the linearizability search that are specific to keys with appends: pruning rules R3 and R6, which LinearizationSearch.Moves.cs lists.
+// A step is one client operation, and a move places a step next in the order that is being built. An optional step has an unknown outcome, so
+// the order may omit it. Steps with the same kind and values form a class.
 internal sealed partial class LinearizationSearch
 {
     // Maps a value that a read observed to the classes of optional overwrites whose result can grow into that value.

@@ -1,7 +1,8 @@
 namespace DEngine.Simulation.Checking;
 
 /// <summary>
-/// Counts how many unplaced steps observe each string. It is a Fenwick tree, so a single range query covers all strings that extend a given state.
+/// Counts, for each string, the operations that observe it and that the linearizability search has not yet placed in its order ("unplaced steps").
+/// It is a Fenwick tree, so a single range query covers all strings that extend a given state.
 /// </summary>
 internal sealed class ObserverCounts(ValueTable values)
 {

@@ -1,6 +1,9 @@
 namespace DEngine.Simulation.Checking;
 
-/// <summary>Interns sets of optional steps. Each set is stored once and identified by a small integer, and 0 is the empty set.</summary>
+/// <summary>
+/// Interns sets of optional steps, which are the operations with an unknown outcome that the linearizability search may omit. Each set is stored
+/// once and identified by a small integer, and 0 is the empty set.
+/// </summary>
 internal sealed class OptionalSets
 {
     private const int WordBits = 64;
