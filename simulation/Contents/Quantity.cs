@@ -67,7 +67,7 @@ internal enum Quantity : byte
     /// <summary>The highest number of commands that one session had in progress.</summary>
     SessionCommands,
 
-    /// <summary>Commands that were beyond the window of their session.</summary>
+    /// <summary>Commands that were too far ahead in their session's sequence: beyond the window of commands whose replies it remembers.</summary>
     WindowsExceeded,
     SessionsClosed,
 
@@ -238,10 +238,10 @@ internal enum Quantity : byte
     /// <summary>Service calls whose caller lacked valid credentials or the permission when they were applied.</summary>
     RefusedCalls,
 
-    /// <summary>Parts that a slow reader received from a revision that its node had already compacted.</summary>
+    /// <summary>Partial results of a long read that a slow reader received from a revision that its node had already compacted.</summary>
     ReadsAcrossCompactions,
 
-    /// <summary>Parts that a slow reader received from the store's history after its read view was revoked.</summary>
+    /// <summary>Partial results of a long read that a slow reader received from the store's history after its read view was revoked.</summary>
     ReadsAfterRevocations,
 
     /// <summary>Slow readers that lost their read view, and then found their revision compacted.</summary>
@@ -310,7 +310,7 @@ internal enum Quantity : byte
     /// <summary>Times that a durable state machine has opened its files, at a start or after a halt.</summary>
     OpenedMachineFiles,
 
-    /// <summary>Commands whose reply a restarted node has taken from a receipt.</summary>
+    /// <summary>Commands whose reply a restarted node has taken from a receipt, the record of an applied entry in the state machine's own files.</summary>
     ReplayedReceipts,
 
     /// <summary>Starts before which the files of a durable state machine were lost, replaced or corrupted.</summary>
