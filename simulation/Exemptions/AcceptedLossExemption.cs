@@ -8,9 +8,10 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Exemptions;
 
 /// <summary>
-/// Defines the bounds of <see cref="Exemption.CommittedEntriesLost"/>. A leader may lack committed entries from the time that a data loss is accepted until a
-/// leader elected since then has committed an entry. It may lack only the entries after the last one that a member's disk still holds. Logs that an operator's
-/// admin request discards do not count as holding anything.
+/// Decides when the simulator tolerates the loss of committed entries (<see cref="Exemption.CommittedEntriesLost"/>). A node accepts a data loss,
+/// automatically or on an operator's admin request, so that the cluster can continue without entries that are gone. From then until a leader elected
+/// since has committed an entry, a leader may lack committed entries. It may lack only the entries after the last one that a member's disk still
+/// holds. Logs that the admin request discards do not count as holding anything.
 /// </summary>
 internal sealed class AcceptedLossExemption(SimulatedWorld world)
 {

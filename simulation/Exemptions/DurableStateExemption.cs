@@ -27,7 +27,7 @@ internal static class DurableStateExemption
         if (replicas.Length == 0 || !Array.TrueForAll(replicas, node => DependsOnFiles(ReplicaOn(node)))) return false;
 
         // No node can send a snapshot, so an admin request cannot be committed if the nodes that need a snapshot are part of every quorum. A node that is
-        // recovering lost entries does not count until the others have committed an entry.
+        // recovering lost entries does not count toward a quorum until the others have committed an entry.
         if (!world.Members.IsQuorum(voter => Array.Exists(current, node => node.Id == voter && node.Node!.Raft.Counts)))
         {
             return Is("no progress")
@@ -37,7 +37,8 @@ internal static class DurableStateExemption
         // With a quorum, lost files explain only the outage of their state machine, and that a node waits for a snapshot. The store must keep running.
         bool isExplained = Is("not at rest") || (current.Length < left.Length && (Is("an order, a join or a promotion") || Is("an empty member")));
 
-        // The operator keeps requesting adoptions, so at any one instant an entry may be unapplied, or a replica may be trying its files again.
+        // The operator keeps asking the cluster to adopt one node's state, so at any one instant an entry may be unapplied, or a replica may be trying
+        // to open its files again. The run therefore continues until neither is the case.
         return isExplained && world.RunUntil(
             world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => Array.TrueForAll(replicas, HasLostFiles) && AreLogsApplied(world, current));
 
@@ -53,7 +54,11 @@ internal static class DurableStateExemption
 
     private static bool DependsOnFiles(Replica replica) => !replica.IsRunning && (replica.IsReplaying || replica.LastGoodState?.Header.Files is not null);
 
-    /// <summary>The files prove that their last entry is committed, so a replica whose log contains it must reach it without a quorum (U15).</summary>
+    /// <summary>
+    /// Returns true if the replica's files end with an entry that is past the base of the log, and that the log does not contain. Only then may the
+    /// replica keep waiting. The files prove that their last entry is committed, so if the log contains it, the replica must apply up to it even without
+    /// a quorum (U15).
+    /// </summary>
     private static bool IsAheadOf(Replica replica, RaftLog log) =>
         replica.Code!.Durable!.Replay!.Last is { Position: var last } && last.Index > log.Base.Index && !log.Contains(last);
 

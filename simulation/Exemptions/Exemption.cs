@@ -24,7 +24,7 @@ internal enum Exemption : byte
     /// <summary>An election occurs without a fault, in a run where a healthy link may take as long as an election timeout.</summary>
     SlowLink = 7,
 
-    /// <summary>A leader counts a node that has lost the entry, and the leader has not been notified yet.</summary>
+    /// <summary>A leader counts a node toward an entry's quorum although the node has lost the entry, because the leader has not been notified yet.</summary>
     LossNotHeardOf = 8,
 
     /// <summary>A torn write differs from a complete record by one bit, and is treated as corruption.</summary>

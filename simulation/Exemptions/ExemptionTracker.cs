@@ -48,7 +48,8 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
         && (disk.Holds(entry) || (disk.HasLost(entry) && !world.Directories.HasBeenNotified(leader, voter.Id)))));
 
     /// <summary>
-    /// Returns true if a startup may treat the end of its log as corrupted. That startup marks the record, so the next one does not find it again.
+    /// Returns true if a startup may report the end of its log as corrupted, because a torn write can look like corruption. That startup flags the
+    /// record on disk, so the next one does not report it again.
     /// </summary>
     public bool ExemptsClaim(PastCorruption corruptionKind) => Take(Exemption.TornLikeDamage, corruptionKind.HasFlag(PastCorruption.PossiblyTorn));
 

@@ -110,7 +110,8 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
         voter => world.Nodes[(int)voter.Value - 1] is var other && !AwaitsRecovery(other) && MayVoteFor(other, LastOf(node)));
 
     /// <summary>
-    /// Returns true if the node is recovering and does not count yet. A node whose loss has been accepted votes and campaigns, although it is still recovering.
+    /// Returns true if the node is recovering lost data, and does not count toward quorums yet. A node whose loss has been accepted votes and
+    /// campaigns, although it is still recovering.
     /// </summary>
     private static bool AwaitsRecovery(SimulatedNode node) => node.Node is { Raft: { IsRecovering: true, Counts: false } };
 
