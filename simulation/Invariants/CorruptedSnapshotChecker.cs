@@ -6,14 +6,14 @@ namespace DEngine.Simulation.Invariants;
 
 /// <summary>
 /// Remembers the contents of snapshots before they were corrupted on a disk. A node writes the same bytes for the same entries, so a node that sends different
-/// bytes under that name is sending corrupted data (Y4). Data that was verified before the corruption may still be sent, but a node that restarts from the
-/// beginning verifies it again.
+/// bytes under that name is sending corrupted data (Y4). Data that was verified before the corruption may still be sent, but a node that restarts the
+/// transfer from the first chunk must verify the file again.
 /// </summary>
 internal sealed class CorruptedSnapshotChecker
 {
     /// <summary>
-    /// The number of times that the first chunk may be sent before the sender must have verified the file again. What it read of the beginning for other peers
-    /// may still be in flight.
+    /// The number of times that the first chunk may be sent before the sender must have verified the file again. Reads of that chunk that began before
+    /// the corruption, for other peers, may still be in flight.
     /// </summary>
     private const int BeginningsMax = 3;
 

@@ -12,10 +12,11 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Checks which nodes' messages are accepted (Z4, Z6). Consider a node that runs on a stale copy of its directory, on a different directory than the members
-/// know, or on another cluster's directory. It must not raise any node's term, cast a vote that counts, receive a vote, or serve anything but eventual reads.
-/// This applies only once the receiver can know: it has heard from a later incarnation of that directory since it started, or its log names one. The simulator
-/// knows the truth about each directory, and does not ask the nodes.
+/// Checks that nodes do not act on messages from a node that runs on the wrong data directory (Z4, Z6): a stale copy of its own, a different one than
+/// the members know, or another cluster's. Such a node must not raise any node's term, cast a vote that counts, receive a vote, or serve anything but
+/// eventual reads. This applies only once the receiver can know: it has heard from a later incarnation of that directory since it started, or its log
+/// names one. The simulator knows the truth about each directory, and does not ask the nodes. Below, a message "counts" if the receiver may act on it,
+/// and a notice is the message that tells a node that its directory is not the member's.
 /// </summary>
 internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
 {

@@ -16,7 +16,7 @@ internal sealed class DirectoryIncarnation(NodeIdentity directory, Incarnation i
     public Incarnation Incarnation { get; } = incarnation;
 
     /// <summary>
-    /// Whether this incarnation runs on a stale copy of the directory. Another copy has since made promises that this one does not know about.
+    /// Whether this incarnation runs on a stale copy of the directory. Another copy has since sent votes or acknowledgments that this one does not know about.
     /// </summary>
     public bool IsStaleCopy { get; init; }
 

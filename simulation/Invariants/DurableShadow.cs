@@ -7,8 +7,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Tracks what a node's disk must hold according to the node itself: every batch whose completion was reported, and every snapshot. It is compared with what
-/// the node recovers after each crash, and recovering less violates durability.
+/// Models what a node's disk must hold according to the node itself: every batch whose completion was reported, and every snapshot. This model, the
+/// "shadow" of the disk, is compared with what the node recovers after each crash, and recovering less violates durability.
 /// </summary>
 /// <param name="committedWith">
 /// Returns the committed entries, from index 1, of the branch that contains a given entry. They are the contents of a snapshot that ends at that entry.
@@ -78,7 +78,8 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         HoldsInLog(position) || (position.Index >= 1 && position.Index <= _snapshot.Index && Committed[(int)position.Index - 1] == position);
 
     /// <summary>
-    /// Returns true if the disk held the entry at the time of a data loss. It may have been counted for the entry before any node knew of the loss.
+    /// Returns true if the disk held the entry at the time of a data loss. A leader may have counted this node toward the entry's quorum before any node
+    /// knew of the loss.
     /// </summary>
     public bool HasLost(LogPosition position) => _lost.Contains(position);
 

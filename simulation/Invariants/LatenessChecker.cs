@@ -29,7 +29,7 @@ internal sealed class LatenessChecker(Node node, RaftOptions options)
 
     private bool IsIdle => node.AppliedIndex == _raft.Log.LastIndex;
 
-    /// <param name="service">The service whose timers and calls are checked, or null if there is none or the simulator holds it.</param>
+    /// <param name="service">The service whose timers and calls are checked, or null if there is none or the simulator has put them on hold.</param>
     /// <param name="hasOutcome">Returns whether this process has received a response to a call, in which case it never times the call out.</param>
     /// <param name="now">The time of the pass.</param>
     public void OnPass(Replica? service, Func<CallId, bool> hasOutcome, TimeSpan now)
@@ -59,8 +59,8 @@ internal sealed class LatenessChecker(Node node, RaftOptions options)
     }
 
     /// <summary>
-    /// Returns true if nothing justifies delaying timers and timeouts. They may wait for a halt, a full disk or heap, an event handler that is far behind, and
-    /// <c>handlers.hold</c>.
+    /// Returns true if nothing justifies delaying timers and timeouts. A leader may delay them while the service is halted, the disk or the heap is full,
+    /// an event handler is far behind, or <c>handlers.hold</c> is in effect.
     /// </summary>
     private bool MayAddEntries(Replica service, TimeSpan now)
     {

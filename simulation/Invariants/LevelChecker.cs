@@ -91,7 +91,7 @@ internal sealed class LevelChecker(SafetyChecker checker)
             throw new ViolationException($"LVL {node} writes a snapshot of level {capture.Level} up to {capture.Last}, where the cluster is at {level}");
     }
 
-    /// <summary>Returns the entry's command without its caller mark, or an empty span if the entry has no command.</summary>
+    /// <summary>Returns the entry's command without the prefix that identifies its caller, or an empty span if the entry has no command.</summary>
     private static ReadOnlySpan<byte> CommandIn(Entry entry)
     {
         if (entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) return [];

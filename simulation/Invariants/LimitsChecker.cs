@@ -61,14 +61,14 @@ internal sealed class LimitsChecker(RunPlan plan)
         foreach (ref readonly Entry entry in write.Entries) _longestEntry = Math.Max(_longestEntry, entry.Size);
         if (write.Fills.Count + write.EntryCount > 1) CheckLimit(node, "bytes of entries are in one write", bytes, plan.Disk.WriteBytesMax);
 
-        // A write reserves more space than it uses, for note records that it may need.
+        // A write reserves more space than it uses, for small records that it may need, such as drop and truncate records.
         (int used, int kept) = log.BufferBytes;
         if (used > 0 && used <= plan.Disk.KeptBytesMax / 2) CheckLimit(node, "bytes are kept after a short write", kept, plan.Disk.KeptBytesMax);
     }
 
     /// <summary>
-    /// Checks that one scrub step reads at most one piece, plus the rest of the record in which the piece ends. The log's thread writes nothing in the
-    /// meantime.
+    /// Checks that one scrub step reads at most its configured number of bytes, plus the rest of the record in which they end. The limit matters because
+    /// the log's thread writes nothing during the step.
     /// </summary>
     public void OnLogScrubbed(NodeId node, long bytes) =>
         CheckLimit(node, "bytes of the log are scrubbed in one step", bytes, plan.Disk.Scrub!.PieceBytes + _longestEntry + RecordMarginBytes);

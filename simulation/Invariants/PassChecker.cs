@@ -4,8 +4,8 @@ using DEngine.Simulation.Plans;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Checks that passes have a purpose (S4). A node must not run consecutive passes with no input, no work and an expired deadline. An idle cluster must run few
-/// passes and send few frames.
+/// Checks that a node's event loop does not spin (S4). A node must not run consecutive passes (loop iterations) with no input, no work and an expired
+/// deadline. An idle cluster must run few passes and send few frames.
 /// </summary>
 internal sealed class PassChecker(RunPlan plan)
 {

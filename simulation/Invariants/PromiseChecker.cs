@@ -96,7 +96,10 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
     private void CheckChunk(Node node, in SnapshotChunk chunk, ReadOnlySpan<byte> bytes) => corruptedSnapshots.CheckChunk(node.Id, chunk, bytes);
 
-    /// <summary>Checks that what a node supplies to repair a gap is exactly what precedes the entry after the gap (Y5).</summary>
+    /// <summary>
+    /// Checks a response that helps a peer repair a gap in its log. The last position that it supplies must have the term of the entry that really
+    /// precedes the first entry after the gap (Y5).
+    /// </summary>
     private void CheckRepairResponse(Node node, in FillAnswer response, ReadOnlySpan<Entry> entries)
     {
         _limits.OnEntries(node, entries);
@@ -201,7 +204,10 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
             }
         }
 
-        /// <summary>Checks that a node that has lost what it acknowledged makes no promise that counts (Y1).</summary>
+        /// <summary>
+        /// Checks a message that counts toward a quorum. A node that has lost entries which it acknowledged must not send one until it has recovered them or
+        /// the loss has been accepted (Y1).
+        /// </summary>
         private void Count(string promise, long term)
         {
             if (_disk.IsIncomplete && !_disk.IsLossAccepted)

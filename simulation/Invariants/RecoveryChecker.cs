@@ -50,7 +50,10 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
             throw new ViolationException($"REC {node} considers its log corrupted, but has lost nothing that it cannot repair: {recovery.Storage.Damage}");
     }
 
-    /// <summary>Checks a batch that a node submits to its disk. A gap must not be repaired once something has replaced the entries after it (Y5).</summary>
+    /// <summary>
+    /// Checks a batch that a node submits to its disk. A node may repair a gap in its log with entries from a peer only if it has neither appended nor
+    /// truncated entries since it started, because either may have replaced the entries after the gap (Y5).
+    /// </summary>
     public void OnSubmitted(int position, NodeId node, PersistBatch batch)
     {
         if (batch.Fills.Count > 0 && _hasChanged[position])

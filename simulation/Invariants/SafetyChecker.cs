@@ -343,8 +343,9 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     }
 
     /// <summary>
-    /// A node may commit the last entry in the files of a durable state machine again, whatever its term (U15). The files may come from another history, so
-    /// this checker must have seen that very entry committed before.
+    /// Returns true if the entry is the last one recorded in the files of one of the node's durable state machines. Those files prove that it was committed,
+    /// so a leader may commit it again even if it is from an earlier term (U15). The files may come from another history, so this checker must also have
+    /// seen that very entry committed before.
     /// </summary>
     private bool IsProvedByDurableFiles(Node node, LogPosition position) => branches.Contains(position)
         && (position.Index <= node.Raft.Log.Base.Index || branches.Of(position).EntryAt(position.Index).Stamp == node.Raft.Log[position.Index].Stamp)

@@ -11,10 +11,11 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Checks the timestamps of new entries against the simulator's true time. No more time may elapse between any two entries of a log than truly has, and a new
-/// leader must lose no time up to the last heartbeat that it or its voters received (L4). Every entry of level 0.4 has a date, and one wrong clock among two or
-/// more voters never moves it away from the true date (L5). Both times depend on the monotonic clocks, so they are checked only until one of those clocks jumps
-/// or runs too fast.
+/// Checks the two clocks in new entries against the simulator's true time: the timestamp, which is the cluster's elapsed time, and the date, which is
+/// wall-clock time. The timestamps of any two entries of a log must not be further apart than the time that has truly elapsed. A new leader's first
+/// timestamp must include all the time up to the last heartbeat that it or its voters received (L4). Every entry of level 0.4 has a date, and one wrong
+/// clock among two or more voters never moves it away from the true date (L5). Timestamps and dates depend on the monotonic clocks, so they are
+/// checked only until one of those clocks jumps or runs too fast.
 /// </summary>
 internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
 {

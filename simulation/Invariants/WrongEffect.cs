@@ -6,8 +6,8 @@ using DEngine.Simulation.Workload;
 namespace DEngine.Simulation.Invariants;
 
 /// <summary>
-/// Simulates an effect of applying that occurs on only one replica: an extra record, under a key that no client requests by name. Faulty memory, or a compiler
-/// or library that computes differently on that node, could do the same, and no checksum of an entry or a file would detect it.
+/// Simulates a replica that applies a command incorrectly: it alone gets an extra record, under a key that no client requests by name. Faulty memory, or
+/// a compiler or library that computes differently on that node, could do the same, and no checksum of an entry or a file would detect it.
 /// </summary>
 internal static class WrongEffect
 {

@@ -10,8 +10,8 @@ using DEngine.Simulation.Invariants.Behavior;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// Checks the node that issues admin requests. A request must end with a final response or soon after its deadline, and must remember whether a leader may have
-/// acted on it (Z12). Except for its own join, a node sends no request that an operator has not given it.
+/// Checks the node that issues admin requests. A request must end with a final response, or soon after its deadline. If it times out, it must record
+/// whether a leader may have acted on it (Z12). Except for its own join, a node sends no request that an operator has not given it.
 /// </summary>
 internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions options)
 {
@@ -94,7 +94,9 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
 
         public OrderAnswer? Response { get; set; }
 
-        /// <summary>Whether a leader may have acted on the request. A leader acts only on a request that has a token.</summary>
+        /// <summary>
+        /// Whether a leader may have acted on the request. A leader acts only on a request that carries a single-use token from one of its earlier responses.
+        /// </summary>
         public bool MayHaveActed => request.Token != 0 && Response?.Status is null or OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
     }
 }

@@ -10,8 +10,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// Checks the node that responds to admin requests. Each response must be true when it is sent, even one that only says to wait. A token is valid only once. A
-/// leader decides only after a quorum has confirmed its leadership since the request arrived, and acts if and only if it says so (Z12).
+/// Checks the node that responds to admin requests. Each response must be true when it is sent, even one that only says to wait. A leader's non-final
+/// response contains a token, which the requester sends back when it asks again, and which is valid only once. A leader decides only after a quorum
+/// has confirmed its leadership since the request arrived, and acts if and only if its response says so (Z12).
 /// </summary>
 internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions options)
 {
@@ -198,6 +199,7 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
     private bool IsInContact(NodeId member, Served served) =>
         member == raft.Id || (raft.ProgressOf(member) is { Counts: true } && HasConfirmed(member, served));
 
+    /// <summary>The state of an admin request that the leader is serving, which is kept from one token to the next.</summary>
     /// <param name="Term">The term in which the admin request arrived.</param>
     /// <param name="RoundBefore">The last round that had been started when the request arrived.</param>
     private sealed record Served(long Term, long RoundBefore)

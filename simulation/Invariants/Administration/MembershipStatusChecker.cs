@@ -12,9 +12,10 @@ using DEngine.Simulation.Invariants.Behavior;
 namespace DEngine.Simulation.Invariants.Administration;
 
 /// <summary>
-/// Checks what happens when a node hears from a different incarnation or directory than it knows (Z4): a leader forgets what the peer has acknowledged, and the
-/// peer is notified. It also checks what happens when the node itself receives such a notice: it stops acting as a member for as long as the notice is newer
-/// than its log.
+/// Checks what happens when a node hears from a peer that runs as a different incarnation, or on a different data directory, than the node knows
+/// (Z4). A leader must forget what the peer has acknowledged, and a peer on a wrong or stale directory must be sent an identity notice, which says
+/// that its directory is not the member's. It also checks a node that receives such a notice: the node stops acting as a member for as long as the
+/// log position in the notice is newer than its own log.
 /// </summary>
 internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options)
 {

@@ -15,7 +15,7 @@ internal static class ClaimChecker
 {
     public static void OnEvent(SimulatedWorld world, SimulatedNode node, MembershipEvent reported)
     {
-        // A node cannot verify a notice that a scenario has forged in a peer's name.
+        // A scenario can forge an identity notice, the message that tells a node that its directory is not the member's. The node cannot verify it.
         if (node.HasChangedDirectory || world.HasForged(node.Id, MessageKind.IdentityNotice)) return;
         bool isTrue = reported.Stage switch
         {

@@ -5,7 +5,8 @@ using DEngine.Protocol.Messages;
 namespace DEngine.Simulation.Invariants.Behavior;
 
 /// <summary>
-/// Checks, at startup and after each pass, that the read gate lets other threads read no more than the event loop would serve without asking a peer (R7).
+/// Checks the read gate, which decides whether other threads may read a node's state without going through the event loop. At startup and after each
+/// pass, the gate must admit only reads that the loop would serve without asking a peer (R7).
 /// </summary>
 internal static class GateChecker
 {

@@ -11,7 +11,8 @@ namespace DEngine.Simulation.Invariants.Behavior;
 
 /// <summary>
 /// Checks a leader's transfers to preferred nodes against the frames that it has received (E7). The target must be a preferred voter that has long been
-/// responding and has reported no trouble. No admin request for a transfer may have suspended the preference, and attempts must become rarer.
+/// responding and has reported no trouble. An operator's transfer or step-down suspends the preference for a while, and the leader must not attempt a
+/// transfer during that time. The delay between attempts must grow.
 /// </summary>
 internal sealed class PreferenceChecker(Node node, NodeOptions options)
 {
@@ -58,7 +59,10 @@ internal sealed class PreferenceChecker(Node node, NodeOptions options)
         (_target, _attempts) = (target, (_attempts.Count + 1, now));
     }
 
-    /// <summary>Whether an attempt explains a transfer that has begun. Each attempt explains only one.</summary>
+    /// <summary>
+    /// Returns true if the leader has reported an attempt to move leadership to this preferred node, which justifies the transfer that has begun. The
+    /// attempt is then forgotten, so that it justifies only one transfer.
+    /// </summary>
     public bool TakeAttempt(NodeId target)
     {
         if (_target != target) return false;

@@ -15,8 +15,9 @@ namespace DEngine.Simulation.Invariants.Behavior;
 /// <remarks>
 /// First, the index must cover every entry that was committed anywhere when the read, or the follower's request, arrived. Second, it must be based on evidence
 /// from after that arrival: the leader's response to a request sent later, a quorum's responses to a round first sent later, or a lease if the read allows one.
-/// A follower's request may also rely on its own endorsement, if the follower and the leader are a quorum. The second rule detects an incorrectly shared
-/// request, round or endorsement even in a run where no entry is committed in between.
+/// A follower's request may also carry an endorsement, which states that the follower is still in the leader's term. That is enough evidence if the two
+/// nodes are a quorum. The second rule detects an incorrectly shared request, round or endorsement even in a run where no entry is committed in between.
+/// To compare points in time, this class numbers the reads and requests as they reach the node, and uses the number of these arrivals as its clock.
 /// </remarks>
 /// <param name="node">One incarnation of a node.</param>
 /// <param name="lastCommitted">Returns the newest entry that any node has committed.</param>

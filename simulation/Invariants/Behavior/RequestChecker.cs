@@ -47,7 +47,7 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         bool needsState = options.Memory is not null || _raft.AuthRequirement.IsRequired;
         if (!request.IsRead && needsState && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;
 
-        // A state machine may be waiting for an announcement, or for the end of a halt. That concerns only its own commands.
+        // A state machine rejects commands while it is halted or waiting for an announcement. That justifies only the failure of its own commands.
         if (request.Prefix is { } prefix && node.Machines?.RejectionOf(ClassifiedCommand.Of(prefix), now) is { Status: CommandStatus.NoLeader }) return;
         throw new ViolationException($"WAIT {node.Id} fails a {(request.IsRead ? "read" : "write")}, although it is serving and {_raft.Leader} leads");
     }

@@ -3,7 +3,7 @@ using DEngine.Core.StateMachine.Sessions;
 
 namespace DEngine.Simulation.Invariants.Encodings;
 
-/// <summary>Classifies a piece of a snapshot.</summary>
+/// <summary>Classifies a piece of a snapshot, which is a block of encoded key-value records or client sessions.</summary>
 internal enum PieceForm
 {
     Sound,
@@ -14,7 +14,8 @@ internal enum PieceForm
 }
 
 /// <summary>
-/// Reads a piece of records, or the first piece of sessions, as docs/internals/snapshot-format.md describes it. It uses none of the engine's code.
+/// An independent decoder that classifies a snapshot piece: one with key-value records, or the first one with client sessions. It follows
+/// docs/internals/snapshot-format.md, and uses none of the engine's code.
 /// </summary>
 internal sealed class PieceModel(byte[] piece)
 {

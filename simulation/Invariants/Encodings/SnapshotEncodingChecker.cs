@@ -10,9 +10,9 @@ using DEngine.Simulation.Plans;
 namespace DEngine.Simulation.Invariants.Encodings;
 
 /// <summary>
-/// Checks snapshot decoding by simulating a faulty writer, which changes one piece of a snapshot of the run's last state and still writes correct checksums. A
-/// malformed piece must be rejected. Any other piece must produce a valid state that is encoded as the same bytes again, and that every digest distinguishes
-/// from the true state (S2).
+/// Checks snapshot decoding by simulating a faulty writer. A snapshot consists of pieces, which are blocks of encoded records or sessions. The writer
+/// changes one piece of a snapshot of the run's last state, and still writes correct checksums. A malformed piece must be rejected. Any other piece
+/// must produce a valid state that is encoded as the same bytes again, and that every digest distinguishes from the true state (S2).
 /// </summary>
 /// <param name="plan">The plan of the run.</param>
 /// <param name="last">The last position in the snapshot.</param>

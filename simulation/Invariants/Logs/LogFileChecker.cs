@@ -9,9 +9,9 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Invariants.Logs;
 
 /// <summary>
-/// Checks what each call on a running log does to its files against what a crash or a full disk requires (D4, D7). A rejected write must leave nothing behind,
-/// a segment must keep space for note records, and spare segments must be few and be released when space is short. The number of writes and syncs per call is
-/// up to the log.
+/// Checks that each call on a running log leaves its files in a state that survives a crash or a full disk (D4, D7). A rejected write must leave nothing
+/// behind. A segment must keep space for "notes": drop records, truncate records and the record that starts a recovery. Spare segments, which are kept
+/// for reuse, must be few and be released when space is short. The number of writes and syncs per call is up to the log.
 /// </summary>
 /// <param name="node">The node's ID, for error messages.</param>
 /// <param name="disk">The log's disk.</param>

@@ -6,8 +6,9 @@ using DEngine.Simulation.Oracle;
 namespace DEngine.Simulation.Invariants.Logs;
 
 /// <summary>
-/// Checks after each sync that the copy of the term and vote reflects exactly what the log has been given (D4, D10, D11). A startup needs most of that only
-/// after corruption or a power loss, but this checker finds an error in every run.
+/// Checks the vote copy: a file next to the log that holds a second copy of the term and vote, the address up to which the log is synced, the commit
+/// index, and whether the log is intact. After each sync, it must reflect exactly what the log has been given (D4, D10, D11). A startup needs most of
+/// that only after corruption or a power loss, which are rare, so this checker compares it after every sync instead.
 /// </summary>
 /// <param name="node">The node's ID, for error messages.</param>
 /// <param name="started">The contents of the copy after the process started.</param>
@@ -40,7 +41,8 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
     public void OnSegmentSynced() => _segmentSyncs++;
 
     /// <summary>
-    /// Checks that a background sync vouches for nothing that was written after it began. The check is skipped after any additional sync, which covers more.
+    /// Checks that the address and commit index in the vote copy cover nothing that was written after the background sync began. The check is skipped if
+    /// another sync has run in the meantime, because that one covers more.
     /// </summary>
     public void OnSyncEnded(VoteCopy stored)
     {

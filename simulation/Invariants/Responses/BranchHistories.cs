@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Invariants.Responses;
 /// </summary>
 internal sealed class BranchHistories(HistoryRecorder history, CommittedBranches branches)
 {
-    /// <summary>The first process ID for repeated writes, which is above the IDs of clients and threads.</summary>
+    /// <summary>The first process ID for writes that reuse a sequence number. It is above the IDs of clients and threads.</summary>
     private const long FirstProcess = 1_000_000;
 
     private readonly Dictionary<int, (HistoryEvent Invoke, LogPosition Source)> _responses = [];
@@ -50,7 +50,8 @@ internal sealed class BranchHistories(HistoryRecorder history, CommittedBranches
             events[at] = response.Invoke with { Type = type, TimeNanoseconds = events[at].TimeNanoseconds };
         }
 
-        // The branch's history may end between an invocation and the response that rewrote it.
+        // Some responses rewrite their invocation in the recorder, as a read or a compare-and-set. If the branch's history ends before such a response,
+        // restore the original invocation.
         foreach ((int at, (HistoryEvent invoke, _)) in _responses)
         {
             if (at >= count && invokes.TryGetValue(invoke.Process, out int last) && events[last].TimeNanoseconds == invoke.TimeNanoseconds

@@ -39,7 +39,10 @@ internal sealed class KeyLeaseChecker(SimulatedWorld world)
         Check(lease);
     }
 
-    /// <summary>Records that a client was told that its key is the oldest. The client holds the lock for as long as it can rely on its lease.</summary>
+    /// <summary>
+    /// Records that a client has acquired the lock, because its key is the oldest of the keys that wait for it. The client holds the lock for as long as
+    /// it can rely on its lease.
+    /// </summary>
     public void OnLocked(int client, ModelLease lease, long fencing)
     {
         if (world.Branches.HasForked || !IsPromised(lease, world.Queue.Now)) return;

@@ -15,8 +15,8 @@ internal static class MemoryChecker
     {
         if (budget is null) return;
 
-        // The leader's revision marker and its lease exist briefly outside the budget, so that the budget cannot prevent a full disk from being freed. Counters
-        // are written by a simulator-specific command, whose size a leader cannot determine.
+        // The revision marker is a key that the leader writes briefly when it frees disk space. It and its lease are outside the budget, so that the budget
+        // cannot prevent a full disk from being freed. Counters are written by a simulator-specific command, whose size a leader cannot determine.
         var keys = state.Records.Values.Where(static record => record.Key != RevisionMarker.Name && !WorkloadPlan.IsCounter(record.Key)).ToList();
         long bytes = (256L * (state.Leases.Count - (state.Records.ContainsKey(RevisionMarker.Name) ? 1 : 0)))
             + keys.Sum(record => 176L + record.Key.Length + (hasPages ? 0 : record.Value.Length) + (record.Lease == 0 ? 0 : 240 + (2 * record.Key.Length)));

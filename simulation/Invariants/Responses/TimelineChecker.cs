@@ -6,9 +6,10 @@ using DEngine.Protocol.Log;
 namespace DEngine.Simulation.Invariants.Responses;
 
 /// <summary>
-/// Checks the timeline against the date of every committed entry (L6). The revision that it returns for a time must be the one that the store had then. It must
-/// return one for every whole second that the date has passed exactly once. A rejection may suggest only times that the timeline can resolve, and the time of a
-/// change must be correct to the second. The nodes' own timelines are compared with each other through their snapshots and digests.
+/// Checks the timeline, which maps wall-clock times to store revisions, against the date (wall-clock time) of every committed entry (L6). The revision
+/// that it returns for a time must be the one that the store had then. The date can jump back, so a revision is required only for each whole second
+/// that the date has passed exactly once. When the timeline rejects a time, the nearest times that it suggests must be ones that it can resolve. The
+/// time that it gives for a change must be correct to the second. The nodes' own timelines are compared through their snapshots and digests.
 /// </summary>
 internal sealed class TimelineChecker
 {

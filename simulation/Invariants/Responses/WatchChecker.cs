@@ -12,7 +12,10 @@ namespace DEngine.Simulation.Invariants.Responses;
 /// <param name="asked">The request that started the watch.</param>
 internal sealed class WatchChecker(string clientName, WatchRequest asked)
 {
-    /// <summary>The cursor's miss limit, which is so low that even the short histories of a simulation are searched.</summary>
+    /// <summary>
+    /// The number of non-matching changes after which the cursor switches from scanning the history to searching it. It is so low that even the short
+    /// histories of a simulation are searched.
+    /// </summary>
     private const int MissesMax = 1;
 
     private readonly WatchRequest _asked = asked;

@@ -51,8 +51,9 @@ internal sealed class FallbackCheckpointChecker(NodeId node, SimulatedDisk disk,
     }
 
     /// <summary>
-    /// After a failed directory sync, a power loss can bring back a deleted checkpoint without its pages, and a new page may reuse one of their numbers.
-    /// Startup cannot load such a checkpoint, so the node need not keep it.
+    /// Returns true if a checkpoint's page is on the disk with the right length, or was deleted only in this step. After a failed directory sync, a power
+    /// loss can bring back a deleted checkpoint without its pages, and a new page may reuse one of their numbers. Startup cannot load such a checkpoint,
+    /// so the node need not keep it.
     /// </summary>
     private bool ExistedInThisStep(NamedPage page) =>
         _deletedPages.Contains(page.File) || (disk.Exists(page.File) && disk.InodeOf(page.File).Length == page.Bytes);
