@@ -15,9 +15,10 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.LastingFaults;
 
 /// <summary>
-/// The end of a run with <see cref="LastingFault.SlowCommands"/>. Embedded callers send fast commands or batches until their nodes' windows are full.
-/// Then every command takes <see cref="ApplicationPlan.SlowCallMax"/> for a while.
-/// There must be no election, every caller must get an exact outcome by its deadline, and the cluster must return to its earlier rate by itself.
+/// The final phase of a run with <see cref="LastingFault.SlowCommands"/>. In-process callers send fast commands or batches until each sending node has
+/// reached its window, the limit on the commands that it may have in flight. Then every command takes <see cref="ApplicationPlan.SlowCallMax"/> for a
+/// while. There must be no election, every caller must learn by its deadline whether its command was applied or rejected, and the cluster must return
+/// to its earlier rate by itself.
 /// </summary>
 internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
 {
@@ -26,7 +27,10 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
 
     private const byte Command = (byte)'z';
 
-    /// <summary>The rate is measured over a few round trips, so it varies. A window that stays at one member's share gives less than a third.</summary>
+    /// <summary>
+    /// The fraction of its earlier rate that the cluster must reach again. The rate is measured over a few round trips, so it varies. The limit still
+    /// detects a node whose window stays at one member's share of the total, because that gives less than a third of the rate.
+    /// </summary>
     private const double RecoveredRateMin = 0.5;
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5), Step = TimeSpan.FromMilliseconds(10);

@@ -6,7 +6,7 @@ internal enum Senders
     One,
     All,
 
-    /// <summary>One node has the largest window, and the others start to send at the moment of the slowdown.</summary>
+    /// <summary>One node sends alone until it may have the maximum number of commands in flight. The others start to send at the moment of the slowdown.</summary>
     OthersJoin,
 }
 
@@ -20,7 +20,9 @@ internal readonly record struct SlowdownTraffic(Senders Senders, int BatchSize)
         new(Senders.One, 128), new(Senders.One, 1), new(Senders.All, 16), new(Senders.OthersJoin, 1), new(Senders.OthersJoin, 50), new(Senders.All, 1),
     ];
 
-    /// <summary>The worst backlog in commands, and the longest time per command at which outcomes stay exact.</summary>
+    /// <summary>
+    /// The largest backlog, in commands, and the longest time per command at which every caller still learns whether its command was applied.
+    /// </summary>
     public (int Backlog, TimeSpan CommandTime) Promise => (Senders, BatchSize) switch
     {
         (Senders.One, 1) => (896, TimeSpan.FromMilliseconds(5)),
