@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Machines;
 internal record struct CustomState(ulong Sum, bool IsTainted = false);
 
 /// <summary>The base of the simulator's hand-written state machines. Any of them can be made durable: see <see cref="Durable.DurableMachine"/>.</summary>
-/// <param name="forms">The forms of the run.</param>
+/// <param name="forms">The run's choices of how to use the state machine interfaces, such as the size of snapshot pieces.</param>
 /// <param name="initial">The state before the first command.</param>
 /// <param name="defaultPieceBytes">The size of a snapshot piece, unless the forms specify another size.</param>
 internal abstract class CustomMachine(MachineForms forms, CustomState initial, int defaultPieceBytes) : IStateMachine, IVariedMachine

@@ -4,7 +4,10 @@ using DEngine.Core.StateMachine.Named;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>The simulator's simplest state machine: one number that depends on every command and its time. By default, a piece has one byte.</summary>
+/// <summary>
+/// The simulator's simplest state machine: one number that depends on every command and its time. By default, it writes its snapshot in pieces of one
+/// byte.
+/// </summary>
 internal class Ledger(MachineForms forms) : CustomMachine(forms, new CustomState(forms.HasEmptyState ? 0UL : 1), defaultPieceBytes: 1)
 {
     public Ledger()

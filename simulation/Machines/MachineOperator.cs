@@ -9,8 +9,9 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Machines;
 
 /// <summary>
-/// A simulated operator who follows docs/guides/releases.md: it raises the version, skips a command that fails on every node, and adopts a state. It adopts a
-/// state only if no member could help, so a replica that fails to recover by itself is noticed.
+/// A simulated operator who follows docs/guides/releases.md. It raises a state machine's version, skips a command that fails on every node, and makes the
+/// cluster adopt one node's state as the correct one. It requests an adoption only if the replicas dispute the state or no member could supply one, so
+/// that an adoption does not hide a replica that fails to recover by itself.
 /// </summary>
 internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateMachineChecker machineChecker)
 {

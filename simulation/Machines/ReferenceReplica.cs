@@ -11,7 +11,10 @@ using DEngine.Simulation.Scenarios.Language;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>A replica that applies each step once and is never restored from a snapshot. The model checks it, and the nodes are compared with it.</summary>
+/// <summary>
+/// A replica that applies each step (a command, an entry for a service or a version upgrade) once, and is never restored from a snapshot. The model
+/// checks its results, and the nodes are compared with it.
+/// </summary>
 internal sealed class ReferenceReplica(
     IStateMachine machine, Action<Applied<IStateMachine, byte[], byte[]>> model, EventKeyChecker keys, ExternalSystem outside)
     : IStateMachineObserver

@@ -34,7 +34,10 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     private readonly HashSet<long> _poisoned = [];
     private readonly Dictionary<LogPosition, ReadOnlyMemory<byte>> _firstReplies = [];
 
-    /// <summary>The timing of each command that is aimed at a deadline, keyed by the command's body.</summary>
+    /// <summary>
+    /// The commands that are "aimed" at a deadline, keyed by their body. The simulator advances the service's clock so that each is applied just before,
+    /// at or just after the deadline of a timer or an external call.
+    /// </summary>
     private readonly Dictionary<string, DeadlineAim> _aims = [];
     private EventKeyChecker _keys = new();
     private int _commands;
@@ -91,8 +94,8 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     public TimeSpan Time => branches.Current.LastIndex is > 0 and var last ? Clock.TimeOf(last + 1, branches.Current.EntryAt(last).Stamp.Time) : TimeSpan.Zero;
 
     /// <summary>
-    /// Whether leaders may fire timers, and make or time out external calls. It depends on how often they have done so, until the end of the run sets it
-    /// explicitly.
+    /// Whether leaders may fire timers, and make or time out external calls. By default, it is true while they have done so less often than a limit that
+    /// grows with the number of commands. The final phase of the run overrides it.
     /// </summary>
     public bool MayRunTimersAndCalls { get =>
         _mayWorkUnasked ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayWorkUnasked = value; }

@@ -3,8 +3,11 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Simulation.Machines;
 
-/// <summary>Captures and restores the state of a hand-written state machine, in the pieces that the run's <see cref="MachineForms"/> prescribe.</summary>
-/// <param name="forms">The forms of the run.</param>
+/// <summary>
+/// Captures and restores the state of a hand-written state machine. A snapshot is written in pieces, one for each call to the capture, and the run's
+/// <see cref="MachineForms"/> decide how the state is split into them.
+/// </summary>
+/// <param name="forms">The run's choices of how to use the state machine interfaces.</param>
 /// <param name="defaultPieceBytes">The size of a piece, unless the forms specify another size.</param>
 internal sealed class StatePieces(MachineForms forms, int defaultPieceBytes)
 {

@@ -87,7 +87,10 @@ internal sealed class WatchedReplica : IStateMachineObserver
         if (Version > before) Check(new MachineStep(StepKind.Version, shifted with { Version = Version }, Subject: before + 1), default, isFromReceipt: false);
     }
 
-    /// <summary>Marks files that an operator adopts although they do not match the log, because the model cannot know their state.</summary>
+    /// <summary>
+    /// Called when an operator makes the cluster adopt a node's state. If it is this node's, and its durable state machine's files may not match the log,
+    /// this records their directory as unmatched, because the model cannot know the state in them.
+    /// </summary>
     public void OnAdopting(NodeId adopted)
     {
         if (adopted != _node || _machine is not DurableMachine { Directory: { } directory } durable) return;

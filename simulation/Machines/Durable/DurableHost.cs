@@ -14,7 +14,10 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Machines.Durable;
 
-/// <summary>Provides the disk for one node's durable state machines, injects faults into it, and checks the halts.</summary>
+/// <summary>
+/// Provides the disk for one node's durable state machines, injects faults into it, and checks that a replica halts over its files only for a reason.
+/// Such a state machine keeps its state in its own files, together with receipts, which are numbered records of the entries that it has applied.
+/// </summary>
 internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedNode node)
 {
     private readonly RandomStreams _streams = new(plan.Seed);
@@ -82,8 +85,8 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     }
 
     /// <summary>
-    /// Returns true if a halted replica's last good state is in files that even an adoption cannot use. Either a fault was injected into them, or corruption
-    /// has made the node fall back to an older checkpoint, whose directory or receipt has since been deleted.
+    /// Returns true if a halted replica's last good state is in files that cannot be used, even if an operator tells the cluster to adopt that state. Either
+    /// a fault was injected into them, or corruption has made the node fall back to an older checkpoint, whose directory or receipt has since been deleted.
     /// </summary>
     public bool HasLostFiles(Replica replica) => IsFileFault(replica.Fault) && replica.LastGoodState?.Header.Files is { } files
         && (Disk.Faulted.Contains(MachineDisk.NameOf(replica.Name, files.Directory)) || IsCheckpointOutdated(replica));
@@ -108,7 +111,10 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
             || (CauseContains(replica, "lack receipt") && Disk.Saves.Count(save => save.Directory == directory && save.Receipt > files.Receipt) >= 2);
     }
 
-    /// <summary>Whether the files continue with an entry that an accepted loss has removed, or differ because of a skip or an adoption.</summary>
+    /// <summary>
+    /// Whether the replica has good reason to report that its files do not match the log: they record an entry that an accepted data loss has removed, or
+    /// an operator has made the cluster skip a command or adopt one node's state.
+    /// </summary>
     private bool IsMismatchExpected(Replica replica) => CauseContains(replica, "do not match the log") && replica.Code!.Durable!.Replay?.Next is { } next
         && (!node.Home.States.Contains(new LogPosition(next.Term, next.Index)) || node.Home.OperatorOf(replica.Name)?.HasOverruled == true);
 }

@@ -8,8 +8,9 @@ using DEngine.Storage.Disk;
 namespace DEngine.Simulation.Machines.Durable;
 
 /// <summary>
-/// Keeps the state of a <see cref="CustomMachine"/> on a <see cref="MachineDisk"/>. Each publish appends one record with the state and the receipt. The
-/// checksum of a record continues that of the previous one, so the file ends at the first write that a power loss has dropped or torn.
+/// Keeps the state of a <see cref="CustomMachine"/> on a <see cref="MachineDisk"/>. Each publish appends one record with the state and a receipt, which
+/// is the engine's numbered record of what was applied. The checksum of a record continues that of the previous one, so the file ends at the first write
+/// that a power loss has dropped or torn.
 /// </summary>
 /// <param name="inner">An empty state machine that declares a version.</param>
 /// <param name="disk">The node's disk for durable state machines.</param>

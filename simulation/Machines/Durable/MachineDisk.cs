@@ -46,7 +46,10 @@ internal sealed class MachineDisk
     /// <summary>The directories that an operator has adopted although they did not match the log. The model does not know their state.</summary>
     public HashSet<string> Unmatched { get; private init; } = [];
 
-    /// <summary>The directory and the newest receipt at each sync or capture, any of which may have been for a checkpoint.</summary>
+    /// <summary>
+    /// The directory and the number of its newest receipt (the engine's record of what was applied) at each sync or capture. Any of these may have been
+    /// for a checkpoint.
+    /// </summary>
     public List<(string Directory, long Receipt)> Saves { get; private init; } = [];
 
     /// <summary>The names of the directories, in ordinal order.</summary>

@@ -3,7 +3,8 @@ using DEngine.Simulation.Invariants;
 namespace DEngine.Simulation.Machines.Outages;
 
 /// <summary>
-/// Checks that, however long a handler is unavailable, the events of two services use bounded memory, and each parcel is applied once and in order (U14).
+/// Checks two services that send each other numbered events ("parcels") through their event handlers. However long a handler is unavailable, the stored
+/// events must use bounded memory, and each parcel must be applied once and in order (U14).
 /// </summary>
 internal sealed class BacklogChecker
 {

@@ -8,7 +8,7 @@ namespace DEngine.Simulation.Machines.Outages;
 /// </summary>
 internal static class BacklogDrainChecker
 {
-    /// <summary>Waits until each service has applied the parcels that the other has emitted so far.</summary>
+    /// <summary>Waits until each service has applied the parcels (numbered events) that the other has emitted so far.</summary>
     /// <param name="world">The simulated world, whose faults have ended.</param>
     /// <param name="timeout">The time allowed for each parcel.</param>
     /// <returns>A description of the remaining backlog, or an empty string if it was cleared or the run does not have two services.</returns>

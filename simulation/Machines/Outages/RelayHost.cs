@@ -12,9 +12,9 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Machines.Outages;
 
 /// <summary>
-/// Simulates the application that hosts the two <see cref="RelayService"/>s of one process. While its node is the leader, it runs their event handlers and
-/// keeps the partner service busy with orders, as clients do with the main service. One or both handlers need the external system, which is unavailable for
-/// much of the run.
+/// Simulates the application that hosts the two <see cref="RelayService"/>s of one process. Each service emits events ("parcels"), which its event
+/// handler (a "courier") delivers to the other. While its node is the leader, this class runs those handlers, and keeps the partner service busy with
+/// order commands, as clients do with the main service. One or both handlers need the external system, which is unavailable for much of the run.
 /// </summary>
 internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNode node, HostTenure? tenure, DeterministicRandom random)
 {

@@ -6,8 +6,8 @@ using DEngine.Simulation.Machines.Services;
 namespace DEngine.Simulation.Machines.Outages;
 
 /// <summary>
-/// One of two identical services that respond to each other. Each order and each timer tick emits a parcel, which an event handler sends to the other service.
-/// That service responds with a parcel of its own. The limit on stored events holds about three parcels.
+/// One of two identical services that respond to each other. Each order command and each timer tick emits a numbered event, a "parcel", which an event
+/// handler sends to the other service. That service responds with a parcel of its own. The limit on stored events holds about three parcels.
 /// </summary>
 internal sealed class RelayService : ReplicatedService<RelayService.Tally>
 {

@@ -7,9 +7,9 @@ using DEngine.Protocol.Services;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// The simulator's built-in service. Callers set and cancel alarms, leave notes and trigger external calls, and the state counts what has happened. Version 2
-/// adds a command, an event handler, a member of its call responses, and a hook for the version upgrade. The limit on stored events holds only a few, so a
-/// lagging handler delays callers, and a lagging reader loses events.
+/// The simulator's built-in service. Callers set and cancel alarms (timers), leave notes (commands that only emit an event) and trigger external calls,
+/// and the state counts what has happened. Version 2 adds a command, an event handler, a property of its call responses, and a hook for the version
+/// upgrade. The limit on stored events holds only a few, so a lagging handler delays callers, and a lagging reader loses events.
 /// </summary>
 internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
 {
@@ -248,7 +248,10 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     /// <summary>An external call that is retried indefinitely.</summary>
     internal sealed record Errand(Matter Matter) : IRequest;
 
-    /// <summary>The response to an external call. A receipt with a fee is rejected from the log until the version is raised.</summary>
+    /// <summary>
+    /// The response to an external call. Version 1 does not know the fee, so a leader does not admit a response with a fee to the log until the version
+    /// is raised.
+    /// </summary>
     internal sealed record Receipt(int Number, int Fee = 0);
 
     internal static class FirstRelease

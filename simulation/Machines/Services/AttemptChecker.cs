@@ -5,9 +5,10 @@ using DEngine.Simulation.Invariants;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// Checks the manual's guarantees for one leader's call attempts in one term (U12). A call that has an outcome is neither retried nor timed out, and no attempt
-/// follows a timeout. A retry waits for its pause, which doubles with each failure, but does not wait for inherited calls. Among the inherited calls, and among
-/// the others, at least every second retry goes to the call that has been due longest.
+/// Checks the manual's guarantees for one leader's attempts at external calls in one term (U12). A call that has an outcome is neither retried nor timed
+/// out, and no attempt follows a timeout. A retry waits for its pause, which doubles with each failure. A call is "inherited" if it was already pending
+/// when the leader's tenure began, and such calls must not delay the retries of the others. Among the inherited calls, and among the others, at least
+/// every second retry goes to the call that has been due longest.
 /// </summary>
 /// <param name="term">The term that the node leads.</param>
 internal sealed class AttemptChecker(long term)
@@ -78,7 +79,10 @@ internal sealed class AttemptChecker(long term)
         _waiting.RemoveAll(waiting => waiting.Call.Id == call.Id);
     }
 
-    /// <summary>The leader has started all the attempts of a type that it wants to, and a slot for a retry is still free.</summary>
+    /// <summary>
+    /// Checks that no call which is not inherited is due for a retry. Call it when the leader has started all the attempts of a type that it wants to, and
+    /// a slot for a retry is still free.
+    /// </summary>
     /// <param name="message">The type of call.</param>
     /// <param name="now">The current time.</param>
     /// <param name="downFailures">After this many consecutive failures of the leader's own calls, their retries are throttled.</param>

@@ -15,7 +15,10 @@ internal sealed class CallAgeChecker(SimulatedWorld world, RunPlan plan, Simulat
     /// <summary>The manual allows the cluster's date to be this far from the voters' clocks.</summary>
     private static readonly TimeSpan DateTolerance = TimeSpan.FromMilliseconds(100 + WallClocks.SkewMsMax);
 
-    /// <summary>The true time, including skips, at which the node last read its clock. A paused node cannot know of any later time.</summary>
+    /// <summary>
+    /// The true time at which the node last read its clock, plus the time that the simulator has made the service's clock skip. A paused node cannot know
+    /// of any later time.
+    /// </summary>
     private TimeSpan _passAt;
 
     private TimeSpan Skipped => world.Machine!.Clock.SkippedBefore(node.Node!.AppliedIndex + 1);

@@ -46,7 +46,10 @@ internal readonly record struct CallTimeChecker(ServiceCore Service, long TermSt
 
     private static ViolationException Violation(string what) => new($"OWN {what} (U12)");
 
-    /// <summary>Returns the leader's elapsed time. For a call of an earlier term, that includes the time which only the date has counted.</summary>
+    /// <summary>
+    /// Returns the leader's elapsed time, to compare with a call's limit. Elapsed time stops while a cluster has no leader, but the date (wall-clock time)
+    /// does not. For a call of an earlier term, this adds the amount by which the date has gained on the elapsed time since the call was made.
+    /// </summary>
     private TimeSpan TimeFor(PendingCall call) =>
         call.Id.Index < TermStartIndex && call.MadeAt.DateMs != 0 && Service.TermDateOffsetMs > call.MadeAt.DateOffsetMs
             ? Service.LastDeadlineCheckTime + TimeSpan.FromMilliseconds(Service.TermDateOffsetMs - call.MadeAt.DateOffsetMs) : Service.LastDeadlineCheckTime;

@@ -4,8 +4,9 @@ using DEngine.Core.StateMachine.Services;
 namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
-/// Finds the time skip that makes a command coincide with a deadline. A bug is most likely to show when the command concerns the same thing as the timer or the
-/// call, so this picks the deadline that shares the most words and numbers with the command, and among those the nearest.
+/// Computes how far to advance a service's clock so that a command coincides with the deadline of a timer or an external call. A bug is most likely to
+/// show when the command concerns the same thing as the timer or the call, so this picks the deadline whose key and JSON share the most words and
+/// numbers with the command, and among those the nearest.
 /// </summary>
 internal static class Deadlines
 {

@@ -6,8 +6,8 @@ namespace DEngine.Simulation.Machines.Services;
 
 /// <summary>
 /// Checks that a command with an idempotency key is applied once. A retry gets the first reply, and a different command with that key is rejected. A key may be
-/// forgotten only when it is older than the maximum age, or when it has reached the minimum age and younger keys need its space. With several owners, the
-/// largest one loses keys, so the older keys of other owners count too.
+/// forgotten only when it is older than the maximum age, or when it has reached the minimum age and younger keys need its space. If several users own
+/// keys, the service evicts from the user whose keys take the most space, so older keys of other users may also be what fills that space.
 /// </summary>
 internal sealed class KeyedCallChecker
 {

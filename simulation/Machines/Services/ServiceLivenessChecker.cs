@@ -43,7 +43,7 @@ internal static class ServiceLivenessChecker
 
         machineChecker.MayRunTimersAndCalls = false;
 
-        // The last parcels cause further parcels in response.
+        // In a run with two services, the last events that they send each other cause further events in response.
         for (int turn = 0; turn < Turns; turn++)
         {
             if (BacklogDrainChecker.FindBacklog(world, timeout) is { Length: > 0 } rest) return rest;
@@ -123,7 +123,8 @@ internal static class ServiceLivenessChecker
     }
 
     /// <summary>
-    /// Skips time to the last timer within reach. The skip is attached to a client's addition, so that the shrinker can write it into a scenario.
+    /// Advances the service's clock to the last timer that the longest allowed skip can reach. The skip is attached to a client's counter operation, so
+    /// that the shrinker can write it into a scenario.
     /// </summary>
     private static void SkipToLastTimer(SimulatedWorld world, int turn, TimeSpan timeout)
     {

@@ -53,7 +53,7 @@ internal sealed class SimulatedCaller
 
     public CallAgeChecker Ages { get; }
 
-    /// <summary>Whether no attempt and no offer of an outcome is in progress.</summary>
+    /// <summary>Whether no attempt is in progress, and no outcome is being proposed.</summary>
     public bool IsIdle => _attempts.Count == 0;
 
     private TimeSpan Now => _world.Queue.Now;
@@ -241,7 +241,9 @@ internal sealed class SimulatedCaller
         _world.OnMoment(_node, Moment.Call);
     }
 
-    /// <summary>An attempt, or a new offer of a rejected outcome. Its queue and its checker are those of the term in which it began.</summary>
+    /// <summary>
+    /// An attempt at a call, or a new proposal of an outcome that did not reach the log. Its queue and its checker are those of the term in which it began.
+    /// </summary>
     private sealed record Attempt(CallType Type, CallQueue Queue, AttemptChecker Checker, TriedCall Tried)
     {
         public TimeSpan EndsAt { get; set; }
