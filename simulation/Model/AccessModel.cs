@@ -60,8 +60,8 @@ internal sealed class AccessModel
     public bool LacksCaller(ReadOnlySpan<byte> command) => IsEnabled && !CallerMark.IsIn(command) && !IsOfNode(command);
 
     /// <summary>
-    /// Removes the caller mark from a command, and authorizes it. Returns the reply if the command is rejected or changes users and roles, or null if it is
-    /// left to the store.
+    /// Removes the prefix that identifies the caller from a command, and authorizes the command. Returns the reply if the command is rejected or changes
+    /// users and roles, or null if it is left to the store.
     /// </summary>
     public byte[]? Apply(ModelState store, ref ReadOnlySpan<byte> command)
     {
