@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Nemesis;
 /// <summary>Randomly decides when clients restart, and which ones. It uses its own random stream, so that the seed's other decisions are unaffected.</summary>
 internal sealed class ClientRestartGenerator(RunPlan plan, SimulatedWorld world)
 {
-    /// <summary>Passed in place of a node when the restart was scheduled by time, and not by a moment at a node.</summary>
+    /// <summary>Passed in place of a node when the restart was scheduled at a random time, and not in response to an event at a node.</summary>
     private const int AnyTime = -1;
 
     private readonly RandomStreams _streams = new(plan.Seed);

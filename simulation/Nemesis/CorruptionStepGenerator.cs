@@ -7,7 +7,10 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Generates corruption that targets a place by its role in the files, on a node that the others can do without.</summary>
+/// <summary>
+/// Generates disk corruption that targets a region of a file by its purpose, such as an entry record or a header. It affects only a node that the
+/// others can do without.
+/// </summary>
 internal sealed class CorruptionStepGenerator(RunPlan plan, SimulatedWorld world)
 {
     private static readonly DiskOperationKind[] NameOperations =

@@ -11,7 +11,10 @@ using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Turns a kind of fault into steps, and performs them. It randomly decides which nodes are affected, how severely and for how long.</summary>
+/// <summary>
+/// Turns a kind of fault into scenario steps, and performs them. It randomly decides which nodes are affected, how severely and for how long. A "strike"
+/// is a fault that is injected right after a critical event at a node (a "moment"), and an "echo" delivers old messages again.
+/// </summary>
 internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
 {
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);

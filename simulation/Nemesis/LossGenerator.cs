@@ -20,14 +20,15 @@ internal sealed class LossGenerator(RunPlan plan, SimulatedWorld world)
 
     /// <summary>
     /// Returns what a power loss does to a node's unsynced writes. In a run that acknowledges entries before syncing them, the writes are kept if the node is
-    /// the last one that stores all committed entries, unless the run is reckless.
+    /// the last one that stores all committed entries, unless this is one of the runs that skip that check.
     /// </summary>
     public Unsynced Survivable(int node, Unsynced unsynced) =>
         plan.Disk.Flush is null || _isReckless || world.IsKeptBy(other => other.Position != node) ? unsynced : Unsynced.Kept;
 
     /// <summary>
-    /// Returns true if a node may be corrupted. Corruption by position affects several disks at once, so that they have to repair their gaps from each other.
-    /// In runs where nodes are permanently lost or store no data, however, the other nodes must be able to do without this one.
+    /// Returns true if a node's disk may be corrupted. Most runs allow several disks to be corrupted at the same time, so that the nodes have to repair the
+    /// gaps in their logs from each other. In runs where nodes are permanently lost or store no data, however, the other nodes must be able to do without
+    /// this one.
     /// </summary>
     public bool MayCorrupt(int node) => !(plan.Faults.LosesNodes || plan.Witnesses > 0) || world.CanDoWithout(node);
 

@@ -21,6 +21,6 @@ internal sealed class ScriptedNemesis(RunScript script) : INemesis
 
     public void OnMoment(Moment moment, int node)
     {
-        // A fault at such a moment is an ordinary step of the script.
+        // Nothing to do: a fault that a random run injected in response to such an event is an ordinary timed step of the script.
     }
 }

@@ -7,7 +7,10 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Nemesis;
 
-/// <summary>Generates random faults according to the seed's plan.</summary>
+/// <summary>
+/// Generates random faults according to the seed's plan. Some come at random times. Others, called strikes, follow a critical event at a node (a
+/// "moment"), such as a commit or a startup.
+/// </summary>
 internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesis
 {
     private readonly RandomStreams _streams = new(plan.Seed);
