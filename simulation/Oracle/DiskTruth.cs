@@ -83,8 +83,9 @@ internal sealed class DiskTruth
     public VoteCopy? Copy { get; }
 
     /// <summary>
-    /// Whether one half of a sector of the vote copy is corrupted, and the other half is also corrupted or was torn by a failed write. That sector may have
-    /// recorded that the log extended further.
+    /// Whether the record of how far the log is durable may be lost. The vote copy, a file next to the log, stores that record in both halves of a sector.
+    /// This is true if one half is corrupted, and the other is also corrupted or was torn by a failed write. That sector may have recorded that the log
+    /// extended further.
     /// </summary>
     public bool IsReachLost { get; private set; }
 

@@ -65,7 +65,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     }
 
     /// <param name="found">What the startup recovered.</param>
-    /// <param name="owed">The entries that the disk reported as written, and that were not about to be replaced.</param>
+    /// <param name="owed">The entries that the startup must recover: those that the disk reported as written, and that were not about to be replaced.</param>
     /// <param name="after">The data directory after the startup.</param>
     public void OnStarted(NodeRecovery found, IReadOnlyList<LogPosition> owed, DiskTruth after)
     {
@@ -73,7 +73,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
             throw Violation("trusts the end of its log, although it has lost the record of how far the log reached (D10)");
         if (before.IsIdentityLost && before.Log.Count > 0) throw Violation("starts on a log whose owner it cannot know");
 
-        // A snapshot that the log contradicts was never acknowledged (K4).
+        // The node may ignore a snapshot that conflicts with an entry in its log, because such a snapshot was never acknowledged (K4).
         LogPosition readable = before.ReadableSnapshot;
         bool isContradicted = before.Log.Exists(place => place.HoldsEntry && place.Position != readable
             && (place.Position.Index == readable.Index || (place.Position.Index < readable.Index && place.Position.Term > readable.Term)));
@@ -102,7 +102,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
         new StartupReportChecker(node, before, Corruption, past).OnStarted(found, after);
     }
 
-    /// <summary>Returns the owed entries whose latest record is readable, and that no later record has dropped or replaced.</summary>
+    /// <summary>Returns those of the given entries whose latest record is readable, and that no later record has dropped or replaced.</summary>
     private IEnumerable<LogPosition> Readable(IReadOnlyList<LogPosition> owed)
     {
         var records = new Dictionary<long, DiskRegion>();
