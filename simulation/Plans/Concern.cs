@@ -1,7 +1,9 @@
 namespace DEngine.Simulation.Plans;
 
 /// <summary>
-/// The purpose of a random stream. Each concern has its own stream, so that taking an additional value for one concern does not affect any other.
+/// The purpose of a random stream. Each concern has its own stream, so that taking an additional value for one concern does not affect any other. "Keyed
+/// by" lists the values that select a separate stream within a concern. A "moment" is a critical event at a node, such as a commit, at which a fault
+/// may be injected.
 /// </summary>
 internal enum Concern
 {

@@ -36,8 +36,8 @@ public sealed record DiskPlan
     public long WriteBytesMax { get; init; } = 16 << 20;
 
     /// <summary>
-    /// The memory, in bytes, that a log keeps between writes. It has the same ratio to the write size as in production, and is large enough for the log's
-    /// notes.
+    /// The memory, in bytes, that a log keeps between writes. It has the same ratio to the write size as in production, and is large enough for the small
+    /// records without an entry that the log adds.
     /// </summary>
     internal long KeptBytesMax => Math.Max(2 * WriteBytesMax, 256);
 

@@ -37,7 +37,8 @@ public sealed record FaultPlan
     public double EchoesOfNewLeader { get; init; }
 
     /// <summary>
-    /// For each kind of moment, the probability that a fault is injected at such a moment or shortly after it. Indexed by <see cref="Moment"/>.
+    /// For each kind of moment (a critical event at a node, such as a commit), the probability that a fault is injected at such a moment or shortly after
+    /// it. Indexed by <see cref="Moment"/>.
     /// </summary>
     public ImmutableArray<double> Moments { get; init; } = [.. new double[Enum.GetValues<Moment>().Length]];
 

@@ -27,7 +27,10 @@ internal enum LastingFault : byte
     /// <summary>A follower's disk is replaced by an empty one that is too small for the state, until the operator has deleted keys.</summary>
     SmallerDisk = 16,
 
-    /// <summary>Fast commands fill the nodes' windows, and then suddenly become slow. See <see cref="LastingFaults.SlowdownRun"/>.</summary>
+    /// <summary>
+    /// The nodes send as many fast commands as they may have in flight, and then the commands suddenly become slow. See
+    /// <see cref="LastingFaults.SlowdownRun"/>.
+    /// </summary>
     SlowCommands = 32,
 
     /// <summary>One member stays down until all the others have recovered.</summary>

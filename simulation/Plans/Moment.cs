@@ -6,7 +6,8 @@ namespace DEngine.Simulation.Plans;
 
 /// <summary>
 /// Critical points in time, at which a node has decided something that the others do not know yet. Injecting a fault at such a moment reaches states that
-/// randomly timed faults almost never reach.
+/// randomly timed faults almost never reach. A moment that is "selected separately" gets its fault probability from a specific generator or fault
+/// profile, and not from the general random selection.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum Moment : byte

@@ -10,7 +10,7 @@ namespace DEngine.Simulation.Plans;
 /// <param name="InMemory">The probability that a node starts with pages turned off, and so has to load the contents of its existing pages.</param>
 internal readonly record struct PagePlan(int PageBytes, int CacheBytes, double InMemory)
 {
-    /// <summary>The piece size of every store's snapshots.</summary>
+    /// <summary>The size, in bytes, of the pieces in which every store writes its snapshots.</summary>
     public const int PieceBytes = 128;
 
     /// <summary>

@@ -7,7 +7,10 @@ internal static class ApplicationGenerator
 {
     private const double SlowCodeShare = 0.5, FormsShare = 0.8, HostCallShare = 0.7, SecondMachineShare = 0.35;
 
-    /// <summary>The share of runs whose hosts follow the tenure. Without a replicated service, that only affects how leadership is transferred.</summary>
+    /// <summary>
+    /// The fraction of runs whose hosts run leader services only during a tenure, and not for a whole term. Without a replicated service, that only
+    /// affects how leadership is transferred.
+    /// </summary>
     private const double TenureShareWithService = 0.8, TenureShareWithoutService = 0.25;
 
     /// <summary>Larger than the initial state that a node can announce in the log.</summary>
@@ -37,8 +40,8 @@ internal static class ApplicationGenerator
     }
 
     /// <summary>
-    /// A service's calls and handlers run only during a tenure. <see cref="ThresholdGenerator"/> may have lowered the number of
-    /// remembered rounds so far that every confirmation comes too late to renew one.
+    /// Doubles the number of heartbeat rounds that a leader remembers until it is enough to renew a tenure, the period in which a service's calls and
+    /// handlers may run. <see cref="ThresholdGenerator"/> may have lowered it so far that the leader forgets every round before a quorum confirms it.
     /// </summary>
     private static RunPlan WithEnoughRounds(RunPlan plan)
     {
@@ -47,7 +50,10 @@ internal static class ApplicationGenerator
         return plan;
     }
 
-    /// <summary>Small disks and memory budgets are sized for a state without padding, and a large state in tiny chunks would make the run slow.</summary>
+    /// <summary>
+    /// Returns a random number of bytes by which to pad a state machine's snapshots. Runs with small disks or a memory budget get none, because those are
+    /// sized for a state without padding. Runs with tiny chunks get little, because a large state would make them slow.
+    /// </summary>
     private static int DrawPadding(RunPlan plan, ref DeterministicRandom random)
     {
         if (plan.Disk.CapacityBytes != long.MaxValue || plan.Node.Memory is not null || random.Chance(0.5)) return 0;

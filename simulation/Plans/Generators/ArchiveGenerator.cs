@@ -24,7 +24,7 @@ internal static class ArchiveGenerator
             BytesBetweenFullsMin = random.Chance(0.3) ? random.Between(1, 50_000) : 1_000_000_000,
             Period = random.Chance(0.25) ? TimeSpan.Zero : timeout * random.Between(3, 40),
 
-            // Frequent listings would correct a leader's mistakes before any checker sees them.
+            // A leader corrects its view of the archive when it lists the archive's files. Frequent listings would do so before any checker sees a mistake.
             SurveyInterval = random.Chance(0.5) ? TimeSpan.FromHours(1) : timeout * random.Between(2, 20),
             Pause = timeout,
         };

@@ -54,7 +54,10 @@ internal static class DiskSpaceGenerator
     public static RunPlan WithSpaceFor(RunPlan plan, long stateBytes) =>
         plan.Disk.CapacityBytes == long.MaxValue ? plan : plan with { Disk = plan.Disk with { CapacityBytes = plan.Disk.CapacityBytes + (3 * stateBytes) } };
 
-    /// <summary>Twice the overhead that a write may need in addition to its own bytes: a header, notes, and zeros that are written ahead of use.</summary>
+    /// <summary>
+    /// Twice the overhead that a write may need in addition to its own bytes: a header, small records without an entry, and zeros that are written ahead
+    /// of use.
+    /// </summary>
     private const long MarginBytes = 12 << 10;
 
     /// <summary>

@@ -198,8 +198,8 @@ internal static class LastingFaultGenerator
     };
 
     /// <summary>
-    /// Adds a replacement disk that is too small. The thresholds keep the deletions from triggering a save, which would by itself end the offer of the old
-    /// state.
+    /// Adds a replacement disk that is too small. The snapshot thresholds keep the operator's deletions from triggering a save. A save would by itself make
+    /// the leader stop sending the old, larger state.
     /// </summary>
     private static RunPlan WithSmallerDisk(RunPlan plan, ref DeterministicRandom random) => WithMargins(plan) with
     {

@@ -12,7 +12,7 @@ internal static class PagesGenerator
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Pages);
 
-        // Runs with a wrong effect get no pages, because the wrong effect is injected by a restore on the event loop.
+        // Runs in which a node's state is made to diverge get no pages, because that fault is injected by a restore on the event loop.
         if (!plan.Profile.Picks(Feature.Pages, Share, ref random) || !plan.Node.Snapshots.IsEnabled || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0)
             return plan;
         int pageBytes = (plan.Workload is { KeyCount: > 50 } or { ValueLengthMax: > 100_000 } ? 4096 : 128) << (int)random.Next(6);

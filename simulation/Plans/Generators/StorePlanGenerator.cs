@@ -42,7 +42,8 @@ internal static class StorePlanGenerator
     }
 
     /// <summary>
-    /// Adds quotas to some runs. Runs with a wrong effect get none, because a leader with a diverged state would check quotas against different sizes.
+    /// Adds quotas to some runs. Runs in which a node's state is made to diverge get none, because a leader with a diverged state would check quotas
+    /// against different sizes.
     /// </summary>
     private static RunPlan WithQuotas(RunPlan plan)
     {
