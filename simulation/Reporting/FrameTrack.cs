@@ -4,7 +4,10 @@ using DEngine.Simulation.World;
 
 namespace DEngine.Simulation.Reporting;
 
-/// <summary>Records every frame that was sent, with its content and the row that sent it. The rows record what happened to the frame.</summary>
+/// <summary>
+/// Records every frame that was sent, for the HTML report. The report has one row for each event of the run. This class stores each frame's content and
+/// the row that sent it, while other rows record what happened to the frame.
+/// </summary>
 internal sealed class FrameTrack
 {
     private readonly MessageDecoder _decoder = new();

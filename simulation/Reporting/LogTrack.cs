@@ -3,7 +3,8 @@ using DEngine.Core.Log;
 namespace DEngine.Simulation.Reporting;
 
 /// <summary>
-/// Records the changes of one node's log. Each change consists of the last unchanged index, and the run-length encoded terms of the entries after it.
+/// Records the changes of one node's log for the HTML report, which has one row for each event. Each change consists of the last unchanged index, and
+/// the run-length encoded terms of the entries after it.
 /// </summary>
 internal sealed class LogTrack
 {

@@ -6,7 +6,7 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Reporting;
 
-/// <summary>Records one node's state after each event, as a sequence of changes.</summary>
+/// <summary>Records one node's state after each event, as a sequence of changes. Each event is a numbered row of the HTML report.</summary>
 internal sealed class NodeTrack
 {
     private static readonly int FieldCount = Enum.GetValues<NodeField>().Length;

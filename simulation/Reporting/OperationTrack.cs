@@ -5,7 +5,7 @@ using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.Reporting;
 
-/// <summary>Records the operations that clients started, and how each one ended.</summary>
+/// <summary>Records the operations that clients started, and how each one ended, for the HTML report. A row is the number of an event in that report.</summary>
 internal sealed class OperationTrack
 {
     private readonly List<TrackedOperation> _operations = [];
