@@ -14,8 +14,8 @@ namespace DEngine.Simulation.Runs;
 internal static class AdminRequestOutcomeChecker
 {
     /// <returns>
-    /// A failure message, or an empty string if all admin requests have ended and each spare node either has the role that its file asks for or has been
-    /// removed.
+    /// A failure message, or an empty string if all admin requests have ended and each spare node either has the role that its configuration file asks for
+    /// or has been removed.
     /// </returns>
     public static string FindUnsettled(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
     {
@@ -59,7 +59,7 @@ internal static class AdminRequestOutcomeChecker
         return Until(() => leader.Node!.Raft.IsMember || world.Members.WasRemoved(leader.Id)) ? "" : Undone($"{leader.Id} does not learn that it is a member");
     }
 
-    /// <summary>Returns whether the node is running on its own data directory, and its file has its current address.</summary>
+    /// <summary>Returns whether the node is running on its own data directory, and its configuration file has its current address.</summary>
     private static bool IsHealthy(SimulatedWorld world, SimulatedNode node) =>
         node is { Aftermath: Aftermath.Whole, HasOwnDirectory: true, Node: not null }
         && world.Addresses.OwnEntryOf(node.Position).Address == world.Addresses.Of(node.Position);

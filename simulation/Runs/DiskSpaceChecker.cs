@@ -86,7 +86,10 @@ internal static class DiskSpaceChecker
         return null;
     }
 
-    /// <summary>Finds a scratch file that is no longer needed. A backlog or an offer is needed only while a peer is missing entries or values.</summary>
+    /// <summary>
+    /// Finds a scratch file that is no longer needed. A leader's scratch files hold log entries or a state that it has prepared to send, so they are needed
+    /// only while a peer is missing entries or values.
+    /// </summary>
     private static string? FindScratch(SimulatedWorld world, SimulatedNode node, RaftNode raft)
     {
         if (!raft.IsLeader || node.Disk.Shown().FirstOrDefault(PageName.IsScratch) is not { } scratch) return null;

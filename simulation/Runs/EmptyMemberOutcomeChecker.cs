@@ -7,7 +7,8 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Runs;
 
 /// <summary>
-/// Checks that, after the faults end and if automatic replacement is enabled, each empty member regains its place without any operator action (Z15).
+/// Checks that, after the faults end and if automatic replacement is enabled, each member whose disk was wiped is replaced and regains its role without
+/// any operator action (Z15).
 /// </summary>
 internal static class EmptyMemberOutcomeChecker
 {

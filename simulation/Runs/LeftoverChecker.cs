@@ -19,8 +19,8 @@ namespace DEngine.Simulation.Runs;
 internal static class LeftoverChecker
 {
     /// <summary>
-    /// An idle leader still appends entries, so a save may be running at any instant. A save deletes the pages that it has merged only in its last step, so
-    /// what is found during one counts only if it is still there afterwards.
+    /// Looks for leftovers, and looks again after any snapshot save that is running. An idle leader still appends entries, so a save may be running at any
+    /// instant. A save deletes the pages that it has merged only in its last step, so what is found during one is a leak only if it is still there afterwards.
     /// </summary>
     /// <inheritdoc cref="FindLeftovers"/>
     public static string FindLeftoversAfterSaves(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
@@ -70,8 +70,8 @@ internal static class LeftoverChecker
     }
 
     /// <summary>
-    /// Returns the number of state images that the node may still hold. An offer is kept for a while after its last request, and a peer's state is kept until
-    /// the next snapshot.
+    /// Returns the number of serialized state machine states ("images") that the node may still hold. A state that it has prepared for a peer is kept for a
+    /// while after the last request for it, and a state that it has received from a peer is kept until the next snapshot.
     /// </summary>
     private static int ImagesOf(Node node) =>
         node.Machines?.Set.Replicas.ToArray().Sum(replica => (replica.Offer is null ? 0 : 1) + (replica.LastGoodState is null ? 0 : 1)) ?? 0;

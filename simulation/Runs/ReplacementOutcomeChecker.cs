@@ -39,7 +39,7 @@ internal static class ReplacementOutcomeChecker
             Membership before = world.Members;
             ReplacementStep outcome = Ask(world, node, timeout);
 
-            // An injected wrong effect was waiting for its first command, and the node has now correctly stopped because of it.
+            // A fault that makes the node's state diverge was waiting for its first command, and the node has now correctly stopped because of it.
             if (node.Aftermath == Aftermath.Down) continue;
 
             // The node may have been replaced by a leader that lost leadership before it could respond, and may have been elected since. The next response is
