@@ -18,8 +18,8 @@ internal sealed class RunScript
     public List<CrashNewLeaderStep> NewLeaders { get; } = [];
 
     /// <summary>
-    /// Records that a stalled pass resumed before a decision was made. A script omits decisions that had no effect, so the read step has to state how long the
-    /// pass stalled.
+    /// Shortens the recorded stall of a read step, when the stalled pass had to resume early because a random run was due to choose its next step. A script
+    /// omits such decisions if they had no effect, so a replay might not interrupt the stall. The read step therefore has to state how long the pass stalled.
     /// </summary>
     /// <param name="read">The read for which the pass stalled.</param>
     /// <param name="until">The time of the decision, measured from the beginning of the stall.</param>

@@ -21,6 +21,7 @@ internal sealed record CampaignStatement(int Line, TimeSpan? At, int Node) : Sta
 internal sealed record CountStatement(int Line, TimeSpan? At) : Statement(Line, At);
 
 /// <summary>
-/// Ends the scenario in the same way as a random run. All faults end except those of the aftermath, and the cluster must make progress, settle and stay stable.
+/// Ends the scenario in the same way as a random run. All faults end, except that the nodes named in <c>leaving</c> clauses stay in the given state.
+/// The cluster must then make progress, settle and stay stable.
 /// </summary>
 internal sealed record FinishStatement(int Line, TimeSpan? At, IReadOnlyDictionary<int, Aftermath> Left) : Statement(Line, At);

@@ -6,8 +6,8 @@ namespace DEngine.Simulation.Scenarios.Conditions;
 internal sealed record LevelCondition(string Text, int Node, FeatureLevel Level) : Condition(Text)
 {
     /// <summary>
-    /// Whether the expected level is above that of the old nodes. A scenario file from an earlier release then means the level that an upgrade reaches, so the
-    /// newest level also satisfies the condition.
+    /// Whether the expected level is above that of the old nodes. A scenario file from an earlier release uses such a level to mean "the level that an
+    /// upgrade reaches". An upgrade now reaches the newest level, so that level also satisfies the condition.
     /// </summary>
     public bool IsOfNewRelease { get; init; }
 

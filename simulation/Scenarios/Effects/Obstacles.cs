@@ -6,7 +6,9 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Scenarios.Effects;
 
-/// <summary>Explains why a line cannot have an effect in the current state of the world. The methods return null if the line can have an effect.</summary>
+/// <summary>
+/// Explains why a line of a scenario cannot have an effect in the current state of the world. The methods return null if the line can have an effect.
+/// </summary>
 internal static class Obstacles
 {
     public static string? To(Step step, SimulatedWorld world) => step switch

@@ -207,7 +207,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     public static PlanSetting? Find(string name) => All.Concat(Retired).FirstOrDefault(setting => setting.Name == name);
 
     /// <summary>
-    /// Sets the log's reserve and the snapshot portion. A snapshot starts only if there is free space for both the reserve and the snapshot's first portion.
+    /// Sets the disk space that snapshots leave free for the log (the reserve), and the number of bytes of a snapshot that are synced at a time (a portion).
+    /// A snapshot starts only if there is free space for both the reserve and the snapshot's first portion.
     /// </summary>
     private static RunPlan WithReserve(RunPlan plan, long reserve, long portion) =>
         WithSnapshots(plan, plan.Node.Snapshots with { ReserveBytes = reserve + portion }) with

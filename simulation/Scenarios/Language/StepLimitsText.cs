@@ -3,7 +3,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Scenarios.Language;
 
-/// <summary>Reads and writes lowered step limits as one word, such as <c>DroppedChanges=2/WatchWork=5</c>, or <c>no</c>.</summary>
+/// <summary>
+/// Reads and writes step limits, the engine's internal limits that a run lowers so that it reaches them. They are written as one word, such as
+/// <c>DroppedChanges=2/WatchWork=5</c>, or <c>no</c>.
+/// </summary>
 internal static class StepLimitsText
 {
     private const string None = "no";

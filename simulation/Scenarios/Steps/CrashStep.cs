@@ -19,7 +19,10 @@ internal enum Unsynced : byte
 /// <summary>The process crashes, and restarts after a while.</summary>
 internal sealed record CrashStep(int Node, Unsynced Unsynced, TimeSpan Down) : NodeStep(Node);
 
-/// <summary>The process crashes between two effects of a pass, just before the <paramref name="Effects"/>-th effect from now.</summary>
+/// <summary>
+/// The process crashes in the middle of a pass, just before the <paramref name="Effects"/>-th effect from now. An effect is one output of a pass: a
+/// message, a write or a response.
+/// </summary>
 internal sealed record CrashInPassStep(int Node, long Effects, TimeSpan Down) : NodeStep(Node);
 
 /// <summary>

@@ -1,6 +1,6 @@
 namespace DEngine.Simulation.Scenarios.Steps;
 
-/// <summary>Takes an image of the node's data directory as it is now, whether or not the process is running. Only the latest image is kept.</summary>
+/// <summary>Takes an image (a copy) of the node's data directory as it is now, whether or not the process is running. Only the latest image is kept.</summary>
 internal sealed record ImageStep(int Node) : NodeStep(Node);
 
 /// <summary>

@@ -14,10 +14,10 @@ internal enum PassPoint : byte
     /// <summary>An entry is about to be applied.</summary>
     Apply,
 
-    /// <summary>A run of entries has been applied, and is about to be published.</summary>
+    /// <summary>A batch of entries has been applied, and is about to be published.</summary>
     Publish,
 
-    /// <summary>A run of entries has been published, and the clients that wait for it are about to get their responses.</summary>
+    /// <summary>A batch of entries has been published, and the clients that wait for it are about to get their responses.</summary>
     Answer,
 }
 
