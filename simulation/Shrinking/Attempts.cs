@@ -3,7 +3,10 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.Shrinking;
 
-/// <summary>Runs shrinking candidates, and keeps the latest one that failed in the same way as the original run.</summary>
+/// <summary>
+/// Runs candidates, which are reduced versions of a failing run, and keeps the latest one that failed in the same way as the original. A candidate
+/// consists of decisions, which are the faults and client operations that the shrinker can remove.
+/// </summary>
 internal sealed class Attempts(RunResult failure, Candidate first, Func<bool> isTimeUp, Action<int, int>? onProgress)
 {
     /// <summary>The number of alternative seeds that are tried when the remaining failure depends on chance.</summary>

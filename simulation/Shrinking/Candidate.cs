@@ -4,7 +4,10 @@ using DEngine.Simulation.Scenarios.Language;
 
 namespace DEngine.Simulation.Shrinking;
 
-/// <summary>A reduced run that may still fail. It consists of a plan, the initial disk contents, and the decisions that are applied.</summary>
+/// <summary>
+/// A reduced run that may still fail. It consists of a plan, the initial disk contents (presets), and the faults and client operations (decisions) that
+/// are applied.
+/// </summary>
 internal sealed record Candidate(RunPlan Plan, IReadOnlyList<Preset> Presets, IReadOnlyList<Decision> Decisions)
 {
     private const int DecisionCost = 200;

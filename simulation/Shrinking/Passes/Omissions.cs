@@ -3,7 +3,9 @@ using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.Shrinking.Passes;
 
-/// <summary>Removes the decisions, nodes, clients and initial disk contents that the failure does not need.</summary>
+/// <summary>
+/// A stage of shrinking that removes what the failure does not need: decisions (faults and client operations), nodes, clients and initial disk contents.
+/// </summary>
 internal sealed class Omissions(Attempts attempts)
 {
     private const int FailedTriesMax = 600;
@@ -108,7 +110,8 @@ internal sealed class Omissions(Attempts attempts)
     }
 
     /// <summary>
-    /// Tries to apply a frame's fate to an earlier frame of the same kind. That may be necessary when an operation that sent earlier frames is removed.
+    /// Tries to move a fault of one frame, such as its loss, to an earlier frame of the same kind. Frames are identified by their sequence numbers, so that
+    /// may be necessary when an operation that sent earlier frames is removed.
     /// </summary>
     private void LowerOrdinals()
     {

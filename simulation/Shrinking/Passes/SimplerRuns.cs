@@ -6,8 +6,8 @@ using DEngine.Simulation.Scenarios.Language;
 namespace DEngine.Simulation.Shrinking.Passes;
 
 /// <summary>
-/// Searches for the same failure in simpler runs. A run that fails after a few decisions is a better starting point for shrinking than one that fails after
-/// hundreds.
+/// Searches for the same failure in simpler runs. A run that fails after a few decisions (faults and client operations) is a better starting point for
+/// shrinking than one that fails after hundreds.
 /// </summary>
 internal sealed class SimplerRuns(Attempts attempts)
 {

@@ -4,8 +4,8 @@ using DEngine.Simulation.Plans;
 namespace DEngine.Simulation.Shrinking.Passes;
 
 /// <summary>
-/// Creates simpler worlds in which the same failure may occur. They are short and have few nodes and clients. Most have no frame faults and at most one kind of
-/// fault, and some have no snapshots. A failure in such a world is a far better starting point for shrinking than the original one.
+/// Creates simpler plans ("worlds") in which the same failure may occur. They are short and have few nodes and clients. Most have no frame faults and at
+/// most one kind of fault, and some have no snapshots. A failure in such a world is a far better starting point for shrinking than the original one.
 /// </summary>
 internal static class SimplerWorlds
 {
