@@ -11,7 +11,10 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.Machines;
 
-/// <summary>Covers when a halt keeps n1 from being ready, depending on what the log records about n2 and n3.</summary>
+/// <summary>
+/// A state machine halts on a node when its code fails there. These tests cover when a halt keeps n1 from reporting that it is ready, which
+/// depends on whether the log shows that n2 and n3 have halted or restarted too.
+/// </summary>
 public sealed class HaltWatchTests : IDisposable
 {
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(2);

@@ -17,7 +17,10 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>Complete nodes in one process, with disks that are never slow. Frames arrive immediately, unless a node is cut off.</summary>
+/// <summary>
+/// A cluster for tests of digest comparison. It runs complete nodes in one process, with disks that are never slow. Frames arrive immediately,
+/// unless a node is cut off.
+/// </summary>
 internal sealed class ComparedCluster
 {
     private readonly Member[] _members;

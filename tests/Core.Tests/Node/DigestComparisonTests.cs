@@ -92,7 +92,10 @@ public sealed class DigestComparisonTests
         Assert.Equal(wrong.Node.Id, Assert.Single(cluster.Stopped).Node);
     }
 
-    /// <summary>Seed 21352: the leader had forgotten the digest it wanted to ask about, and asked nothing until the next 1,024 entries were full.</summary>
+    /// <summary>
+    /// In seed 21352, a leader that had started from a snapshot no longer had the digest that it wanted to compare. It compared nothing until
+    /// it reached the next multiple of 1,024 entries.
+    /// </summary>
     [Theory]
     [InlineData(AppliedDigests.DefaultSpacing - 1)]
     [InlineData(AppliedDigests.DefaultSpacing)]
@@ -198,7 +201,7 @@ public sealed class DigestComparisonTests
         Assert.Equal(wrong.Node.Id, Assert.Single(cluster.Stopped).Node);
     }
 
-    /// <summary>Both have applied the same entries.</summary>
+    /// <summary>Returns whether the leader has a report from the other node for its own applied index, with a different digest.</summary>
     private static bool IsFoundToDiffer(ComparedCluster.Member leader, ComparedCluster.Member other) =>
         leader.Node.TryGetReportedDigest(other.Node.Id, out long index, out ulong digest)
         && index == leader.Node.AppliedIndex && digest != leader.Node.Digest;

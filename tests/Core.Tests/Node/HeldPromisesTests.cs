@@ -7,7 +7,10 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>Covers the responses that a follower owes its leader while its disk hangs (D1, S3).</summary>
+/// <summary>
+/// A follower holds back its acknowledgments (promises) until the write that they depend on is durable. These tests cover what it holds while
+/// its disk hangs (D1, S3).
+/// </summary>
 public sealed class HeldPromisesTests
 {
     private static readonly NodeId Leader = new(2);

@@ -10,7 +10,10 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>A node that is alone by its log, and whose configuration file lists others, which may be another cluster (Z6).</summary>
+/// <summary>
+/// Covers a node whose log says that it is the only member, while its configuration file lists other nodes. Those nodes may have formed
+/// another cluster, in which case this node must stop serving (Z6).
+/// </summary>
 public sealed class OtherClusterTests
 {
     private static readonly HistoryId Own = new(0, 1, 1);

@@ -17,7 +17,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>Covers what a caller's thread may read while the loop is in the middle of a pass (R7).</summary>
+/// <summary>
+/// The read gate tells a caller's thread whether it may read the state without the event loop. These tests cover what it admits while the loop
+/// is in the middle of an iteration (R7).
+/// </summary>
 public sealed class ReadGateTests
 {
     private static readonly NodeId[] Ids = [new(1), new(2), new(3)];

@@ -7,7 +7,10 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Tests.Nodes;
 
-/// <summary>After startup and before contact with a leader, a node shows the state that it showed before, or nothing (R8).</summary>
+/// <summary>
+/// After a restart, a node must not serve eventual reads from an older state than it served before. It serves the state that its log knows to
+/// be committed, or serves nothing until it has caught up with a leader (R8).
+/// </summary>
 public sealed class RestartedReadsTests
 {
     private static readonly NodeId Leader = new(2);

@@ -14,7 +14,10 @@ namespace DEngine.Core.Tests.Search;
 /// <summary>An in-flight message, with its sender's directory stamp.</summary>
 internal sealed record InFlightMessage(int From, int To, MessageKind Kind, object Message, Entry[] Entries, int Bytes, DirectoryStamp Sender);
 
-/// <summary>A cluster of passive bare nodes. It executes the adversary's steps, and checks the properties after every input to a node.</summary>
+/// <summary>
+/// The cluster of the random Raft search. Its nodes are bare: they run only the Raft protocol, and do nothing unless a step tells them to. It
+/// executes the steps that the adversary generates, and checks the safety properties after every input to a node.
+/// </summary>
 internal sealed class BareCluster
 {
     /// <summary>A value of <see cref="Steps"/> that lies after the end of every stall.</summary>

@@ -8,7 +8,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Search;
 
-/// <summary>What a snapshot holds. The digest stands for the state: it covers every entry that has been applied.</summary>
+/// <summary>The content of a snapshot in the random Raft search. A digest of all applied entries stands in for the state.</summary>
 internal sealed record Image(SnapshotId Id, ulong Digest, TimeSpan Time, Membership Members, bool LacksData);
 
 /// <summary>What is durable in one data directory.</summary>
@@ -33,7 +33,7 @@ internal sealed class BareDisk(NodeIdentity identity)
     /// <summary>Whether this directory has lost a log tail, or has replaced a wiped one.</summary>
     public bool HasLostData { get; set; }
 
-    /// <summary>The last entry that was committed, and was here, when a tail was lost.</summary>
+    /// <summary>The last committed entry that this disk held when it lost a log tail. The node must hold it again before its recovery ends.</summary>
     public LogPosition Owed { get; private set; }
 
     public Image? Snapshot => Snapshots.Count == 0 ? null : Snapshots.Count == 1 ? Snapshots[0] : Snapshots.MaxBy(image => image.Id.Last.Index);

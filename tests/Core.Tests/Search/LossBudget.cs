@@ -3,8 +3,8 @@ using System.Numerics;
 namespace DEngine.Core.Tests.Search;
 
 /// <summary>
-/// Limits wipes and lost tails to a minority of every voter set that the run has had, because Raft guarantees nothing beyond that.
-/// A set has one bit per node.
+/// Limits the data loss in a run of the random Raft search. Wiped disks and lost log tails may affect only a minority of every voter set that
+/// the run has had, because Raft guarantees nothing beyond that. A set of nodes is an integer with one bit per node.
 /// </summary>
 internal sealed class LossBudget(int founders)
 {

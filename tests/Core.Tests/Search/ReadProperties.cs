@@ -27,7 +27,10 @@ internal static class ReadProperties
         }
     }
 
-    /// <summary>A follower's request could reach its leader immediately, even across a partition.</summary>
+    /// <summary>
+    /// A follower's read request can endorse its leader, which may then serve the read without a heartbeat round. This checks such a request from
+    /// each follower as if it reached the leader immediately, which could happen even across a partition.
+    /// </summary>
     private static void CheckEndorsements(BareCluster cluster, RaftNode leader)
     {
         foreach (BareNode node in cluster.Nodes)

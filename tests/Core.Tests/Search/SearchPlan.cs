@@ -61,7 +61,7 @@ internal sealed class SearchPlan
     /// <summary>Whether all clocks move together, so that leases must hold. Otherwise each clock moves only when the adversary advances it.</summary>
     public bool HasOneClock { get; }
 
-    /// <summary>Whether every third startup behaves like release 0.5.0, which does not support endorsements.</summary>
+    /// <summary>Whether every third startup behaves like release 0.5.0, in which a follower's read request does not confirm (endorse) its leader.</summary>
     public bool HasRelease5 { get; }
 
     /// <summary>The node that is a witness whenever it is a member, or none.</summary>

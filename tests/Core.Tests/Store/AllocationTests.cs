@@ -10,19 +10,22 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>Tests allocated bytes, which do not depend on the machine. Each budget covers what has to be kept and nothing more.</summary>
+/// <summary>
+/// Tests allocated bytes, which do not depend on the machine. Each budget covers what has to be kept and nothing more. A "run" is the sequence
+/// of commands that the store applies between two publications of its state.
+/// </summary>
 public sealed class AllocationTests
 {
     private const int Keys = 10_000;
     private const int Rounds = 2_000;
 
-    /// <summary>A row, its start, and its share of the slab.</summary>
+    /// <summary>The bytes that a put keeps: its row, the row's start offset, and its share of the slab that holds the rows.</summary>
     private const int KeptByAPut = 40;
 
     /// <summary>A record (96), and the copy of its key and value (40).</summary>
     private const int GivenByAGet = 136;
 
-    /// <summary>The records of what up to eight puts of a run have replaced in published leaves.</summary>
+    /// <summary>The bytes that record which rows were replaced in leaves that readers can see. One such allocation serves up to eight puts of a run.</summary>
     private const int Noted = 160;
 
     /// <summary>A published root and its views of the two trees.</summary>

@@ -4,7 +4,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>Readers on threads of their own while the writer works. Bounded by the number of runs, never by time.</summary>
+/// <summary>
+/// Readers on their own threads check the store while the writer works. A "run" is a group of commands that the writer publishes together. The
+/// test ends after a fixed number of runs, and does not depend on time.
+/// </summary>
 public sealed class KeyValueReaderTests
 {
     private const int Accounts = 300;

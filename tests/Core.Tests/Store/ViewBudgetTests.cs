@@ -5,7 +5,10 @@ using static DEngine.Txn;
 
 namespace DEngine.Core.Tests.StateMachine.Store;
 
-/// <summary>Slow readers cannot exhaust a node's memory, and cheap ones are left alone. The store has about a megabyte of data.</summary>
+/// <summary>
+/// A view keeps one state of the store in memory for a reader. Views that retain too much are revoked, so that slow readers cannot exhaust a
+/// node's memory, and cheap views are left alone. The store has about a megabyte of data.
+/// </summary>
 public sealed class ViewBudgetTests
 {
     private const int Keys = 1000, DataBytes = Keys * 1000;

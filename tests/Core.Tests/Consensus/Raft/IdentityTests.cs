@@ -47,7 +47,7 @@ public sealed class IdentityTests
         Assert.True(leader.Raft.IsMember);
     }
 
-    /// <summary>The learners in its configuration may be voters by now, with a leader that will notify it.</summary>
+    /// <summary>The learners in the node's initial configuration may be voters by now, with a leader that will notify it of their cluster.</summary>
     [Fact]
     public void A_new_directory_that_could_form_a_cluster_alone_first_waits_for_contact_from_the_others()
     {

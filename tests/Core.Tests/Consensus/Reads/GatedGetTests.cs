@@ -5,7 +5,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Tests.Reads;
 
-/// <summary>A caller's thread reads a value through the gate (R7).</summary>
+/// <summary>A caller reads a value on its own thread, without the event loop, if the read gate admits the requested consistency (R7).</summary>
 public sealed class GatedGetTests
 {
     private static readonly TimeSpan LeaseEnd = TimeSpan.FromSeconds(1);

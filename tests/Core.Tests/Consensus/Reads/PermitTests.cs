@@ -6,7 +6,10 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Reads;
 
-/// <summary>Covers which permit the gate publishes for a node (R7).</summary>
+/// <summary>
+/// The read gate publishes a permit, which tells other threads whether they may serve eventual and lease reads without the event loop (R7).
+/// While the node's state is hidden, the permit allows neither.
+/// </summary>
 public sealed class PermitTests
 {
     private readonly CountedPermit _permit = new();

@@ -7,7 +7,10 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Recovery;
 
-/// <summary>Covers how a gap is closed from its upper end, using responses and the readable pieces of the log (Y5).</summary>
+/// <summary>
+/// Covers how a gap that corruption has left in the log is repaired, from its upper end downward. The entries come from the peers' responses
+/// and from pieces, which are ranges of entries in the node's own log that are still readable (Y5).
+/// </summary>
 public sealed class GapClosingTests
 {
     [Fact]

@@ -5,7 +5,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Recovery;
 
-/// <summary>Covers the members' reports about their logs, and which member is to lead when a loss is accepted (Y3).</summary>
+/// <summary>
+/// A recovering node asks the other members about their logs, and each response is a report. These tests cover what the node concludes from
+/// the reports, including which member should lead after a loss is accepted (Y3).
+/// </summary>
 public sealed class RecoveryReportsTests
 {
     private static readonly Membership Three = new(new NodeId(1), new NodeId(2), new NodeId(3));
@@ -66,7 +69,10 @@ public sealed class RecoveryReportsTests
         Assert.Equal((5, 7), (_reports.LongestOfVoters(members).Index, _reports.LongestOfMembers(members).Index));
     }
 
-    /// <summary>According to its own log the node is no longer a voter, which this node does not know yet (seeds 4003490, 4005672).</summary>
+    /// <summary>
+    /// n3 has the longest log, but according to that log it is no longer a voter, so it would never campaign. The node that collects the
+    /// reports does not know of that membership change yet (seeds 4003490, 4005672).
+    /// </summary>
     [Fact]
     public void A_voter_that_would_not_lead_is_not_waited_for()
     {
@@ -92,7 +98,10 @@ public sealed class RecoveryReportsTests
         Assert.Equal([new NodeId(3)], _reports.FindMissing(Three));
     }
 
-    /// <summary>The two others had voted for the longest log. Then its disk was corrupted, and they continued without it (seed 90328).</summary>
+    /// <summary>
+    /// In seed 90328, two nodes had voted for the node with the longest log. Then that node's disk was corrupted, and the two continued without
+    /// its entries.
+    /// </summary>
     [Fact]
     public void Only_an_operator_gives_up_a_log_that_corruption_has_shortened()
     {

@@ -4,7 +4,11 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Replication;
 
-/// <summary>A leader distinguishes the first copy of a forwarded command from later ones (X4).</summary>
+/// <summary>
+/// A follower may forward a command more than once, so the leader distinguishes the first copy from later ones (X4). Once the leader has
+/// rejected a command for certain, further copies are barred, so that none of them can be applied. The upper 32 bits of a command's id are
+/// its range, and the leader tracks each range of each sender separately.
+/// </summary>
 public sealed class ForwardedCopiesTests
 {
     private readonly ForwardedCopies _copies = new();

@@ -8,6 +8,8 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 namespace DEngine.Core.Tests.Replication;
 
 /// <summary>
+/// Covers how a leader tracks the delivery of its state to one peer. A stalled transfer is renewed, which means that it starts again with a
+/// newer state. The peer's pin is the index after which the leader keeps its log for that peer.
 /// The stall timeout is 1,000 ms, or 100 ms if urgent. The leader's store has 800 bytes, and it has sent 100 bytes of the state at entry 9.
 /// </summary>
 public sealed class SnapshotDeliveryTests

@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Persistence;
 
-/// <summary>Batches whose entries count for a round number of bytes, header included.</summary>
+/// <summary>Builds log write batches for tests. An entry's size includes its header, so that the totals are round numbers.</summary>
 internal static class Batches
 {
     public static Entry Sized(long index, int size = 100, EntryKind kind = EntryKind.Command) =>
@@ -23,7 +23,10 @@ internal static class Batches
         return batch;
     }
 
-    /// <summary>Creates a batch that contains only the named part.</summary>
+    /// <summary>
+    /// Creates a batch with only one kind of content. "cut" is a truncation, "drop" removes the start of the log, and "fill" is an entry that
+    /// was repaired from a peer. The name of an entry kind gives one new entry of that kind.
+    /// </summary>
     public static PersistBatch Only(string part)
     {
         var batch = new PersistBatch();

@@ -3,7 +3,10 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Tests.Persistence;
 
-/// <summary>The margin is 200 bytes, the next snapshot needs 1000, and the log is full below 2000.</summary>
+/// <summary>
+/// Covers when the log measures the free space on its disk, and whether it admits a write. In these tests the safety margin is 200 bytes, the
+/// next snapshot needs 1000 bytes, and the log is considered full when fewer than 2000 bytes are free.
+/// </summary>
 public sealed class LogFreeSpaceTests : IDisposable
 {
     private static readonly PersistBatch Command = Batches.Only("Command");

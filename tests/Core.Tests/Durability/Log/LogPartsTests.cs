@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Persistence;
 
-/// <summary>Every entry counts for 100 bytes.</summary>
+/// <summary>Covers how a batch that exceeds the write limit is split into parts, each of which is one write. By default an entry has 100 bytes.</summary>
 public sealed class LogPartsTests
 {
     private readonly LogParts _parts = new();

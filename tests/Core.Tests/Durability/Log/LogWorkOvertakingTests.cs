@@ -4,7 +4,10 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Core.Tests.Persistence;
 
-/// <summary>Covers which truncations and drops overtake a batch that waits for free space (D7, D9).</summary>
+/// <summary>
+/// A truncation ("cut") removes the end of the log, and a drop removes its start. Both free disk space, so they may be written before an
+/// earlier batch that waits for space. These tests cover when they may overtake such a batch (D7, D9).
+/// </summary>
 public sealed class LogWorkOvertakingTests : IDisposable
 {
     private const int TooLong = 1000;

@@ -9,7 +9,10 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Snapshots;
 
-/// <summary>The log stays in memory until a snapshot is complete.</summary>
+/// <summary>
+/// The snapshot thread pauses between steps to limit its load on the node. The log stays in memory until a snapshot is complete, so a save
+/// does not pause while the log grows quickly.
+/// </summary>
 public sealed class SnapshotPaceTests
 {
     [Theory]

@@ -5,7 +5,10 @@ using FsCheck.Xunit;
 
 namespace DEngine.Core.Tests.Persistence;
 
-/// <summary>A full disk never blocks the operations that free space (D7), whatever the sizes of the reserve, the state and the log.</summary>
+/// <summary>
+/// A floor is the amount of disk space that one kind of write must leave free. These tests check the order of the floors, so that a full disk
+/// never blocks the operations that free space (D7), whatever the sizes of the reserve, the state and the log.
+/// </summary>
 public sealed class DiskFloorsTests
 {
     /// <summary>Every order of magnitude up to a petabyte is as likely as the next.</summary>

@@ -2,7 +2,11 @@ using DEngine.Core.StateMachine.Services;
 
 namespace DEngine.Core.Tests.Calls;
 
-/// <summary>Calls run concurrently, none starves, and an outcome that the log rejects waits (U12).</summary>
+/// <summary>
+/// A call is a request that a replicated service makes to an external system, and its outcome is then written to the log. Calls run
+/// concurrently, none starves, and an outcome that the log rejects is kept and proposed again (U12). An inherited call is one that was
+/// already pending when the node became leader.
+/// </summary>
 public sealed class CallQueueTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);

@@ -6,7 +6,10 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.Calls;
 
-/// <summary>An outcome is applied once (U12), and a timer or a result that throws is kept (U13).</summary>
+/// <summary>
+/// The outcome of a call to an external system is applied only once (U12). If the handler of a timer or of a call's result throws, its command
+/// is kept as a failed command, which an operator can retry or drop (U13).
+/// </summary>
 public sealed class KeptCommandTests
 {
     private readonly Shop _shop = new();

@@ -6,7 +6,10 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Tests.StateMachine.Json;
 
-/// <summary>Snapshots of single values. The tests run with invariant globalization, so by default the rules are set as if they did not.</summary>
+/// <summary>
+/// Helpers that write a single value as a JSON snapshot and read it back. The test process runs with invariant globalization, but by default
+/// these helpers apply the rules for a process that does not.
+/// </summary>
 internal static class Documents
 {
     public static JsonFormat<T> Format<T>(T initial, int version = 0, JsonSerializerOptions? options = null, bool isInvariant = false) =>

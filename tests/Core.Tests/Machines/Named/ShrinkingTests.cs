@@ -4,7 +4,7 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.StateMachine.Named;
 
-/// <summary>Covers which commands are accepted when memory is low.</summary>
+/// <summary>Covers which commands count as shrinking the state. Such commands are still accepted when memory is low.</summary>
 public sealed class ShrinkingTests
 {
     [Theory]

@@ -4,7 +4,10 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.Machines;
 
-/// <summary>Covers the result for a reader that sees only news events, once its position has been dropped. The service keeps three events.</summary>
+/// <summary>
+/// The service keeps only its last three events. These tests cover what a reader that reads only News events gets after the event at its
+/// position has been dropped.
+/// </summary>
 public sealed class DroppedEventTests
 {
     private LoneService _board = new(new Board());

@@ -17,7 +17,10 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Core.Tests.AdminRequests;
 
-/// <summary>Complete nodes with directories, addresses and files. Frames arrive immediately if a route leads to the target. n1 leads first.</summary>
+/// <summary>
+/// A cluster of complete nodes for membership tests. Each node has a directory id, an address, and a member list from its configuration file
+/// (its "file"). Frames arrive immediately if the sender has a route to the target's address. n1 leads first.
+/// </summary>
 internal sealed class AddressedCluster
 {
     public static readonly RaftOptions Options = new() { StaleLearnerTimeout = TimeSpan.FromSeconds(10) };

@@ -12,7 +12,10 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.AdminRequests;
 
-/// <summary>Covers a leader's response to each admin request, based on what it knows about the nodes that the request needs (Z12).</summary>
+/// <summary>
+/// Covers a leader's response to each admin request, based on what it knows about the nodes that the request needs (Z12). In a member list,
+/// "l" marks a learner, "w" a witness, "p" a promotable member and "r" a read-only one. A node's "file" is its configured member list.
+/// </summary>
 public sealed class AdminRequestDecisionTests
 {
     [Fact]

@@ -9,7 +9,10 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.AdminRequests;
 
-/// <summary>Covers when and where the messages of an admin request are sent, and how the admin request ends (Z12).</summary>
+/// <summary>
+/// Covers when and where the messages of an admin request are sent, and how the admin request ends (Z12). The leader responds to the first
+/// message with a single-use token, and acts only on a later message that carries this token.
+/// </summary>
 public sealed class AdminRequestMessageTests
 {
     private static readonly MemberOrder AdminRequest = MemberOrder.Transfer(N3);

@@ -10,7 +10,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.AdminRequests;
 
-/// <summary>A leader decides an admin request from the responses received since it arrived, and acts once on each token (Z12).</summary>
+/// <summary>
+/// A leader decides an admin request from the peer responses that it has received since the request arrived. It first returns a token, and
+/// acts only when the request comes again with that token. A token is valid once, so a duplicated message does not act twice (Z12).
+/// </summary>
 public sealed class AdminRequestServerTests
 {
     private static readonly NodeId N1 = new(1);

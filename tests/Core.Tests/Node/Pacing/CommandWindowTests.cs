@@ -5,7 +5,10 @@ using static DEngine.Core.Tests.Pacing.TimedCluster;
 
 namespace DEngine.Core.Tests.Pacing;
 
-/// <summary>Fast commands use most of the session's window, and callers still get exact outcomes if they become slow. All times are simulated.</summary>
+/// <summary>
+/// A node limits how many commands it has in flight, and that limit is its window. Fast commands may use most of what the session allows, and
+/// callers still get exact outcomes if the commands become slow. All times are simulated.
+/// </summary>
 public sealed class CommandWindowTests
 {
     /// <summary>The worst backlogs, as the state machine guide states them.</summary>

@@ -7,7 +7,10 @@ using static DEngine.Core.Tests.Pacing.TimedCluster;
 
 namespace DEngine.Core.Tests.Pacing;
 
-/// <summary>A leader service writes only in its term, and an admin request that ends the term waits for the service.</summary>
+/// <summary>
+/// A leader service is application code that runs only on the leader. Its writes are fenced: they carry its term and are accepted only in that
+/// term. An admin request that would end the term waits until the service has stopped.
+/// </summary>
 public sealed class FencedOperationTests
 {
     private readonly TimedCluster _cluster = new();

@@ -5,7 +5,10 @@ using static DEngine.Core.Tests.Pacing.TimedCluster;
 
 namespace DEngine.Core.Tests.Pacing;
 
-/// <summary>Under steady writes, a follower gets a separate message for each commit only while its own clients are waiting. All times are simulated.</summary>
+/// <summary>
+/// Under steady writes, the leader sends a follower a separate notice of each commit only while that follower's own clients are waiting. The
+/// internal reports that a follower forwards about its state machines must not cause such notices. All times are simulated.
+/// </summary>
 public sealed class InternalReportTests
 {
     private readonly TimedCluster _cluster = new(

@@ -9,7 +9,10 @@ using static DEngine.Core.Tests.Nodes.Scripted.ScriptedNode;
 
 namespace DEngine.Core.Tests.Nodes.Scripted;
 
-/// <summary>Covers which log gaps a node asks its peers to fill, how it handles their responses, and how it responds itself (Y5).</summary>
+/// <summary>
+/// Corruption can leave gaps in a log, with ranges of entries that are still readable (pieces) after them. These tests cover which gaps a node
+/// asks its peers to repair, how it handles their responses, and how it responds to such a request itself (Y5).
+/// </summary>
 public sealed class NodeGapTests
 {
     private static readonly TimeSpan Interval = Usual.Raft.ElectionTimeoutMin;
@@ -212,7 +215,7 @@ public sealed class NodeGapTests
         node.Receive(3, new FillAnswer(entries[^1].Position, entries[0].Position, entries.Length - 2), new(entries.AsSpan(1..^1)));
     }
 
-    /// <summary>Returns the anchor entries of the next round of repair requests to node 2.</summary>
+    /// <summary>Returns the anchors of the next round of repair requests to node 2. An anchor is the first known entry after a gap.</summary>
     private static string NextAnchors(ScriptedNode node)
     {
         node.Now += Interval;

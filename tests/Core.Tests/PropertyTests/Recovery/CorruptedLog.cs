@@ -8,7 +8,10 @@ using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryAssert;
 
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
-/// <summary>The readable parts of a node's corrupt log, which determine the entries whose predecessor the node knows (Y5).</summary>
+/// <summary>
+/// Models the readable parts of a node's corrupt log. They determine for which entries the node knows the preceding entry, and therefore
+/// which repair requests from its peers it can serve (Y5).
+/// </summary>
 /// <param name="Path">The log up to its first gap.</param>
 /// <param name="SnapshotIndex">The last index of the snapshot. Up to this index, the node has only the last position.</param>
 /// <param name="Pieces">The other readable runs of entries.</param>

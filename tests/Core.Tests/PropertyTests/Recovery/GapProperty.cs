@@ -19,8 +19,9 @@ using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryAssert;
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
 /// <summary>
-/// A node with gaps in its log queries peers that have their own gaps, snapshots and branches. Its log must remain one that some leader had, and
-/// must regain everything the nodes know together: immediately if it lacked only the gap, otherwise when the loss is accepted (Y5).
+/// Tests the repair of a corrupt log. The node has gaps, each followed by a range of readable entries (a piece), and asks peers that have their
+/// own gaps, snapshots and diverging logs. Its log must always be one that some leader had. It must regain all entries that the nodes know
+/// together: immediately if it lacked only the gap, and otherwise when the loss is accepted (Y5).
 /// </summary>
 internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
 {
@@ -119,7 +120,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         bool isDisturbed = _dice.Chance(0.4);
         RespondToAll(isDisturbed);
 
-        // Peers that have everything need no second round, if the log is a part of the same path.
+        // One round of requests is enough if every peer has the whole gap, and the node's own log has not diverged from the piece.
         bool IsAtHand(Entry[] piece) => !isDisturbed && LogTree.Has(_tree.UpTo(piece[0].Position), LogTree.LastOf(_own.Path))
             && _peers.All(peer => peer.SnapshotIndex <= _own.Path.Length && peer.Contains(piece[0].Position));
         if (IsAtHand(_end)) Holds(!_node.IsFilling, "peers that have all of a gap fill it in one round");

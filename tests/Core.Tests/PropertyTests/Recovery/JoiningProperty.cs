@@ -64,7 +64,8 @@ internal static class JoiningProperty
         List<string> changes = [];
         if (!Joins(used) && corrupted.Length == 0 && !isMissing && found.Recovery == RecoveryReason.None)
         {
-            // The snapshot was never acknowledged, and the log may have been: unless the snapshot may simply have overtaken it.
+            // The node never acknowledged the snapshot, but may have acknowledged the log. If the two conflict, the log is therefore kept and the
+            // snapshot is removed. A log that merely ends before the snapshot does not conflict with it.
             Snapshot older = snapshots.ElementAtOrDefault(1) ?? None;
             bool differs = path.Length >= used.Path.Length || LogTree.LastOf(path).Term > used.Id.Last.Term;
             if (differs && !older.IsCorrupted && Joins(older) && older.Path.Length >= restsOn)

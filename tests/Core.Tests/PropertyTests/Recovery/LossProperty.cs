@@ -16,6 +16,7 @@ namespace DEngine.Core.Tests.PropertyTests.Recovery;
 /// <summary>
 /// A recovering node without a leader polls members that respond late, twice, inconsistently or never. Candidates ask for its vote, and an operator
 /// requests accept-loss. The node must conclude, report and give up exactly what <see cref="PollRecord"/> predicts (Y3).
+/// A "question" is one round of the poll, in which the node asks every member about its log.
 /// </summary>
 internal sealed class LossProperty
 {

@@ -5,7 +5,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
 /// <summary>
-/// The responses that a recovering node has received since it last had a leader, and what follows from them per docs/operating/recovery.md (Y3).
+/// A model of what a recovering node learns by polling the other members about their logs. Each round of the poll is a "question". The model
+/// keeps the responses since the node last had a leader, and derives from them what docs/operating/recovery.md prescribes (Y3).
 /// </summary>
 /// <param name="members">The members according to the node's log.</param>
 /// <param name="own">Returns the node's own current state.</param>

@@ -16,8 +16,9 @@ using static DEngine.Core.Tests.PropertyTests.Recovery.RecoveryAssert;
 namespace DEngine.Core.Tests.PropertyTests.Recovery;
 
 /// <summary>
-/// A node rejoins leaders whose logs may lack any of its entries. It must end its recovery as soon as it may and no sooner (Y1), keep and report what
-/// was given up (Y6, Y7), accept entries without data only as a witness (W1), and expose no state that is too old (R8).
+/// A node rejoins leaders whose logs may lack any of its entries. It must end its recovery as soon as it may and no sooner (Y1). If an accepted
+/// loss has discarded entries that it holds, it must keep them and report that it is abandoned (Y6, Y7). It must accept entries without data
+/// only as a witness (W1), and must not expose a state that is too old (R8).
 /// </summary>
 internal sealed class RejoinProperty
 {

@@ -12,7 +12,9 @@ using Xunit.Sdk;
 namespace DEngine.Core.Tests.PropertyTests.StateMachines;
 
 /// <summary>
-/// A value that skips the read-back check would have passed it, under any application options. Otherwise two releases would reply differently (U4).
+/// The engine verifies a value by writing it as JSON and reading it back, but skips this read-back check where it can prove it unnecessary.
+/// This property checks that every skipped value would have passed, under any application options. Otherwise a release that skips the check
+/// and one that does not would reply differently (U4).
 /// </summary>
 internal static class ValueCopierProperty
 {

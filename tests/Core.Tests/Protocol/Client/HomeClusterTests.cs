@@ -5,7 +5,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Client;
 
-/// <summary>Tests which node a client continues with. It has used directories 1, 2 and 3, and no node that it reaches has a leader (Z6).</summary>
+/// <summary>
+/// Tests which nodes a client accepts as its own cluster after nodes were wiped or restored from a backup (Z6). The client has so far used a
+/// cluster whose members have the directory ids 1, 2 and 3, and no node that it reaches has a leader.
+/// </summary>
 public sealed class HomeClusterTests
 {
     private static readonly HistoryId Home = new(0, 7, 7), Recreated = new(0, 8, 8), Restored = new(5, 9, 9);

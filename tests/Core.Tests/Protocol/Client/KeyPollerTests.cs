@@ -2,7 +2,10 @@ using DEngine.Protocol.Client;
 
 namespace DEngine.Core.Tests.Client;
 
-/// <summary>The key under test was created at revision 40, and seen at revision 50 and 3 s. Its lease has a TTL of 10 s.</summary>
+/// <summary>
+/// The poller reads a leased key repeatedly to find out whether it still exists. The key under test was created at revision 40, and was last
+/// known to exist at revision 50 and at 3 s. Its lease has a TTL of 10 s.
+/// </summary>
 public sealed class KeyPollerTests
 {
     private readonly KeyPoller _poller = new(At(10), createRevision: 40, seenAt: 50, At(3));

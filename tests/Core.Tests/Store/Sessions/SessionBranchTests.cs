@@ -10,7 +10,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine;
 
-/// <summary>Tests sessions across branches of a history. A client may still hold the id of a session that an accepted loss gave up (X5).</summary>
+/// <summary>
+/// An accepted loss discards entries and starts a new branch of the cluster's history. A client may still hold the id of a session that was
+/// discarded, so session ids must differ between branches (X5).
+/// </summary>
 public sealed class SessionBranchTests
 {
     private readonly HistoryId _history = new(0, 7, 1);

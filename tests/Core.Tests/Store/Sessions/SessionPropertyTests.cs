@@ -128,7 +128,7 @@ public sealed class SessionPropertyTests
                 Assert.Equal(left.Reply, right.Reply);
             }
 
-            // The replicas use runs of different lengths, because where a replica publishes must not affect its state.
+            // The replicas publish their state at different points, because that must not affect the state.
             if (i % 3 == 0) left.Applier.Publish();
             if (i % 50 == 0) Assert.Equal(left.Applier.ComputeDigest(), right.Applier.ComputeDigest());
         }

@@ -7,7 +7,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.StateMachine.KeyValue;
 
-/// <summary>A write replaces a record or a leaf in a node that readers may hold. No reader can observe that.</summary>
+/// <summary>
+/// A write may replace a record or a leaf in a tree node that readers hold, and no reader may observe that. A "run" is the sequence of commands
+/// between two publications of the state.
+/// </summary>
 public sealed class OverwriteTests
 {
     private readonly KeyValueStore _store = new(KeyValueStore.PieceBytes, new NodeFill(8));

@@ -26,7 +26,10 @@ public sealed class TreeShapeTests
         Assert.Equal([5, 4, 6, 3], Leaves);
     }
 
-    /// <summary>A node with a future stamp would be modified in place while readers hold it.</summary>
+    /// <summary>
+    /// The writer modifies a node in place if the node has the writer's current stamp. A node with a future stamp would therefore be modified
+    /// later, while readers hold it.
+    /// </summary>
     [Fact]
     public void The_halves_of_a_node_have_the_stamp_of_the_writer()
     {

@@ -8,7 +8,10 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Raft.Decisions;
 
-/// <summary>A leader restarts a transfer only for a reason, and reports it if the reason is local. n3 has 100 bytes of its snapshot.</summary>
+/// <summary>
+/// A leader restarts a snapshot transfer only if the follower stalls, or if the leader has dropped the file or the entries that follow it. It
+/// reports the restarts that it causes itself. Each test begins when n3 has received 100 bytes of the snapshot.
+/// </summary>
 public sealed class TransferEndTests
 {
     private readonly ScriptedRaft _leader;

@@ -6,7 +6,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft.Recovery;
 
-/// <summary>Covers a node that returns with entries that an accepted loss has discarded (invariant Y6; docs/operating/recovery.md).</summary>
+/// <summary>
+/// Covers a node that returns with committed entries that an accepted loss has discarded. Such a node is abandoned: it keeps its data, but it
+/// does not vote or count toward a quorum (invariant Y6; docs/operating/recovery.md).
+/// </summary>
 public sealed class AbandonedTests
 {
     private static readonly LogPosition Committed = new(1, 10);
@@ -74,7 +77,10 @@ public sealed class AbandonedTests
         Assert.Equal([RecoveryStage.Abandoned], cluster[1].Recovery);
     }
 
-    /// <summary>"My log ends before your entry" was true when the leader had just been elected, and the entry is its own.</summary>
+    /// <summary>
+    /// A contradiction notice tells a follower where the leader's log ends. A delayed notice may end before entries that the same leader has
+    /// added since, which does not mean that those entries were discarded.
+    /// </summary>
     [Fact]
     public void A_late_contradiction_about_entries_of_the_leaders_own_term_abandons_no_node()
     {
@@ -89,7 +95,10 @@ public sealed class AbandonedTests
         Assert.False(cluster[2].Raft.IsAbandoned);
     }
 
-    /// <summary>The leader cannot compare entries that it has compacted, so the follower gets a snapshot and counts from there.</summary>
+    /// <summary>
+    /// The leader cannot compare an acknowledged position with entries that it has compacted. It therefore sends the follower a snapshot, and
+    /// counts the follower's acknowledgments only from there.
+    /// </summary>
     [Fact]
     public void A_claim_below_the_leaders_snapshot_does_not_count_and_leads_to_a_snapshot()
     {

@@ -97,7 +97,8 @@ public sealed class AcceptedLossTests
     }
 
     /// <summary>
-    /// A late message from the leader before the loss has matched no entry since, so the node must still vote as one that has lost data.
+    /// After its restart, the node gets a late heartbeat from the leader that it had before the loss. No append has matched an entry of its
+    /// log since the restart, so the node must keep recovering, and vote as a node that has lost data.
     /// </summary>
     [Fact]
     public void The_commit_index_stored_in_the_log_does_not_end_a_recovery()

@@ -83,7 +83,8 @@ public sealed class DiscardedEntriesTests
     }
 
     /// <summary>
-    /// n3 has entries that were never committed. A leader without them was elected by nodes that had lost nothing, and n1 had lost something before.
+    /// n3 has entries that were never committed. Nodes that had lost nothing then elected a leader without those entries. n1 accepts a loss
+    /// from before that election, which must not make n3 keep them.
     /// </summary>
     [Fact]
     public void Entries_that_a_later_leader_did_not_have_do_not_count_as_given_up()

@@ -6,7 +6,10 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Tests.Raft.Recovery;
 
-/// <summary>A gap in a log is filled from the peers' entries, working backward from the entries after the gap (Y5).</summary>
+/// <summary>
+/// Corruption can leave a gap in a log, followed by pieces, which are ranges of entries that are still readable. The node fills the gap with
+/// its peers' entries, working backward from the anchor, which is the first known entry after the gap (Y5).
+/// </summary>
 public sealed class LogRepairTests
 {
     [Fact]

@@ -143,8 +143,9 @@ public sealed class RecoveryTests
     }
 
     /// <summary>
-    /// A leader remembers entries that the node acknowledged and then lost, and the entries that the node has instead may be from another
-    /// history. A negative round number means that the round was received but not confirmed.
+    /// The leader still assumes that the node has the entries that it acknowledged and then lost, and the node may hold different entries at
+    /// those indexes. The node therefore ignores the commit index in the heartbeat. It responds with a negative round number, which means that
+    /// it has received the round but does not confirm it.
     /// </summary>
     [Fact]
     public void A_commit_index_is_trusted_only_as_far_as_the_current_incarnation_has_matched()
@@ -327,7 +328,8 @@ public sealed class RecoveryTests
     }
 
     /// <summary>
-    /// Seed 95 of an earlier swarm: two of three came back recovering under a leader that could commit nothing, and all three waited for one another.
+    /// Found by simulation seed 95. Two of three nodes restarted in recovery, under a leader that could commit nothing without them. They
+    /// needed a commit to finish recovering, so all three waited for one another.
     /// </summary>
     [Fact]
     public void A_leader_whose_majority_is_recovering_steps_down()
