@@ -9,7 +9,8 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Hosting.Tests.Engine;
 
 /// <summary>
-/// Engines of one cluster in this process, on real sockets and in a temporary directory. The leader stays unless a test asks for <see cref="Quick"/>.
+/// The engines of one cluster in this process, on real sockets and in a temporary directory. With several nodes, the election timeouts are so
+/// long that the leader does not change by itself, unless a test configures <see cref="Quick"/>.
 /// </summary>
 internal sealed class EngineCluster : IAsyncDisposable
 {

@@ -8,7 +8,9 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Hosting.Tests.Machines;
 
-/// <summary>Tests the leader services of two instances without nodes. Each run continues after cancellation until the test ends it.</summary>
+/// <summary>
+/// Tests the leader services of two application instances that embed no node. A service keeps running after cancellation until the test ends it.
+/// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "xunit calls DisposeAsync.")]
 public sealed class ElectedServiceTests : IAsyncLifetime
 {

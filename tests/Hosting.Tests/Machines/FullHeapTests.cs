@@ -75,7 +75,7 @@ public sealed class FullHeapTests
         await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
     }
 
-    /// <summary>Two voters agree only if the follower has applied every command without halting.</summary>
+    /// <summary>Waits until the two voters have compared their states. They agree only if the follower applied every command without halting.</summary>
     private static async Task UntilComparedAsync(EmbeddedEngine leader)
     {
         long index = leader.Metrics.AppliedIndex;

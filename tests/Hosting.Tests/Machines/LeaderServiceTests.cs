@@ -8,7 +8,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace DEngine.Hosting.Tests.Machines;
 
-/// <summary>A leader service runs on one node at a time. Each run here continues after its token is cancelled, until the test ends it.</summary>
+/// <summary>A leader service runs on one node at a time. Here a service keeps running after cancellation until the test ends it.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "xunit calls DisposeAsync.")]
 public sealed class LeaderServiceTests : IAsyncLifetime
 {

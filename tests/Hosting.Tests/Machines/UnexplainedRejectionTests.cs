@@ -3,7 +3,10 @@ using DEngine.StateMachines;
 
 namespace DEngine.Hosting.Tests.Machines;
 
-/// <summary>A leader of a release before 0.5 names no cause when it rejects a command. These tests get such a rejection from a closed fence.</summary>
+/// <summary>
+/// A leader of a release before 0.5 gives no cause when it rejects a command. These tests get such a rejection by sending the command with a
+/// fence that does not match the leader's term.
+/// </summary>
 public sealed class UnexplainedRejectionTests
 {
     private const long ClosedFence = long.MaxValue;

@@ -173,7 +173,7 @@ public sealed class HeapPlanTests
         return state + history + log + caches + queues + buffers + peers + calls;
     }
 
-    /// <summary>Clients that each hold one step of memory. The steps may grow with the heap, which keeps the test fast.</summary>
+    /// <summary>Simulated clients that each hold a fixed number of bytes (the step). A larger heap may use a larger step, to keep the test fast.</summary>
     private sealed class Clients
     {
         private readonly Dictionary<HeapUse, long> _held = Enum.GetValues<HeapUse>().ToDictionary(use => use, _ => 0L);

@@ -35,7 +35,8 @@ internal static class GoldenNode
     }
 
     /// <summary>
-    /// Lets the updated node archive one more write, and stops the node. The release's span must then include that write and still pass verification.
+    /// Lets the updated node archive one more write, and stops the node. The restorable span that the older release archived must then
+    /// include that write and still pass verification.
     /// </summary>
     public static async Task AssertArchiveGrowsAsync(EngineCluster cluster, BackupArchive archive, RestorableSpan released)
     {

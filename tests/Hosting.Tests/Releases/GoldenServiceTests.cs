@@ -58,7 +58,7 @@ public sealed class GoldenServiceTests
         RestorableSpan released = Assert.Single(await archive.ListAsync());
         await GoldenNode.AssertSoundAsync(archive, released);
 
-        // The files get older with every day, and must not expire.
+        // The golden archive's files get older every day, so retention is turned off to keep them from expiring.
         golden.MoveTo(cluster, "service", 1);
         var backup = new BackupOptions { To = golden.PathOf("archive"), IntervalSecs = 1, KeepDays = 0 };
         EmbeddedEngine updated = await GoldenNode.StartAsync(cluster, Services, backup);
@@ -79,7 +79,7 @@ public sealed class GoldenServiceTests
             await File.ReadAllLinesAsync(golden.PathOf("service.txt")),
             await LibraryDescription.OfAsync(engine).ToArrayAsync().AsTask().WaitAsync(EngineCluster.WaitLimit));
 
-        // The short timers are those of the books 2 and 4.
+        // The timers of books 2 and 4 have short delays, so they fire now.
         IServiceClient library = engine.Service(Library.Name);
         await EngineCluster.UntilAsync(async () => (await engine.GetStateMachineAsync(Library.Name)).TimerCount == 2);
         Assert.Equal([2, 4], (await library.QueryAsync(new Look())).Reminded.Order());

@@ -66,7 +66,7 @@ public sealed class GoldenShopTests
         RestorableSpan released = Assert.Single(await archive.ListAsync());
         await GoldenNode.AssertSoundAsync(archive, released);
 
-        // The files get older with every day, and must not expire.
+        // The golden archive's files get older every day, so retention is turned off to keep them from expiring.
         golden.MoveTo(cluster, "shop", 1);
         var backup = new BackupOptions { To = golden.PathOf("archive"), IntervalSecs = 1, KeepDays = 0, EncryptionKeyPath = archive.EncryptionKeyPath };
         await AssertGoesOnAsync(golden, await GoldenNode.StartAsync(cluster, Services, backup));
@@ -104,7 +104,7 @@ public sealed class GoldenShopTests
         await AssertQuotasAndOwnersHoldAsync(engine);
         int ended = (await LedgerOfAsync(engine)).Results.Count;
 
-        // A machine whose clock is before the stored date keeps those timers.
+        // The two "soon" timers do not fire on a computer whose clock is before their stored due date.
         await EngineCluster.UntilAsync(async () => (await LedgerOfAsync(engine)).Rung.Count == 2 || DateTimeOffset.UtcNow < soon);
 
         _mayRespond.SetResult();

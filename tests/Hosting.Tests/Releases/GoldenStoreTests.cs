@@ -24,7 +24,7 @@ public sealed class GoldenStoreTests
         golden.MoveTo(cluster, "store", 1);
         EmbeddedEngine engine = await StartAsync(cluster);
 
-        // The release was killed within this key's time to live.
+        // The node that wrote this data was killed before this key expired, so the key must expire now.
         await EngineCluster.UntilAsync(async () => await engine.Client.GetAsync("expiring") is null);
         long last = await AssertIntactAsync(golden, cluster);
         IEnumerable<KeyEventType> events = await engine.Client.WatchAsync(KeyRange.Prefix("expiring"), new() { FromRevision = last })
@@ -40,7 +40,9 @@ public sealed class GoldenStoreTests
         await AssertIntactAsync(golden, cluster);
     }
 
-    /// <summary>A node that could not read its newest checkpoint might get the same state from an older one and the log.</summary>
+    /// <summary>
+    /// Checks the log message, because a node that could not read its newest checkpoint might reach the same state from an older one and the log.
+    /// </summary>
     [Theory]
     [MemberData(nameof(PagedSets))]
     public async Task A_node_with_pages_starts_from_its_newest_checkpoint(string name)

@@ -2,7 +2,7 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>One node for all tests of a class, each of which has names of its own.</summary>
+/// <summary>One node that all tests of a class share. Each test uses its own key and lock names.</summary>
 public sealed class CoordinationNode : IAsyncLifetime
 {
     private EngineCluster _cluster = null!;

@@ -128,7 +128,7 @@ public sealed class KeyLeaseTests(CoordinationNode node) : IClassFixture<Coordin
 
         await EngineCluster.UntilAsync(async () => await node.Store.GetLeaseAsync(lease.Id) is null);
 
-        // The client's timers are set by real time, without the delay that a busy machine adds to real ones.
+        // Advances the client's clock by the real elapsed time. This avoids the delay that a busy machine adds to real timers.
         _time.MoveTo(TimeProvider.System.GetElapsedTime(began));
         Assert.True(lease.Lost.IsCancellationRequested);
     }

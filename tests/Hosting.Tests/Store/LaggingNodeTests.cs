@@ -8,7 +8,7 @@ using DEngine.Store;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>A remote watch is current, or it ends.</summary>
+/// <summary>A remote watch either stays up to date or ends with an error.</summary>
 public sealed class LaggingNodeTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -56,7 +56,8 @@ public sealed class LaggingNodeTests
         isWell.Reset();
         try
         {
-            // A node applies what it has in memory, so more is written than its leader sends without an acknowledgement.
+            // A node applies the entries that it has in memory even if its disk fails. To make it lag, the test writes more than the leader sends
+            // without an acknowledgement.
             if (trouble == Trouble.LoopStalls) await leader.StateMachine<BlockingMachine>().ProposeAsync(1);
             else for (int i = 0; i < 40; i++) await leader.Client.PutAsync("filler", new string('v', 1 << 20));
             written = await leader.Client.PutAsync("key", "1");

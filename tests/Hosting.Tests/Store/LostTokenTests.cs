@@ -33,7 +33,7 @@ public sealed class LostTokenTests
         {
             token.Register(() =>
             {
-                // The test itself needs the pool.
+                // Never block a thread pool thread, because the test itself needs the pool.
                 if (!Thread.CurrentThread.IsThreadPoolThread) mayReturn.Task.Wait(EngineCluster.WaitLimit * 2);
                 Interlocked.Increment(ref calls);
             });

@@ -9,7 +9,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>A budget of 16 MiB has 6 MiB for data.</summary>
+/// <summary>Tests the memory budget. Most tests use a budget of 16 MiB, of which 6 MiB is available for data.</summary>
 public sealed class MemoryBudgetTests
 {
     private const long Small = 16 << 20;

@@ -124,7 +124,7 @@ public sealed class PagedStoreTests
     [Fact]
     public async Task A_follower_that_was_down_gets_entries_and_no_snapshot()
     {
-        // A new leader has no backlog.
+        // Keep the leader stable, because a new leader would have no backlog of entries for the follower.
         await using EngineCluster cluster = await EngineCluster.StartAsync(3, (Action<DEngineOptions>)Small + EngineCluster.Steady);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         int downNode = (int)cluster.Running.First(engine => engine != leader).NodeId;

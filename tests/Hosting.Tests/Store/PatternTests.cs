@@ -84,7 +84,7 @@ public sealed class PatternTests
         var received = new TaskCompletionSource();
         var deaf = new MeddlingClient(store);
 
-        // As at a node of 0.3, this watch cannot be asked for progress.
+        // Like a watch at a 0.3 node, this watch does not support progress requests.
         deaf.Watch = (keys, _, token) => store.WatchAsync(keys, new KeyWatchOptions { WithProgress = true }, token).Where(async (_, position, _) =>
         {
             if (position > 0) await received.Task.WaitAsync(token);

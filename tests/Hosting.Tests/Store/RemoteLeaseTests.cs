@@ -103,7 +103,7 @@ public sealed class RemoteLeaseTests
         });
         await client.PutAsync("connected", "");
 
-        // Two fifths of this time are left for the move to the other node, which must be enough on a busy machine.
+        // The client has two fifths of this time to live to switch to the other node. That must be enough on a busy machine.
         await using KeyLease lease = await client.LeaseAsync(TimeSpan.FromSeconds(24));
 
         foreach (LoopbackProxy.Pipe pipe in one.Pipes.Concat(other.Pipes)) pipe.Stall();

@@ -5,7 +5,7 @@ using static DEngine.Hosting.Tests.Store.RemoteStoreTests;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>A view is current, or it reports that it is not.</summary>
+/// <summary>A key view either stays up to date or reports an error.</summary>
 public sealed class StaleViewTests
 {
     [Fact]

@@ -33,7 +33,9 @@ public sealed class StoredListTests
             StoredPage.Of(scope, new UnreadPage(new RangeQuery(KeyRange.All, new RangeOptions { Revision = asked }), Count: 1, Bytes: 0))!.ReadAll);
     }
 
-    /// <summary>A native frame is made again for each piece that a slow client takes, and has to be the same each time.</summary>
+    /// <summary>
+    /// A native response frame is encoded again for each part that a slow client receives, so it must have the same content each time.
+    /// </summary>
     [Theory]
     [InlineData(StateMachineKind.Paged)]
     [InlineData(StateMachineKind.Memory)]

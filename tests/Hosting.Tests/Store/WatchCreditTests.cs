@@ -3,7 +3,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>A native watch's window is what its node may send beyond what the reader has taken.</summary>
+/// <summary>Tests a native watch's flow-control window: how much its node may send beyond what the reader has consumed.</summary>
 public sealed class WatchCreditTests
 {
     private const int Batch = 64 << 10;

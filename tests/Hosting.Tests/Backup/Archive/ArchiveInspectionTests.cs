@@ -4,7 +4,10 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Archive;
 
-/// <summary>An operator can check an archive before it is needed, and read from it who has changed what.</summary>
+/// <summary>
+/// An operator can check a backup archive before it is needed, and read from it who has changed what. An archive consists of full backups
+/// (*.snap) and runs (*.log), which are files of consecutive log entries. A span is an unbroken range of revisions that can be restored.
+/// </summary>
 public sealed class ArchiveInspectionTests : IDisposable
 {
     private readonly TestArchiveDirectory _place = new();

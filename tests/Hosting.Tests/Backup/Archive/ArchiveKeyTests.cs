@@ -3,7 +3,10 @@ using DEngine.Hosting.Tests.Engine;
 
 namespace DEngine.Hosting.Tests.Archive;
 
-/// <summary>An encrypted archive stays secret and restorable, whichever keys the nodes have.</summary>
+/// <summary>
+/// An encrypted backup archive stays secret and restorable, whichever keys the nodes have. An archive consists of full backups and runs, which
+/// are files of consecutive log entries.
+/// </summary>
 public sealed class ArchiveKeyTests : IDisposable
 {
     private const string Setting = "backup.encryption_key_path";

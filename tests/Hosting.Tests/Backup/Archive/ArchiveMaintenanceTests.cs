@@ -6,7 +6,10 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Hosting.Tests.Archive;
 
-/// <summary>The archive holds what a restore needs, at a cost proportional to the data, or the cluster reports what is missing.</summary>
+/// <summary>
+/// The backup archive holds what a restore needs, at a cost proportional to the data, or the cluster reports what is missing. An archive
+/// consists of full backups (*.snap) and runs (*.log), which are files of consecutive log entries.
+/// </summary>
 public sealed class ArchiveMaintenanceTests : IDisposable
 {
     private const string Name = "counter";

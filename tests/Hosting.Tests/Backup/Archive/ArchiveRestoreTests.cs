@@ -43,7 +43,7 @@ public sealed class ArchiveRestoreTests : IDisposable
         long lease, revision;
         await using (var before = new EngineCluster(1) { StateMachines = { ["sum"] = () => new Sum() } })
         {
-            // The first command is in the full backup, and the second in a run.
+            // The first command is in the full backup, and the second in an archived log file.
             await (await before.StartNodeAsync(1)).StateMachine<Sum>().ProposeAsync(5);
             await before.StopNodeAsync(1);
             EmbeddedEngine source = await before.StartNodeAsync(1, _place.Configure);

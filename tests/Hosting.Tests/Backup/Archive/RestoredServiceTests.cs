@@ -32,7 +32,8 @@ public sealed class RestoredServiceTests : IDisposable
         await using EngineCluster dropped = Running(() => new LaterTill(fee: 1));
         Assert.Contains("needs version 1 of its code", await HaltAsync(await _place.RestoreAsync(dropped, point: null, services)), StringComparison.Ordinal);
 
-        // No comparison follows the command at this point. The halt outlasts a restart, and ends under the release that it names.
+        // No state check follows the command at this restore point, so the state machine halts. The halt outlasts a restart, and ends when the
+        // node runs the version that the halt message names.
         await using EngineCluster unconfirmed = Running(() => new LaterTill(fee: 1));
         string halt = await HaltAsync(await _place.RestoreAsync(unconfirmed, new() { Revision = tail }, services));
         Assert.Contains($"entry {tail} needs the behaviour of version 1", halt, StringComparison.Ordinal);

@@ -26,7 +26,8 @@ internal sealed class TestArchiveDirectory : IDisposable
         return await archive.ListAsync();
     }
 
-    /// <returns>The span that has the revision.</returns>
+    /// <summary>Waits until the archive can restore the revision.</summary>
+    /// <returns>The unbroken range of restorable revisions that reaches the revision.</returns>
     public async Task<RestorableSpan> UntilArchivedAsync(long revision, Func<RestorableSpan, bool>? isWanted = null)
     {
         RestorableSpan? found = null;

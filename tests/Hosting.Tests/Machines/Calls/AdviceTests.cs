@@ -3,7 +3,7 @@ using DEngine.Hosting.Tests.Handlers;
 
 namespace DEngine.Hosting.Tests.Calls;
 
-/// <summary>The procedures that a node recommends for failed and hung work get that work going again.</summary>
+/// <summary>Follows the procedures that a node recommends for failed or hung timers, calls and event handlers, and checks that they work.</summary>
 public sealed class AdviceTests
 {
     private const string Name = "shop";

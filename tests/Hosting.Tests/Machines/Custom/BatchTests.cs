@@ -105,7 +105,7 @@ public sealed class BatchTests
         StateMachineCommand listed = (await cluster.Any.GetRecentCommandsAsync(TallyCluster.Name))[^1];
         Assert.Equal(("batch of 4", FileTally.Poison, StateMachineCommandOutcome.Halted), (listed.Message, $"{listed.Command}", listed.Outcome));
 
-        // The checkpoint contains the batch as a step that the halted replica has kept.
+        // A halted replica keeps the commands that it has not applied, so the checkpoint contains the batch.
         await cluster.CheckpointAsync();
         await cluster.RestartAsync(1);
         await cluster.Any.SkipCommandAsync(TallyCluster.Name, index);

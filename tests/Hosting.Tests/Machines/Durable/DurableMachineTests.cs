@@ -5,7 +5,9 @@ using DEngine.Tests.Durable;
 
 namespace DEngine.Hosting.Tests.Machines.Durable;
 
-/// <summary>A durable state machine restarts from its own files, and never serves files that do not match the log.</summary>
+/// <summary>
+/// A durable state machine keeps its state in its own files. It restarts from them, and never serves files that do not match the log.
+/// </summary>
 public sealed class DurableMachineTests
 {
     [Fact]

@@ -215,7 +215,8 @@ public sealed class DurableRecoveryTests
     /// <summary>Leaves a stopped node whose files have the command "c", and whose log and checkpoints are from before it.</summary>
     private static async Task<EngineCluster> StopWithFilesAheadAsync()
     {
-        // No further checkpoint may release the receipts that the older one needs.
+        // A durable state machine records each applied entry in its own files as a receipt. A further checkpoint would release receipts that the
+        // older checkpoint needs, so the node must write none.
         EngineCluster cluster = await TallyCluster.StartAsync(1);
         await cluster.StopNodeAsync(1);
         Dictionary<string, byte[]> older = Directory.GetFiles(cluster.DirectoryOf(1)).ToDictionary(path => path, File.ReadAllBytes);

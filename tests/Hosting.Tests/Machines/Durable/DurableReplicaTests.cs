@@ -13,7 +13,7 @@ namespace DEngine.Hosting.Tests.Machines.Durable;
 /// <summary>Drives one durable replica without a node, so that each test decides the order of events.</summary>
 public sealed class DurableReplicaTests : IDisposable
 {
-    /// <summary>More than an offer keeps in memory.</summary>
+    /// <summary>A state that is prepared for a peer is kept in a temporary file, and not in memory, when it has this many bytes.</summary>
     private const int StateBytes = 5 << 20;
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-durable-");

@@ -80,7 +80,7 @@ internal static class TallyCluster
 
     public static string FileOf(this EngineCluster cluster, int node) => Path.Combine(Assert.Single(cluster.DirectoriesOf(node)), FileTally.FileName);
 
-    /// <summary>Waits until every member has reported a halt, and returns the entry of the first member's.</summary>
+    /// <summary>Waits until every member has reported a halt, and returns the log index at which the first member halted.</summary>
     public static async Task<long> HaltedEverywhereAsync(this EngineCluster cluster)
     {
         long?[] entries = [];

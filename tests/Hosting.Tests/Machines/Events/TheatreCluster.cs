@@ -68,7 +68,7 @@ internal sealed class TheatreCluster : IAsyncDisposable
 
     public async Task StartAsync(int nodes) => Nodes = await LoggedCluster.StartAsync(nodes, Services(), Configure);
 
-    /// <summary>Ends the leader's loop in the middle of a pass, so that it hands nothing over and writes nothing more.</summary>
+    /// <summary>Crashes the leader's loop with an exception, so that it does not transfer leadership and writes nothing more.</summary>
     public async Task<uint> CrashLeaderAsync()
     {
         EmbeddedEngine leader = await Nodes.WaitForLeaderAsync();
@@ -105,7 +105,7 @@ internal sealed class TheatreCluster : IAsyncDisposable
 
     public Task UntilRecordedAsync() => Waiting.UntilAsync(() => Nodes.Running.All(engine => Measure(engine, "dengine_handler_pending_events") == 0), Evidence);
 
-    /// <returns>The entry at which all members have halted.</returns>
+    /// <returns>The log index at which all members have halted.</returns>
     public async Task<long> UntilHaltedAsync()
     {
         long?[] entries = [];

@@ -12,7 +12,7 @@ public sealed class TimerTests
     [InlineData("restore")]
     public async Task Timers_fire_once_and_never_early_across_a(string outage)
     {
-        // Some fire before the outage, some are due within it, and the last are due after it.
+        // Some timers fire before the outage, some are due during it, and the last are due after it.
         int[] delaysMs = [.. Enumerable.Range(0, 15).Select(step => step * 250)];
         await using var cluster = new TheatreCluster();
         await cluster.StartAsync(outage == "restore" ? 1 : 3);

@@ -79,7 +79,7 @@ public sealed class ChangedCodeTests
 
     private static Bank<Account> FirstRelease() => new(new(0), (state, amount) => new(state.Balance + amount), state => state.Balance);
 
-    /// <summary>Returns when the log has a hash of the state.</summary>
+    /// <summary>Starts one node and deposits 100. Returns when the log has a hash of the state.</summary>
     private static async Task<EngineCluster> StartWithBalanceAsync()
     {
         var cluster = new EngineCluster(1) { StateMachines = { ["bank"] = FirstRelease } };

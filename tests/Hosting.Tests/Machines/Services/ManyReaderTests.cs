@@ -7,7 +7,7 @@ using static DEngine.Tests.Shared.Shop;
 
 namespace DEngine.Hosting.Tests.Services;
 
-/// <summary>One client with many readers of one service, as in a web front end with one for each open page.</summary>
+/// <summary>One client with many event readers of one service, as in a web front end that has a reader for each open page.</summary>
 public sealed class ManyReaderTests
 {
     /// <summary>More than the number of concurrent requests that a connection allows.</summary>
