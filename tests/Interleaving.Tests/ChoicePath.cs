@@ -1,8 +1,8 @@
 namespace DEngine.Interleaving.Tests;
 
 /// <summary>
-/// One path of a depth-first search through the tree of choices. For the next path, the last choice with an untried branch takes that
-/// branch, and the choices after it start from scratch.
+/// One path of a depth-first search through the tree of scheduling choices. Each choice has one branch for each runnable thread. For the next
+/// path, the last choice with an untried branch takes that branch, and the choices after it start from scratch.
 /// </summary>
 internal sealed class ChoicePath
 {

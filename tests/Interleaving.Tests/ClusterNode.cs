@@ -19,7 +19,10 @@ using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Interleaving.Tests;
 
-/// <summary>A node whose pass has a step at each effect that other threads can see: the read permit, the published state, and each send.</summary>
+/// <summary>
+/// A node whose loop pass has a scheduling point (a step) at each action that other threads can see: publishing the read permit, publishing the
+/// state, and each send.
+/// </summary>
 internal sealed class ClusterNode : INetwork, IPersistence, ISnapshotPort, IReplySink, INodeObserver, IStateMachine, IPassPort, IKeyValueReader
 {
     private readonly KeyValueStore _store = new();
@@ -140,7 +143,7 @@ internal sealed class ClusterNode : INetwork, IPersistence, ISnapshotPort, IRepl
         return bytes;
     }
 
-    /// <summary>The production permit, with its two operations as steps.</summary>
+    /// <summary>The production read permit, with a scheduling point before each of its two operations.</summary>
     private sealed class SteppedPermit : IPublishedPermit
     {
         private readonly PublishedPermit _permit = new();

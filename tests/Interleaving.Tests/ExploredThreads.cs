@@ -4,7 +4,10 @@ using DEngine.Threads;
 
 namespace DEngine.Interleaving.Tests;
 
-/// <summary>Threading primitives for trying every interleaving of production code. Each operation that other threads can see is a step.</summary>
+/// <summary>
+/// Threading primitives for trying every interleaving of production code. Each operation that other threads can see is a step: a point at
+/// which the test may switch to another thread.
+/// </summary>
 internal readonly struct ExploredThreads : IThreads, ISteps
 {
     private static readonly ConditionalWeakTable<object, GateState> Gates = [];

@@ -3,8 +3,8 @@ using Xunit.Abstractions;
 namespace DEngine.Interleaving.Tests;
 
 /// <summary>
-/// Tries every interleaving of the steps of a few threads. The threads run production classes, one thread at a time, from one step to the next
-/// (<see cref="ExploredThreads"/>). Each interleaving is a path through a tree whose branches are the runnable threads, and the paths are
+/// Tries every interleaving of a few threads. The threads run production classes, one thread at a time, from one scheduling point (a step) to the
+/// next (<see cref="ExploredThreads"/>). Each interleaving is a path through a tree whose branches are the runnable threads, and the paths are
 /// searched depth first. A wait never times out, so a lost wake-up shows up as a deadlock.
 /// </summary>
 internal static class Interleavings

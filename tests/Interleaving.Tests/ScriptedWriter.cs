@@ -4,8 +4,8 @@ using DEngine.Core.StateMachine.KeyValue;
 namespace DEngine.Interleaving.Tests;
 
 /// <summary>
-/// Writes a tree of two levels over slabs of three rows, and tracks the revisions that its keys should have. Bars separate the runs of a script.
-/// <c>c</c> puts that key, and <c>-c</c> deletes it. Each run ends by cleaning the slabs and publishing.
+/// Writes a tree of two levels over slabs of three rows, and tracks the revisions that its keys should have. A script is a list of runs, separated
+/// by <c>|</c>. A run is a batch of commands: <c>c</c> puts the key c, and <c>-c</c> deletes it. Each run ends by cleaning the slabs and publishing.
 /// </summary>
 internal sealed class ScriptedWriter
 {
@@ -27,7 +27,7 @@ internal sealed class ScriptedWriter
 
     public ValueFiles Files { get; } = new();
 
-    /// <summary>If false, no value is ever retired, which saves a trial those steps.</summary>
+    /// <summary>If false, no value is ever retired, so a trial has fewer scheduling points.</summary>
     public bool DeletesValues { get; init; }
 
     /// <summary>Replaces the tree's own method of storing an address in a slot.</summary>

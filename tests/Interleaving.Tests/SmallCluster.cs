@@ -20,7 +20,7 @@ internal sealed class SmallCluster
 
     public ClusterNode Leader { get; }
 
-    /// <summary>Some time goes by, and everything sent arrives.</summary>
+    /// <summary>Advances the clocks a little, and runs the nodes until everything sent has arrived.</summary>
     public void Settle()
     {
         foreach (ClusterNode node in _nodes) node.Now += Pause;

@@ -1,6 +1,8 @@
 namespace DEngine.Interleaving.Tests;
 
-/// <summary>Threads of which one runs at a time. At each step the <see cref="ChoicePath"/> decides which one runs next.</summary>
+/// <summary>
+/// Threads of which one runs at a time. At each scheduling point (a step), the <see cref="ChoicePath"/> decides which one runs next.
+/// </summary>
 /// <param name="preemptionsMax">How many times in one run a runnable thread may be preempted.</param>
 internal sealed class ThreadSet(int preemptionsMax) : IDisposable
 {
@@ -94,7 +96,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         else Abandon(new InterleavingException("the threads that are left wait for ever"));
     }
 
-    /// <summary>The running thread comes first, so that most paths switch threads rarely.</summary>
+    /// <summary>Chooses the next thread to run. The running thread is the first option, so that most paths switch threads rarely.</summary>
     private Member? Choose(Member? self)
     {
         _ready.Clear();

@@ -5,7 +5,8 @@ using Xunit.Abstractions;
 namespace DEngine.Interleaving.Tests;
 
 /// <summary>
-/// The writer replaces slots in nodes that readers are in, and moves their rows to other slabs (R6). The scripts are those of <see cref="ScriptedWriter"/>.
+/// The writer replaces slots in tree nodes that readers are traversing, and moves their rows to other slabs (R6).
+/// <see cref="ScriptedWriter"/> explains the scripts.
 /// </summary>
 public sealed class TreeTests(ITestOutputHelper output)
 {
