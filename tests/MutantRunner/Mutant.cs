@@ -15,7 +15,7 @@ internal sealed record Mutant
     /// <summary>The checker that should detect the bug, and the fault that triggers it.</summary>
     public required string Notices { get; init; }
 
-    /// <summary>The system that has had the bug.</summary>
+    /// <summary>The system that has had the bug, from the file's <c>seen:</c> line.</summary>
     public required string Seen { get; init; }
 
     /// <summary>The test that must fail, for code that the simulator does not run. If null, the simulator sweeps seeds.</summary>

@@ -20,7 +20,7 @@ internal static class Tool
 
         if (start.ArgumentList.Contains("sweep")) LimitMemory(start);
 
-        // Most runs end before a profile, or a second compilation, would pay for itself.
+        // Most processes exit too soon to gain from tiered compilation or profile-guided optimization.
         start.Environment[start.ArgumentList.Contains("sweep") ? "DOTNET_TieredCompilation" : "DOTNET_TieredPGO"] = "0";
         using Process process = Process.Start(start) ?? throw new MutantException($"{program} does not start");
         process.StandardInput.Close();

@@ -1,6 +1,8 @@
 namespace DEngine.Mutants.Switching;
 
-/// <summary>The engine, compiled once with a switch for each mutant that changes only the bodies of methods.</summary>
+/// <summary>
+/// The engine, compiled once with all mutants that change only method bodies. Each mutant has a switch that turns it on at run time.
+/// </summary>
 internal sealed class SwitchedEngine
 {
     private readonly string[] _directories;

@@ -48,7 +48,9 @@ internal sealed class SwitchedMutant
         return old is ArrowExpressionClauseSyntax expression ? AsBlock(expression, before) : [new Wrap(old.Span, before, " } }")];
     }
 
-    /// <summary>All but the last of these wraps are the same for each mutant of the body, and are applied once.</summary>
+    /// <summary>
+    /// Returns the wraps that turn an expression body into a block. All but the last are the same for each mutant of the body, and are applied once.
+    /// </summary>
     private static Wrap[] AsBlock(ArrowExpressionClauseSyntax arrow, string before)
     {
         SyntaxToken semicolon = arrow.GetLastToken().GetNextToken();
