@@ -126,7 +126,7 @@ public sealed class PeerNetworkTests
         await TestWait.UntilAsync(() => network.AnsweringAt(Peer).IsNone);
     }
 
-    /// <summary>A node has no need to know what a node of another cluster has in its log (Z6).</summary>
+    /// <summary>A directory stamp from another cluster describes an unrelated log, so it is ignored (Z6).</summary>
     [Fact]
     public async Task The_directory_stamp_of_a_peer_that_rejects_the_handshake_is_passed_on_unless_it_is_from_another_cluster()
     {
