@@ -16,7 +16,7 @@ namespace DEngine.Core.Tests.StateMachine;
 public sealed class DigestTests
 {
     [Fact]
-    public void The_same_entries_give_the_same_digest_however_they_are_cut_into_runs()
+    public void The_same_entries_give_the_same_digest_however_often_the_state_is_published()
     {
         var one = new ApplierDriver(new KeyValueStore());
         var other = new ApplierDriver(new KeyValueStore());

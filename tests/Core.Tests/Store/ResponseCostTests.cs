@@ -23,7 +23,7 @@ public sealed class ResponseCostTests
     }
 
     [Fact]
-    public void A_watch_with_little_memory_gets_each_revision_once_and_long_ones_unread()
+    public void A_watch_with_little_memory_gets_each_revision_once_and_defers_reading_the_large_ones()
     {
         int[] sizes = [10, 3000, 3000, 9000, 10, 10, 20_000, 20_000, 10];
         long[] revisions = [.. sizes.Select(size => _store.Do(Put("key", new byte[size])).Index)];
@@ -44,7 +44,7 @@ public sealed class ResponseCostTests
     }
 
     [Fact]
-    public void An_unread_page_reports_the_same_counts_and_revision_as_a_page_that_was_read()
+    public void A_page_whose_reading_is_deferred_reports_the_same_counts_and_revision_as_a_page_that_was_read()
     {
         for (int key = 0; key < 10; key++) _store.Do(Put($"{key}", new byte[1000]));
         var query = new StoreQuery.Ranges([new(KeyRange.All, new() { Limit = 7, WithCount = true })]) { Memory = new Memory(5000) };

@@ -50,7 +50,7 @@ public sealed class WatchCostTests
     }
 
     [Fact]
-    public void A_watch_of_most_changes_never_makes_the_writer_copy()
+    public void A_watch_that_matches_most_changes_needs_no_tree_search_so_the_writer_copies_nothing()
     {
         StoreDriver store = Filled(5000);
         var cursor = new WatchCursor(new(KeyRange.Prefix("k/"), new() { FromRevision = 2 }));
@@ -77,7 +77,7 @@ public sealed class WatchCostTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Searching_gives_the_events_that_walking_gives(int seed)
+    public void Searching_for_the_watched_keys_gives_the_same_events_as_scanning_all_changes(int seed)
     {
         var random = new Random(seed);
         var store = new StoreDriver();

@@ -18,7 +18,7 @@ public sealed class PermitTests
     public PermitTests() => _gate = new ReadGate(_permit);
 
     [Fact]
-    public void A_state_that_is_shown_again_serves_eventual_reads_first_and_lease_reads_when_it_is_published()
+    public void A_state_that_is_no_longer_hidden_serves_eventual_reads_immediately_and_lease_reads_after_applying()
     {
         ScriptedRaft node = Leading().TimeOut().Confirmed(2);
         _gate.BeforeSending(node.Raft, 4, isHidden: true, node.Now);

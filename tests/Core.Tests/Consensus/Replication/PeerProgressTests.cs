@@ -137,7 +137,7 @@ public sealed class PeerProgressTests
     }
 
     [Fact]
-    public void A_claim_that_cannot_be_compared_moves_a_probe_back_and_otherwise_only_frees_the_window()
+    public void An_acknowledgement_that_cannot_be_compared_moves_a_probe_back_and_otherwise_only_frees_the_window()
     {
         PeerProgress probed = In(ReplicationState.Probe);
         probed.OnClaim(4);

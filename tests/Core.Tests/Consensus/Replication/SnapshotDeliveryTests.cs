@@ -135,7 +135,7 @@ public sealed class SnapshotDeliveryTests
     }
 
     [Fact]
-    public void A_new_offer_waits_only_for_a_peer_that_shares_the_old_one_and_a_new_file_for_any()
+    public void Renewing_a_prepared_state_waits_only_for_peers_that_share_it_and_renewing_a_snapshot_file_waits_for_any_peer()
     {
         static PeerProgress Receiving(StateOffer offer)
         {

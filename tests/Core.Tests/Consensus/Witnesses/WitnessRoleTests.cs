@@ -34,7 +34,7 @@ public sealed class WitnessRoleTests
     [Theory]
     [InlineData("1 2 3w", true)]
     [InlineData("1 2 3", false)]
-    public void Only_a_leader_that_has_a_witness_relies_on_it_and_a_new_term_begins_without(string members, bool relies)
+    public void Only_a_leader_that_has_a_witness_relies_on_it_and_the_reliance_ends_with_the_term(string members, bool relies)
     {
         ScriptedRaft n1 = new ScriptedRaft(members).Elect();
         n1.RunHeartbeat();
@@ -95,7 +95,7 @@ public sealed class WitnessRoleTests
     [InlineData("1w 2 3", "1 2 3", false, true)]
     [InlineData("1wx 2 3", "1 2 3", false, false)]
     [InlineData("1 2 3", "1 2 3", true, true)]
-    public void Entries_without_data_are_accepted_if_the_file_the_log_for_this_directory_or_earlier_entries_make_the_node_a_witness(
+    public void Entries_without_data_are_accepted_only_by_a_node_that_is_a_witness_by_its_member_list_its_log_or_earlier_entries(
         string members, string listed, bool lackedData, bool isTaken)
     {
         var n1 = new ScriptedRaft(members, listed, log: [Noop(1, 1) with { Kind = lackedData ? EntryKind.Omitted : EntryKind.Noop }]);

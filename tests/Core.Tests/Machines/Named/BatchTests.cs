@@ -59,7 +59,7 @@ public sealed class BatchTests : IStateMachineObserver, IDisposable
     [InlineData(-1, -2, true)]
     [InlineData(-1, 2, false)]
     [InlineData(1, -2, false)]
-    public void A_batch_shrinks_only_if_all_its_commands_do(int first, int second, bool shrinks) =>
+    public void A_batch_counts_as_shrinking_the_state_only_if_all_its_commands_do(int first, int second, bool shrinks) =>
         Assert.Equal(shrinks, _code.Shrinks(ClassifiedCommand.Of(Batch(first, second).Span)));
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class BatchTests : IStateMachineObserver, IDisposable
     }
 
     [Fact]
-    public void A_service_may_have_a_message_with_the_name_that_a_batch_has_for_earlier_releases()
+    public void A_service_message_may_have_the_name_under_which_earlier_releases_see_a_batch()
     {
         var service = new Namesake();
         using var set = new StateMachineSet(store: null, new NamedStateMachine("sum", service));

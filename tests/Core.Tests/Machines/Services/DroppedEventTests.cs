@@ -50,7 +50,7 @@ public sealed class DroppedEventTests
     }
 
     [Fact]
-    public void Replicas_agree_across_the_upgrade_wherever_they_were_restored_and_what_was_dropped_before_counts_as_lost()
+    public void Replicas_agree_across_a_level_upgrade_wherever_they_were_restored_and_events_dropped_before_it_count_as_lost()
     {
         _board.Context = _board.Context with { Level = FeatureLevel.Fourth };
         EventPosition early = Post(news: 1, noise: 0);

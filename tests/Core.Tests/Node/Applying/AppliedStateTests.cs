@@ -65,7 +65,7 @@ public sealed class AppliedStateTests : IDisposable
     }
 
     [Fact]
-    public void The_reply_to_an_expired_session_names_the_entry_before_which_it_was_last_used()
+    public void The_reply_to_an_expired_session_has_an_index_before_which_the_session_was_last_used()
     {
         _driver.Send(77, 1, [1]);
         Assert.Equal(Parts.Bytes(1L), _driver.Reply);
@@ -117,7 +117,7 @@ public sealed class AppliedStateTests : IDisposable
 
     /// <summary>Nodes of different versions compare this digest.</summary>
     [Fact]
-    public void The_digest_of_everything_is_that_of_index_sessions_and_state()
+    public void The_full_digest_hashes_the_applied_index_the_sessions_and_the_state()
     {
         ulong id = _driver.Register();
         ApplyAt(5);

@@ -155,7 +155,7 @@ public sealed class AdminRequestDecisionTests
     [Theory]
     [InlineData("1a 2", null, 2)]
     [InlineData("1a 2w", "n1:1", 0)]
-    public void A_leader_hands_over_to_have_its_own_address_tried_unless_it_is_the_only_server(string members, string? address, uint successor)
+    public void A_leader_hands_over_so_that_another_node_can_probe_its_new_address_unless_it_is_the_only_server(string members, string? address, uint successor)
     {
         var desk = new Desk(new ScriptedRaft(members, listed: "1 2").Lead(), MemberOrder.Join(N1, "n1:1"));
         Assert.Equal(OrderStatus.Begun, desk.Confirm(2).Status);

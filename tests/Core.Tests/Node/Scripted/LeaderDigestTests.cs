@@ -52,7 +52,7 @@ public sealed class LeaderDigestTests
     }
 
     [Fact]
-    public void An_index_that_all_keep_for_long_is_compared_once_in_a_term_and_then_the_newest()
+    public void The_last_index_at_the_digest_spacing_is_compared_once_per_term_before_the_newest_index()
     {
         ScriptedNode leader = Start(applied: 5, options: Options with { DigestSpacing = 4 });
         Assert.Equal([(4, false)], NextNotices(leader, to: 2));

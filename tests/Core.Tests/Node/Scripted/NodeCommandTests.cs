@@ -13,7 +13,7 @@ namespace DEngine.Core.Tests.Nodes.Scripted;
 public sealed class NodeCommandTests
 {
     [Fact]
-    public void Each_command_of_a_run_gets_its_own_reply_once_when_the_run_is_published()
+    public void Commands_that_are_applied_together_each_get_their_own_reply_once_after_the_state_is_published()
     {
         ScriptedNode leader = Leading();
         int[] sizes = [30, 1_500, 9_000];

@@ -52,7 +52,7 @@ public sealed class NodePassTests
     }
 
     [Fact]
-    public void A_pass_submits_then_sends_then_keeps_its_promises_and_only_then_applies()
+    public void A_pass_submits_its_write_then_sends_messages_then_sends_durable_acknowledgements_and_only_then_applies()
     {
         ScriptedNode node = Following();
         node.Append();
@@ -117,7 +117,7 @@ public sealed class NodePassTests
     }
 
     [Fact]
-    public void A_run_is_published_once_and_a_pass_without_one_publishes_nothing()
+    public void Entries_that_are_applied_together_are_published_once_and_a_pass_that_applies_none_publishes_nothing()
     {
         ScriptedNode node = Following(entries: 3);
         node.Pump();

@@ -196,7 +196,7 @@ public sealed class NodeSavingTests
     [InlineData(1_000, 10_999, true, false)]
     [InlineData(1_000, 7_000, true, false)]
     [InlineData(1_000, 6_999, true, true)]
-    public void Without_space_for_two_snapshots_one_is_saved_if_it_frees_a_good_part_of_its_cost_or_cannot_wait(int bytes, long free, bool isShort, bool saves)
+    public void Without_space_for_two_snapshots_one_is_saved_if_it_frees_enough_of_the_log_or_cannot_wait(int bytes, long free, bool isShort, bool saves)
     {
         ScriptedNode node = AfterLargeSnapshot(Policy);
         node.Apply(size: bytes);
@@ -339,7 +339,7 @@ public sealed class NodeSavingTests
     }
 
     [Fact]
-    public void A_corrupt_snapshot_is_replaced_when_as_much_is_applied_as_it_covers()
+    public void A_corrupt_snapshot_is_replaced_once_the_node_has_applied_all_entries_that_it_covers()
     {
         ScriptedNode node = Following(options: Usual with { ApplyEntriesMax = 1 });
         node.Append(2);

@@ -81,7 +81,7 @@ public sealed class WriteGatheringTests
     }
 
     [Fact]
-    public void A_writer_that_is_left_alone_waits_once_at_most()
+    public void A_writer_that_remains_after_the_others_stop_is_delayed_at_most_once()
     {
         for (int i = 0; i < 8; i++) Submit();
         _leader.Acknowledge();

@@ -222,7 +222,7 @@ public sealed class SessionClientTests
     }
 
     [Fact]
-    public void An_orphan_and_its_successor_with_the_same_number_are_two_operations()
+    public void An_operation_of_an_expired_session_and_one_with_the_same_sequence_number_in_the_next_session_stay_distinct()
     {
         Open();
         Submit(1);

@@ -7,7 +7,7 @@ namespace DEngine.Core.Tests.Client;
 public sealed class WatchPositionTests
 {
     [Fact]
-    public void A_watch_from_now_is_pinned_by_progress_that_its_caller_does_not_see()
+    public void A_watch_without_a_start_revision_gets_one_from_a_progress_notice_that_its_caller_does_not_see()
     {
         WatchPosition position = From(0);
         Assert.True(position.Next.Options.WithProgress);
@@ -24,7 +24,7 @@ public sealed class WatchPositionTests
     }
 
     [Fact]
-    public void Inside_a_revision_progress_repeats_nothing_and_is_not_shown()
+    public void In_the_middle_of_a_revision_a_progress_notice_does_not_move_the_position_and_is_not_shown()
     {
         WatchPosition position = From(1, withProgress: true);
         Assert.True(position.Advance(new WatchBatch(40, [default]) { Offset = 3 }));

@@ -126,7 +126,7 @@ public sealed class MessageRoundTripTests
         });
 
     [Fact]
-    public void Payloads_outlive_their_frame_and_one_that_may_outlive_the_log_keeps_no_neighbour_alive()
+    public void Decoded_payloads_are_copied_and_large_or_membership_payloads_get_arrays_of_their_own()
     {
         Entry[] entries =
         [

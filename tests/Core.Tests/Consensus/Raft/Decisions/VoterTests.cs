@@ -86,7 +86,7 @@ public sealed class VoterTests
     [InlineData("1 2 3", 2, 5000, null)]
     [InlineData("1 (2)", 2, 1000, null)]
     [InlineData("1 2 3", 0, 0, null)]
-    public void After_startup_a_possible_earlier_leader_is_protected_for_as_long_as_was_promised(string members, long term, int ms, string? rejection)
+    public void After_startup_votes_are_denied_for_the_promised_protection_time_if_another_node_may_have_been_leader(string members, long term, int ms, string? rejection)
     {
         ScriptedRaft node = Start(new() { Members = members, Log = [], Term = term, ProtectedMs = 5000 });
         Assert.Equal(rejection, RejectionReason(node.Wait(ms).From(2, new PreVoteRequest(3, At(2, 3)))));
@@ -167,7 +167,7 @@ public sealed class VoterTests
     [InlineData("(1) 2 3", 1, 2, 1000, 1001, 1000, false)]
     [InlineData("(1) 2 3", 1, 2, 1000, 1001, 1001, false)]
     [InlineData("(w1) 2 3", 1, 2, 1000, 1000, 1000, false)]
-    public void A_learner_that_could_lead_campaigns_when_a_shorter_candidate_with_its_configuration_has_asked_it(
+    public void An_eligible_learner_campaigns_after_a_pre_vote_request_from_a_candidate_with_the_same_members_and_a_shorter_log(
         string members, long term, long last, int ms, ulong asked, ulong directory, bool campaigns)
     {
         ScriptedRaft node = Start(new() { Members = members, Logged = (2, members), AreNamed = true, Directory = directory });
@@ -176,7 +176,7 @@ public sealed class VoterTests
     }
 
     [Fact]
-    public void A_node_that_has_led_since_a_shorter_candidate_asked_does_not_campaign_for_that_as_a_learner()
+    public void A_demoted_leader_does_not_campaign_because_of_a_pre_vote_request_from_before_its_leadership()
     {
         ScriptedRaft node = Rested().From(2, new PreVoteRequest(3, At(1, 2))).Win().Sync().Accepted(2);
         node.Change(1, MembershipTarget.Learner).Sync().Accepted(2).Accepted(3);

@@ -100,7 +100,7 @@ public sealed class AbandonedTests
     /// counts the follower's acknowledgments only from there.
     /// </summary>
     [Fact]
-    public void A_claim_below_the_leaders_snapshot_does_not_count_and_leads_to_a_snapshot()
+    public void An_acknowledgement_below_the_leaders_snapshot_does_not_count_and_leads_to_a_snapshot()
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
@@ -125,7 +125,7 @@ public sealed class AbandonedTests
 
     /// <summary>The leader compares positions itself, because the follower may detect late, or never, that its log was discarded.</summary>
     [Fact]
-    public void A_claim_of_an_entry_that_differs_from_the_leaders_does_not_count()
+    public void An_acknowledgement_of_an_entry_that_differs_from_the_leaders_does_not_count()
     {
         var cluster = new Cluster(3);
         cluster.Elect(1);

@@ -40,7 +40,7 @@ public sealed class LateRecoveryMessageTests
     [Theory]
     [InlineData(0ul)]
     [InlineData(1ul)]
-    public void A_late_request_of_the_last_recovery_or_of_another_does_not_keep_the_leader_from_counting_the_node(ulong idOffset)
+    public void A_late_or_unknown_recovery_request_stops_the_leader_from_counting_the_node_only_until_the_node_responds(ulong idOffset)
     {
         Cluster cluster = Asking(out SentMessage letter);
         var request = (RecoveryNotice)letter.Message;

@@ -119,7 +119,7 @@ public sealed class RecoveryTests
     /// n5 to lose entry 3.
     /// </summary>
     [Fact]
-    public void The_last_index_of_a_new_leader_counts_and_not_its_commit_index()
+    public void A_node_recovers_up_to_the_last_index_of_a_new_leader_and_not_only_to_its_commit_index()
     {
         var cluster = new Cluster(5, logs: [[1, 1, 1], [1, 1, 1], [1, 1, 1], [1, 1], [1, 1]]);
         cluster[3].RestartWithout(1);

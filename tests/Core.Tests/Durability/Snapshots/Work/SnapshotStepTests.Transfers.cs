@@ -105,7 +105,7 @@ public sealed partial class SnapshotStepTests
     }
 
     [Fact]
-    public void A_snapshot_with_no_space_for_its_name_is_checked_again_at_the_next_progress_request()
+    public void A_received_snapshot_whose_final_check_hits_a_full_disk_is_checked_again_at_the_next_progress_request()
     {
         _storage.FullAt = "check";
         Assert.Equal(new SnapshotResult.Stored(Sent, 100) { IsFull = true }, Do(Store(Sent, 0, 100)));
