@@ -78,7 +78,7 @@ public sealed class ElectedServiceTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_log_warns_of_a_client_that_gets_no_fence(bool isOwn)
+    public async Task A_warning_is_logged_when_a_leader_service_gets_a_client_that_is_not_fenced(bool isOwn)
     {
         var loggers = new RecordingLoggers();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);

@@ -105,7 +105,7 @@ public sealed class ReleaseTests
     }
 
     [Fact]
-    public async Task The_initial_state_is_the_one_with_which_the_cluster_began()
+    public async Task Changing_the_initial_state_in_code_does_not_affect_an_existing_cluster()
     {
         await using EngineCluster cluster = await StartAsync(1, () => new Sum(initial: 1));
         await cluster.Any.StateMachine<Sum>().ProposeAsync(10);

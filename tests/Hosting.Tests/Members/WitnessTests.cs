@@ -38,7 +38,7 @@ public sealed class WitnessTests
     }
 
     [Fact]
-    public async Task A_server_that_is_behind_the_witness_reports_it_and_waits_for_the_full_copy()
+    public async Task A_server_that_is_behind_the_witness_reports_it_and_waits_for_the_node_that_has_the_data()
     {
         await using EngineCluster cluster = await StartAsync();
         await cluster.StopNodeAsync(2);

@@ -18,7 +18,7 @@ public sealed partial class JsonTests(CoordinationNode node) : IClassFixture<Coo
     [InlineData("""{"Name":"Ada","AGE":"36"}""", "utf-8", true)]
     [InlineData("{\r\n  // who\r\n  \"name\": \"Ada\",\r\n  \"age\": 36,\r\n}\r\n", "utf-16", true)]
     [InlineData("""{"name":"Ada","age":36}""", "utf-16BE", true)]
-    public async Task Json_is_read_as_programs_and_people_write_it(string json, string encodingName, bool hasMark)
+    public async Task Json_is_read_in_any_encoding_and_casing_and_with_comments_and_trailing_commas(string json, string encodingName, bool hasMark)
     {
         Encoding encoding = Encoding.GetEncoding(encodingName);
         await _store.PutAsync(_key, (byte[])[.. hasMark ? encoding.Preamble : [], .. encoding.GetBytes(json)]);

@@ -9,7 +9,7 @@ public sealed class KeyRegistrationTests(CoordinationNode node) : IClassFixture<
     private readonly IKeyValueClient _store = node.Store;
 
     [Fact]
-    public async Task Registrations_take_no_watch_and_share_their_reads()
+    public async Task Registrations_use_no_watch_and_share_their_reads()
     {
         const int Count = 150;
         (int watches, int keysPerReadMax) = (0, 0);

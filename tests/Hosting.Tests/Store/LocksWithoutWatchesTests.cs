@@ -179,7 +179,7 @@ public sealed class LocksWithoutWatchesTests(CoordinationNode node) : IClassFixt
     }
 
     [Fact]
-    public async Task An_idle_observer_does_not_walk_the_queue_again()
+    public async Task An_idle_election_observer_does_not_scan_the_queue_of_candidates_again()
     {
         await using KeyLeadership leader = await _store.CampaignAsync("idle", "first", Lasting);
         ConcurrentQueue<bool> walks = [];

@@ -206,7 +206,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void A_budget_that_was_meant_in_megabytes_is_a_mistake()
+    public void A_budget_given_in_megabytes_instead_of_bytes_is_a_configuration_error()
     {
         var options = new DEngineOptions { Memory = { MaxBytes = 512 } };
 

@@ -76,7 +76,7 @@ public sealed class PatternTests
     }
 
     [Fact]
-    public async Task A_wait_for_a_write_that_changed_nothing_under_the_prefix_needs_no_event_and_one_for_a_deletion_does()
+    public async Task WaitForAsync_needs_no_event_for_a_write_outside_the_prefix_but_waits_for_the_event_of_a_deletion()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient store = cluster.Any.Client;

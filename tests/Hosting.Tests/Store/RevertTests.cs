@@ -38,7 +38,7 @@ public sealed class RevertTests(CoordinationNode node) : IClassFixture<Coordinat
     }
 
     [Fact]
-    public async Task Reading_again_names_the_reverted_keys_that_another_writer_has_changed_since()
+    public async Task ReadUndoneAsync_lists_the_reverted_keys_that_another_writer_has_changed_since()
     {
         long then =
             (await Store.CommitAsync(Txn.Do(Txn.Put("u/busy", "1"), Txn.Put("u/collected", "1"), Txn.Put("u/other", "1"), Txn.Put("u/stays", "1")))).Revision;

@@ -34,7 +34,7 @@ public sealed class RevisionTimeTests
     [Theory]
     [InlineData(0)]
     [InlineData(1_000_000)]
-    public async Task A_backup_carries_the_times(long bump)
+    public async Task A_backup_contains_the_revision_times(long bump)
     {
         using var backup = new MemoryStream();
         long saved;
@@ -56,7 +56,7 @@ public sealed class RevisionTimeTests
     }
 
     [Fact]
-    public async Task Times_begin_with_the_upgrade()
+    public async Task Revision_times_are_recorded_only_from_the_upgrade_on()
     {
         await using var cluster = new EngineCluster(1) { KnownLevel = FeatureLevel.Third };
         long old = await (await cluster.StartNodeAsync(1)).Client.PutAsync("a", "old");

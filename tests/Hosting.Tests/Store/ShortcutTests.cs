@@ -51,7 +51,7 @@ public sealed class ShortcutTests(CoordinationNode node) : IClassFixture<Coordin
     }
 
     [Fact]
-    public async Task Released_calls_whose_arguments_have_no_type_keep_their_meaning()
+    public async Task Calls_with_default_or_target_typed_arguments_still_bind_to_the_released_overloads()
     {
         await _store.PutAsync(_key + "1", "v", default);
         await _store.PutAsync(_key + "2", "v", default(CancellationToken));

@@ -65,7 +65,7 @@ public sealed class StoredListTests
     }
 
     [Fact]
-    public async Task Responses_that_wait_for_their_clients_hold_no_more_than_they_can_borrow_and_later_ones_are_sent_from_the_store()
+    public async Task Unsent_responses_hold_only_the_memory_that_the_pool_lends_and_later_responses_are_sent_from_the_store()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await cluster.Any.Client.PutAsync("a", new string('a', 30_000));

@@ -10,7 +10,7 @@ public sealed class WatchClusterTests
     [Theory]
     [InlineData(StateMachineKind.Memory)]
     [InlineData(StateMachineKind.Faster)]
-    public async Task A_snapshot_gives_a_watch_from_a_future_revision_nothing_older_and_ends_one_whose_changes_it_lacks(StateMachineKind kind)
+    public async Task After_a_snapshot_install_a_future_watch_gets_no_older_events_and_a_watch_that_missed_changes_ends(StateMachineKind kind)
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(2, options =>
         {

@@ -14,7 +14,7 @@ public sealed class RestoredServiceTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Commands_of_an_old_version_count_under_later_code_only_if_a_comparison_confirms_them(bool toolHasCode)
+    public async Task Commands_of_an_old_version_are_replayed_by_later_code_only_if_a_recorded_state_check_confirms_the_result(bool toolHasCode)
     {
         long tail;
         await using (var old = new EngineCluster(1, _place.Configure) { StateMachines = { [Name] = () => new FirstTill() } })
@@ -45,7 +45,7 @@ public sealed class RestoredServiceTests : IDisposable
     }
 
     [Fact]
-    public async Task An_adopted_state_that_the_log_does_not_hold_halts_the_node_of_the_same_id_until_an_operator_accepts_its_state()
+    public async Task A_restore_after_a_state_adoption_that_no_full_backup_holds_halts_until_an_operator_adopts_a_state_again()
     {
         await using (var old = new EngineCluster(1, _place.Configure) { StateMachines = { [Name] = () => new FirstTill() } })
         {

@@ -26,7 +26,7 @@ public sealed class DeliveryTests
     }
 
     [Fact]
-    public async Task An_orderly_stop_records_the_call_that_it_has_waited_for()
+    public async Task A_graceful_stop_records_the_handler_call_that_it_waited_for_so_the_event_is_not_redelivered()
     {
         // This mail is in flight, and succeeds although its token is cancelled.
         await using var cluster = new TheatreCluster
@@ -65,7 +65,7 @@ public sealed class DeliveryTests
     }
 
     [Fact]
-    public async Task The_bound_rejects_callers_but_not_timers_and_clears_when_the_handler_resumes()
+    public async Task The_stored_event_limit_rejects_callers_but_not_timers_and_clears_when_the_handler_resumes()
     {
         await using var cluster = new TheatreCluster { BytesMax = 2000, OnMail = _ => throw new IOException("The mail server is down.") };
         await cluster.StartAsync(1);
@@ -83,7 +83,7 @@ public sealed class DeliveryTests
     }
 
     [Fact]
-    public async Task A_handler_that_sends_a_command_back_to_its_service_is_not_blocked_by_the_bound()
+    public async Task A_handler_that_sends_a_command_back_to_its_service_is_not_blocked_by_the_stored_event_limit()
     {
         await using var cluster = new TheatreCluster { BytesMax = 2000, OnMail = _ => throw new IOException("The bank is down.") };
         await cluster.StartAsync(1);

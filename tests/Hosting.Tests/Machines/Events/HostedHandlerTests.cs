@@ -57,7 +57,7 @@ public sealed class HostedHandlerTests
     }
 
     [Fact]
-    public async Task A_JSON_state_machine_has_handlers_and_a_bound_too()
+    public async Task A_JSON_state_machine_also_has_event_handlers_and_a_stored_event_limit()
     {
         await using var cluster = new EngineCluster(1);
         using IHost host = Build(cluster, 1, services =>

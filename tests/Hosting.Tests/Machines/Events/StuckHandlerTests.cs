@@ -73,7 +73,7 @@ public sealed class StuckHandlerTests
     }
 
     [Fact]
-    public async Task A_call_that_ignores_its_token_does_not_keep_the_next_leader_from_its_event_nor_its_own_node_from_later_ones()
+    public async Task A_handler_call_that_ignores_its_token_blocks_neither_the_next_leader_nor_later_events_on_its_own_node()
     {
         await using var cluster = new TheatreCluster { StopTimeout = TimeSpan.FromMilliseconds(200) };
         cluster.OnMail = _ => cluster.Calls.Length == 1 ? new TaskCompletionSource().Task : Task.CompletedTask;

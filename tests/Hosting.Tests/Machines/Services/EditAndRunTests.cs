@@ -85,7 +85,7 @@ public sealed class EditAndRunTests
     [Theory]
     [InlineData(1, true)]
     [InlineData(3, false)]
-    public async Task Any_other_cluster_rejects_a_new_command_without_a_new_version(int members, bool hasBackup)
+    public async Task A_cluster_with_several_members_or_continuous_backup_rejects_a_new_command_without_a_new_version(int members, bool hasBackup)
     {
         using var archive = new TestArchiveDirectory();
         await using var cluster = new EngineCluster(members, hasBackup ? archive.Configure : null) { StateMachines = { ["bank"] = () => new Bank() } };
