@@ -12,7 +12,7 @@ using DEngine.Storage;
 
 namespace DEngine.Network.Tests;
 
-/// <summary>Two processes with one member's number, and a third node that both of them dial.</summary>
+/// <summary>Two processes claim the same node id, because one runs on a copy of the other's data directory. Both dial a third node.</summary>
 public sealed class PeerTwiceTests
 {
     private static readonly NodeId Self = new(1);

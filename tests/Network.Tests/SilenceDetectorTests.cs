@@ -4,7 +4,10 @@ using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Network.Tests;
 
-/// <summary>A healthy connection is never dropped, however little or slowly it carries data.</summary>
+/// <summary>
+/// Checks that a healthy connection is never dropped, however little or slowly it carries data. A receipt is the peer's regular report of
+/// how many bytes it has received. Peers that use an older wire version send none.
+/// </summary>
 public sealed class SilenceDetectorTests
 {
     private const int Ticks = 100 * SilenceDetector.TicksPerTimeout;

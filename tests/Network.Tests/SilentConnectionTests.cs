@@ -17,7 +17,10 @@ using DEngine.Storage;
 
 namespace DEngine.Network.Tests;
 
-/// <summary>Connections between peers that are open but carry nothing, as with a proxy that hangs.</summary>
+/// <summary>
+/// Tests connections between peers that are open but carry nothing, as with a proxy that hangs. The dialing node detects this through
+/// receipts, in which the receiving node regularly reports how many bytes it has received.
+/// </summary>
 public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
 {
     private static readonly NodeId Dialler = new(2);
