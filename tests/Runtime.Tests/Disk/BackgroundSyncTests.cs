@@ -11,7 +11,10 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.Tests.Disk;
 
-/// <summary>A memory-first log on its threads, over a device whose first sync of entries hangs.</summary>
+/// <summary>
+/// Tests a memory-first log, which acknowledges writes before it syncs them. The log runs on real threads, over a device whose first sync of
+/// entries hangs.
+/// </summary>
 public sealed class BackgroundSyncTests : IDisposable
 {
     private const int BufferedEntriesMax = 10;
@@ -72,7 +75,10 @@ public sealed class BackgroundSyncTests : IDisposable
         Assert.Equal((0, true), (late.Ticket, late.Synced));
     }
 
-    /// <summary>The next sync on the log's own thread would succeed, as on Linux, where a failure is reported only once.</summary>
+    /// <summary>
+    /// Linux reports a failed sync only once, and the test's disk does the same. A later sync on the log's own thread would therefore succeed,
+    /// and must not hide the failure.
+    /// </summary>
     [Theory]
     [InlineData("nothing")]
     [InlineData("a vote")]

@@ -10,7 +10,10 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.Tests.Disk;
 
-/// <summary>The real thread over the real write-ahead log, on a full disk: a stop leaves a prefix of what was submitted, and ends (D9).</summary>
+/// <summary>
+/// Stops the real disk thread while the write-ahead log's disk is full. The stop must finish, and the log must then hold a prefix of the
+/// submitted batches (D9).
+/// </summary>
 public sealed class FullDiskStopTests : IDisposable
 {
     private const int Large = 64 << 10;

@@ -21,7 +21,7 @@ internal sealed class ScriptedLog : ILogStorage
 
     public long FreeBytes => Free;
 
-    /// <summary>What each piece of a scrub finds.</summary>
+    /// <summary>The result that every call to <c>Scrub</c> returns.</summary>
     public ScrubStep Scrubbed { get; init; } = ScrubStep.Nothing;
 
     /// <summary>The commit index of the last written batch.</summary>

@@ -9,7 +9,7 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.Tests.EventLoop;
 
-/// <summary>Work that is stopped or cancelled ends, whatever it was doing, and reports nothing that is no longer true.</summary>
+/// <summary>Checks that a stop or a cancellation ends work in any state, and that a stopped loop no longer reports a role or a leader.</summary>
 public sealed class StopAndCancelTests
 {
     [Fact]
