@@ -192,7 +192,8 @@ internal static class Operations
     };
 
     /// <summary>
-    /// The requests that carry those above, authenticate, control an open watch or discover members, and a leader's command that no client sends.
+    /// The wire requests that have no entry of their own in <c>Native</c>. They wrap the operations above, authenticate, control an open watch
+    /// or discover members. The last one is a leader's command that no client sends.
     /// </summary>
     public static string[] NativeWithoutCall { get; } =
         ["OnClientCommand", "OnQuery", "OnLogin", "OnWatchCredit", "OnWatchCancel", "OnClientWatchMembers", "StoreCommand.Maintain"];

@@ -4,7 +4,10 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Server.Tests.Access;
 
-/// <summary>The context that a query receives in addition to the state.</summary>
+/// <summary>
+/// Tests the context that a query receives in addition to the state: the caller, the cluster's elapsed time (<c>Time</c>) and its UTC
+/// date and time (<c>UtcNow</c>).
+/// </summary>
 public sealed class QueryContextTests
 {
     [Fact]

@@ -9,7 +9,8 @@ using DEngine.Simulation.Tests.Reporting;
 namespace DEngine.Server.Tests.Access;
 
 /// <summary>
-/// How long a token lasts. A second token, which is issued later and used only with the HTTP API, shows when a lifetime has elapsed.
+/// Tests how long a token lasts. Using a token through etcd's API extends its lifetime, and using it through the HTTP API does not. To tell
+/// when one lifetime has elapsed, the tests therefore get a second token, use it only with the HTTP API, and wait until it is rejected.
 /// </summary>
 [Trait("Size", "Long")]
 public sealed class TokenTests : IAsyncLifetime, IDisposable

@@ -11,7 +11,10 @@ namespace DEngine.Server.Tests.Cancellation;
 /// <summary>At whatever point in a response its client disconnects, the request ends and its view of the store is closed.</summary>
 public sealed class CancelledResponseTests
 {
-    /// <summary>A message of a range stream fits one such value, and a watch fragment fits two. Its last piece is longer than a step.</summary>
+    /// <summary>
+    /// One value of <c>ValueBytes</c> fits in a message of a range stream, and two fit in a watch fragment. The client disconnects at offsets
+    /// that are <c>StepBytes</c> apart. The last chunk in which the server writes a value is longer than that, so no chunk is skipped.
+    /// </summary>
     private const int ValueBytes = 650_000, StepBytes = 49_999;
 
     private const int Values = 3;
@@ -20,7 +23,7 @@ public sealed class CancelledResponseTests
 
     private static readonly TxnRequest Twice = new() { Success = { new RequestOp { RequestRange = All }, new RequestOp { RequestRange = All } } };
 
-    /// <summary>The first bytes, and every piece of the first two values.</summary>
+    /// <summary>The response offsets at which the client disconnects: in the first bytes, and in every chunk of the first two values.</summary>
     private static readonly int[] Positions = [1, 5, .. Enumerable.Range(1, 26).Select(static step => step * StepBytes)];
 
     [Theory]

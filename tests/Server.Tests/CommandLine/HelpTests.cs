@@ -5,7 +5,10 @@ namespace DEngine.Server.Tests.CommandLine;
 /// <summary>What a new user can discover from the help. These tests read only the printed help.</summary>
 public sealed class HelpTests
 {
-    /// <summary>The flags whose description differs between commands, with a pattern that each must match. Other flags have only one.</summary>
+    /// <summary>
+    /// The flags whose description differs between commands, each with a pattern that all its descriptions must match. Every other flag must
+    /// have the same description in all commands.
+    /// </summary>
     private static readonly Dictionary<string, string> Meanings = new()
     {
         ["--all"] = "every key|All failed",

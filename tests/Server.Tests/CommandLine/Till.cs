@@ -2,7 +2,10 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Server.Tests.CommandLine;
 
-/// <summary>An application in which a call, a result, a timer and an event handler can each fail.</summary>
+/// <summary>
+/// A sample application (a cash register) for the tests of <c>dengine machine</c>. Its external call, the handler of the call's result, a
+/// timer and an event handler can each be made to fail.
+/// </summary>
 internal sealed class Till
 {
     public const string Name = "till";

@@ -40,7 +40,9 @@ public sealed class WrongUseTests : IDisposable
         Assert.DoesNotContain("   at ", session.Error, StringComparison.Ordinal);
     }
 
-    /// <summary>The first endpoint is down. The next node used to discard its own entries instead.</summary>
+    /// <summary>
+    /// Regression: when the first endpoint was down, <c>accept-loss</c> went to the next one, and that node discarded its own entries instead.
+    /// </summary>
     [Fact]
     public async Task An_irreversible_admin_request_must_name_a_single_node()
     {

@@ -3,7 +3,7 @@ using DEngine.Server.Tests.Etcd.Admin;
 
 namespace DEngine.Server.Tests.Directories;
 
-/// <summary>What a node without data finds in and around its directory, db/1.</summary>
+/// <summary>Tests which files, in and around its data directory db/1, keep a node without data from starting.</summary>
 public sealed class EmptyStartTests : IDisposable
 {
     private readonly ScratchDirectory _root = new();

@@ -192,7 +192,7 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
     {
         await AssertServesAsync(stops: false);
 
-        // Only a volume that ends within the buffer of the file makes closing it fail too.
+        // Closing the file fails too only if the volume fills up during the last buffered write, so several amounts of free space are tried.
         for (int freeSpace = 64; freeSpace <= 576; freeSpace += 256)
         {
             string volume = _cluster.MakeDataOf(2);

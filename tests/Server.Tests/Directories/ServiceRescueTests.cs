@@ -2,7 +2,10 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Directories;
 
-/// <summary>The command line has none of the application's code, and carries its state machines along.</summary>
+/// <summary>
+/// The command line has none of the application's code. Its backup, restore and recover commands must still preserve the application's
+/// state machines.
+/// </summary>
 public sealed class ServiceRescueTests : IDisposable
 {
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("dengine-rescue-");

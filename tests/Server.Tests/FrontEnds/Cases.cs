@@ -3,7 +3,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.FrontEnds;
 
-/// <summary>Shared helpers that format outcomes and responses as text.</summary>
+/// <summary>Helpers for the test cases in this folder, which run on every front end. Most format outcomes and responses as text.</summary>
 internal static class Cases
 {
     public const string Ok = "ok";

@@ -61,7 +61,8 @@ public sealed class DeletionCases
             return (await cluster.Leader.GetStatusAsync()).Store.HistoryBytes;
         }));
 
-        // History may use 1 MiB and a burst 2 MiB, which one more piece may exceed. All pieces together would take 10 MB.
+        // History may use 1 MiB, plus 2 MiB during a burst of deletions, and one more deletion may exceed that. If the deletions did not take
+        // turns, history would reach 10 MB.
         Assert.InRange(historyBytes.Max(), 1, 9 << 19);
     });
 

@@ -5,7 +5,10 @@ using static DEngine.Server.Tests.FrontEnds.Cases;
 
 namespace DEngine.Server.Tests.FrontEnds;
 
-/// <summary>A node that stops, or has no leader. Only then does a response reveal which consistency a read was given.</summary>
+/// <summary>
+/// Tests every front end at a node that stops or has no leader. Only without a leader does a response reveal which consistency a read was
+/// given: an eventual read is served, and any other read waits.
+/// </summary>
 public sealed class OutageCases
 {
     private const string Served = "v", Waits = ErrorCodes.NoLeader, Rejected = ErrorCodes.InvalidRequest;

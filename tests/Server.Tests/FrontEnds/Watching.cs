@@ -2,7 +2,7 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.FrontEnds;
 
-/// <summary>A watch that has begun.</summary>
+/// <summary>An open watch whose start the node has confirmed. A test reads its events as text, one revision at a time.</summary>
 internal sealed class Watching : IAsyncDisposable
 {
     private readonly CancellationTokenSource _patience = new(RealCluster.WaitLimit);

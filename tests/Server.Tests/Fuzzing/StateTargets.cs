@@ -81,7 +81,8 @@ internal static class StateTargets
         applier.Send(new CallerMark(CallerKind.User, applier.Access.State.FindUser(SampleState.User)!.LoginId), command, level);
         applier.Send(CallerMark.Trusted, command, level);
 
-        // A command for a state machine that is not registered halts it, and a node takes no snapshot until it has looked for its last state.
+        // A command for an unregistered state machine halts that state machine. A node then takes no snapshot until it has looked for the state
+        // machine's last state, so there is no snapshot to check.
         if (NamePrefix.IsIn(command) && MachineControl.TryRead(command) is null) return;
         Assert.Equal(applier.ComputeDigest(), SnapshotTargets.Restore(SnapshotTargets.PiecesOf(applier), applier.Applied).ComputeDigest());
     }

@@ -113,7 +113,8 @@ public sealed class MoveTests : IDisposable
         await _etcd.StartAsync();
         (long revision, long keys) = await CountAsync(Node);
 
-        // A watch from a version begins with the next revision, and is still served if that is the compacted one.
+        // A watch from a version begins at the next revision, and etcd still serves it if that is the compacted one. Compacting to two revisions
+        // beyond DEngine's last therefore makes every watch from a DEngine version fail, so that its client lists again.
         long raised = revision + 2;
         for (long reached = (await CountAsync(Member)).Revision; reached < raised; reached++) await _etcd.EtcdctlAsync(Member, "put", "x", "");
         await _etcd.EtcdctlAsync(Member, "compact", $"{raised}");

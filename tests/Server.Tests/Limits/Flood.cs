@@ -6,11 +6,14 @@ using DEngine.Protocol.Wire.Greeting;
 
 namespace DEngine.Server.Tests.Limits;
 
-/// <summary>Tests that need the machine to themselves.</summary>
+/// <summary>The xUnit collection of the tests that need the machine to themselves. They run one at a time.</summary>
 [CollectionDefinition(nameof(Flood), DisableParallelization = true)]
 public sealed class OneAtATime;
 
-/// <summary>Connections that send an opening and then nothing, or one byte a second. Each reconnects a second after it is closed.</summary>
+/// <summary>
+/// Floods a node with connections. Each sends some initial bytes, its opening, and then nothing or one byte a second. Each reconnects a second
+/// after it is closed.
+/// </summary>
 internal sealed class Flood : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();

@@ -16,7 +16,10 @@ using KeepAlive = Grpc.Core.AsyncDuplexStreamingCall<Etcdserverpb.LeaseKeepAlive
 
 namespace DEngine.Server.Tests.Limits;
 
-/// <summary>No caller can lock others out by holding resources. The users are root, app and noisy. Both app and noisy may use own/.</summary>
+/// <summary>
+/// No caller can lock others out by holding connections, watches or calls. The users are root, app and noisy. Both app and noisy may use the
+/// keys under own/.
+/// </summary>
 public sealed class OwnerTests : IDisposable
 {
     private const int Slots = 8;

@@ -16,7 +16,7 @@ internal sealed class Soak : IDisposable
 
     private static readonly TimeSpan Pace = TimeSpan.FromSeconds(Callers / 1000.0);
 
-    /// <summary>By default history would grow for an hour.</summary>
+    /// <summary>The nodes keep two minutes of history. With the default, history would grow for an hour and look like a leak.</summary>
     private readonly RealCluster _cluster = new(RealCluster.DefaultTimeouts + "[store]\nkeep_minutes = 2");
     private long _done;
     private long _notDone;

@@ -226,7 +226,7 @@ public sealed class CriticalAlertTests
         return cluster;
     }
 
-    /// <summary>Counts 100 requests in the specified minute of the node's clock.</summary>
+    /// <summary>Records 100 requests, of which the given number fail, and has the node sample its alerts at the given minute.</summary>
     private static void Serve(EmbeddedEngine engine, int minute, int failures, RequestOutcome failure)
     {
         for (int request = 0; request < 100; request++)

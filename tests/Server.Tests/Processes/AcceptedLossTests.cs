@@ -3,7 +3,9 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>Real nodes of which one is down while an operator accepts a loss (invariant Y7, docs/operating/recovery.md).</summary>
+/// <summary>
+/// Real nodes, one of which is down while an operator accepts a data loss with <c>accept-loss</c> (invariant Y7, docs/operating/recovery.md).
+/// </summary>
 [Trait("Size", "Long")]
 public sealed class AcceptedLossTests
 {

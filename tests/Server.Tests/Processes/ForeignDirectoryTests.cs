@@ -4,8 +4,9 @@ using DEngine.Server.Tests.CommandLine;
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>
-/// A node restarts on the wrong directory: another node's, one of another lineage, or a stale copy of its own. It harms no other node, and reports
-/// the problem and the command to run. That command repairs it (docs/operating/recovery.md).
+/// A node restarts on the wrong directory: another node's, one of another lineage (a different cluster history, such as the one before a
+/// restore), or a stale copy of its own. It harms no other node, and reports the problem and the command to run. That command repairs it
+/// (docs/operating/recovery.md).
 /// </summary>
 [Trait("Size", "Long")]
 public sealed class ForeignDirectoryTests : IDisposable

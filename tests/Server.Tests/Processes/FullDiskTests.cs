@@ -132,7 +132,7 @@ public sealed class FullDiskTests : IDisposable
         await cluster[3].SignalChildAsync("KILL");
         await Waiting.UntilAsync(() => Task.FromResult(cluster.HasLogged(3, "Not enough disk space for the leader's snapshot")));
 
-        // Node 3 may have written a small snapshot of its own, which is how a full disk gets free space again.
+        // Node 3 has not installed the leader's snapshot. It may have written a small one of its own, which is how a node frees space on a full disk.
         Assert.InRange(await NumberAsync(cluster, 3, "snapshot_index"), 0, dropped - 1);
         string output = "";
         await Waiting.UntilAsync(

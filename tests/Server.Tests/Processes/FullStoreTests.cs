@@ -166,7 +166,10 @@ public sealed class FullStoreTests : IDisposable
 
     private static Uri UriOf(RealCluster cluster, int node, string path) => new($"http://{cluster.Addresses[node - 1]}/{path}");
 
-    /// <summary>No page becomes completely empty, so only page cleaning frees the space.</summary>
+    /// <summary>
+    /// Deletes every second key, writes new keys, and checks the remaining ones. No page file becomes completely empty, so only page cleaning can
+    /// free the space for the new keys.
+    /// </summary>
     private async Task DeleteEverySecondKeyAndWriteAsync(RealCluster cluster, int count)
     {
         for (int i = 0; i < count; i += 2) await MustAsync(cluster, "delete", new { key = $"k{i}" });

@@ -57,7 +57,10 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     /// <summary>The status of the learners that start from now on.</summary>
     public string LearnerStatus { get; set; } = "promotable";
 
-    /// <summary>The one node with <see cref="Quick"/> timeouts among nodes with very long ones, or null if the settings decide.</summary>
+    /// <summary>
+    /// The one node that has the <see cref="Quick"/> election timeouts while all others have very long ones. If null, every node takes its timeouts
+    /// from the settings.
+    /// </summary>
     public int? Impatient { get; private init; }
 
     /// <summary>Starts a cluster, and completes when the key "first" has been written.</summary>
@@ -65,8 +68,8 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         new RealCluster(settings, nodes).StartAllAsync(leader: null, around);
 
     /// <summary>
-    /// Starts a cluster with a chosen leader, which keeps leading for 15 s without a majority. Only the <see cref="Impatient"/> follower campaigns
-    /// within seconds, and the others reject it.
+    /// Starts a cluster with a chosen leader, which keeps leading for 15 s without a majority. Only the <see cref="Impatient"/> follower has an
+    /// election timeout short enough to campaign within seconds, and the other nodes reject it.
     /// </summary>
     public static Task<RealCluster> StartSteadyAsync(int nodes, int leader, params string[] around) =>
         new RealCluster("", nodes) { Impatient = leader == nodes ? 1 : nodes }.StartAllAsync(leader, around);

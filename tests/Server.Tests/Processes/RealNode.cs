@@ -175,7 +175,10 @@ internal sealed class RealNode : IDisposable
         _isSignalled = true;
     }
 
-    /// <summary>Records an unrequested exit. A signal explains code 0 and the codes of INT, KILL and TERM, but not a crash in shutdown.</summary>
+    /// <summary>
+    /// Records the exit code if the process has exited without being asked to. After the test has sent a signal, code 0 and the codes of INT, KILL
+    /// and TERM are expected. Any other code means a crash during shutdown, and is recorded too.
+    /// </summary>
     private void NoteExit()
     {
         if (_isDisposed || !_process.HasExited) return;
@@ -189,7 +192,7 @@ internal sealed class RealNode : IDisposable
         if (_isEndAwaited) return null;
         if (_unaskedExitCode is { } code) return $"has ended by itself, with code {code}";
 
-        // The test may have killed it while it was ending, or it may have failed during a stop.
+        // A fatal error may not show in the exit code: the test may have killed the process while it was exiting, or it may have failed during a stop.
         // "Cannot go on" is how earlier releases log a fatal error.
         string[] fatal = ["this node has to stop", "Fatal error, the process must exit", "Cannot go on"];
         return fatal.Any(text => Output.Contains(text, StringComparison.Ordinal)) ? "had to stop" : null;

@@ -147,7 +147,7 @@ public sealed class RollingRestartTests
         await repeat(async () => await client.PutAsync("native", ""));
     }
 
-    /// <summary>Each request begins at another node, so every node has busy connections when it is stopped.</summary>
+    /// <summary>Starts each request at the next node in turn, so that every node has busy connections when it is stopped.</summary>
     private static Task AtAnyAsync(ref int turn, Func<int, Task> put) => FromAsync(turn++, put);
 
     private static async Task FromAsync(int first, Func<int, Task> put)
@@ -165,7 +165,10 @@ public sealed class RollingRestartTests
         }
     }
 
-    /// <summary>The HTTP library itself retries a call above the last stream id of a GOAWAY, and then finds the port closed.</summary>
+    /// <summary>
+    /// Whether the request failed to connect, and so was certainly not accepted. This covers a call above the last stream id of a GOAWAY, because the
+    /// HTTP library retries such a call itself, and then finds the port closed.
+    /// </summary>
     private static bool WasNotTaken(Exception? error) => error is not null
         && (error is SocketException { SocketErrorCode: SocketError.ConnectionRefused }
             or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }

@@ -2,7 +2,7 @@ using DEngine.Protocol.Identity;
 
 namespace DEngine.Server.Tests.Processes;
 
-/// <summary>An application with a service, on a small volume that another file fills.</summary>
+/// <summary>Runs an application with a replicated service on a small volume, and then fills the volume with an unrelated file.</summary>
 public sealed class ServiceOnFullDiskTests
 {
     public const string Verb = "service-on-full-disk";

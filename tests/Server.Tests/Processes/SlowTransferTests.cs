@@ -4,7 +4,7 @@ namespace DEngine.Server.Tests.Processes;
 
 public sealed class SlowTransferTests
 {
-    /// <summary>At this bandwidth the state needs 20 s, twice the default timeout of a command.</summary>
+    /// <summary>At this bandwidth the snapshot takes 20 s to transfer, twice the default timeout of a command.</summary>
     [Fact]
     [Trait("Size", "Long")]
     public async Task Replace_waits_for_as_long_as_the_transfer_makes_progress_and_cluster_shows_it()

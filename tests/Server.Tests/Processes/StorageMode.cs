@@ -1,7 +1,7 @@
 namespace DEngine.Server.Tests.Processes;
 
 /// <summary>A combination of storage settings for the log and the state.</summary>
-/// <param name="Name">The name that is used in MODE and MODES.</param>
+/// <param name="Name">The name by which the MODE and MODES variables select this combination.</param>
 /// <param name="Settings">Lines of every node's configuration.</param>
 internal sealed record StorageMode(string Name, string Settings)
 {
@@ -17,7 +17,9 @@ internal sealed record StorageMode(string Name, string Settings)
         state_machine = "faster"
         """;
 
-    /// <summary>FASTER's log has no MemFirst, because its memory is lost with the process.</summary>
+    /// <summary>
+    /// Only the state is on FASTER. The log on FASTER cannot be combined with MemFirst, because what it holds in memory is lost with the process.
+    /// </summary>
     private const string FasterState = """
         [storage]
         state_machine = "faster"

@@ -23,7 +23,10 @@ public sealed class SupervisionTests
         Assert.Equal("STOPPING=1", await manager.NextAsync());
     }
 
-    /// <summary>Otherwise systemd's startup timeout would kill the first node of a new cluster, and a node that waits for an operator.</summary>
+    /// <summary>
+    /// A node must report READY without a majority. Otherwise systemd's startup timeout would kill the first node of a new cluster, and a node that
+    /// waits for an operator.
+    /// </summary>
     [Fact]
     public async Task A_node_without_a_majority_completes_startup_and_is_alive_but_not_healthy()
     {

@@ -14,7 +14,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     /// <summary>The prefix of the writer's keys.</summary>
     public const string Prefix = "k";
 
-    /// <summary>A node that was down has to read a snapshot, which the other version may have written.</summary>
+    /// <summary>Frequent snapshots and a short log, so that a node that was down needs a snapshot, which the other version may have written.</summary>
     private const string Snapshots = """
         [raft.snapshot]
         max_log_entries_before_snapshot = 40
@@ -136,7 +136,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     {
         for (int i = 0; !stop.IsCancellationRequested; i++)
         {
-            // The key is also the value, which a page stores apart from its key only above 32 bytes.
+            // The key is also the value. It is padded because a page stores a value apart from its key only if the value is longer than 32 bytes.
             string key = $"{Prefix}{i}".PadRight(40, '-');
             if (await AskAsync(1 + (i % 3), "put", $$"""{"key":"{{key}}","value":"{{key}}"}""") is not null) _acknowledged.Enqueue(key);
             await Task.Delay(10, CancellationToken.None);

@@ -9,7 +9,10 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Server.Tests.Releases;
 
-/// <summary>The libraries of earlier releases reject a batch as a leader and halt on it as a replica, whatever state machine has its name (U17).</summary>
+/// <summary>
+/// Earlier releases do not know batches of commands. Their libraries must reject a batch on a leader, and halt the addressed state machine on a
+/// replica, whatever kind of state machine it is (U17).
+/// </summary>
 public sealed class OlderLibraryBatchTests
 {
     [ReleasedTheory]
@@ -72,7 +75,7 @@ public sealed class OlderLibraryBatchTests
 
     private sealed record Add(int Change) : ICommand<int>;
 
-    /// <summary>Has the name that earlier releases read in a batch.</summary>
+    /// <summary>A command with the message name that an earlier release finds when it reads a batch as a single command.</summary>
     [MessageName("DEngine.Batch")]
     private sealed record Namesake(int Change) : ICommand<int>;
 

@@ -170,7 +170,10 @@ public sealed class RollingUpdateTests
         Assert.Equal("2", (await restored.Run("get", "second")).Out.Trim());
     }
 
-    /// <summary>Updates all nodes, and takes node 3 back to the release. Each version leads the other, and an upgrade changes nothing.</summary>
+    /// <summary>
+    /// Updates all nodes, and rolls node 3 back to the release. Then the release and the current binary each lead once. Finally checks that
+    /// <c>upgrade</c> leaves the feature level as it is while node 3 runs the release.
+    /// </summary>
     private static async Task UpdateAndGoBackAsync(MixedCluster cluster, string level)
     {
         for (int node = 1; node <= 3; node++) await cluster.RestartAsync(node, isReleased: false);

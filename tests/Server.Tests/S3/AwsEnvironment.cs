@@ -17,7 +17,7 @@ internal static class AwsEnvironment
 
     public static string ClosedEndpoint => $"http://{Closed.LocalEndPoint}";
 
-    /// <summary>A program that runs another one without credentials. Variables may follow.</summary>
+    /// <summary>A command prefix that runs a program without the AWS credentials. Variable assignments may follow it.</summary>
     public static string[] WithoutCredentials => ["env", "-u", "AWS_ACCESS_KEY_ID", "-u", "AWS_SECRET_ACCESS_KEY"];
 
     [ModuleInitializer]

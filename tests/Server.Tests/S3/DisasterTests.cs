@@ -168,7 +168,10 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
         return leader;
     }
 
-    /// <summary>The worst case: the leader dies with writes that have waited for most of an interval.</summary>
+    /// <summary>
+    /// Kills the leader, and prints how long its last writes take to appear in the archive. This is the worst case: the leader dies with writes that
+    /// have waited for most of a backup interval.
+    /// </summary>
     private async Task TimeKillAsync(RealCluster cluster, Writer writer, BackupArchive archive)
     {
         await UntilListedAsync(archive, writer.Last.Revision);
@@ -196,10 +199,16 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
             '\n', await client.ScanAllAsync(KeyRange.Prefix("k")).Select(static entry => $"{entry.KeyText}={entry.ValueText}@{entry.Revision}").ToArrayAsync());
     }
 
-    /// <summary>Puts and deletes, one after the other, and keeps the state that their acknowledgements imply.</summary>
+    /// <summary>
+    /// Puts and deletes, one after the other, and keeps the state that their acknowledgements imply. Its Mark methods return a restore point: the
+    /// command-line option that selects it, and the state that a restore must produce.
+    /// </summary>
     private sealed class Writer : IAsyncDisposable
     {
-        /// <summary>A time is marked in the middle of a pause, because a write's date lies somewhere between its request and its response.</summary>
+        /// <summary>
+        /// The time of a restore point is taken in the middle of a pause in the writes. The cluster stamps a write somewhere between its request and its
+        /// response, so without the pause it would be unclear which writes precede that time.
+        /// </summary>
         private static readonly TimeSpan HalfOfPause = TimeSpan.FromMilliseconds(500);
 
         private readonly DEngineClient _client;
@@ -221,7 +230,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
 
         private string State => string.Join('\n', _state.Select(static entry => $"{entry.Key}={entry.Value}"));
 
-        /// <summary>Completes when enough for a checkpoint has been written.</summary>
+        /// <summary>Waits for 250 more writes, which is enough for a checkpoint.</summary>
         public async Task WriteOnAsync()
         {
             int goal = _count + 250;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace DEngine.Server.Tests.S3;
 
-/// <summary>The package in an application.</summary>
+/// <summary>Tests the S3 package in an application that hosts a node with the .NET generic host.</summary>
 [Collection(nameof(S3Server))]
 public sealed class S3HostingTests(S3Server server)
 {

@@ -18,7 +18,7 @@ public sealed class S3Server : IAsyncLifetime
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-s3-");
 
-    /// <summary>Each part of SeaweedFS has a port for HTTP, followed by one for gRPC.</summary>
+    /// <summary>Each component of SeaweedFS has a port for HTTP, followed by one for gRPC.</summary>
     private readonly int[] _ports = FreePorts.Take(2 * Parts.Length);
     private RealNode? _process;
 
@@ -50,7 +50,8 @@ public sealed class S3Server : IAsyncLifetime
         using AmazonS3Client client = CreateClient();
         await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => client.PutBucketAsync(Bucket)) is null, () => Process.Output);
 
-        // The first file that is too large for the server's index waits until the server's parts have found each other.
+        // The first file that is too large for the server's index blocks until the server's components have found each other. This upload takes
+        // that wait, so that no test does.
         await Waiting.UntilAsync(
             async () => await Record.ExceptionAsync(
                 () => client.PutObjectAsync(new() { BucketName = Bucket, Key = "first", ContentBody = new string('x', 1 << 20) })) is null,

@@ -33,7 +33,8 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
         await RealCluster.UntilAsync(async () => await client.GetAsync("abandoned") is null);
         await cluster[frozen].SignalAsync("CONT");
 
-        // Any stale belief of the old leader gets a full TTL to show itself, first as a follower and then as the leader again.
+        // Wait a full TTL twice, with the old leader first as a follower and then as the leader again. If it still acts on lease deadlines from
+        // before the freeze, keys expire in that time.
         await Task.Delay(timeToLive);
         await cluster.MakeLeaderAsync(frozen);
         await Task.Delay(timeToLive);
@@ -69,7 +70,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
                 if (exists) (led, seen) = (led + asked - seen, asked);
             }
 
-            // The time since a killed leader's last entry is lost, which is at most a twentieth of the remaining TTL.
+            // The lease clock loses the time since a killed leader's last entry. That is at most a twentieth of the remaining TTL for each kill.
             Assert.True(led < timeToLive + (kills * timeToLive / 20) + second, $"the key is there after {led.TotalSeconds:0.0} s under {kills + 1} leaders");
             if (!exists) break;
             for (int node = 1; node <= 3; node++) await eyes.ReadyAsync(node);

@@ -26,7 +26,8 @@ internal static class StoreCluster
     {
         foreach (int node in nodes) await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(node)).GetProperty("first_index").GetInt64() > index);
 
-        // A leader keeps on disk what a follower has missed. Its successor has none of that.
+        // A leader keeps the entries that a follower has missed on disk, and could still send them. Its successor has not kept them, so
+        // leadership is transferred.
         int leader = await cluster.LeaderAsync(other: 6 - nodes.Sum()), successor = nodes.Sum() - leader;
         await RealCluster.UntilAsync(
             async () => (await CommandLine.Session.Run("transfer", $"{successor}", "-e", cluster.Addresses[successor - 1])).ExitCode == 0);

@@ -58,7 +58,8 @@ public sealed class WatchSituationTests(ITestOutputHelper output)
         await silent.UntilAsync(start);
         long compacted = (await client.PutManyAsync("busy/", 100)).Max();
 
-        // The silent watch does not expose its progress. It has received some by the time the other watch has received several.
+        // The silent watch did not ask for progress notifications, so its position cannot be seen. Its client has received some progress by the
+        // time the other watch has reported several revisions.
         for (int beat = 0; beat < 5; beat++) await reported.UntilAsync(await client.PutAsync("busy/beat", "value"));
         Assert.Equal(compacted, await client.CompactAsync(compacted));
         long progress = reported.Revision;

@@ -75,8 +75,8 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
         [$"Put w/{writer}/a={number}", $"Put w/{writer}/b={number}", number % 2 == 1 ? $"Put w/{writer}/c={number}" : $"Delete w/{writer}/c="];
 
     /// <summary>
-    /// No request may fail, because the client retries it at the next leader. One that was applied twice would take the other branch, which
-    /// watchers see.
+    /// Writes numbered transactions. No request may fail, because the client retries it at the next leader. A transaction that was applied twice
+    /// would take its Else branch the second time, and the watchers would see that put.
     /// </summary>
     private static async Task WriteAsync(DEngineClient client, int writer, Ledger ledger, RunningWatch[] watches, CancellationToken enough)
     {

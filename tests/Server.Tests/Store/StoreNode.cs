@@ -16,7 +16,7 @@ internal static class StoreRequests
     public static async Task<long> Put(this ServedNode node, string key, string value) =>
         (await node.Send("/put", $"{{'key':'{key}','value':'{value}'}}")).Field("revision").GetInt64();
 
-    /// <summary>Waits until the node's date is beyond the second in which a revision was made.</summary>
+    /// <summary>Waits until the node's clock has passed the second in which a revision was written.</summary>
     public static async Task UntilNextSecondAsync(this ServedNode node, long revision)
     {
         DateTimeOffset made = (await node.Get($"/times?revisions={revision}")).Field("times")[0].GetProperty("time").GetProperty("latest").GetDateTimeOffset();

@@ -11,7 +11,10 @@ using static DEngine.Server.Tests.Tls.TlsCluster;
 
 namespace DEngine.Server.Tests.Tls;
 
-/// <summary>Proxies, curl and browsers offer h2 and http/1.1 together, and send whatever they have over the one that the node chooses.</summary>
+/// <summary>
+/// Proxies, curl and browsers offer both h2 and http/1.1 in the TLS handshake. They then send every kind of request over the protocol that the
+/// node chooses.
+/// </summary>
 public sealed class BothProtocolsTests
 {
     [Fact]

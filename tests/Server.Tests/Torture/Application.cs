@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Server.Tests.Torture;
 
 /// <summary>
-/// A process that embeds a node with the <see cref="Ledger"/> and every front end. It is this assembly, on the .NET runtime, because the server has
-/// no services.
+/// A process for the torture test. It embeds a node with the <see cref="Ledger"/> service and every front end. It runs this test assembly on the
+/// .NET runtime, because the dengine server cannot host services.
 /// </summary>
 internal static class Application
 {

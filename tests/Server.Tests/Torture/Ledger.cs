@@ -1,6 +1,9 @@
 namespace DEngine.Server.Tests.Torture;
 
-/// <summary>The run's service. Its state hashes all entered numbers, so a lost, duplicated or reordered command shows in every later reply.</summary>
+/// <summary>
+/// The replicated service of the torture test. Each command appends a number to the ledger. The state is a hash of all numbers so far, so a
+/// lost, duplicated or reordered command shows in every later reply.
+/// </summary>
 internal sealed class Ledger : ReplicatedService<Ledger.Head>
 {
     public const string ServiceName = "ledger";
@@ -55,7 +58,10 @@ internal sealed class Ledger : ReplicatedService<Ledger.Head>
 
     internal sealed record Head(long Count, long Hash, int Timers);
 
-    /// <summary>Enters a number. With a delay, a timer or a call later enters its negation. The number determines which of the two.</summary>
+    /// <summary>
+    /// Appends a number to the ledger. If the command has a delay, a timer or an external call later appends the negated number, called its
+    /// echo. The number modulo 3 selects a relative timer, a timer at <c>Date</c>, or a call.
+    /// </summary>
     internal sealed record Enter(long Number, int DelayMs, DateTimeOffset Date) : ICommand<Head>;
 
     internal sealed record Echo(long Number);

@@ -8,8 +8,9 @@ using DEngine.Server.Tests.Torture.Load;
 namespace DEngine.Server.Tests.Torture;
 
 /// <summary>
-/// One run of <c>make torture</c>. In its first half the nodes run the server. They are then restarted as the application, under load and faults, and
-/// the service is called too. docs/internals/contributing.md describes what is checked.
+/// One run of <c>make torture</c>. In its first half the nodes run the plain server. They are then restarted, under load and faults, as an
+/// application that embeds a node and the <c>Ledger</c> service, and that service is called too. docs/internals/contributing.md describes
+/// what is checked.
 /// </summary>
 internal sealed class TortureRun : IDisposable
 {

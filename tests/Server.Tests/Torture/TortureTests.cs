@@ -17,7 +17,7 @@ public sealed class TortureTests(ITestOutputHelper output)
         Assert.True(failure is null, $"seed {plan.Seed}, history and logs in {run.Folder}: {failure}");
         Assert.InRange(run.Tally.SumOf(Tally.Faults), Nemesis.LanesOf(plan).Count(), long.MaxValue);
 
-        // The ending reads each part once, so these come from the load.
+        // The final phase reads each key range once at each of the three voters. A count above that shows that the workload was checked too.
         Assert.InRange(run.Tally.Checked, 3 * Load.Requests.Parts.Count(), long.MaxValue);
     }
 

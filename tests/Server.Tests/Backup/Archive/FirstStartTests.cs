@@ -4,7 +4,10 @@ using DEngine.Server.Tests.Storage;
 
 namespace DEngine.Server.Tests.Archives;
 
-/// <summary>A cluster is rebuilt, and only its archive is left.</summary>
+/// <summary>
+/// Tests the first startup of a cluster that is rebuilt when only its backup archive is left. A node that would start with an older state
+/// than the archive holds logs a warning. In strict mode, which the Helm chart uses, it does not start.
+/// </summary>
 public sealed class FirstStartTests : IDisposable
 {
     private static readonly string[] AsInChart = ["env", "DENGINE_FIRST_START=strict"];

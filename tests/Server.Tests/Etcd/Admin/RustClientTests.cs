@@ -20,7 +20,10 @@ public sealed class RustClientTests(GatewayNode node) : IClassFixture<GatewayNod
 
     public void Dispose() => _channel.Dispose();
 
-    /// <summary>The bytes are spelt out, so that a wrong number in our .proto cannot hide on both sides. d-engine's client compresses.</summary>
+    /// <summary>
+    /// The messages are written as raw bytes, because a wrong field number in our .proto would go unnoticed if both sides used it. The request is
+    /// compressed, as d-engine's client does.
+    /// </summary>
     [Fact]
     public async Task A_write_and_a_read_have_the_bytes_that_d_engine_clients_send_and_expect()
     {

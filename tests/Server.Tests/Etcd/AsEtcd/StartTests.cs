@@ -115,7 +115,8 @@ public sealed class StartTests : IDisposable
     }
 
     /// <summary>
-    /// Common tools issue certificates with both usages to etcd's users. In a cluster that marks a member, which may act for others.
+    /// Common tools give etcd's users certificates that are valid for both server and client authentication. In a DEngine cluster, such a
+    /// certificate identifies a member, which may act on behalf of any user. A server that was started as etcd must not treat it that way.
     /// </summary>
     [Fact]
     public async Task A_certificate_with_both_usages_cannot_impersonate_root()
@@ -153,7 +154,7 @@ public sealed class StartTests : IDisposable
         }
     }
 
-    /// <summary>A peer needs no authentication, and etcd's client port admits no peers.</summary>
+    /// <summary>Peers do not have to authenticate as a user, so a server that was started as etcd must not admit them on its client port.</summary>
     [Fact]
     public async Task No_node_can_join_a_server_that_was_started_as_etcd()
     {

@@ -7,7 +7,10 @@ using static Etcdserverpb.WatchCreateRequest.Types;
 
 namespace DEngine.Server.Tests.Etcd.Differential;
 
-/// <summary>Sends the requests of one seed to two fresh stores, and collects the differences between their responses.</summary>
+/// <summary>
+/// Sends the same random requests to a fresh etcd and a fresh DEngine, and collects the differences between their responses. Throughout,
+/// "theirs" is etcd's and "ours" is DEngine's.
+/// </summary>
 internal sealed class Comparison : IDisposable
 {
     private readonly Connection _etcd, _ours;
@@ -100,7 +103,7 @@ internal sealed class Comparison : IDisposable
         if (!isInStep) throw new InvalidDataException("only one of the stores has changed");
     }
 
-    /// <summary>The stores choose different ids, so such a lease must not stay.</summary>
+    /// <summary>Revokes a lease whose id the store has chosen. The two stores choose different ids, so later responses would otherwise differ.</summary>
     private static async Task RevokeChosenLeaseAsync(Connection connection, JsonObject grant)
     {
         JsonObject revoked = await connection.CallAsync(new LeaseRevokeRequest { ID = Number(grant["ID"]) });
@@ -149,8 +152,8 @@ internal sealed class Comparison : IDisposable
     }
 
     /// <summary>
-    /// A watch shows by its events that it has caught up. One that filters out both kinds shows nothing, and etcd catches up only every 100 ms: its stream
-    /// is closed.
+    /// Waits until every watch has caught up, which its events show. A watch that filters out both puts and deletes has no events, and etcd
+    /// catches up only every 100 ms. The stream of such a watch is therefore closed before the compaction.
     /// </summary>
     private async Task PrepareCompactionAsync()
     {

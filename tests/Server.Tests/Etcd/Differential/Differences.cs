@@ -33,8 +33,8 @@ internal static class Differences
     }
 
     /// <summary>
-    /// etcd overlooks a nested put that a later nested transaction deletes, and DEngine rejects it. No request makes etcd do the same, so none
-    /// is sent.
+    /// Returns whether a nested transaction puts a key that a later nested transaction deletes. etcd overlooks that overlap, and DEngine rejects
+    /// it. The request cannot be rewritten so that etcd rejects it too, so the comparison skips it.
     /// </summary>
     public static bool HasOverlookedOverlap(TxnRequest transaction) => new[] { transaction.Success, transaction.Failure }.Any(branch =>
     {
@@ -67,8 +67,9 @@ internal static class Differences
     }
 
     /// <summary>
-    /// The operations of a transaction before its first change have the revision before it in their headers. DEngine gives its own revision less 1, as etcd
-    /// does. That number may belong to no change, and shows the same state.
+    /// Adjusts the headers of the operations that precede a transaction's first change. Both stores put the transaction's revision minus 1 there.
+    /// DEngine's revisions have gaps, so that number may belong to no change. It is replaced with the revision of the previous change, which
+    /// has the same state and can be mapped to etcd's.
     /// </summary>
     public static void AdjustInnerHeaders(JsonNode? transaction, long revision, long previous)
     {

@@ -43,7 +43,7 @@ internal sealed class RevisionMap
         {
             switch (field.Accessor.GetValue(message))
             {
-                // Every other read of the past asks for the last number before the next change, which must show the same.
+                // For even past revisions, the read asks DEngine for the last number before the next change. It must return the same state.
                 case long past and > 0 when message is Etcdserverpb.RangeRequest && field.Name == "revision" && past < Current && past % 2 == 0:
                     field.Accessor.SetValue(message, ToOurs(past + 1) - 1);
                     break;

@@ -306,7 +306,10 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
 
     private async Task<JsonNode> CertificatesAsync(Installation release) => (await Api.GetAsync(release.PathOf("secrets/dengine-node")))["data"]!;
 
-    /// <summary>The Job reads the StatefulSet before each of its decisions.</summary>
+    /// <summary>
+    /// Waits until the rollout Job has made the given number of further decisions. The Job reads the StatefulSet before each, so this counts the
+    /// API server's GET requests for StatefulSets.
+    /// </summary>
     private async Task UntilJobHasLookedAsync(Installation release, int times)
     {
         double goal = await LooksAsync() + times;

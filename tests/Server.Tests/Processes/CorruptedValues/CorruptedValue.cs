@@ -2,7 +2,10 @@ using System.Text;
 
 namespace DEngine.Server.Tests.Processes.CorruptedValues;
 
-/// <summary>A single node with one checkpoint, whose pages hold a value that a test can corrupt. No checkpoint is due, and no scrub runs.</summary>
+/// <summary>
+/// Sets up a single node with one checkpoint, whose page files hold a value that a test can corrupt. No further checkpoint is due, and the
+/// background scrub, which would find the corruption, is off.
+/// </summary>
 internal static class CorruptedValue
 {
     /// <summary>This key sorts after all other keys.</summary>

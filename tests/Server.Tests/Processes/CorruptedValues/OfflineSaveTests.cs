@@ -5,7 +5,9 @@ using static DEngine.Server.Tests.Processes.CorruptedValues.CorruptedValue;
 
 namespace DEngine.Server.Tests.Processes.CorruptedValues;
 
-/// <summary>Saving a stopped node's directory needs only the values that are in the saved state.</summary>
+/// <summary>
+/// <c>snapshot save</c> on a stopped node's directory fails on a corrupted value only if it needs that value to build the backup.
+/// </summary>
 public sealed class OfflineSaveTests : IDisposable
 {
     private readonly ScratchDirectory _directory = new();

@@ -3,7 +3,10 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Processes.Remedies;
 
-/// <summary>Real nodes whose keys are spread over several pages, and whose logs no longer reach back to them. No scrub runs.</summary>
+/// <summary>
+/// Sets up real nodes whose keys are spread over several page files. Their logs have dropped the entries that wrote those keys, so a node has no
+/// second copy. The background scrub is off.
+/// </summary>
 internal static class PagedCluster
 {
     public const int Keys = 100;

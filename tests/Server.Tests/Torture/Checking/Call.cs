@@ -21,10 +21,10 @@ internal enum CallKind
     /// <summary>One batch of a watch.</summary>
     Watch,
 
-    /// <summary>A command to the service.</summary>
+    /// <summary>A command to the <c>Ledger</c> service, the replicated service that the torture test runs.</summary>
     Command,
 
-    /// <summary>A query to the service.</summary>
+    /// <summary>A query to the <c>Ledger</c> service.</summary>
     Query,
 }
 
@@ -44,7 +44,7 @@ internal enum Outcome
 /// <param name="HasChanged">Whether the response reports that the call created that revision.</param>
 internal sealed record CallResponse(Outcome Outcome, string? Text, long Revision = 0, bool HasChanged = false);
 
-/// <summary>One request and its response.</summary>
+/// <summary>One request that a client of the torture test has sent, and its response.</summary>
 /// <param name="Number">A unique number, after which the call's values and lease are named.</param>
 /// <param name="Kind">The kind of request.</param>
 /// <param name="FrontEnd">The front end that it uses.</param>

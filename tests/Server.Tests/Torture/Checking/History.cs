@@ -4,14 +4,19 @@ namespace DEngine.Server.Tests.Torture.Checking;
 /// <param name="Revision">The revision number.</param>
 /// <param name="Changes">Its events.</param>
 /// <param name="SeenAt">A time by which the revision was committed.</param>
-/// <param name="FollowsGap">Whether earlier revisions were compacted before any watch saw them. The changes then put each existing key.</param>
+/// <param name="FollowsGap">
+/// Whether earlier revisions were compacted before any watch saw them. <c>Changes</c> then holds one put for every key that exists.
+/// </param>
 internal sealed record Observation(long Revision, IReadOnlyList<Change> Changes, TimeSpan SeenAt, bool FollowsGap)
 {
     public override string ToString() =>
         $"revision {Revision}, seen at {SeenAt.TotalSeconds:0.000} s{(FollowsGap ? " after a gap" : "")}: {Texts.List(Changes)}";
 }
 
-/// <summary>Records calls and revisions from any thread, and hands them to a checker.</summary>
+/// <summary>
+/// The history of a torture test: the clients' calls, and the revisions that watches have reported. Any thread may record into it, and a
+/// checker takes the records in batches.
+/// </summary>
 /// <param name="clock">The time since the run began.</param>
 /// <param name="file">Gets a line for each call and revision.</param>
 internal sealed class History(Func<TimeSpan> clock, TextWriter file)
@@ -24,7 +29,7 @@ internal sealed class History(Func<TimeSpan> clock, TextWriter file)
 
     public TimeSpan Now => clock();
 
-    /// <summary>The last revision that has been seen.</summary>
+    /// <summary>The last revision that a watch has reported.</summary>
     public long SeenThrough => Volatile.Read(ref _seenThrough);
 
     public long NextNumber() => Interlocked.Increment(ref _number);
@@ -51,7 +56,7 @@ internal sealed class History(Func<TimeSpan> clock, TextWriter file)
         file.WriteLine($"{call} {response.Text}");
     }
 
-    /// <summary>Several watches report each revision, and the first one counts.</summary>
+    /// <summary>Records a revision that a watch has reported. Several watches report each revision, and only the first report is kept.</summary>
     public void See(long revision, IEnumerable<Change> changes, bool followsGap = false)
     {
         lock (_gate)

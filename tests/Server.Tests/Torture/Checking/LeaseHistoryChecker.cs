@@ -1,7 +1,8 @@
 namespace DEngine.Server.Tests.Torture.Checking;
 
 /// <summary>
-/// Checks that a lease never ends early, ends with all its keys, and does not come back. It may end late, which only the end of the run bounds.
+/// Checks that a lease never ends early, that all its keys are deleted with it, and that it does not come back. A lease may end late. The
+/// only limit is that it must be gone when the torture test ends.
 /// </summary>
 internal sealed class LeaseHistoryChecker
 {

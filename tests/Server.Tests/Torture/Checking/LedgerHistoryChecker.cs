@@ -5,7 +5,10 @@ namespace DEngine.Server.Tests.Torture.Checking;
 /// <param name="SeenAt">A time by which the event was committed.</param>
 internal readonly record struct LedgerEntry(long Number, TimeSpan SeenAt);
 
-/// <summary>Checks the service when the run is over. Its events give the order of its commands, as revisions do for the store.</summary>
+/// <summary>
+/// Checks the responses of the <c>Ledger</c> service when the torture test is over. The service's events give the order of its commands, as
+/// revisions do for the store.
+/// </summary>
 internal static class LedgerHistoryChecker
 {
     /// <param name="calls">All commands and queries.</param>

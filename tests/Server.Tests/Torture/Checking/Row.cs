@@ -1,6 +1,6 @@
 namespace DEngine.Server.Tests.Torture.Checking;
 
-/// <summary>One version of a key, with the tag of its value.</summary>
+/// <summary>One version of a key. <c>Value</c> holds a tag, which is a short text that identifies the value (see <c>Values.TagOf</c>).</summary>
 internal sealed record Row(string Key, string Value, long Revision, long CreateRevision, long Version, long Lease)
 {
     public static Row Of(KeyValueEntry entry) =>

@@ -10,7 +10,7 @@ internal sealed class Script
 
     public Script() => _history = new History(() => _now += TimeSpan.FromMilliseconds(1), TextWriter.Null);
 
-    /// <summary>The value that names the next call.</summary>
+    /// <summary>The value that the next call writes. It contains that call's number, by which the checker finds the writer.</summary>
     public string NextValue => Values.TagOf(Values.Make(Calls.Count + 1));
 
     public List<Call> Calls { get; } = [];

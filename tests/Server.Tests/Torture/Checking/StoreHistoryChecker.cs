@@ -4,21 +4,26 @@ using DEngine.Protocol.KeyValue;
 namespace DEngine.Server.Tests.Torture.Checking;
 
 /// <summary>
-/// Checks the store during the run. Revisions give the order of all writes, so no search is needed. Each revision must be the model's result for one
-/// call, or the end of leases. Every other response must match the model at its revision, and be no older than the responses before the call began.
+/// Checks the key-value store's responses against a model while the torture test runs. Revisions give the order of all writes, so no
+/// search is needed. Each revision that a watch reports must be the model's result for one call, or must delete the keys of leases that
+/// have ended. Every other response must match the model at its revision, and must be no older than the responses that had arrived before
+/// its call began.
 /// </summary>
 internal sealed class StoreHistoryChecker(History history, Tally tally)
 {
     private readonly Timeline _timeline = new();
     private readonly LeaseHistoryChecker _leases = new();
 
-    /// <summary>Acknowledged writes by their revision, until that revision is seen.</summary>
+    /// <summary>Acknowledged writes by the revision in their response. A write is removed when a watch reports that revision.</summary>
     private readonly Dictionary<long, Call> _claims = [];
 
     /// <summary>Writes with an unknown outcome, until they take effect.</summary>
     private readonly List<Call> _unknown = [];
 
-    /// <summary>Calls that have ended. Each waits for a write that began later, because it may have seen any revision before that write.</summary>
+    /// <summary>
+    /// Calls that have ended and are not checked yet. A call is checked when a write that began after its end is processed. That write's
+    /// revision is the upper bound for the revisions that the call can have read.
+    /// </summary>
     private readonly Queue<Call> _waiting = [];
 
     /// <summary>The model after the last revision that was checked.</summary>
@@ -82,8 +87,8 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
     }
 
     /// <summary>
-    /// Finds the call that wrote a revision. Every write except a plain delete begins with a value that names it. Deletes of one key with an unknown
-    /// outcome are interchangeable, so the oldest is taken.
+    /// Finds the call that wrote a revision. Every write except a plain delete first puts a value that contains the call's number. Deletes of
+    /// one key with an unknown outcome are interchangeable, so the oldest is taken.
     /// </summary>
     private Call? TakeWriter(Observation sighting)
     {

@@ -1,9 +1,9 @@
 namespace DEngine.Server.Tests.Torture.Checking;
 
-/// <summary>The model after one revision.</summary>
+/// <summary>The state of the model after one revision.</summary>
 /// <param name="Revision">The revision from which the state holds, until the next moment.</param>
 /// <param name="State">The keys.</param>
-/// <param name="Changes">The revision's changes with their previous rows, or null if earlier revisions were compacted unseen.</param>
+/// <param name="Changes">The revision's changes with their previous rows, or null if earlier revisions were compacted before a watch saw them.</param>
 internal sealed record Moment(long Revision, Model State, IReadOnlyList<Change>? Changes);
 
 /// <summary>The model's recent history, long enough for the revisions that calls ask for.</summary>
@@ -23,7 +23,10 @@ internal sealed class Timeline
         if (_moments.Count > 2 * MomentsMin) _moments.RemoveRange(0, MomentsMin);
     }
 
-    /// <summary>Returns the moment that holds at the first revision and the later ones up to the last, or null if some are unknown.</summary>
+    /// <summary>
+    /// Returns the model's states from revision <c>first</c> through <c>last</c>, beginning with the state in effect at <c>first</c>. Returns
+    /// null if some of them are unknown, because they are too old or were compacted before a watch saw them.
+    /// </summary>
     public List<Moment>? Between(long first, long last)
     {
         (int from, int to) = (IndexAt(first), IndexAt(Math.Max(first, last)));

@@ -3,7 +3,10 @@ using System.Text;
 
 namespace DEngine.Server.Tests.Torture.Checking;
 
-/// <summary>Every value begins with the number of the call that writes it, so a revision names its writer.</summary>
+/// <summary>
+/// Creates the values that the torture test writes, and short tags that stand for them in the model. Every value begins with the number of
+/// the call that writes it, so the checker can tell which call created a revision.
+/// </summary>
 internal static class Values
 {
     public const int BytesMax = 128 << 10;

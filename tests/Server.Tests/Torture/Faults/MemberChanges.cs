@@ -30,7 +30,7 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
         leaving.ProcessTurn.Release();
     }
 
-    /// <summary>Restarts one node after another as the application.</summary>
+    /// <summary>Performs a rolling restart that replaces the plain server with the test application, which embeds a node and a service.</summary>
     public async Task ReleaseApplicationAsync()
     {
         cluster.RunsApplication = true;
@@ -47,7 +47,10 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
         }
     }
 
-    /// <summary>Starts a node with an empty disk. The disk is not filled until the node responds, because it needs space for its directory.</summary>
+    /// <summary>
+    /// Starts a node with an empty disk. The full-disk fault is blocked until the node responds, because the node needs free space to create its
+    /// data directory.
+    /// </summary>
     private async Task StartEmptyAsync(TortureNode node)
     {
         await node.DiskTurn.WaitAsync(abort);

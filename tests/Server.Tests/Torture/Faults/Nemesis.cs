@@ -1,6 +1,9 @@
 namespace DEngine.Server.Tests.Torture.Faults;
 
-/// <summary>Injects the faults. Each family has its own lane with random pauses, so faults overlap by chance. Each fault heals itself.</summary>
+/// <summary>
+/// Injects the torture test's faults. Each family of faults, such as kills or partitions, has its own loop with random pauses, called a
+/// lane. The lanes run concurrently, so faults overlap by chance. Each fault is undone by the lane that injected it.
+/// </summary>
 /// <param name="cluster">The cluster under test.</param>
 /// <param name="tally">Counts faults and overlaps.</param>
 /// <param name="note">Gets a line when a fault begins or ends.</param>
@@ -9,7 +12,7 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
 {
     private const string Kill = "kill", Freeze = "freeze", Partition = "partition", FullDisk = "full disk", Members = "members";
 
-    /// <summary>A lane takes its kinds in turn, so that a short run has many of them.</summary>
+    /// <summary>The kinds of fault in each lane. A lane cycles through its kinds, so that even a short run covers many of them.</summary>
     private static readonly Dictionary<string, string[]> Kinds = new()
     {
         [Kill] = ["kill of one", "kill of two", "kill of one", "kill of all"],
@@ -87,7 +90,8 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
     }
 
     /// <summary>
-    /// The leader is first half of the time. Nodes that are down or frozen are last, so that a fault overlaps another and does not wait for it.
+    /// Orders the nodes as candidates for a fault. The leader is first half of the time. Nodes that are down or frozen are last, so that the new
+    /// fault overlaps the current one and does not wait for it.
     /// </summary>
     private async Task<TortureNode[]> RankVictimsAsync(Random random, bool onlyVoters)
     {

@@ -4,10 +4,12 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Server.Tests.Torture.Faults;
 
-/// <summary>Four machines, of which three vote, and an archive. The nodes run the server until <see cref="RunsApplication"/> is set.</summary>
+/// <summary>
+/// Four machines, of which three vote, and a backup archive. The nodes run the plain server until <see cref="RunsApplication"/> is set.
+/// </summary>
 internal sealed class TortureCluster : IDisposable
 {
-    /// <summary>A sixteenth of the memory budget.</summary>
+    /// <summary>The size of a node's cache, which is a sixteenth of its memory budget.</summary>
     public const int CacheBytes = 2 << 20;
 
     private readonly string _settings;

@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Torture.Load;
 /// <summary>Sends commands and queries to the service, natively or over HTTP, and records them.</summary>
 internal sealed class LedgerCaller(Link link, History history, Random random)
 {
-    /// <summary>The cluster's date may be ahead of this machine's clock by a part of this.</summary>
+    /// <summary>A margin for timers that are set to a date, because the cluster's wall-clock time may be slightly ahead of this machine's.</summary>
     private static readonly TimeSpan DateError = TimeSpan.FromMilliseconds(250);
 
     public Task<CallResponse> CallAsync() => random.Next(3) == 0 ? QueryAsync() : EnterAsync();

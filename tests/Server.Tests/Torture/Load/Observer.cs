@@ -3,7 +3,10 @@ using DEngine.Server.Tests.Torture.Checking;
 
 namespace DEngine.Server.Tests.Torture.Load;
 
-/// <summary>Reports every revision to the history. It watches at all nodes, so that it keeps up with whichever is the leader.</summary>
+/// <summary>
+/// Watches all keys, and records every revision in the torture test's history. It watches at all nodes, so that it keeps up with whichever
+/// is the leader.
+/// </summary>
 internal sealed class Observer(History history)
 {
     private readonly ConcurrentDictionary<string, KeyValueEntry?> _recent = [];

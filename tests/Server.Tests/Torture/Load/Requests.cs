@@ -28,7 +28,10 @@ internal sealed class Requests(Random random, long call, Observer observer)
 
     public string HotKey() => $"{Prefix}hot/{random.Next(HotKeys):D2}";
 
-    /// <summary>Returns a key that only transactions delete, so a deletion that no value identifies is the end of a lease.</summary>
+    /// <summary>
+    /// Returns a key that may get a lease. Plain deletes never use these keys, and a transaction that writes always puts a value with its call's
+    /// number. A revision that only deletes such keys must therefore be the end of a lease.
+    /// </summary>
     public string LeasedKey() => $"{Prefix}leased/{random.Next(LeasedKeys):D2}";
 
     public string UnleasedKey() => Chance(60) ? HotKey() : ColdKey(random.Next(ColdKeys));
@@ -68,7 +71,10 @@ internal sealed class Requests(Random random, long call, Observer observer)
 
     public long PastRevision() => Math.Max(1, observer.SeenThrough - random.Next(Chance(50) ? 30 : 2000));
 
-    /// <summary>A branch that writes begins with a put of a new value, which names the call in its revision.</summary>
+    /// <summary>
+    /// Generates a transaction. A branch that writes begins by putting a value with the call's number, so that the checker can match the
+    /// resulting revision to this call.
+    /// </summary>
     public Txn Transaction(bool writes)
     {
         Txn txn = Txn.If(Conditions()).Then(Branch(writes));

@@ -9,7 +9,7 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, TaskGro
 {
     private const int WatchersPerFrontEnd = 2;
 
-    /// <summary>The number of callers of three nodes, plus the two whose clients choose the node.</summary>
+    /// <summary>The number of callers that share the request rate: one for each front end of three nodes, and two whose clients choose the node.</summary>
     private const int BusyCallers = 11;
 
     private readonly Observer _observer = new(store);
