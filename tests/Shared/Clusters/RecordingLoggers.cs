@@ -9,7 +9,10 @@ internal sealed class RecordingLoggers : ILoggerFactory
 {
     private readonly ConcurrentQueue<(DateTime At, string Category, string Text, Exception? Error)> _lines = new();
 
-    /// <summary>Only a node's first fatal error reaches <c>OnFatal</c>, and perhaps after the test. Its log has every one immediately.</summary>
+    /// <summary>
+    /// Registers the log with <c>NodeWatch</c>, which fails the test if a broken invariant is logged. <c>OnFatal</c> is not enough for that: it
+    /// gets only a node's first fatal error, and perhaps only after the test.
+    /// </summary>
     public RecordingLoggers() => NodeWatch.Add(
         "engines",
         () => string.Concat(_lines.Select(line => $"{line.At:HH:mm:ss.fff} {line.Category}: {line.Text} {line.Error}\n")),

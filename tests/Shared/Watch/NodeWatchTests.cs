@@ -3,7 +3,10 @@ using Xunit.Sdk;
 
 namespace DEngine.Tests.Watching;
 
-/// <summary>Without the watch every crash would be hidden, so each project that relies on it runs these.</summary>
+/// <summary>
+/// Checks that <c>NodeWatch</c>, which fails a test whose node has crashed, is installed and works. Without it every crash would be hidden, so
+/// each test project that relies on it runs these tests.
+/// </summary>
 public sealed class NodeWatchTests
 {
     [Fact]
