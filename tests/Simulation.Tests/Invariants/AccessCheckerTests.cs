@@ -10,7 +10,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>Tests the checkers of admission, callers and authentication, in a cluster that has just enabled authentication.</summary>
+/// <summary>
+/// Tests the simulator's checkers of access control, in a cluster that has just enabled authentication. They check which requests are
+/// allowed, which user a service sees as its caller, and that authentication stays required.
+/// </summary>
 public sealed class AccessCheckerTests
 {
     private readonly Stage _stage = new("upgrade n1; wait 50ms");

@@ -10,7 +10,10 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>Entries 1:1 and 1:2 are committed, then 1:2 is lost, and 2:2 takes its place.</summary>
+/// <summary>
+/// Tests the checkers across an accepted data loss, which forks the committed log into an old and a new branch. Entries 1:1 and 1:2
+/// (term:index) are committed, then 1:2 is lost, and 2:2 takes its place.
+/// </summary>
 [Trait("Size", "Medium")]
 public sealed class BranchTests
 {

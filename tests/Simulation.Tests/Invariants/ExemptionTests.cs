@@ -7,8 +7,10 @@ using DEngine.Simulation.Scenarios.Language;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>Each exemption applies just inside its bound and not just outside it. With a correct engine, no seed would reveal a bound
-/// that is too wide.</summary>
+/// <summary>
+/// Tests the exemptions, which are the bounded cases in which the simulator tolerates a failed check. Each must apply just inside its bound
+/// and not just outside it. With a correct engine, no seed would reveal a bound that is too wide.
+/// </summary>
 public sealed class ExemptionTests
 {
     private const string Write = "c0 put x 1; until c0 ok; wait 100ms";

@@ -3,7 +3,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>Tests the <see cref="FloodChecker"/>.</summary>
+/// <summary>Tests the <see cref="FloodChecker"/>, which fails a run whose log grows by entries that nothing has requested.</summary>
 public sealed class FloodCheckerTests
 {
     [Fact]
@@ -12,7 +12,7 @@ public sealed class FloodCheckerTests
         var stage = new Stage("propose n1 x600; wait 500ms");
         Assert.InRange(stage.Raft(1).CommitIndex, 600, long.MaxValue);
 
-        // Each proposal is reported to the checker, so the test undoes that.
+        // Propose tells the checker to expect 600 more entries. Subtracting them again makes those entries look unrequested.
         stage[1].Propose(600);
         stage.World.Floods.Expect(-600);
         Red("SPIN", "no operation, timer or heartbeat explains", () => stage.World.RunUntil(stage.World.Queue.Now + Ms(500)));

@@ -16,7 +16,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>Each test gives a checker of the log files a real log, and a false report about it.</summary>
+/// <summary>
+/// Each test gives a checker of the log files a real log, and a false report about it. The vote copy is a second copy of the term and vote,
+/// which is stored apart from the log.
+/// </summary>
 public sealed class LogFileTests : IDisposable
 {
     private static readonly DiskPlan Plan = PlainPlan.Create().Disk;

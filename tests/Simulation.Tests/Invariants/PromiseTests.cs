@@ -10,7 +10,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>Tests the checkers of what a node promises, relies on and sends.</summary>
+/// <summary>
+/// Tests the checkers of what a node sends and relies on. A promise is a vote, vote request or acknowledgment, which a node may send only
+/// after the matching write is durable. A tenure is the period in which a leader may run leader services.
+/// </summary>
 public sealed class PromiseTests
 {
     [Fact]

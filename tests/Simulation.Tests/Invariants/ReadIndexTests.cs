@@ -5,7 +5,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>n1 leads and has committed five entries with n2. n3 has missed all but the first.</summary>
+/// <summary>
+/// Tests the checker of ReadIndex reads. An endorsement is a follower's term and identity, which it attaches to its read index request to
+/// confirm the leader for that request. In every test, n1 leads and has committed five entries with n2, and n3 has only the first.
+/// </summary>
 public sealed class ReadIndexTests
 {
     private const string Unconfirmed = "sent after the";

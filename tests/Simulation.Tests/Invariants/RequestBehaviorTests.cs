@@ -8,7 +8,7 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>n1 leads, and all have applied five entries.</summary>
+/// <summary>Tests the checkers of how a node handles requests. In every test, n1 leads, and all nodes have applied five entries.</summary>
 public sealed class RequestBehaviorTests
 {
     private readonly Stage _stage = new("propose n1 x4; wait 9ms");

@@ -15,7 +15,10 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>A cluster that a short scenario has set up. A test then reports behavior to a checker that no correct node would show there.</summary>
+/// <summary>
+/// A test fixture for the simulator's checkers: a simulated cluster that a short scenario has brought into a known state. A test then reports
+/// behavior that no correct node would show in that state, and asserts that the checker fails.
+/// </summary>
 internal sealed class Stage
 {
     public static readonly NodeId N1 = new(1);
@@ -45,7 +48,7 @@ internal sealed class Stage
 
     public SimulatedNode this[int number] => World.Nodes[number - 1];
 
-    /// <summary>Asserts that a checker fails with this tag, and for this reason.</summary>
+    /// <summary>Asserts that the action makes a checker fail, with a message that begins with the checker's tag and contains the reason.</summary>
     public static void Red(string tag, string reason, Action wrong) => Red(tag, reason, Assert.Throws<ViolationException>(wrong).Message);
 
     /// <summary>Asserts the tag and the reason for a checker that returns its finding instead of throwing it.</summary>

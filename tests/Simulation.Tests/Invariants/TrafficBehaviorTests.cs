@@ -8,7 +8,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>n1 leads, all have five entries, and election timeouts are 100 to 200 ms.</summary>
+/// <summary>
+/// Tests the checkers of what nodes send, and when. In every test, n1 leads, all nodes have five entries, and election timeouts are 100 to
+/// 200 ms.
+/// </summary>
 public sealed class TrafficBehaviorTests
 {
     private static readonly SnapshotId Snapshot = new(new LogPosition(1, 5), 100, 0);

@@ -19,7 +19,10 @@ public sealed class DurableMachineTests
     private const string Command = "c0 add count0 proposing a; until c0 ok";
     private const string Checkpointed = $"wait 50ms; upgrade n1; wait 500ms; {Command}; wait 2s; snapshot n1; wait 200ms";
 
-    /// <summary>The checkers compare each reply that a node takes from a receipt with the model's.</summary>
+    /// <summary>
+    /// A durable state machine keeps its state in its own files, together with a receipt for each applied command, which holds the reply. After a
+    /// restart, the node takes the replies from the receipts and does not apply the commands again. The checkers compare each with the model's.
+    /// </summary>
     [Fact]
     public void A_restarted_node_takes_the_replies_after_its_checkpoint_from_receipts()
     {
@@ -47,7 +50,10 @@ public sealed class DurableMachineTests
         Assert.Null(stage[3].OwnReplica!.Outage);
     }
 
-    /// <summary>Only n1 can be elected, so stepping down does not help. It opens its files after startup, when it has read the checkpoint's steps.</summary>
+    /// <summary>
+    /// Only n1 can be elected, so stepping down does not help. Its checkpoint was written while its state machine was halted, so n1 opens the state
+    /// machine's files only after startup, once it has read the pending commands that the checkpoint holds.
+    /// </summary>
     [Fact]
     public void A_restarted_leader_sends_that_snapshot_even_if_its_checkpoint_was_written_during_a_halt()
     {
@@ -74,7 +80,10 @@ public sealed class DurableMachineTests
         Assert.True(stage.Raft(1).Resources.IsStateUnavailable);
     }
 
-    /// <summary>The files of n1 get a command of another history, at the position of an entry that only n1 has.</summary>
+    /// <summary>
+    /// The state machine's files on n1 record a command at the position of an entry that only n1 has. The command's timestamp or branch differs
+    /// from that entry's, so it comes from another history, and n1 must not conclude that the entry is committed.
+    /// </summary>
     [Theory]
     [InlineData(1, 0UL)]
     [InlineData(0, 7UL)]
@@ -142,7 +151,10 @@ public sealed class DurableMachineTests
         Assert.Equal("", ExemptionFor(stage, NotAtRest));
     }
 
-    /// <summary>Node n2 is gone, and n3 needs a snapshot. The wrong time in the files of n1 stands in for a bug that keeps it from committing.</summary>
+    /// <summary>
+    /// Node n2 is gone, and n3 needs a snapshot. The last command in the state machine's files on n1 has a wrong timestamp, which simulates a bug
+    /// that keeps n1 from committing. The simulator may tolerate the lack of progress only if the files are also ahead of the log.
+    /// </summary>
     [Theory]
     [InlineData(0, "")]
     [InlineData(10, nameof(Exemption.DurableStateLost))]

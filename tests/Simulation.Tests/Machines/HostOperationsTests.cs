@@ -5,7 +5,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Machines;
 
-/// <summary>The node's own results do not reach these operations, so each test decides what the node seems to do.</summary>
+/// <summary>
+/// Tests the checks on the operations that a simulated application submits to its node. The node's real results are not delivered to them, so
+/// each test can supply the behavior that it wants to check.
+/// </summary>
 public sealed class HostOperationsTests
 {
     private readonly HostOperations _operations;

@@ -27,7 +27,10 @@ public sealed class MachineFormsTests
         Assert.Empty(Enum.GetValues<WriteStyle>().Except(generated.Select(forms => forms.Style)));
     }
 
-    /// <summary>The command 'd' empties a ledger that can be empty, and 'm' gets the longest reply. The checkers compare the states and the replies.</summary>
+    /// <summary>
+    /// <c>MachineForms</c> varies how the test state machine, a ledger, writes its snapshots and replies. The command 'd' empties the ledger if its
+    /// variant allows an empty state, and 'm' gets the longest reply. The checkers compare the states and the replies.
+    /// </summary>
     [Theory]
     [InlineData("yes", 'd')]
     [InlineData("yes", 'm')]

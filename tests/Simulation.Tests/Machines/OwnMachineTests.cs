@@ -9,7 +9,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Machines;
 
-/// <summary>Each test gives the checkers of a custom state machine replies, states or events that no correct node has.</summary>
+/// <summary>
+/// Each test gives the checkers of a custom state machine replies, states or events that no correct node has. The checkers compare them with
+/// those of a reference replica, which applies the same commands outside the cluster.
+/// </summary>
 public sealed class OwnMachineTests
 {
     private static readonly byte[] Command = [(byte)'a'];

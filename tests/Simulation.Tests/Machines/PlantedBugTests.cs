@@ -43,7 +43,10 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     public void A_wrong_upgrade_of_work_in_progress_is_found() =>
         Find(Of(Flaw.RaiseForgetsTimers, version: 2).UpdatedFrom(() => new Shop()), "a hold outlives its timer");
 
-    /// <summary>After a restore, a counter or an index may also give a customer's order the key of another order.</summary>
+    /// <summary>
+    /// Each flaw chooses a wrong idempotency key for the charge. Most charge an order twice. After a restore, a key that comes from a counter or a
+    /// log index may also be the key of another order.
+    /// </summary>
     [Theory]
     [InlineData(nameof(Flaw.KeyFromGuid))]
     [InlineData(nameof(Flaw.KeyFromCounter))]

@@ -6,7 +6,8 @@ using Orders = System.Collections.Immutable.ImmutableSortedDictionary<int, DEngi
 namespace DEngine.Simulation.Tests.Machines;
 
 /// <summary>
-/// Holds an order up to and including its deadline, and charges for it once. Version 2 gives each hold a round, and ignores the timer of another round.
+/// A sample service for the simulation tests, into which a <c>Flaw</c> can be planted. It holds an order up to and including its deadline, and
+/// charges for it once. Version 2 gives each hold a round number, and ignores a timer that carries a different one.
 /// </summary>
 internal sealed class Shop : ReplicatedService<Orders>
 {

@@ -8,7 +8,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Machines;
 
-/// <summary>The checkers of time limits fail on both sides. In each test, n1 leads and its service has a timer that is due in ten seconds.</summary>
+/// <summary>
+/// Tests that the checkers of time limits detect both late and early actions. In each test, n1 leads and its service has a timer that is due
+/// in ten seconds.
+/// </summary>
 public sealed class TimeLimitCheckerTests
 {
     private readonly Stage _stage = new(

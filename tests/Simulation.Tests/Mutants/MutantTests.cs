@@ -2,7 +2,10 @@ using DEngine.Mutants;
 
 namespace DEngine.Simulation.Tests.Mutants;
 
-/// <summary>Tests the mutant runner. <c>make mutants</c> checks whether the mutants themselves still apply and are detected.</summary>
+/// <summary>
+/// Tests the mutant runner. A mutant is a patch that plants a bug, which the simulator or a named test must detect. <c>make mutants</c> checks
+/// whether the mutants themselves still apply and are detected.
+/// </summary>
 public sealed class MutantTests
 {
     private const string Header = "bug: b\nnotices: n\nseen: s\n";

@@ -52,7 +52,10 @@ internal sealed class CorruptedCopies(RunPlan plan) : IWorldWatcher
         new(node.Id, copy, node.Durable.Copy(), plan.Disk.MendBytesMax, hasShortSegments =>
         Start(node, copy, hasShortSegments ? node.LogOptionsForCopy() with { SegmentBytes = WriteAheadLogOptions.SegmentBytesMin } : null));
 
-    /// <summary>Checks a log that is older than its directory's identity, because the startups in between ran without this log (Z8).</summary>
+    /// <summary>
+    /// Advances the directory's identity file by one startup that the log does not record, as if an older log had been put back. Every later
+    /// startup must report that the log is superseded (Z8).
+    /// </summary>
     private void CheckOlderLog(SimulatedNode node, SimulatedDisk copy)
     {
         DirectoryIdentity.OnLogOpened(copy);
@@ -82,7 +85,9 @@ internal sealed class CorruptedCopies(RunPlan plan) : IWorldWatcher
     private static DirectoryLife BeginIncarnation(SimulatedNode node, SimulatedDisk copy) =>
         DirectoryIdentity.Begin(copy, new DirectoryOwner(Cluster, node.Id), WriteAheadLog.IsIn(copy), () => node.Identity.Value, nonce: 1);
 
-    /// <summary>Reads the copy as a node's process does. The identity gets no free space, since it must need none.</summary>
+    /// <summary>
+    /// Reads the copy as a starting node does. The disk is full while the identity file is updated, because that update must need no free space.
+    /// </summary>
     private NodeRecovery Start(SimulatedNode node, SimulatedDisk copy, WriteAheadLogOptions? options = null)
     {
         copy.CapacityBytes = 0;

@@ -28,7 +28,9 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     private RecoveryReason _claimed;
     private bool _hasShortSegments;
 
-    /// <param name="isThorough">Whether the log has recorded which snapshot it depends on.</param>
+    /// <param name="isThorough">
+    /// Whether the newest snapshot may be deleted too. That requires the log to have recorded which snapshot it depends on.
+    /// </param>
     /// <param name="random">Selects the faults.</param>
     public void Run(bool isThorough, ref DeterministicRandom random)
     {
@@ -123,7 +125,10 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
 
     private DiskTruth Truth() => new(disk, repairBytesMax);
 
-    /// <summary>The notes that a startup writes rarely find their segment full, unless an operator has made segments shorter.</summary>
+    /// <summary>
+    /// Randomly switches to the shortest log segments, as an operator might. Otherwise the records that a startup appends to the log would
+    /// rarely need a new segment, and that case would stay untested.
+    /// </summary>
     private void GenerateSegments(double shortChance, ref DeterministicRandom random)
     {
         _hasShortSegments = random.Chance(shortChance);
@@ -142,8 +147,10 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         _past |= PastCorruption.Snapshot;
     }
 
-    /// <summary>Corrupts regions, often adjacent ones, that a later record or the copy of the vote proves to have been synced. If the copy
-    /// serves as the proof, it stays intact.</summary>
+    /// <summary>
+    /// Corrupts regions of the directory, often adjacent ones. It chooses only regions that a later log record or the second copy of the vote
+    /// proves to have been synced, so that startup can tell the corruption from a torn write. If the copy is that proof, it stays intact.
+    /// </summary>
     private void Corrupt(ref DeterministicRandom random)
     {
         DiskTruth truth = Truth();
@@ -239,8 +246,10 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
             throw Wrong($"takes its log to have ended with {last.Position}, and has acknowledged {acknowledged}");
     }
 
-    /// <summary>Returns whether the log was only ever appended to, and some entries after the snapshot are unreadable, but the first and the
-    /// last are readable (Y5).</summary>
+    /// <summary>
+    /// Returns whether the only corruption is a gap in the middle of the log, which the node must let its peers repair (Y5). That is the case if
+    /// the log was only ever appended to, and some entries after the snapshot are unreadable, but the first and the last entry are readable.
+    /// </summary>
     private static bool HasPlainGap(DiskTruth truth)
     {
         if (truth.Copy is not { IsMarkedIntact: true } || truth.IsSnapshotCorrupted || truth.EndsPossiblyTorn) return false;

@@ -3,8 +3,9 @@ using DEngine.Testing.Disk;
 namespace DEngine.Simulation.Tests.PropertyTests;
 
 /// <summary>
-/// Crashes a startup in the middle of a write of several notes to its log, so that the first notes are stored but their consequence for the
-/// node is not. Alternatively, crashes it just before a write of notes, when all preparation, such as a new segment, is complete.
+/// Crashes a startup while it writes notes, which are the short fixed-size records in which a startup stores its findings in the log. The crash
+/// tears a write of several notes, so that the first ones are stored but the one with their consequence for the node is not. Alternatively, it
+/// comes just before a write of notes, when all preparation, such as a new segment, is complete.
 /// </summary>
 /// <param name="skipped">The number of such writes that succeed first.</param>
 /// <param name="kept">Selects how many notes of the next write survive. If it is null, none does.</param>
@@ -26,7 +27,10 @@ internal sealed class TornNotes(int skipped, int? kept) : IDiskFaults
         return notes > 1 && _seen++ == skipped ? new DiskFault(DiskFaultKind.CrashDuring, NoteBytes * (1 + (pick % (notes - 1)))) : DiskFault.None;
     }
 
-    /// <summary>A lost region is marked after the notes are written, and lies before them. The oracle cannot read past a partial mark.</summary>
+    /// <summary>
+    /// Returns whether the write marks an unreadable region of the log as lost. Such a write follows the notes, and goes to an earlier position. It
+    /// is never torn, because the simulator's own log reader cannot read past a partly written marker.
+    /// </summary>
     private bool IsMark(in DiskOperation operation) =>
         operation.File == _last.File ? operation.Offset < _last.Offset : string.CompareOrdinal(operation.File, _last.File) < 0;
 }

@@ -6,7 +6,10 @@ using DEngine.Simulation.Scenarios.Steps;
 
 namespace DEngine.Simulation.Tests.Runs;
 
-/// <summary>Each test adds one thing to a cluster in which nothing else goes wrong.</summary>
+/// <summary>
+/// Tests client restarts, and the faults that are triggered at selected moments, such as when a client restarts or gives up. Each test adds
+/// one of these to a cluster in which nothing else goes wrong.
+/// </summary>
 public sealed class ClientMomentTests
 {
     private static readonly RunPlan Calm = SpeedPlan.Steady(TimeSpan.FromSeconds(10));

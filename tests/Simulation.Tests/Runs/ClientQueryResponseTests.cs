@@ -12,7 +12,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Runs;
 
-/// <summary>A native client writes once, and then receives something that no correct node or router would send.</summary>
+/// <summary>
+/// Tests the checks on the responses that a simulated client receives. In each test, a native client writes once, and then receives something
+/// that no correct node would send. The router is the part of that client which chooses a node and retries requests.
+/// </summary>
 public sealed class ClientQueryResponseTests
 {
     private readonly Stage _stage = new("c0 put x 1; until c0 ok", "native-clients 1");
@@ -54,7 +57,10 @@ public sealed class ClientQueryResponseTests
         Client.OnNativeWrite(current, OperationOutcome.Overloaded, []);
     }
 
-    /// <summary>A new session does not know the write, so it stands in for a session that forgets a cancellation.</summary>
+    /// <summary>
+    /// Replaces the client's session with a new one, which does not know the pending write. That simulates a session that never completes a
+    /// canceled write.
+    /// </summary>
     [Fact]
     public void A_canceled_write_must_be_completed()
     {

@@ -15,7 +15,8 @@ public sealed class LastingFaultTests
     private const string Store = "forming yes, pages 512, keys 40, longest-value 400, snapshot-entries 10, retained-entries 0";
 
     /// <summary>
-    /// Slow reads, full disks, missing pages, thin links, failing reads, saves during a transfer, and a smaller disk. Release 0.3.0 failed the first four.
+    /// The seeds select slow reads, full disks, missing pages, low-bandwidth links, failing reads, snapshots that are saved during a transfer, and
+    /// a smaller disk. Release 0.3.0 failed the first four.
     /// </summary>
     [Theory]
     [InlineData(25)]
@@ -42,7 +43,7 @@ public sealed class LastingFaultTests
     public void Halted_nodes_keep_their_leader_until_the_member_that_a_commit_needs_has_its_state() =>
         Assert.Equal("passed", Simulator.Run(RunPlan.Draw(51963)).Describe());
 
-    /// <summary>The leader saves twice before the first chunk is confirmed.</summary>
+    /// <summary>The leader saves two new snapshots before the follower confirms the first chunk of the transfer.</summary>
     [Fact]
     public void A_transfer_on_a_slow_link_is_sent_once_although_saves_are_due_from_its_beginning() =>
         Assert.Equal("passed", Simulator.Run(RunPlan.Draw(367) with { BackgroundFaultCount = 0 }).Describe());

@@ -4,7 +4,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Runs;
 
-/// <summary>A node with a memory budget decides itself when to build the leader's snapshot, and releases a large store first.</summary>
+/// <summary>
+/// A follower with a memory budget decides itself when to load a snapshot from the leader. If its own store is large, it first releases that
+/// store to free the memory.
+/// </summary>
 public sealed class ReleasedStoreTests
 {
     private const string Settings = "pages 256, step-limits KeptStoreBytes=1, retained-entries 0, log-bytes 400, history-bytes 1, history-age-min 1ms";

@@ -24,7 +24,7 @@ public sealed class RunCoverageTests
 
     private static readonly Quantity[] OfApplications = [Quantity.SlowMachineCalls, Quantity.HostRestartsInTerm, Quantity.VariedRestores];
 
-    /// <summary>Rare faults, pairs of features and thresholds take more seeds: DENGINE_SEEDS=360 checks those too.</summary>
+    /// <summary>Rare faults, pairs of features and size thresholds need more seeds, so they are checked only with DENGINE_SEEDS=360 or more.</summary>
     [Fact]
     public void A_sweep_passes_and_has_every_operation_and_with_enough_seeds_every_fault_and_pair_of_features()
     {
@@ -61,9 +61,11 @@ public sealed class RunCoverageTests
         Assert.InRange(contents.Percentile(Quantity.EntryBytes, 100), 256 << 10, long.MaxValue);
         Assert.InRange(contents.Percentile(Quantity.TreeLevels, 95), 3, long.MaxValue);
 
-        // Lost values are repaired individually long before a full state arrives. The scenario lost-value-does-not-come-back has that transfer.
-        // A reload needs a change of leader during a build, which the scenario released-store-is-reloaded has.
-        // About 1.4% of all seeds have a message from an outdated release. Requiring three such runs would fail by chance after one change in seven.
+        // Two quantities are excluded. MendedStates needs a full state to arrive before the lost values are repaired one by one, which only the
+        // scenario lost-value-does-not-come-back arranges. ReloadedStores needs a change of leader while a snapshot is being loaded, which the
+        // scenario released-store-is-reloaded arranges.
+        // Only about 1.4% of all seeds have a message from an outdated release, so one such run is enough. Requiring three would fail by chance
+        // after one code change in seven.
         Assert.Empty(Enum.GetValues<Quantity>().Except([Quantity.MendedStates, Quantity.ReloadedStores])
             .Where(quantity => contents.RunsWith(quantity) < (quantity == Quantity.OutdatedMessages ? 1 : RunsOfAPathMin))
             .Select(quantity => $"{quantity}: {contents.RunsWith(quantity)} runs").ToList());

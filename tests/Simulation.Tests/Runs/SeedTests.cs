@@ -2,7 +2,9 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.Tests.Runs;
 
-/// <summary>The first tier's share of the simulator's seeds. <see cref="RunCoverageTests"/> runs lower ones, so no seed runs twice.</summary>
+/// <summary>
+/// Runs a few simulator seeds as part of the quickest test suite. <see cref="RunCoverageTests"/> runs lower seeds, so no seed runs twice.
+/// </summary>
 public sealed class SeedTests
 {
     private const int First = 1001, Count = 16;

@@ -8,7 +8,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Runs;
 
-/// <summary>Fast commands fill the nodes' windows and then become slow, in a <see cref="SlowdownRun"/>.</summary>
+/// <summary>
+/// In a <see cref="SlowdownRun"/>, fast commands let each node's window, its limit on commands in flight, grow large. Then the commands become
+/// slow to apply, which leaves the leader with a backlog. Each constant is a seed, named after the nodes that send commands in its run.
+/// </summary>
 [Trait("Size", "Medium")]
 public sealed class SlowdownTests
 {

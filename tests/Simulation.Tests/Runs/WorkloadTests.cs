@@ -34,7 +34,7 @@ public sealed class WorkloadTests
         {
             RunPlan plan = RunPlan.Draw(seed);
 
-            // A leader cannot size an append, which is a command of the simulator's own.
+            // Append is a command that only the simulator has, so a leader cannot tell how much memory it needs. The memory budget is therefore off.
             plan = plan with { Workload = plan.Workload.With(ClientFunction.Append, 20), Node = plan.Node with { Memory = null } };
             RunResult result = Simulator.Run(plan);
             Assert.False(result.IsFailure, result.ToString());

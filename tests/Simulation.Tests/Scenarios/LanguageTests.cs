@@ -8,7 +8,10 @@ using Step = DEngine.Simulation.Scenarios.Steps.Step;
 
 namespace DEngine.Simulation.Tests.Scenarios;
 
-/// <summary>Each statement and setting of the parser is documented, and has an example in statements.txt or settings.txt that needs it.</summary>
+/// <summary>
+/// Checks that each statement and setting of the scenario language is documented, and has an example in statements.txt or settings.txt. An
+/// example must pass with the part in square brackets, and fail without it. A leading '!' reverses that.
+/// </summary>
 [Trait("Size", "Medium")]
 public sealed partial class LanguageTests
 {

@@ -2,7 +2,7 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.Tests.Scenarios;
 
-/// <summary>In each case n1 leads, and the line with the star has no effect.</summary>
+/// <summary>A scenario must fail if one of its lines has no effect. In each case n1 leads, and the line with the star is that line.</summary>
 public sealed class LinesWithoutEffectTests
 {
     [Theory]

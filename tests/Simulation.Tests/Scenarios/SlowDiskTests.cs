@@ -2,7 +2,7 @@ using DEngine.Simulation.Scenarios;
 
 namespace DEngine.Simulation.Tests.Scenarios;
 
-/// <summary>The timeouts are a real node's defaults.</summary>
+/// <summary>Tests elections on disks whose syncs can take longer than an election timeout. The timeouts are a real node's defaults.</summary>
 [Trait("Size", "Medium")]
 public sealed class SlowDiskTests
 {

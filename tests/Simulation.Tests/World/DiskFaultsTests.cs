@@ -11,15 +11,16 @@ namespace DEngine.Simulation.Tests.World;
 [Trait("Size", "Medium")]
 public sealed class DiskFaultsTests
 {
-    /// <summary>Enough for zeros to be written ahead of use within a group that is settled at the end.</summary>
+    /// <summary>The number of synced groups of writes. There are enough that one of the later groups writes zeros ahead of the log's end.</summary>
     private const int Groups = 80;
 
     private static readonly WriteAheadLogOptions Options = new() { SegmentBytes = 64 << 10, ZeroAheadBytes = 4096 };
 
     /// <summary>
-    /// Found by a mutant that only shifted elections (V6, seed 58). The zeros that a log writes ahead of use had long been synced, but the location
-    /// was in the last group, which no later record proves durable. Every injected corruption must be distinguishable from a torn tail: it is
-    /// either reported as corruption, or loses nothing.
+    /// The simulator may corrupt only bytes that a later record proves to be durable. Otherwise the log could not tell the corruption from a torn
+    /// tail. So every injected corruption must either be reported as corruption, or lose nothing.
+    /// Regression, found by a mutant that only shifted elections (V6, seed 58): a location counted as durable because the zeros that the log had
+    /// written there in advance were synced. The record at that location was in the last group of writes, which no later record proves durable.
     /// </summary>
     [Theory]
     [InlineData(false)]
