@@ -4,7 +4,10 @@ using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite.Tests;
 
-/// <summary>Tests how a node handles the database file that it finds at startup.</summary>
+/// <summary>
+/// Tests how a node handles the database file that it finds at startup. In addition to the application's tables, the file holds receipts, which
+/// record the applied log entries.
+/// </summary>
 public sealed class FileTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("dengine-sqlite-").FullName;

@@ -45,7 +45,7 @@ public sealed class FullDiskTests : IDisposable
         await _shop.AssertAllRowsAsync();
         Assert.InRange(_shop.Acknowledged.Count, 150, 600);
 
-        // The shell that holds the disk starts the node again only when it continues.
+        // A shell keeps the small disk mounted, and restarts the node when it exits. Suspending that shell keeps the killed follower down.
         int follower = await _shop.FollowerAsync();
         int[] others = [.. Nodes.Where(node => node != follower)];
         await _shop[follower].SignalAsync("STOP");

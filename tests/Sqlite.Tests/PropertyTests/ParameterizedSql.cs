@@ -4,9 +4,10 @@ using System.Text.RegularExpressions;
 namespace DEngine.Sqlite.Tests.PropertyTests;
 
 /// <summary>
-/// Runs SQL in which values are marked, as in {1}, {'tea'} and the list {(1,2)}. Replicas get them as parameters, plain SQLite as literals.
+/// A command that runs SQL whose values are in braces, as in {1}, {'tea'} and the list {(1,2)}. Replicas get those values as parameters, and
+/// plain SQLite, which is the reference, gets them as literals.
 /// </summary>
-/// <param name="Text">The SQL with its marks.</param>
+/// <param name="Text">The SQL, with its values in braces.</param>
 /// <param name="Prefix">"?" for bare parameters, "?N" for numbered ones, or the prefix of named ones.</param>
 internal sealed partial record ParameterizedSql(string Text, string Prefix) : ICommand<string>
 {

@@ -16,7 +16,8 @@ internal sealed class SqlGenerator(int seed)
     private static readonly string[] Literals = ["NULL", "1", "2", "3", "4", "1.0", "2.5", "'1'", "'tea'", "''", "x'31'"];
 
     /// <summary>
-    /// The reference replaces the lowercase 'now' with its clock. The uppercase one is data, which plain SQLite rejects where it matters.
+    /// The reference database replaces a lowercase 'now' in the SQL text with its own clock. The uppercase 'NOW' is not replaced, and is stored as
+    /// data. Plain SQLite rejects it when it reaches a date function in an index, a generated column or a check.
     /// </summary>
     private static readonly string[] Times = ["date('now')", "datetime('now', '-1 day')", "julianday('now')", "'2030-01-01'", "'NOW'"];
 
