@@ -7,7 +7,10 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Storage.Tests.Archive;
 
-/// <summary>Tests the guarantees of merging, on an archive that receives one write per second and one run every five seconds.</summary>
+/// <summary>
+/// Tests how a backup archive merges its runs. A run is a file of consecutive log entries, and merging combines small runs into a larger one
+/// of a higher tier. The archive receives one write per second, and one run every five seconds.
+/// </summary>
 [Trait("Size", "Medium")]
 public sealed class MergeTests : IDisposable
 {

@@ -7,7 +7,10 @@ using DEngine.Storage.Archive;
 
 namespace DEngine.Storage.Tests.Archive;
 
-/// <summary>Tests the guarantees of retention, on archives of random shape in which entry N is written in hour N.</summary>
+/// <summary>
+/// Tests which files retention deletes from randomly generated backup archives, in which entry N is written in hour N. An archive holds full
+/// backups and runs, which are files of consecutive log entries. A point is a log index that can be restored.
+/// </summary>
 public sealed class RetentionTests
 {
     private const long StartMs = 1_800_000_000_000;
