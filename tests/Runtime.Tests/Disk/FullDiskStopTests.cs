@@ -85,7 +85,7 @@ public sealed class FullDiskStopTests : IDisposable
     }
 
     [Fact]
-    public async Task A_drop_that_is_queued_after_a_rejected_batch_frees_the_space_that_the_batch_needs()
+    public async Task A_queued_request_to_drop_old_entries_frees_space_for_an_earlier_rejected_batch()
     {
         using WriteAheadLog log = Open();
         DiskWorker<RealThreads> worker = Start(log);

@@ -21,7 +21,7 @@ public sealed class InboxTests
     }
 
     [Fact]
-    public void A_ticket_that_no_one_waits_for_does_not_count_as_lag_and_is_taken_with_the_next_item()
+    public void A_disk_completion_that_no_one_waits_for_does_not_count_as_lag_and_is_taken_with_the_next_item()
     {
         var inbox = new Inbox<RealThreads>(100, 1000) { WakesForDisk = false };
         inbox.Post(InboxItem.Persisted(1));

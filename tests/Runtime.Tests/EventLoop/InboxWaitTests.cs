@@ -15,7 +15,7 @@ public sealed class InboxWaitTests
     private readonly InboxItem[] _output = new InboxItem[4];
 
     [Fact]
-    public void The_loop_waits_only_at_an_empty_inbox_that_is_open_and_with_time_to_spare()
+    public void The_loop_waits_only_if_the_inbox_is_empty_and_open_and_the_timeout_is_not_zero()
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         Assert.Equal(0, _inbox.Take(_output, TimeSpan.Zero));
