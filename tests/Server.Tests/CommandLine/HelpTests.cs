@@ -49,7 +49,7 @@ public sealed class HelpTests
     }
 
     [Fact]
-    public async Task Older_spellings_and_the_charts_own_command_are_in_no_help()
+    public async Task Help_hides_older_spellings_and_the_commands_that_only_the_Helm_chart_uses()
     {
         List<Row> rows = await RowsAsync();
         Assert.DoesNotContain(rows, row => row.Label.Contains("--history", StringComparison.Ordinal) || row.Name is "rollout" or "provision-certs");

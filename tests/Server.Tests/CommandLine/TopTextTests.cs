@@ -14,7 +14,7 @@ public sealed class TopTextTests
     private readonly LoadWindow _window = new(TimeSpan.FromSeconds(1), IsEstimate: false, [], [], [], []);
 
     [Fact]
-    public void Callers_are_ranked_and_explained_by_the_measure_of_which_they_have_most()
+    public void Callers_are_ranked_by_their_largest_share_of_requests_bytes_or_time()
     {
         Add("busy", "/put", "a/1", requests: 600, bytes: 6000, ms: 10);
         Add("reader", "/put", "b/1", requests: 390, bytes: 3900, ms: 10);

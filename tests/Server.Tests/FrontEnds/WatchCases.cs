@@ -47,7 +47,7 @@ public sealed class WatchCases(ThreeNodes cluster)
 
     [Theory]
     [Faces]
-    public async Task A_watch_may_start_in_the_future_or_at_the_oldest_revision_and_an_earlier_start_reports_that_revision(FrontEnd frontEnd)
+    public async Task A_watch_may_start_in_the_future_or_at_the_oldest_revision_and_an_earlier_start_fails_with_the_compacted_revision(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
         long gone = await store.PutAsync(_at, "1"), oldest = await store.PutAsync(_at, "2"), reached;

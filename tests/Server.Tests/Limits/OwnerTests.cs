@@ -47,7 +47,7 @@ public sealed class OwnerTests : IDisposable
 
     [Theory]
     [Faces(Except = [FrontEnd.Embedded])]
-    public Task A_connection_that_renews_a_lease_outlasts_leaked_ones_with_watches(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
+    public Task A_connection_that_renews_a_lease_outlasts_leaked_connections_that_have_watches(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
     {
         // A native client that has lost its connection must give up before the idle connection of app ends and frees a slot.
         IKeyValueClient holder = cluster.Connect(frontEnd, user: "noisy", timeout: RealCluster.WaitLimit / 3);

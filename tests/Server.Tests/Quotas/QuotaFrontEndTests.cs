@@ -129,7 +129,7 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public void The_time_for_which_a_rejection_is_delayed_does_not_count_as_load()
+    public void The_time_that_a_rejected_request_was_held_back_does_not_count_as_load()
     {
         using RequestMeter meter = new();
         meter.StartSampling(_ => null);
@@ -158,7 +158,7 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task A_deleting_transaction_is_exempt_from_a_rate_with_single_key_reads_but_not_with_ranges()
+    public async Task A_transaction_that_deletes_is_exempt_from_the_rate_limit_if_it_reads_single_keys_but_not_if_it_reads_ranges()
     {
         Caller caller = await LimitedAsync("sly");
         TxnOperation delete = Txn.Delete("sly/none");
@@ -173,7 +173,7 @@ public sealed class QuotaFrontEndTests(SecuredNode node) : IClassFixture<Secured
     }
 
     [Fact]
-    public async Task A_rate_limit_does_not_reject_a_deletion_in_pieces_over_HTTP()
+    public async Task A_rate_limit_does_not_reject_repeated_prefix_deletions_with_a_limit_over_HTTP()
     {
         await LimitedAsync("tidy");
         string token = await node.TokenOfAsync("tidy");

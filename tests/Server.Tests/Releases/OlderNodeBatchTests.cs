@@ -29,7 +29,7 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
     [ReleasedTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Batches_are_rejected_while_the_old_node_runs_and_it_copies_the_state_if_it_has_missed_one(bool leadsFirst)
+    public async Task Batches_are_rejected_while_the_old_node_runs_and_that_node_copies_the_state_if_it_has_missed_a_batch(bool leadsFirst)
     {
         Assembly example = LoadExample();
         for (uint node = 1; node <= 2; node++) _engines.Add(await StartCurrentAsync(node, example));

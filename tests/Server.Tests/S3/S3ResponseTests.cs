@@ -31,7 +31,7 @@ public sealed class S3ResponseTests
     [InlineData("s3://backups", "prefix=")]
     [InlineData("s3://backups/", "prefix=")]
     [InlineData("S3://backups/a/b/", "prefix=a%2Fb%2F")]
-    public async Task The_first_call_is_the_first_contact_and_names_bucket_folder_and_region(string place, string prefix)
+    public async Task Nothing_is_sent_before_the_first_call_and_its_request_names_the_bucket_folder_and_region(string place, string prefix)
     {
         using ScriptedServer server = new(_ => (200, ScriptedServer.EmptyListing));
         using BackupArchive archive = new($"{place}?region=mars-1&endpoint={Uri.EscapeDataString(server.Endpoint)}", Services);
@@ -131,7 +131,7 @@ public sealed class S3ResponseTests
     }
 
     [Fact]
-    public void The_parts_of_a_backup_of_200_GB_need_32_MiB_at_most() =>
+    public void A_backup_of_200_GB_can_be_uploaded_in_parts_of_at_most_32_MiB() =>
         Assert.True(Enumerable.Range(1, S3Limits.PartsMax).Select(S3Limits.PartBytes)
             .TakeWhile(static bytes => bytes <= 32 << 20).Sum(static bytes => (long)bytes) > 200e9);
 

@@ -65,7 +65,7 @@ public sealed class StoreApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task Long_entries_are_returned_while_requests_fill_the_memory()
+    public async Task Large_values_are_returned_even_when_the_memory_for_requests_is_used_up()
     {
         await node.Put("long", new string('v', 20_000));
         long held = 0;
@@ -80,7 +80,7 @@ public sealed class StoreApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task Long_entries_keep_their_text_and_their_pages()
+    public async Task Large_values_are_returned_intact_and_scans_split_them_into_pages()
     {
         string value = string.Concat(Enumerable.Repeat("grüß ☺\n", 90_000));
         for (int i = 0; i < 6; i++) await node.Post("/put", JsonSerializer.Serialize(new { key = $"paged/{i}", value }));

@@ -79,7 +79,7 @@ public sealed class TimeCommandTests(ServedNode node)
         Assert.Equal(expected, TimeOption.Read(text, Noon, out _) is { } time ? TimeOption.Text(time) : null);
 
     [Fact]
-    public void A_change_whose_second_is_no_longer_known_is_shown_as_a_span() => Assert.Equal(
+    public void A_change_whose_time_is_no_longer_known_to_the_second_is_shown_as_a_time_span() => Assert.Equal(
         ("2030-05-06T12:00:00Z", "2030-05-06T12:00:00Z/2030-05-06T12:00:41Z", "unknown"),
         (ChangeTimes.Text(new(Noon, Noon.AddMilliseconds(300))), ChangeTimes.Text(new(Noon, Noon.AddSeconds(40))), ChangeTimes.Text(null)));
 

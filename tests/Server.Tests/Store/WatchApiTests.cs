@@ -60,7 +60,7 @@ public sealed class WatchApiTests(ServedNode node)
     }
 
     [Fact]
-    public async Task A_revision_of_several_batches_is_one_event()
+    public async Task A_revision_that_spans_several_watch_batches_is_sent_as_one_server_sent_event()
     {
         string value = new('v', 1 << 20);
         for (int i = 0; i < 5; i++) await node.Put($"wide/{i}", value);

@@ -133,7 +133,7 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
 
     [Fact]
     [Trait("Size", "Long")]
-    public async Task A_leader_with_a_key_merges_unencrypted_runs_into_an_encrypted_file()
+    public async Task A_leader_with_a_key_merges_unencrypted_log_files_into_an_encrypted_file()
     {
         await StartAsync(keys: null);
         await PutAsync("first");

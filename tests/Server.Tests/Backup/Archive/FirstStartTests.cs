@@ -26,7 +26,7 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task A_plain_node_that_starts_with_less_than_its_archive_serves_and_warns_once_it_can_list_the_archive()
+    public async Task By_default_a_node_that_starts_behind_its_archive_serves_and_warns_once_it_can_list_the_archive()
     {
         (string lineage, _) = await RunFirstClusterAsync();
         Directory.Move(Archive, Archive + "-away");
@@ -62,7 +62,7 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task Under_the_chart_an_empty_node_does_not_start_and_can_still_be_restored()
+    public async Task In_strict_mode_an_empty_node_does_not_start_and_can_still_be_restored()
     {
         if (OperatingSystem.IsWindows()) return;
         (string lineage, _) = await RunFirstClusterAsync();
@@ -76,7 +76,7 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task Under_the_chart_starting_from_an_earlier_point_requires_naming_the_lineage_which_exempts_no_later_rebuild()
+    public async Task In_strict_mode_starting_from_an_earlier_point_requires_naming_the_lineage_and_a_later_rebuild_is_still_rejected()
     {
         if (OperatingSystem.IsWindows()) return;
         (string lineage, long revision) = await RunFirstClusterAsync();
@@ -95,7 +95,7 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task Under_the_chart_the_last_state_with_raised_revisions_starts()
+    public async Task In_strict_mode_a_node_restored_to_the_latest_state_with_bumped_revisions_starts()
     {
         if (OperatingSystem.IsWindows()) return;
         await RunFirstClusterAsync();
@@ -106,7 +106,7 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task Under_the_chart_an_unavailable_archive_blocks_the_first_startup_but_not_later_ones()
+    public async Task In_strict_mode_an_unavailable_archive_blocks_the_first_startup_but_not_later_ones()
     {
         if (OperatingSystem.IsWindows()) return;
         using RealCluster cluster = new(Settings, nodes: 1);

@@ -51,7 +51,7 @@ public sealed partial class FlagTests : IDisposable
     [InlineData("--initial-cluster=a=http://a:2380,a=http://b:2380 --initial-cluster-state new --experimental-initial-corrupt-check=true")]
     [InlineData("--log-package-levels *=NOTICE -log-level panic --snapshot-count=10000 --listen-client-urls http://[::]:0")]
     [InlineData("--peer-cert-file=c --peer-key-file=k --peer-trusted-ca-file=a --peer-client-cert-auth=true --feature-gates=InitialCorruptCheck=true")]
-    public void A_flag_that_asks_for_nothing_is_accepted(string line)
+    public void A_flag_that_requires_no_change_in_behavior_is_accepted(string line)
     {
         (EtcdArguments given, EtcdSettings settings) = Read(line);
 
@@ -89,7 +89,7 @@ public sealed partial class FlagTests : IDisposable
     }
 
     [Fact]
-    public void Revisions_are_counted_at_the_pace_of_etcd() => Assert.Equal(
+    public void Revision_based_compaction_runs_every_five_minutes_as_in_etcd() => Assert.Equal(
         TimeSpan.FromMinutes(5),
         EngineSettings.ToNode(Read("--auto-compaction-mode=revision --auto-compaction-retention=9").Settings.Options).Store.HistoryRevisionsInterval);
 

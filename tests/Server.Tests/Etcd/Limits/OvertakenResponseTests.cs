@@ -64,7 +64,7 @@ public sealed class OvertakenResponseTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_range_with_a_limit_outlasts_the_deletion_of_all_that_follows()
+    public async Task A_range_with_a_limit_is_complete_although_the_keys_beyond_the_limit_are_deleted_meanwhile()
     {
         GrpcNode node = await StartAsync(StateMachineKind.Memory);
         RangeRequest range = Prefix("many/");
@@ -80,7 +80,7 @@ public sealed class OvertakenResponseTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_response_that_has_lost_more_entries_than_views_may_retain_fails_and_is_not_truncated()
+    public async Task A_response_fails_instead_of_being_truncated_when_more_of_its_entries_are_compacted_than_a_view_may_retain()
     {
         GrpcNode node = await StartAsync(StateMachineKind.Memory);
         using AsyncServerStreamingCall<RangeResponse> reader = BeginRange(node.Channel, Prefix("many/"));

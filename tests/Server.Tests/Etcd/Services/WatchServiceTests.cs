@@ -78,7 +78,7 @@ public sealed class WatchServiceTests(GrpcNode node) : IClassFixture<GrpcNode>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_lagging_watch_gets_batches_of_complete_revisions_under_the_header_of_the_last_until_it_catches_up(bool isFromPast)
+    public async Task A_lagging_watch_gets_batches_of_complete_revisions_and_each_header_has_the_last_revision_of_its_batch(bool isFromPast)
     {
         const int Revisions = 300;
         RangeRequest keys = Prefix("joined/");

@@ -19,7 +19,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     private ApiClient Api => plane.Server.Client;
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
-    public async Task No_write_is_lost_to_an_update_while_a_pod_is_down_to_a_lost_volume_or_to_a_cold_start()
+    public async Task No_write_is_lost_during_an_update_with_a_pod_down_after_a_lost_volume_or_in_a_cold_start()
     {
         await using Installation release = await Installation.CreateAsync(plane, "infra");
         Kubelet kubelet = release.Kubelet;

@@ -14,7 +14,7 @@ public sealed class FailedRecoverTests
         """;
 
     [SmallDiskFact]
-    public async Task A_corrupted_value_on_a_nearly_full_volume_is_reported_with_the_advice_to_keep_the_directory()
+    public async Task Recover_on_a_nearly_full_volume_reports_a_corrupted_value_and_advises_keeping_the_directory()
     {
         using RealCluster cluster = await StartAsync();
         string page = await KillAndCorruptAsync(cluster);

@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Processes.Remedies;
 public sealed class LastCopyTests
 {
     [Fact]
-    public async Task A_learner_with_the_longest_log_is_not_given_up_and_its_directory_seeds_a_new_cluster()
+    public async Task Accept_loss_advises_saving_a_learner_with_the_longest_log_and_its_directory_seeds_a_new_cluster()
     {
         using RealCluster cluster = new(RealCluster.Quick, nodes: 2) { Founder = 1, LearnerStatus = "read_only" };
         PagedCluster.StartAll(cluster);
@@ -57,7 +57,7 @@ public sealed class LastCopyTests
     }
 
     [Fact]
-    public async Task A_node_that_has_run_on_a_stale_copy_counts_again_on_its_newest_directory()
+    public async Task A_node_that_has_run_on_a_stale_copy_counts_toward_a_quorum_again_on_its_newest_directory()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 3, RealCluster.Quick);
         string data = cluster.DataOf(3);
