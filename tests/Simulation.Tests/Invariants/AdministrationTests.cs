@@ -51,7 +51,7 @@ public sealed class AdministrationTests
     }
 
     [Fact]
-    public void An_admin_request_ends_in_time_and_no_request_message_is_sent_without_one()
+    public void An_admin_request_must_end_in_time_and_its_message_may_be_sent_only_while_it_is_pending()
     {
         var stage = new Stage();
         var checker = new AdminRequestClientChecker(stage.Raft(2), stage.Options);

@@ -101,7 +101,7 @@ public sealed class ArchiveCheckerTests
     [Theory]
     [InlineData(true, 1)]
     [InlineData(false, 2)]
-    public void A_run_missing_from_a_listing_triggers_a_full_backup_only_if_it_was_written_before_the_listing(bool isWrittenMeanwhile, int backups)
+    public void A_log_file_missing_from_a_listing_triggers_a_full_backup_only_if_it_was_written_before_the_listing(bool isWrittenMeanwhile, int backups)
     {
         ArchiveFile[] runs = [.. Files.Files.Where(file => file.Kind == ArchiveFileKind.Run)];
         var tip = new ArchiveTip(LastRun.History, isWrittenMeanwhile ? ArchiveRun.Read(Files, runs[^2]).Previous : LastRun.Last);

@@ -77,7 +77,7 @@ public sealed class BranchTests
     }
 
     [Fact]
-    public void Some_seeds_give_up_on_nodes_that_later_return_and_are_abandoned()
+    public void Some_seeds_accept_the_loss_of_nodes_that_later_return_with_an_abandoned_log()
     {
         IEnumerable<RunPlan> plans =
             Enumerable.Range(1, 1000).Select(seed => RunPlan.Draw((ulong)seed)).Where(plan => plan.Faults.WeightOf(FaultKind.GiveUp) > 0);

@@ -17,7 +17,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 public sealed class PromiseTests
 {
     [Fact]
-    public void A_promise_needs_its_write_and_a_term_has_one_vote()
+    public void A_vote_or_acknowledgment_must_be_durable_before_it_is_sent_and_a_node_votes_once_per_term()
     {
         var stage = new Stage();
         PromiseChecker checker = stage.World.Promises;
@@ -66,7 +66,7 @@ public sealed class PromiseTests
     }
 
     [Fact]
-    public void A_read_needs_a_round_that_began_after_it()
+    public void A_read_needs_a_heartbeat_round_that_began_after_it()
     {
         var stage = new Stage();
         RoundChecker checker = stage.World.Rounds;

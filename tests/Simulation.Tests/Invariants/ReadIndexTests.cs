@@ -34,7 +34,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_read_shares_only_a_request_sent_after_it_and_only_the_response_of_the_asked_node_counts()
+    public void A_read_is_confirmed_only_by_a_request_sent_after_it_and_only_by_the_node_that_was_asked()
     {
         ReadIndexChecker checker = _stage.ReadIndexes(2);
         checker.OnRead(token: 1, mayUseLease: false);
@@ -49,7 +49,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_read_at_the_leader_shares_only_a_round_that_was_sent_after_it()
+    public void A_read_at_the_leader_is_confirmed_only_by_a_heartbeat_round_sent_after_it()
     {
         ReadIndexChecker checker = _stage.ReadIndexes(1);
         checker.OnRead(token: 1, mayUseLease: false);

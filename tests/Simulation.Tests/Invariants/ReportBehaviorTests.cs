@@ -30,7 +30,7 @@ public sealed class ReportBehaviorTests
     }
 
     [Fact]
-    public void Only_a_directory_that_was_changed_is_blamed()
+    public void A_node_may_report_a_peers_directory_as_replaced_only_if_it_was()
     {
         var stage = new Stage("wipe n3");
         MembershipEvent Blame(NodeId peer) => new(MembershipStage.PeerReplaced, stage.Raft(1).Membership, 0, Peer: peer);

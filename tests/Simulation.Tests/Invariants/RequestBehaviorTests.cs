@@ -66,7 +66,7 @@ public sealed class RequestBehaviorTests
     }
 
     [Fact]
-    public void The_gate_admits_no_more_than_the_loop_serves()
+    public void A_read_that_bypasses_the_loop_is_admitted_only_if_the_loop_would_serve_it()
     {
         GateChecker.Check(_stage.Node(1), _stage[1].Now);
         _stage.Raft(1).TransferLeadership(N2, _stage[1].Now);

@@ -86,7 +86,7 @@ public sealed class StartupCheckerTests : IDisposable
     }
 
     [Fact]
-    public void The_shadow_detects_a_lost_entry_and_a_lost_vote()
+    public void The_record_of_durable_writes_detects_a_lost_entry_and_a_lost_vote()
     {
         NodeRecovery found = Start();
         var shadow = new DurableShadow(_ => []);

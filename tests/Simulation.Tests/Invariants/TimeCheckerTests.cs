@@ -21,20 +21,20 @@ public sealed class TimeCheckerTests
     }
 
     [Fact]
-    public void A_new_leader_has_the_time_of_the_last_heartbeat()
+    public void A_new_leader_continues_cluster_time_from_the_last_heartbeat()
     {
         ElectSecond(lost: TimeSpan.Zero);
         Red("TIME", "in which term 1 had a leader", () => ElectSecond(lost: Ms(500)));
     }
 
     [Fact]
-    public void An_entry_of_the_fourth_level_has_a_date() => Red("TIME", "without a date", () => Append(new Stage(), EntryKind.Command));
+    public void An_entry_of_the_fourth_feature_level_must_have_a_wall_clock_timestamp() => Red("TIME", "without a date", () => Append(new Stage(), EntryKind.Command));
 
     [Theory]
     [InlineData("nodes 3", "only one clock is wrong")]
     [InlineData("nodes 2", "only one clock is wrong")]
     [InlineData("nodes 1", "off its own clock")]
-    public void The_date_of_an_entry_must_match_the_clocks(string settings, string reason)
+    public void The_wall_clock_timestamp_of_an_entry_must_match_the_nodes_clocks(string settings, string reason)
     {
         Append(Formed(settings), EntryKind.Noop);
         Red("TIME", reason, () => Append(Formed(settings), EntryKind.Noop, dateErrorMs: -HourMs));

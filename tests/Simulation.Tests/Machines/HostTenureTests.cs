@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Tests.Machines;
 public sealed class HostTenureTests
 {
     [Fact]
-    public void A_generated_service_gets_a_tenure_although_a_round_trip_takes_longer_than_a_heartbeat_interval()
+    public void A_generated_plan_lets_leader_services_run_although_a_round_trip_takes_longer_than_a_heartbeat_interval()
     {
         RunPlan plain = PlainPlan.Create();
         TimeSpan delay = plain.Node.Raft.HeartbeatInterval * 0.55;

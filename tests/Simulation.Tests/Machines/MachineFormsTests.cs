@@ -11,7 +11,7 @@ namespace DEngine.Simulation.Tests.Machines;
 public sealed class MachineFormsTests
 {
     [Fact]
-    public void The_seeds_of_a_sweep_use_every_form()
+    public void The_seeds_of_a_sweep_cover_every_variant_of_the_test_state_machine()
     {
         MachineForms[] generated =
         [
@@ -49,7 +49,7 @@ public sealed class MachineFormsTests
     }
 
     [Fact]
-    public void A_ledger_can_have_no_pieces_and_replies_of_any_length()
+    public void A_ledger_can_have_an_empty_snapshot_and_replies_of_any_length()
     {
         var ledger = new Ledger(new MachineForms { HasEmptyState = true, VariesReplyLength = true });
         Assert.Equal([NamedStateMachine.ReplyBytesMax, sizeof(ulong), 0], "mzd".Select(command => Apply(ledger, command)));
@@ -58,7 +58,7 @@ public sealed class MachineFormsTests
     }
 
     [Fact]
-    public void States_that_differ_only_in_the_piece_that_ends_the_capture_have_different_digests()
+    public void States_that_differ_only_in_the_last_snapshot_piece_have_different_digests()
     {
         var forms = new MachineForms { PieceBytes = 64, EndsWithLastPiece = true, OmitsDigest = true };
         var changed = new Ledger(forms);

@@ -14,7 +14,7 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
     private static readonly int PassingSeeds = TestSize.Of(quick: 6, full: Seeds);
 
     [Fact]
-    public void The_correct_service_passes_and_its_calls_and_queries_are_counted()
+    public void The_correct_service_passes_and_the_coverage_lists_its_calls_and_queries()
     {
         MachineSimulation simulation = Of(Flaw.None);
         simulation.Sweep(PassingSeeds);

@@ -203,7 +203,7 @@ public sealed class ServiceCheckerTests
     }
 
     [Fact]
-    public void A_leader_keeps_its_outcomes_uses_free_slots_and_skips_no_call_twice()
+    public void A_leader_does_not_repeat_a_call_with_a_known_outcome_leave_a_slot_idle_or_skip_a_call_twice()
     {
         PendingCall[] calls = [.. Enumerable.Range(0, 3).Select(i => new PendingCall(new CallId($"c{i}", i, 0), default, nameof(Question), []))];
         PendingCalls pending = calls.Aggregate(PendingCalls.Empty, (all, call) => all.With(call));

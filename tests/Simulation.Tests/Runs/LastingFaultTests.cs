@@ -45,7 +45,7 @@ public sealed class LastingFaultTests
 
     /// <summary>The leader saves two new snapshots before the follower confirms the first chunk of the transfer.</summary>
     [Fact]
-    public void A_transfer_on_a_slow_link_is_sent_once_although_saves_are_due_from_its_beginning() =>
+    public void A_snapshot_transfer_on_a_slow_link_is_not_restarted_by_newer_snapshots() =>
         Assert.Equal("passed", Simulator.Run(RunPlan.Draw(367) with { BackgroundFaultCount = 0 }).Describe());
 
     [Fact]

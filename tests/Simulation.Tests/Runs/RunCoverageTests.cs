@@ -26,7 +26,7 @@ public sealed class RunCoverageTests
 
     /// <summary>Rare faults, pairs of features and size thresholds need more seeds, so they are checked only with DENGINE_SEEDS=360 or more.</summary>
     [Fact]
-    public void A_sweep_passes_and_has_every_operation_and_with_enough_seeds_every_fault_and_pair_of_features()
+    public void A_sweep_passes_and_covers_every_operation_fault_and_pair_of_features()
     {
         var contents = new SweepCoverage();
         Assert.Equal(66 + 78, contents.MissingPairs.Count());
