@@ -20,7 +20,7 @@ public sealed class FileTests : IDisposable
     [Theory]
     [InlineData("email")]
     [InlineData("id, lower(email)")]
-    public async Task A_corrupted_index_halts_the_replica_after_the_first_comparison_and_can_then_be_adopted(string columns)
+    public async Task A_corrupted_index_halts_the_replica_after_its_first_snapshot_but_not_again_after_reopening(string columns)
     {
         string schema = $"CREATE TABLE users (id, email); CREATE INDEX by_email ON users ({columns}); INSERT INTO users VALUES (1, 'bob@example.com')";
         Store(schema);

@@ -56,7 +56,7 @@ public sealed class StatisticsTests
     }
 
     [Fact]
-    public void The_statistics_leave_out_the_receipts_which_differ_between_nodes()
+    public void The_statistics_omit_the_internal_receipt_table_because_it_differs_between_nodes()
     {
         using var replica = new Replica("CREATE TABLE t (a); INSERT INTO t VALUES (1)");
         replica.Run("SELECT 1");
