@@ -32,7 +32,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void Startup_finds_the_old_files_or_the_new_ones_or_is_rejected_and_the_command_can_be_retried(string command, DiskFaultKind kind)
+    public void An_interrupted_change_leaves_the_old_files_the_new_files_or_a_rejected_startup_and_can_be_retried(string command, DiskFaultKind kind)
     {
         ChangeKind change = Enum.Parse<ChangeKind>(command);
         string before = Contents(Prepare(change));
@@ -99,7 +99,7 @@ public sealed class InterruptedChangeTests : SnapshotDirectory
     [InlineData("snapshot-000000000000000a-0000000000000003-0000000000001000-0badcafe.part")]
     [InlineData("snapshot-new")]
     [InlineData("values.scratch")]
-    public void Leftovers_of_an_unmarked_restore_by_an_earlier_release_count_as_unfinished_and_a_restore_replaces_them(string leftover)
+    public void A_restore_that_an_earlier_release_left_without_a_marker_counts_as_unfinished_and_can_be_repeated(string leftover)
     {
         SimulatedDisk disk = DiskWith([leftover]);
         Assert.Equal(ChangeKind.Restore, DirectoryChange.FindUnfinished(disk));
