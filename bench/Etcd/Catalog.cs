@@ -164,7 +164,8 @@ internal static class Catalog
             selected.UnionWith(matches);
         }
 
-        // The case that measures the machine's own minimum latency runs only in alternation with the case that it is compared with, so select that too.
+        // The case that measures the machine's own minimum latency runs only in alternation with the case that it is compared with, so select that
+        // too.
         if (selected.Contains(Machine)) selected.UnionWith(Ratios.Where(ratio => ratio.Theirs == Machine).Select(ratio => ratio.Ours));
         return selected;
     }

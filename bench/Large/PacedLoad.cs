@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace DEngine.Bench.Large;
 
 /// <summary>
-/// Sends individual puts of random keys at a steady rate, and records each so that the store can be verified later. A writer that was delayed catches up
-/// afterward.
+/// Sends individual puts of random keys at a steady rate, and records each so that the store can be verified later. A writer that was delayed catches
+/// up afterward.
 /// </summary>
 internal sealed class PacedLoad(LargeStoreClient client, WrittenKeys ledger, int putsPerSecond)
 {

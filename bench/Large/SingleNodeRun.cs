@@ -47,8 +47,8 @@ internal sealed class SingleNodeRun : IDisposable
         cancellationToken);
 
     /// <summary>
-    /// Records the figures of the turns (bursts of writes) so far. Each turn's time is increased by its share of the remaining background work, as if that work
-    /// had run on all processors.
+    /// Records the figures of the turns (bursts of writes) so far. Each turn's time is increased by its share of the remaining background work, as if
+    /// that work had run on all processors.
     /// </summary>
     public Task EndTurnsAsync(NodeFigure rate, NodeFigure? processor, CancellationToken cancellationToken) => StepAsync(
         async () =>

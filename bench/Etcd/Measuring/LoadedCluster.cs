@@ -5,8 +5,8 @@ using DEngine.Bench.Statistics;
 namespace DEngine.Bench.Etcd.Measuring;
 
 /// <summary>
-/// Three nodes and the processes that generate their load. The compared clusters take turns on the machine, so all of these processes are suspended between
-/// calls to this class.
+/// Three nodes and the processes that generate their load. The compared clusters take turns on the machine, so all of these processes are suspended
+/// between calls to this class.
 /// </summary>
 internal sealed class LoadedCluster : IDisposable
 {
@@ -81,8 +81,8 @@ internal sealed class LoadedCluster : IDisposable
     }
 
     /// <summary>
-    /// Adds to a turn's result its share of the background work that the nodes still had to do after their last turn, so that deferring work gains nothing. That
-    /// work counts as if it had run on all processors.
+    /// Adds to a turn's result its share of the background work that the nodes still had to do after their last turn, so that deferring work gains
+    /// nothing. That work counts as if it had run on all processors.
     /// </summary>
     public static Sample Charge(Sample turn, LoadCase load, double cpuSecondsPerRequest)
     {

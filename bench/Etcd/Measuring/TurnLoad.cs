@@ -5,8 +5,8 @@ using DEngine.Bench.Statistics;
 namespace DEngine.Bench.Etcd.Measuring;
 
 /// <summary>
-/// Sends a fixed number of requests in each turn, which is one short measurement of a cluster. After a failure the turn ends early, so that a dead cluster does
-/// not cost a timeout for each request.
+/// Sends a fixed number of requests in each turn, which is one short measurement of a cluster. After a failure the turn ends early, so that a dead
+/// cluster does not cost a timeout for each request.
 /// </summary>
 internal sealed class TurnLoad(ClusterScenario scenario)
 {

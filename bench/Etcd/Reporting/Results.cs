@@ -48,8 +48,8 @@ internal sealed class Results(EtcdOptions options, MachineInfo machine)
     public void Add(params IEnumerable<Sample> samples) => _samples.AddRange(samples.Where(sample => sample.Round > 0 || sample.Failed > 0));
 
     /// <summary>
-    /// Returns a figure of a case. A contest measures one case in alternation with those that it is compared with, so a case can be measured in several. The
-    /// figure comes from the case's own contest if it had one, and otherwise from the first contest in which it took part.
+    /// Returns a figure of a case. A contest measures one case in alternation with those that it is compared with, so a case can be measured in
+    /// several. The figure comes from the case's own contest if it had one, and otherwise from the first contest in which it took part.
     /// </summary>
     public Estimate? Of(string name, string figure, Build? build = null, string? contest = null)
     {

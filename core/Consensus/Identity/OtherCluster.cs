@@ -5,10 +5,10 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Identity;
 
 /// <summary>
-/// Detects whether this node's peers belong to another cluster, by comparing the history id (the identity of a cluster's log) that each reports with this
-/// node's own (Z6). Each peer's latest report is used, however old it is, because a node still belongs to its cluster while it restarts. A cluster that was
-/// restored from a backup is expected to differ from nodes that were not restored. So in that case a single peer's report is not evidence, and only a
-/// majority of the listed nodes is.
+/// Detects whether this node's peers belong to another cluster, by comparing the history id (the identity of a cluster's log) that each reports with
+/// this node's own (Z6). Each peer's latest report is used, however old it is, because a node still belongs to its cluster while it restarts. A
+/// cluster that was restored from a backup is expected to differ from nodes that were not restored. So in that case a single peer's report is not
+/// evidence, and only a majority of the listed nodes is.
 /// </summary>
 /// <param name="listed">The nodes that the configuration file lists, including this one.</param>
 internal sealed class OtherCluster(Membership listed)

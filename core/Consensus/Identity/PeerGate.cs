@@ -19,8 +19,8 @@ internal enum SenderCheckResult : byte
     EarlierIncarnation = 2,
 
     /// <summary>
-    /// The frame is of a kind that only a member may send, such as a response to a leader or a candidate, but the cluster knows the sender by another data
-    /// directory (Z4).
+    /// The frame is of a kind that only a member may send, such as a response to a leader or a candidate, but the cluster knows the sender by another
+    /// data directory (Z4).
     /// </summary>
     OtherDirectory = 3,
 
@@ -32,11 +32,11 @@ internal enum SenderCheckResult : byte
 }
 
 /// <summary>
-/// Admits or rejects each frame before its content is read, based on the sender's stamp, which names its data directory, its incarnation (one startup on that
-/// directory) and its cluster history. It also remembers each peer's newest incarnation. A rejected frame is equivalent to a lost message, which Raft
-/// tolerates, so the gate may wrongly reject a frame but must never wrongly admit one. A new incarnation is admitted immediately if it responds at the peer's
-/// address. It is not admitted while another one responds there, because it is then a copy that runs elsewhere. If nothing responds there, it is admitted only
-/// after the previous incarnation has fallen silent.
+/// Admits or rejects each frame before its content is read, based on the sender's stamp, which names its data directory, its incarnation (one startup
+/// on that directory) and its cluster history. It also remembers each peer's newest incarnation. A rejected frame is equivalent to a lost message,
+/// which Raft tolerates, so the gate may wrongly reject a frame but must never wrongly admit one. A new incarnation is admitted immediately if it
+/// responds at the peer's address. It is not admitted while another one responds there, because it is then a copy that runs elsewhere. If nothing
+/// responds there, it is admitted only after the previous incarnation has fallen silent.
 /// </summary>
 /// <param name="silence">How long the previous incarnation must have been silent before a new one is admitted.</param>
 internal sealed class PeerGate(TimeSpan silence)

@@ -101,8 +101,8 @@ internal sealed class LeaderHealth(RaftState state, ProgressTracker followers, S
     }
 
     /// <summary>
-    /// Whether stepping down could help. That is so if the other live voters are a quorum. It is also so if a follower needs a snapshot that this leader cannot
-    /// produce from its own state, even if the other voters are not responding (two-nodes-lose-two-values.scenario).
+    /// Whether stepping down could help. That is so if the other live voters are a quorum. It is also so if a follower needs a snapshot that this
+    /// leader cannot produce from its own state, even if the other voters are not responding (two-nodes-lose-two-values.scenario).
     /// </summary>
     private bool HasSuccessors() => state.Membership.IsQuorum(voter => voter != state.Id && followers.IsAlive(voter, state.Now))
         || (state.Disk.Resources is { IsStateCorrupted: true } or { IsStateUnavailable: true } && state.Offers.WantedIndex > 0);

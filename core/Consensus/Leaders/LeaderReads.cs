@@ -10,8 +10,8 @@ namespace DEngine.Core.Leaders;
 
 /// <summary>
 /// Proves that a node still leads, so that it can serve reads without a log entry. The proof is a confirmation round (ReadIndex, thesis §6.4), a lease (thesis
-/// §6.4.1) or an endorsement, which is a follower's statement in its read request that it is still in the leader's term (R9). The rounds also renew the
-/// <see cref="Tenure"/>, the period in which no other node can be doing leader-only work.
+/// §6.4.1) or an endorsement, which is a follower's statement in its read request that it is still in the leader's term (R9). The rounds also renew
+/// the <see cref="Tenure"/>, the period in which no other node can be doing leader-only work.
 /// </summary>
 internal sealed class LeaderReads(RaftState state, LeaderLog log, ProgressTracker followers, Replicator replicator, LeadershipTransfer transfer)
 {
@@ -102,8 +102,8 @@ internal sealed class LeaderReads(RaftState state, LeaderLog log, ProgressTracke
         if (state.Reads.HasNew && (state.Rounds.IsStarting || state.IsAlone || state.Now >= NextRoundAt)) AssignRoundToNewReads();
         foreach (PeerProgress follower in followers.Peers)
         {
-            // A spare follower, which the quorum does not need because others are faster, is sent a round late, if at all. Its response still proves that it
-            // followed this leader after the round had started.
+            // A spare follower, which the quorum does not need because others are faster, is sent a round late, if at all. Its response still proves
+            // that it followed this leader after the round had started.
             if (follower.Rounds.IsHeld && ConfirmedRound < Round) replicator.OfferRound(follower);
             else follower.Rounds.IsHeld = false;
         }

@@ -120,8 +120,8 @@ internal sealed class LeaderState
     }
 
     /// <summary>
-    /// Appends a no-op if the voters' wall clocks no longer agree with the date that the log has recorded. With <paramref name="whenIdle"/>, it also appends one
-    /// if the log has long been idle, so that the log records how much time has elapsed.
+    /// Appends a no-op if the voters' wall clocks no longer agree with the date that the log has recorded. With <paramref name="whenIdle"/>, it also
+    /// appends one if the log has long been idle, so that the log records how much time has elapsed.
     /// </summary>
     public void RecordTimes(bool whenIdle)
     {

@@ -14,8 +14,8 @@ internal sealed class Replicator(
     RaftState state, LeaderLog log, ProgressTracker followers, SnapshotFeed snapshots, LeadershipTransfer transfer, Timekeeper time)
 {
     /// <summary>
-    /// An append may be this many bytes larger than the amount that its follower has recently acknowledged. On a slow link, a larger append would take so long
-    /// that it would look like a stall (E6).
+    /// An append may be this many bytes larger than the amount that its follower has recently acknowledged. On a slow link, a larger append would
+    /// take so long that it would look like a stall (E6).
     /// </summary>
     private const int AppendBytesUnproven = 64 << 10;
 
@@ -31,8 +31,9 @@ internal sealed class Replicator(
     public TimeSpan? NextDeadline => Earlier(_notices.Deadline, Earlier(_appendSpares.Deadline, _roundSpares.Deadline));
 
     /// <summary>
-    /// The highest index that a server (a voter that stores data, unlike a witness) holds durably and could be elected with (W2). A witness with later entries
-    /// would deny its vote to every candidate. So this excludes a leader that has lost its vote, and a promoted learner that has not stored its promotion yet.
+    /// The highest index that a server (a voter that stores data, unlike a witness) holds durably and could be elected with (W2). A witness with
+    /// later entries would deny its vote to every candidate. So this excludes a leader that has lost its vote, and a promoted learner that has not
+    /// stored its promotion yet.
     /// </summary>
     private long HeldByServer
     {
@@ -100,8 +101,8 @@ internal sealed class Replicator(
     }
 
     /// <summary>
-    /// Keeps a block of the backlog (compacted entries on disk) for the follower that needs it. Its entries are committed, so the block is valid even if it was
-    /// requested in an earlier term.
+    /// Keeps a block of the backlog (compacted entries on disk) for the follower that needs it. Its entries are committed, so the block is valid even
+    /// if it was requested in an earlier term.
     /// </summary>
     public void OnBacklogRead(BacklogRead read)
     {

@@ -8,8 +8,8 @@ namespace DEngine.Core.Leaders;
 
 /// <summary>
 /// Sends snapshots to followers that the leader's log cannot help (paper §7): those that need compacted entries, and those whose state needs a repair. It also
-/// decides which compacted entries the backlog keeps on disk, so that a follower can avoid a snapshot. What it sends is a snapshot file or an offer, which is a
-/// snapshot that the leader generates from its live state because it has no file that a follower could use.
+/// decides which compacted entries the backlog keeps on disk, so that a follower can avoid a snapshot. What it sends is a snapshot file or an offer,
+/// which is a snapshot that the leader generates from its live state because it has no file that a follower could use.
 /// </summary>
 internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTracker followers)
 {
@@ -33,8 +33,8 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
     public long FirstIndexFor(PeerProgress follower) => follower.IsWitness ? state.Log.FirstIndex : state.Backlog.Base.Index + 1;
 
     /// <summary>
-    /// Gives up a repair that has stalled or can no longer be carried out, and makes the follower wait for a snapshot if its next entry has been compacted.
-    /// Called in every pass.
+    /// Gives up a repair that has stalled or can no longer be carried out, and makes the follower wait for a snapshot if its next entry has been
+    /// compacted. Called in every pass.
     /// </summary>
     public void UpdateStage(PeerProgress follower)
     {
@@ -118,8 +118,8 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
     }
 
     /// <summary>
-    /// Handles a follower that has reported corrupted pages or a full disk, and starts a repair if it needs one. The report counts as a sign that the follower is
-    /// alive, because it cannot respond to heartbeats until it has stored the term. On a full disk, that may have to wait for a snapshot.
+    /// Handles a follower that has reported corrupted pages or a full disk, and starts a repair if it needs one. The report counts as a sign that the
+    /// follower is alive, because it cannot respond to heartbeats until it has stored the term. On a full disk, that may have to wait for a snapshot.
     /// </summary>
     private void OnBlockedFollower(PeerProgress follower, bool needsRepair)
     {
@@ -130,8 +130,8 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
     }
 
     /// <summary>
-    /// Whether the leader may stop sending entries to a follower, as it does during a repair. It may if the other live voters can commit without that follower.
-    /// It also may if they could never be a quorum without it, because postponing the repair would then gain nothing.
+    /// Whether the leader may stop sending entries to a follower, as it does during a repair. It may if the other live voters can commit without that
+    /// follower. It also may if they could never be a quorum without it, because postponing the repair would then gain nothing.
     /// </summary>
     private bool MayPause(NodeId follower) => !state.Membership.IsQuorum(voter => voter != follower)
         || state.Membership.IsQuorum(voter => voter != follower && followers.IsAlive(voter, state.Now) && followers.Find(voter) is not { IsUnderRepair: true });

@@ -28,8 +28,8 @@ internal sealed class StepDownBackoff(RaftOptions options)
     public int Doublings { get; private set; }
 
     /// <summary>
-    /// The node does not campaign before this time, unless another node has led meanwhile. After stepping down for a stall it has the longest log, so it would
-    /// otherwise be elected again.
+    /// The node does not campaign before this time, unless another node has led meanwhile. After stepping down for a stall it has the longest log, so
+    /// it would otherwise be elected again.
     /// </summary>
     public TimeSpan AbstainsUntil { get; private set; } = TimeSpan.MinValue;
 

@@ -72,8 +72,9 @@ internal sealed class SuccessorPolicy(RaftState state, ILeaderHost host, Progres
         && !host.HealthOf(follower.Id).IsDisconnected && (follower.Id != _failed.Target || state.Now >= _failed.Until);
 
     /// <summary>
-    /// Whether a follower can get all entries before a transfer to it times out. A leader that has been removed steps down without sending any more entries, so
-    /// its successor must already be as up to date as every other reachable voter. The same test applies to a follower that is not keeping up.
+    /// Whether a follower can get all entries before a transfer to it times out. A leader that has been removed steps down without sending any more
+    /// entries, so its successor must already be as up to date as every other reachable voter. The same test applies to a follower that is not
+    /// keeping up.
     /// </summary>
     private bool CanCatchUp(PeerProgress follower)
     {

@@ -75,8 +75,8 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
     }
 
     /// <summary>
-    /// Handles a request to replace the leader itself. It is rejected unless the leader has recently become a voter. In that case the request is probably a retry:
-    /// an earlier request completed the replacement, its response was lost, and the node has been elected since.
+    /// Handles a request to replace the leader itself. It is rejected unless the leader has recently become a voter. In that case the request is
+    /// probably a retry: an earlier request completed the replacement, its response was lost, and the node has been elected since.
     /// </summary>
     private static ReplacementStep StepForLeader(RaftNode raft)
     {

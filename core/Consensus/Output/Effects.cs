@@ -21,8 +21,8 @@ public sealed class Effects
     public Outbox Outbox { get; } = new();
 
     /// <summary>
-    /// Messages that promise something to a peer: votes, vote requests and acknowledgments. They must not be sent before the state that they report is durable
-    /// (invariant D1).
+    /// Messages that promise something to a peer: votes, vote requests and acknowledgments. They must not be sent before the state that they report
+    /// is durable (invariant D1).
     /// </summary>
     public Outbox AfterPersist { get; set; } = new();
 

@@ -23,9 +23,9 @@ public sealed partial class RaftNode
     public bool IsAbandoned => _recovery.IsAbandoned;
 
     /// <summary>
-    /// Returns the first configuration of a leader that was elected by nodes that had accepted a data loss. It gives the cluster history a new branch id, a
-    /// random number that distinguishes the log after the loss from the log that contained the entries which were given up (Z6). A node that has accepted the
-    /// loss reports that with every vote until it has seen this configuration committed.
+    /// Returns the first configuration of a leader that was elected by nodes that had accepted a data loss. It gives the cluster history a new branch
+    /// id, a random number that distinguishes the log after the loss from the log that contained the entries which were given up (Z6). A node that
+    /// has accepted the loss reports that with every vote until it has seen this configuration committed.
     /// </summary>
     /// <param name="givenUpTerm">See <see cref="Elections.Election.GivenUpTerm"/>.</param>
     private Membership Branch(long givenUpTerm)

@@ -14,7 +14,8 @@ public sealed partial class RaftNode
     /// wait until the log is durable.
     /// </summary>
     /// <param name="fills">
-    /// The missing entries, in index order. The log must have the entry that precedes them, and <paramref name="behind"/> must immediately follow them.
+    /// The missing entries, in index order. The log must have the entry that precedes them, and <paramref name="behind"/> must immediately follow
+    /// them.
     /// </param>
     /// <param name="behind">The entries after the gap, with which the log ended before it was corrupted.</param>
     /// <param name="now">The time at which the missing entries were all known.</param>

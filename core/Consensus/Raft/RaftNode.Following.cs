@@ -110,8 +110,8 @@ public sealed partial class RaftNode
     internal void ReportWrongResponder(NodeId from, NodeId asked) => Refuse(from, ImpossibleWord.StolenAnswer, from.Value, asked.Value);
 
     /// <summary>
-    /// Creates a follower's request for a read index. If this node counts toward a quorum, the request includes an endorsement: this node's term and data
-    /// directory, which confirm the leader for this one request and may save it a confirmation round (R9).
+    /// Creates a follower's request for a read index. If this node counts toward a quorum, the request includes an endorsement: this node's term and
+    /// data directory, which confirm the leader for this one request and may save it a confirmation round (R9).
     /// </summary>
     internal ReadIndexRequest NewReadRequest(ulong id, ReadConsistency consistency)
     {
@@ -153,8 +153,9 @@ public sealed partial class RaftNode
     private bool IsSecondLeader(NodeId from, long term) => term == Term && !Leader.IsNone && Leader != from;
 
     /// <summary>
-    /// Tells the leader, as soon as the entries are durable, that the log matches up to a position. The response carries the latest confirmation round that this
-    /// node has received. A leader that ignores older responses, because the data directory may have been copied, recognizes a new one by that number.
+    /// Tells the leader, as soon as the entries are durable, that the log matches up to a position. The response carries the latest confirmation
+    /// round that this node has received. A leader that ignores older responses, because the data directory may have been copied, recognizes a new
+    /// one by that number.
     /// </summary>
     private void Acknowledge(NodeId leader, LogPosition match) =>
         Effects.AfterPersist.Send(leader, new AppendAccepted(Term, match, Confirmable(_match.RoundIn(Term)), RecoveryMark, Identity));

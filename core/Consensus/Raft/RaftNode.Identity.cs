@@ -104,10 +104,10 @@ public sealed partial class RaftNode
     private bool IsExcluded => _directoryReports.IsExcluded(Log.Last, Membership.IsMember(Id));
 
     /// <summary>
-    /// Whether this node has formed a cluster by itself, while the nodes that it should have joined form another. That is so if a majority of the listed nodes
-    /// report another cluster history, and this node is the only voter or the only node in its configuration file. Any other node needs no such check, because
-    /// it cannot lead without a quorum of the other voters. A report from a single peer is enough only if this node is the only voter both in its log and in its
-    /// configuration file.
+    /// Whether this node has formed a cluster by itself, while the nodes that it should have joined form another. That is so if a majority of the
+    /// listed nodes report another cluster history, and this node is the only voter or the only node in its configuration file. Any other node needs
+    /// no such check, because it cannot lead without a quorum of the other voters. A report from a single peer is enough only if this node is the
+    /// only voter both in its log and in its configuration file.
     /// </summary>
     private bool IsOfOtherCluster =>
         (_otherCluster.IsMajority && (IsAlone || Listed.Members.Length == 1)) || (_otherCluster.HasFormerMember && IsAlone && Listed.IsAlone(Id));
@@ -196,8 +196,8 @@ public sealed partial class RaftNode
         }
         else if (Role == Role.Leader && notice.At.Term <= Term)
         {
-            // A leader has every entry that was committed before its term (leader completeness), and commits all later ones itself, so no peer knows a newer
-            // membership.
+            // A leader has every entry that was committed before its term (leader completeness), and commits all later ones itself, so no peer knows
+            // a newer membership.
             return;
         }
         else if (notice.At > Log.Last || !Membership.IsMember(Id))

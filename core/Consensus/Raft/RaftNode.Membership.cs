@@ -32,8 +32,9 @@ public sealed partial class RaftNode
 
     /// <summary>
     /// Whether this node may campaign. A voter may, and so may a former voter if it had a vote in the last configuration that is known to be committed, or in a
-    /// later one. The remaining voters may lack the entry that removed this node. Its longer log would then make it deny them its vote, so it may be the only node
-    /// that can be elected (thesis §4.2.2; removed-voter-is-needed.scenario). This is most likely after a restart, when a node knows least about what is committed.
+    /// later one. The remaining voters may lack the entry that removed this node. Its longer log would then make it deny them its vote, so it may be
+    /// the only node that can be elected (thesis §4.2.2; removed-voter-is-needed.scenario). This is most likely after a restart, when a node knows
+    /// least about what is committed.
     /// </summary>
     private bool MayCampaign => !IsWitness && !IsExcluded && !IsOfOtherCluster && _state.Memberships.IsAnyFrom(CommitIndex, IsVoterOf);
 
@@ -67,8 +68,8 @@ public sealed partial class RaftNode
     internal bool IsOutdated(NodeId peer) => _state.IsOutdated(peer);
 
     /// <summary>
-    /// Whether both this node and another run a release whose admin requests identify their caller. That depends only on the two releases, and not on the
-    /// cluster's feature level in the log.
+    /// Whether both this node and another run a release whose admin requests identify their caller. That depends only on the two releases, and not on
+    /// the cluster's feature level in the log.
     /// </summary>
     internal bool KnowsCallers(NodeId node) => Options.KnownLevel >= FeatureLevel.Third && (node == Id || _state.LevelOf(node) >= FeatureLevel.Third);
 

@@ -20,8 +20,8 @@ public sealed partial class RaftNode
     public SnapshotId Snapshot => _state.Snapshot;
 
     /// <summary>
-    /// Whether <see cref="Snapshot"/> is a checkpoint, which refers to this node's own pages and so cannot be sent. Followers then get a snapshot that the leader
-    /// generates from its live state: see <see cref="Offers"/>.
+    /// Whether <see cref="Snapshot"/> is a checkpoint, which refers to this node's own pages and so cannot be sent. Followers then get a snapshot
+    /// that the leader generates from its live state: see <see cref="Offers"/>.
     /// </summary>
     internal bool HasCheckpoint => _state.HasCheckpoint;
 
@@ -56,9 +56,9 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// Advances the commit index at startup to an entry that an earlier process is known to have applied. If the log has that entry, it is committed, even if
-    /// the log had not yet recorded that commit index (D11). The record that it was applied is stored outside the log, and may predate an accepted data loss,
-    /// after which another entry can have the same position. So the entry's timestamp and history branch must match too.
+    /// Advances the commit index at startup to an entry that an earlier process is known to have applied. If the log has that entry, it is committed,
+    /// even if the log had not yet recorded that commit index (D11). The record that it was applied is stored outside the log, and may predate an
+    /// accepted data loss, after which another entry can have the same position. So the entry's timestamp and history branch must match too.
     /// </summary>
     /// <param name="position">The position of the entry.</param>
     /// <param name="time">The cluster time in its stamp.</param>
@@ -210,8 +210,8 @@ public sealed partial class RaftNode
     private bool RepairsState(LogPosition last) => Resources.IsStateCorrupted && !IsLeader && last.Index >= CommitIndex;
 
     /// <summary>
-    /// Called when a witness's snapshot, which has no data, has been discarded because this node did not consider itself a witness. If this node has since
-    /// learned that it is one, nothing is reported, and the leader sends the snapshot again.
+    /// Called when a witness's snapshot, which has no data, has been discarded because this node did not consider itself a witness. If this node has
+    /// since learned that it is one, nothing is reported, and the leader sends the snapshot again.
     /// </summary>
     internal void OnSnapshotNotAgreed(SnapshotId snapshot, TimeSpan now)
     {

@@ -10,16 +10,17 @@ public sealed partial class RaftNode
     public TimeSpan NextDeadline => _leadership?.NextDeadline ?? _election.Deadline;
 
     /// <summary>
-    /// Whether this node is the first voter of a new cluster. No leader exists, and all voters must take part (<see cref="Membership.IsInitial"/>), so this node
-    /// asks for pre-votes at short intervals until all have started. Its data directory must be new. An older copy may belong to a cluster that has a leader by
-    /// now, and that leader needs time to contact this node (tests/scenarios/older-image-of-a-lone-voter.scenario).
+    /// Whether this node is the first voter of a new cluster. No leader exists, and all voters must take part (<see cref="Membership.IsInitial"/>),
+    /// so this node asks for pre-votes at short intervals until all have started. Its data directory must be new. An older copy may belong to a
+    /// cluster that has a leader by now, and that leader needs time to contact this node (tests/scenarios/older-image-of-a-lone-voter.scenario).
     /// </summary>
     private bool IsFounder =>
         Term == 0 && Incarnation.Starts == 1 && Membership.IsInitial && Membership.Voters is [var first, ..] && first == Id && !MayHaveSuccessors;
 
     /// <summary>
-    /// Whether this node is configured as the only voter, with learners. If its data directory was wiped, those learners may be the voters of a running cluster
-    /// by now. This node could elect itself immediately, so it waits for a full election timeout to give their leader time to contact it.
+    /// Whether this node is configured as the only voter, with learners. If its data directory was wiped, those learners may be the voters of a
+    /// running cluster by now. This node could elect itself immediately, so it waits for a full election timeout to give their leader time to contact
+    /// it.
     /// </summary>
     private bool MayHaveSuccessors => IsAlone && Membership.Members.Length > 1;
 

@@ -59,8 +59,8 @@ internal sealed class RaftState
     public SnapshotId Snapshot { get; private set; }
 
     /// <summary>
-    /// Whether <see cref="Snapshot"/> is a checkpoint, which refers to this node's own pages and so cannot be sent. Followers then get a snapshot that the leader
-    /// generates from its live state: see <see cref="Offers"/>.
+    /// Whether <see cref="Snapshot"/> is a checkpoint, which refers to this node's own pages and so cannot be sent. Followers then get a snapshot
+    /// that the leader generates from its live state: see <see cref="Offers"/>.
     /// </summary>
     public bool HasCheckpoint { get; private set; }
 

@@ -6,9 +6,10 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>
-/// Repairs a gap that corruption has left in the log, using entries from peers (Y5). The entries after the gap are known. They are a piece: a sequence of
-/// consecutive, readable entries that is not connected to the log. The gap is filled backwards from that piece until the entries join the log before the gap.
-/// That is safe because an entry's index and term determine everything that precedes it. Positions are written as term:index below.
+/// Repairs a gap that corruption has left in the log, using entries from peers (Y5). The entries after the gap are known. They are a piece: a
+/// sequence of consecutive, readable entries that is not connected to the log. The gap is filled backwards from that piece until the entries join the
+/// log before the gap. That is safe because an entry's index and term determine everything that precedes it. Positions are written as term:index
+/// below.
 /// </summary>
 /// <remarks>
 /// For example, 1 1 1 . . 3 3 are the terms that remain of a log of seven entries. Asked for the entries before 3:6, one peer has only 2:5. Asked for those

@@ -5,9 +5,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>
-/// Collects the reports in which the members describe their own logs to a recovering node (one that may have lost entries that it acknowledged) while there is
-/// no leader. If a majority is recovering, no leader can be elected, and the cluster can continue only by accepting the loss and electing the node with the
-/// longest remaining log. That log is known only when every member has reported, including the learners (Y3).
+/// Collects the reports in which the members describe their own logs to a recovering node (one that may have lost entries that it acknowledged) while
+/// there is no leader. If a majority is recovering, no leader can be elected, and the cluster can continue only by accepting the loss and electing
+/// the node with the longest remaining log. That log is known only when every member has reported, including the learners (Y3).
 /// </summary>
 internal sealed class RecoveryReports
 {
@@ -109,8 +109,9 @@ internal sealed class RecoveryReports
     public void BeginRequest() => RequestNumber++;
 
     /// <summary>
-    /// Records a member's response to a request, unless it has already responded to a later one. If the member reports a corrupted log that is shorter than
-    /// before, the earlier end of its log is remembered too, because only an operator may give up entries that were lost to corruption (Y3).
+    /// Records a member's response to a request, unless it has already responded to a later one. If the member reports a corrupted log that is
+    /// shorter than before, the earlier end of its log is remembered too, because only an operator may give up entries that were lost to corruption
+    /// (Y3).
     /// </summary>
     public void Add(NodeId node, long requestNumber, in RecoveryNotice notice)
     {
@@ -120,8 +121,8 @@ internal sealed class RecoveryReports
     }
 
     /// <summary>
-    /// Whether the latest reports show a quorum that has lost nothing and has empty logs, which means that nothing was ever committed. This node must then end
-    /// its recovery without a leader, because a cluster that was still being formed needs its vote to elect the first one.
+    /// Whether the latest reports show a quorum that has lost nothing and has empty logs, which means that nothing was ever committed. This node must
+    /// then end its recovery without a leader, because a cluster that was still being formed needs its vote to elect the first one.
     /// </summary>
     public bool IsNothingCommitted(Membership membership) => membership.IsQuorum(
         voter => _reports.TryGetValue(voter, out Report report) && IsFresh(report) && !report.KnowsLeader && report.Reason == RecoveryReason.None

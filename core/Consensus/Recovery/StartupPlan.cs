@@ -7,8 +7,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>
-/// The decisions that a node makes at startup: which state it starts with, whether a missing or corrupted snapshot has cost it data, and what it must write to
-/// disk first.
+/// The decisions that a node makes at startup: which state it starts with, whether a missing or corrupted snapshot has cost it data, and what it must
+/// write to disk first.
 /// </summary>
 internal sealed record StartupPlan
 {
@@ -81,8 +81,8 @@ internal sealed record StartupPlan
         : string.Join("; ", facts.SnapshotProblems);
 
     /// <summary>
-    /// Returns the term and vote to start with. A received snapshot may reach the disk before the node has stored the snapshot's term. The node then starts in
-    /// that term without a vote, because it cannot have voted in a term that it never stored.
+    /// Returns the term and vote to start with. A received snapshot may reach the disk before the node has stored the snapshot's term. The node then
+    /// starts in that term without a vote, because it cannot have voted in a term that it never stored.
     /// </summary>
     private static HardState HardStateOf(HardState stored, LogPosition snapshot) =>
         stored.Term >= snapshot.Term ? stored : new HardState(snapshot.Term, NodeId.None);

@@ -4,10 +4,10 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Replication;
 
 /// <summary>
-/// The cluster's elapsed time, with which a leader stamps its entries. This clock takes its time from the leader that wrote the last entry of this node's log,
-/// and advances with the node's own monotonic clock, so it does not depend on any machine's date. Some elapsed time can go uncounted at a change of leader, so
-/// the clocks of two leaders may differ. This clock therefore follows no other leader, because catching up with one that is ahead would be a jump that fires
-/// timers early (L4). The time never decreases along a log (L1).
+/// The cluster's elapsed time, with which a leader stamps its entries. This clock takes its time from the leader that wrote the last entry of this
+/// node's log, and advances with the node's own monotonic clock, so it does not depend on any machine's date. Some elapsed time can go uncounted at a
+/// change of leader, so the clocks of two leaders may differ. This clock therefore follows no other leader, because catching up with one that is
+/// ahead would be a jump that fires timers early (L4). The time never decreases along a log (L1).
 /// </summary>
 /// <param name="start">The monotonic time at which the node started.</param>
 internal sealed class ClusterClock(TimeSpan start)

@@ -16,10 +16,10 @@ internal enum ForwardedCopy : byte
 }
 
 /// <summary>
-/// Tracks the commands that followers have forwarded, so that a leader can tell a follower that a command was certainly not applied (X4). A frame may arrive
-/// twice, so such a rejection is definitive only if no other copy of the command has been proposed, and later copies are barred from being proposed. Ids count
-/// up from a random start after each startup of a follower. So for each range of ids (their upper 32 bits), it is enough to store the highest id that has
-/// arrived and the highest that has been rejected.
+/// Tracks the commands that followers have forwarded, so that a leader can tell a follower that a command was certainly not applied (X4). A frame may
+/// arrive twice, so such a rejection is definitive only if no other copy of the command has been proposed, and later copies are barred from being
+/// proposed. Ids count up from a random start after each startup of a follower. So for each range of ids (their upper 32 bits), it is enough to store
+/// the highest id that has arrived and the highest that has been rejected.
 /// </summary>
 internal sealed class ForwardedCopies
 {

@@ -3,8 +3,9 @@ using DEngine.Core.Snapshots;
 namespace DEngine.Core.Replication;
 
 /// <summary>
-/// Manages the single <see cref="StateOffer"/> of a leader whose own snapshot cannot be sent. An offer is a snapshot that the leader generates from its live
-/// state while it sends it. It is created only for a follower that is responding, because it costs a scan of the whole state, and pins memory and pages.
+/// Manages the single <see cref="StateOffer"/> of a leader whose own snapshot cannot be sent. An offer is a snapshot that the leader generates from
+/// its live state while it sends it. It is created only for a follower that is responding, because it costs a scan of the whole state, and pins
+/// memory and pages.
 /// </summary>
 /// <param name="requests">Returns the list to which the offer's jobs are added.</param>
 internal sealed class OfferedState(Func<List<SnapshotRequest>> requests)

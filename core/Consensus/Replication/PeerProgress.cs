@@ -32,8 +32,8 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     private long _probedNext;
 
     /// <summary>
-    /// The leader's progress in generating a snapshot from its live state (an offer) for this follower: the step count of the current offer, and a counter that
-    /// rises with the progress of any offer.
+    /// The leader's progress in generating a snapshot from its live state (an offer) for this follower: the step count of the current offer, and a
+    /// counter that rises with the progress of any offer.
     /// </summary>
     private (long Current, long All) _offerSteps;
 
@@ -78,8 +78,8 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     public long ReplacedInRound { get; private set; }
 
     /// <summary>
-    /// Acknowledgments up to this confirmation round are ignored, because they may predate a copy of the data directory (see <see cref="OnForked"/>). It is -1
-    /// if none are ignored.
+    /// Acknowledgments up to this confirmation round are ignored, because they may predate a copy of the data directory (see <see cref="OnForked"/>).
+    /// It is -1 if none are ignored.
     /// </summary>
     public long ForkedInRound { get; private set; } = -1;
 
@@ -272,8 +272,9 @@ public sealed class PeerProgress(NodeId id, RaftOptions options)
     }
 
     /// <summary>
-    /// Records that the follower has acknowledged entries up to an index that the leader has compacted. The leader cannot compare their terms with its own, so
-    /// the match index does not advance. If it is probing, it moves the next index back to just after that index, so that the follower is sent a snapshot.
+    /// Records that the follower has acknowledged entries up to an index that the leader has compacted. The leader cannot compare their terms with
+    /// its own, so the match index does not advance. If it is probing, it moves the next index back to just after that index, so that the follower is
+    /// sent a snapshot.
     /// </summary>
     public void OnClaim(long index)
     {

@@ -22,7 +22,8 @@ internal enum PeerStage : byte
     Replicating,
 
     /// <summary>
-    /// The leader has no snapshot that is new enough. It sends only heartbeats until it has saved one, or is ready to generate one from its live state.
+    /// The leader has no snapshot that is new enough. It sends only heartbeats until it has saved one, or is ready to generate one from its live
+    /// state.
     /// </summary>
     AwaitingSnapshot,
 

@@ -16,8 +16,8 @@ internal enum SnapshotReason : byte
 }
 
 /// <summary>
-/// Tracks the effort to get a snapshot to one follower, from when it needs one until it has installed one. A delivery can take several transfers, because the
-/// leader may have to drop a snapshot, or replace a stalled one with a newer one. That replacement is called a renewal.
+/// Tracks the effort to get a snapshot to one follower, from when it needs one until it has installed one. A delivery can take several transfers,
+/// because the leader may have to drop a snapshot, or replace a stalled one with a newer one. That replacement is called a renewal.
 /// </summary>
 /// <param name="reason">Why the follower needs a snapshot.</param>
 /// <param name="neededIndex">The first value of <see cref="NeededIndex"/>.</param>
@@ -53,8 +53,8 @@ internal sealed class SnapshotDelivery(SnapshotReason reason, long neededIndex, 
     private TimeSpan RenewalLimit => HasStateShrunk ? stall.HurriedLimit : stall.Limit * _renewalGrowth;
 
     /// <summary>
-    /// Whether the leader's state has become much smaller since the snapshot was taken, so that a newer snapshot may fit on the follower's disk. The decrease is
-    /// compared with the size of the whole snapshot, which may be mostly the application's state.
+    /// Whether the leader's state has become much smaller since the snapshot was taken, so that a newer snapshot may fit on the follower's disk. The
+    /// decrease is compared with the size of the whole snapshot, which may be mostly the application's state.
     /// </summary>
     private bool HasStateShrunk => _capturedBytes - stall.Last.StateBytes > Math.Max(_capturedBytes, Transfer?.Snapshot.Bytes ?? 0) / ShrunkShare;
 
@@ -68,8 +68,9 @@ internal sealed class SnapshotDelivery(SnapshotReason reason, long neededIndex, 
     }
 
     /// <summary>
-    /// Whether a renewal must wait for another follower that is making progress, and would have to start again. Replacing an offer (a snapshot that is generated
-    /// from the live state) affects only the followers that share it. A new snapshot file can affect any follower, because saving it deletes old files and entries.
+    /// Whether a renewal must wait for another follower that is making progress, and would have to start again. Replacing an offer (a snapshot that
+    /// is generated from the live state) affects only the followers that share it. A new snapshot file can affect any follower, because saving it
+    /// deletes old files and entries.
     /// </summary>
     public bool RenewalWaitsFor(PeerProgress other)
     {

@@ -7,16 +7,17 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Replication;
 
 /// <summary>
-/// Tracks two clocks of the cluster: its elapsed time, which is monotonic and stamped on every entry (L4), and its date, which is the wall-clock time on which
-/// the voters agree (L5). Both travel in messages that are sent anyway: a heartbeat carries the leader's elapsed time, its response carries the follower's
-/// date, and a vote response carries both.
+/// Tracks two clocks of the cluster: its elapsed time, which is monotonic and stamped on every entry (L4), and its date, which is the wall-clock time
+/// on which the voters agree (L5). Both travel in messages that are sent anyway: a heartbeat carries the leader's elapsed time, its response carries
+/// the follower's date, and a vote response carries both.
 /// </summary>
 /// <param name="state">The node's state.</param>
 /// <param name="dateMsAt">The node's wall clock at a monotonic time, in Unix milliseconds, or null if the node has none.</param>
 internal sealed class Timekeeper(RaftState state, Func<TimeSpan, long?> dateMsAt)
 {
     /// <summary>
-    /// The recorded date is kept while the voters' clocks are within this distance of it, so that their jitter causes no writes and no jumps of the date.
+    /// The recorded date is kept while the voters' clocks are within this distance of it, so that their jitter causes no writes and no jumps of the
+    /// date.
     /// </summary>
     public const long DateToleranceMs = 100;
 
@@ -85,8 +86,8 @@ internal sealed class Timekeeper(RaftState state, Func<TimeSpan, long?> dateMsAt
     /// <summary>Returns the time for a heartbeat, or zero if the peer cannot read one, and remembers it for the next leader.</summary>
     public TimeSpan StampHeartbeat(NodeId peer, long term)
     {
-        // An older release drops a heartbeat that has a time, and may then never send a message. So if the peer has been downgraded, only the feature level
-        // in its handshake shows that, and that level is checked too.
+        // An older release drops a heartbeat that has a time, and may then never send a message. So if the peer has been downgraded, only the feature
+        // level in its handshake shows that, and that level is checked too.
         if (state.Membership.Level < FeatureLevel.Fourth || !KnowsTimes(peer) || state.Gate.LevelOf(peer) < FeatureLevel.Fourth) return TimeSpan.Zero;
         _clock.Follow(term, ClusterTime, state.Now);
         return ClusterTime;

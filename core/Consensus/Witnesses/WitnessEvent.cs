@@ -9,7 +9,8 @@ namespace DEngine.Core.Witnesses;
 public enum WitnessStage : byte
 {
     /// <summary>
-    /// This leader commits with a witness (a voter that stores no data) in place of a server (a voter that does), so new writes have fewer full copies.
+    /// This leader commits with a witness (a voter that stores no data) in place of a server (a voter that does), so new writes have fewer full
+    /// copies.
     /// </summary>
     ReliedOn,
 

@@ -5,9 +5,9 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Persistence;
 
 /// <summary>
-/// Decides whether the disk has enough free space for a log write, and queries the device as rarely as possible. Each kind of write has a floor, which is the
-/// number of bytes that it must leave free (<see cref="DiskFloors"/>), and the latest batch supplies the current floors. A command that would go below its
-/// floor has to wait (D7). Votes, terms and the leader's own entries never wait for a floor.
+/// Decides whether the disk has enough free space for a log write, and queries the device as rarely as possible. Each kind of write has a floor,
+/// which is the number of bytes that it must leave free (<see cref="DiskFloors"/>), and the latest batch supplies the current floors. A command that
+/// would go below its floor has to wait (D7). Votes, terms and the leader's own entries never wait for a floor.
 /// </summary>
 internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
 {

@@ -68,9 +68,9 @@ internal sealed class LogParts
     }
 
     /// <summary>
-    /// Builds the next part. First come the prefix removal, the hard state and any entries that replace corrupted ones. Those replacements end the node's
-    /// recovery, so the record that ends it goes with the last of them. Next come the truncation together with the first new entries, and then the remaining
-    /// entries. If the batch has no replacements, a change of the recovery state goes with the last new entry.
+    /// Builds the next part. First come the prefix removal, the hard state and any entries that replace corrupted ones. Those replacements end the
+    /// node's recovery, so the record that ends it goes with the last of them. Next come the truncation together with the first new entries, and then
+    /// the remaining entries. If the batch has no replacements, a change of the recovery state goes with the last new entry.
     /// </summary>
     private void Cut(PersistBatch batch)
     {

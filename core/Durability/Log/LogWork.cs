@@ -10,8 +10,9 @@ namespace DEngine.Core.Persistence;
 /// comes first, which writes wait for disk space, and how the log shuts down. The owner decides on which thread and when steps run: a dedicated thread in
 /// production, and the event queue in the simulator. Use it from one thread at a time.
 /// <para>
-/// The disk always holds a prefix of what was submitted: no batch is written before an older one (D9). The only exception is a drop, which removes the oldest
-/// entries of the log once a durable snapshot covers them. While a batch waits for disk space, a later drop may overtake it in order to free space (D7).
+/// The disk always holds a prefix of what was submitted: no batch is written before an older one (D9). The only exception is a drop, which removes
+/// the oldest entries of the log once a durable snapshot covers them. While a batch waits for disk space, a later drop may overtake it in order to
+/// free space (D7).
 /// </para>
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
@@ -323,8 +324,8 @@ public sealed class LogWork
                 (_part.TruncateFrom, _part.RestartsAfter) = (from, batch.RestartsAfter);
                 _part.HardState = hardState;
 
-                // Include only the drops of earlier batches, because a batch's own drop is written with that batch. A drop beyond the truncation point is left
-                // out. It occurs when a snapshot replaces the whole log, and the node then requests that drop again.
+                // Include only the drops of earlier batches, because a batch's own drop is written with that batch. A drop beyond the truncation
+                // point is left out. It occurs when a snapshot replaces the whole log, and the node then requests that drop again.
                 _part.DropBefore = dropped > 0 && dropped <= from ? dropped : null;
             }
 

@@ -76,8 +76,8 @@ public sealed class PersistBatch
     public long FullBelow { get; set; }
 
     /// <summary>
-    /// The disk space, in bytes, that commands which add no data must leave free, in place of <see cref="LeavesFree"/>. It is null if the node has no key-value
-    /// store, in which case no command is known to add no data.
+    /// The disk space, in bytes, that commands which add no data must leave free, in place of <see cref="LeavesFree"/>. It is null if the node has no
+    /// key-value store, in which case no command is known to add no data.
     /// </summary>
     internal long? DeletionsLeaveFree { get; set; }
 

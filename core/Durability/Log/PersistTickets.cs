@@ -4,9 +4,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Persistence;
 
 /// <summary>
-/// Lets a node learn what is durable without ever blocking. When a batch is submitted to the disk, it is sealed: it gets a ticket, which is its sequence
-/// number. When the disk reports that ticket as complete, the hard state and the log as of sealing are durable, except for what has been truncated since.
-/// Invariant: <see cref="DurableIndex"/> &lt;= last index.
+/// Lets a node learn what is durable without ever blocking. When a batch is submitted to the disk, it is sealed: it gets a ticket, which is its
+/// sequence number. When the disk reports that ticket as complete, the hard state and the log as of sealing are durable, except for what has been
+/// truncated since. Invariant: <see cref="DurableIndex"/> &lt;= last index.
 /// </summary>
 /// <param name="durableIndex">The last index of the log that was read from disk.</param>
 /// <param name="durableHardState">The term and vote that were read from disk.</param>

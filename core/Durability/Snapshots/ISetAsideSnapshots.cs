@@ -4,8 +4,8 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// An <see cref="ISnapshotStorage"/> from which startup can reinstate a snapshot that an earlier startup has set aside, that is, taken out of use without
-/// deleting it because it could not be read.
+/// An <see cref="ISnapshotStorage"/> from which startup can reinstate a snapshot that an earlier startup has set aside, that is, taken out of use
+/// without deleting it because it could not be read.
 /// </summary>
 internal interface ISetAsideSnapshots
 {

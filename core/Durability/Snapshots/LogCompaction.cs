@@ -36,8 +36,9 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     /// <param name="snapshotIndex">The last index that the newest snapshot covers.</param>
     /// <param name="transferIndex">The last index of the oldest snapshot that is being sent to a peer. The entries after it must be kept.</param>
     /// <param name="appliedIndex">
-    /// The index up to which entries have been applied, and archived if there is an archive. Later entries still have to be read from the log. Archiving may lag
-    /// so that this index is before the log's base. The disk then keeps the base's entry, because otherwise the log would lose one more entry at every startup.
+    /// The index up to which entries have been applied, and archived if there is an archive. Later entries still have to be read from the log.
+    /// Archiving may lag so that this index is before the log's base. The disk then keeps the base's entry, because otherwise the log would lose one
+    /// more entry at every startup.
     /// </param>
     /// <param name="keepsLeast">True to keep nothing that the newest snapshot covers, apart from <paramref name="retainedBytes"/>.</param>
     /// <param name="beforeDrop">Called with the index of the last entry to drop, before the entries are dropped.</param>

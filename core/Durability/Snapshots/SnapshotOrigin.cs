@@ -4,9 +4,9 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// Encodes <see cref="SnapshotSection.Origin"/>, which records the backup that a snapshot's state came from. Nodes that were restored from the same backup
-/// recognize each other by an id that is derived from the backup's bytes (Z6). A file with the same state but different bytes has to record that id, or those
-/// nodes would reject each other.
+/// Encodes <see cref="SnapshotSection.Origin"/>, which records the backup that a snapshot's state came from. Nodes that were restored from the same
+/// backup recognize each other by an id that is derived from the backup's bytes (Z6). A file with the same state but different bytes has to record
+/// that id, or those nodes would reject each other.
 /// </summary>
 internal static class SnapshotOrigin
 {

@@ -26,8 +26,8 @@ public sealed class SnapshotWork(
     public const int RetainCount = 2;
 
     /// <summary>
-    /// The maximum number of consecutive short jobs while other work is waiting. Short jobs may never stop coming, for example from a peer that requests many
-    /// lost values. Without this limit they would starve the snapshot reads, and a leader steps down if those make no progress.
+    /// The maximum number of consecutive short jobs while other work is waiting. Short jobs may never stop coming, for example from a peer that
+    /// requests many lost values. Without this limit they would starve the snapshot reads, and a leader steps down if those make no progress.
     /// </summary>
     private const int ShortJobsInARowMax = 4;
 
@@ -415,9 +415,9 @@ public sealed class SnapshotWork(
         SnapshotId snapshot = _receiving;
         if (!restore.NeedsData && MayDependOn(snapshot.Last))
         {
-            // The log may depend on the existing file at this position, so a witness's snapshot, which has no data, must not replace it. If the node then
-            // rejected the new snapshot, it could neither keep the file (W1) nor remove it (K2). With its next chunk, the sender either learns that the
-            // position is committed here, or sends the snapshot again.
+            // The log may depend on the existing file at this position, so a witness's snapshot, which has no data, must not replace it. If the node
+            // then rejected the new snapshot, it could neither keep the file (W1) nor remove it (K2). With its next chunk, the sender either learns
+            // that the position is committed here, or sends the snapshot again.
             _finishing = null;
             restore.Dispose();
             DropReceivedBefore(snapshot.Last.Index + 1);

@@ -4,9 +4,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
-/// An offer: a snapshot that a leader generates from a pinned version of its state while it sends it, so that no file holds it. Peers receive the same bytes
-/// as they would from a snapshot file. The job's steps make a first pass over the bytes, which determines their length and checksum. Use it only on the
-/// snapshot thread, except for <see cref="Last"/> and the results that the event loop reads after the steps are done.
+/// An offer: a snapshot that a leader generates from a pinned version of its state while it sends it, so that no file holds it. Peers receive the
+/// same bytes as they would from a snapshot file. The job's steps make a first pass over the bytes, which determines their length and checksum. Use
+/// it only on the snapshot thread, except for <see cref="Last"/> and the results that the event loop reads after the steps are done.
 /// </summary>
 internal abstract class StateOffer(LogPosition last) : StoreJob
 {

@@ -26,8 +26,7 @@ internal readonly record struct DiskFloors(long ReserveBytes, DiskUsage Use = de
     public const long DefaultReserveBytes = 8 << 20;
 
     /// <summary>
-    /// The maximum space that the next save needs. A state grows by no more than the size of the log. A paged store may have to write more than that, because
-    /// its unwritten versions also include unchanged values that were carried over, and tombstones.
+    /// The maximum space that the next save needs. A state grows by no more than the size of the log, but pages also receive kept values and tombstones.
     /// </summary>
     public long NextSaveBytes => Use.SnapshotBytes + Use.AwaitedStateBytes
         + (Use.CleaningBytes is null ? Use.UnwrittenBytes + Use.LogBytes : Math.Max(Use.UnwrittenBytes, Use.LogBytes));
@@ -59,8 +58,8 @@ internal readonly record struct DiskFloors(long ReserveBytes, DiskUsage Use = de
         (ReserveBytes / 2) + (Use.CanDropLog ? NextSaveBytes + (EmptyingBytes / 2) : Use.SnapshotBytes > 0 ? Use.SnapshotBytes : NextSaveBytes / 2);
 
     /// <summary>
-    /// The floor for the backlog, which holds compacted entries for a lagging peer. A leader keeps them only while its own checkpoint and one step of cleaning
-    /// (rewriting pages to reclaim their dead space) still fit.
+    /// The floor for the backlog, which holds compacted entries for a lagging peer. A leader keeps them only while its own checkpoint and one step of
+    /// cleaning (rewriting pages to reclaim their dead space) still fit.
     /// </summary>
     public long Backlog => Use.SnapshotBytes + Use.UnwrittenBytes + (Use.CleaningBytes ?? 0) + LastSaves;
 

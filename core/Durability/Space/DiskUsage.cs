@@ -14,8 +14,8 @@ internal readonly record struct DiskUsage
     public long UnwrittenBytes { get; init; }
 
     /// <summary>
-    /// The number of bytes that one step of cleaning (rewriting pages to reclaim their dead space) writes, or null if the node saves full snapshots and has no
-    /// pages to clean.
+    /// The number of bytes that one step of cleaning (rewriting pages to reclaim their dead space) writes, or null if the node saves full snapshots
+    /// and has no pages to clean.
     /// </summary>
     public long? CleaningBytes { get; init; }
 

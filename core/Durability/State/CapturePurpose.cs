@@ -26,8 +26,8 @@ internal abstract record CapturePurpose
     public sealed record Checkpoint : CapturePurpose;
 
     /// <summary>
-    /// The state for an offer, which is a snapshot that a leader generates while it sends it to a peer. A paged store writes nothing to this capture, because the
-    /// offer reads the store's data directly from its pages.
+    /// The state for an offer, which is a snapshot that a leader generates while it sends it to a peer. A paged store writes nothing to this capture,
+    /// because the offer reads the store's data directly from its pages.
     /// </summary>
     public sealed record Offer : CapturePurpose
     {

@@ -39,8 +39,8 @@ internal readonly record struct MemoryShortage(long HeapBytes, bool IsCertain);
 /// <summary>Describes the code of one state machine, as a member's application announces it.</summary>
 /// <param name="Version">The version that the code declares, or 0 if it declares none.</param>
 /// <param name="Words">
-/// The hashes of the names that the state machine's commands may use (command types, properties and enum values, together called words), in ascending order.
-/// It is empty if the code does not list them.
+/// The hashes of the names that the state machine's commands may use (command types, properties and enum values, together called words), in ascending
+/// order. It is empty if the code does not list them.
 /// </param>
 /// <param name="Initial">The snapshot pieces of the initial state. It is empty if the initial state is not announced.</param>
 internal sealed record MachineCode(int Version, List<uint> Words, List<byte[]> Initial)

@@ -2,7 +2,9 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Control;
 
-/// <summary>The digests that one replica has computed at a check, which is a log entry at which all replicas compute digests so that they can be compared.</summary>
+/// <summary>
+/// The digests that one replica has computed at a check, which is a log entry at which all replicas compute digests so that they can be compared.
+/// </summary>
 /// <param name="Replies">A hash chain over all the replica's replies so far.</param>
 /// <param name="Shape">
 /// Identifies the format in which the code writes its state, or is 0 if the state was not hashed. Only states with the same shape can be compared.
@@ -21,8 +23,8 @@ internal readonly record struct CheckResult(ulong Replies, uint Shape, ulong Sta
 }
 
 /// <summary>
-/// Detects whether the replicas of one state machine have diverged (U6). It counts the digests that the voters report for the newest check, and records
-/// whether a majority agrees. It is replicated state, which depends only on the log.
+/// Detects whether the replicas of one state machine have diverged (U6). It counts the digests that the voters report for the newest check, and
+/// records whether a majority agrees. It is replicated state, which depends only on the log.
 /// </summary>
 internal sealed class Comparison
 {

@@ -7,8 +7,8 @@ internal sealed class MachineRecord
     public bool IsUsed { get; set; }
 
     /// <summary>
-    /// The version of the code that is in effect in the cluster, the hashes of the names that its commands may use, and the default values of the stored members
-    /// in all versions so far.
+    /// The version of the code that is in effect in the cluster, the hashes of the names that its commands may use, and the default values of the
+    /// stored members in all versions so far.
     /// </summary>
     public MachineCode Code { get; set; } = MachineCode.None;
 
@@ -27,8 +27,8 @@ internal sealed class MachineRecord
     public bool IsBlank => !IsUsed && Halts.Count == 0;
 
     /// <summary>
-    /// Takes the version, and the names that commands may use, from a member's code. The recorded default values stay, because data that was stored with them may
-    /// still exist.
+    /// Takes the version, and the names that commands may use, from a member's code. The recorded default values stay, because data that was stored
+    /// with them may still exist.
     /// </summary>
     public void TakeVersion(MachineCode code) => Code = new MachineCode(code.Version, code.Words, []) { Defaults = Code.Defaults };
 

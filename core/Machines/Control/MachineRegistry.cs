@@ -91,8 +91,8 @@ internal sealed class MachineRegistry
 
     public static MachineStep OnCommand(MachineRecord record, StepKind kind, in ApplyContext context, ReadOnlyMemory<byte> command)
     {
-        // Below this feature level, neither the size nor the change is recorded. Otherwise the nodes' records would differ, because they would start from
-        // different snapshots.
+        // Below this feature level, neither the size nor the change is recorded. Otherwise the nodes' records would differ, because they would start
+        // from different snapshots.
         if (context.Level >= FeatureLevel.Second)
         {
             record.Bytes += command.Length + MachineStep.OverheadBytes;
@@ -162,8 +162,8 @@ internal sealed class MachineRegistry
     }
 
     /// <summary>
-    /// Records the default values of stored properties that nodes announce for the cluster's version. The first default that is announced for a property becomes
-    /// the cluster's permanently. Code with a newer version records none, so a release that is rolled back leaves no trace.
+    /// Records the default values of stored properties that nodes announce for the cluster's version. The first default that is announced for a
+    /// property becomes the cluster's permanently. Code with a newer version records none, so a release that is rolled back leaves no trace.
     /// </summary>
     private void KeepDefaults(string name, MachineRecord record)
     {

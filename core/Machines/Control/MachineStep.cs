@@ -4,8 +4,8 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Control;
 
 /// <summary>
-/// The kind of a step, which is the work that a log entry requires of a replica. "The subject" below is the step's numeric argument, whose meaning depends on
-/// the kind. The values are stored in snapshots, so never renumber them.
+/// The kind of a step, which is the work that a log entry requires of a replica. "The subject" below is the step's numeric argument, whose meaning
+/// depends on the kind. The values are stored in snapshots, so never renumber them.
 /// </summary>
 internal enum StepKind : byte
 {
@@ -27,7 +27,8 @@ internal enum StepKind : byte
     RepliesAgreed = 5,
 
     /// <summary>
-    /// A majority reported the step's digest and shape (the identifier of the state's format) for their state, at the check whose index is the subject.
+    /// A majority reported the step's digest and shape (the identifier of the state's format) for their state, at the check whose index is the
+    /// subject.
     /// </summary>
     StateAgreed = 6,
 

@@ -7,9 +7,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Durable;
 
 /// <summary>
-/// The engine's side of an <see cref="IDurableStateMachine"/> that keeps its state in a directory. The steps (commands and other work from the log) between
-/// two publishes are a group. The state machine stores each group's changes atomically with a receipt, in which this class records those steps. Before a
-/// directory is used, this class verifies its receipts (U15). Use it only on the event loop.
+/// The engine's side of an <see cref="IDurableStateMachine"/> that keeps its state in a directory. The steps (commands and other work from the log)
+/// between two publishes are a group. The state machine stores each group's changes atomically with a receipt, in which this class records those
+/// steps. Before a directory is used, this class verifies its receipts (U15). Use it only on the event loop.
 /// </summary>
 /// <param name="machine">The application's state machine.</param>
 /// <param name="directories">Its directories.</param>
@@ -109,9 +109,9 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     }
 
     /// <summary>
-    /// Handles a step that changes nothing: a check of the state, or an adoption. If the files are ahead of the replica, the step is matched against their
-    /// receipts, and otherwise it is added to the current receipt. A check that is recorded is not repeated after a restart, because that would read the whole
-    /// state.
+    /// Handles a step that changes nothing: a check of the state, or an adoption. If the files are ahead of the replica, the step is matched against
+    /// their receipts, and otherwise it is added to the current receipt. A check that is recorded is not repeated after a restart, because that would
+    /// read the whole state.
     /// </summary>
     /// <returns>True if the files are ahead of the replica, so that they already contain the step or do not hold the state as of that step.</returns>
     public bool Pass(in MachineStep step, ulong replies)

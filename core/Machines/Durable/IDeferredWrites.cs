@@ -10,7 +10,8 @@ internal interface IDeferredWrites
     long PendingBytes { get; }
 
     /// <summary>
-    /// Gets whether the changes so far should be published now, because disk space is low, and only published changes can release their space in that log.
+    /// Gets whether the changes so far should be published now, because disk space is low, and only published changes can release their space in that
+    /// log.
     /// </summary>
     bool WantsPublish { get; }
 }

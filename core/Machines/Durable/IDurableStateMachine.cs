@@ -15,11 +15,11 @@ namespace DEngine;
 /// other <see cref="IStateMachine"/>, through <see cref="IStateMachine.BeginRestore"/>, and keep their state in memory or in scratch files.
 /// </para>
 /// <para>
-/// <b>Atomicity.</b> In a directory, every group of changes ends with <see cref="Publish(long, in StateReceipt)"/>, which must store the changes and their
-/// receipt (the engine's record of the commands that made them) in one atomic write. After a crash or a power loss, the directory must hold exactly the state
-/// of its newest receipt. Groups that were published after the last <see cref="BeginSync"/> may be lost, newest first. Receipts are not part of the state, so
-/// captures and digests must leave them out.
-/// <see cref="IVersionedStateMachine.OnVersionRaised"/> always has a group to itself, and must not commit it.
+/// <b>Atomicity.</b> In a directory, every group of changes ends with <see cref="Publish(long, in StateReceipt)"/>, which must store the changes and
+/// their receipt (the engine's record of the commands that made them) in one atomic write. After a crash or a power loss, the directory must hold
+/// exactly the state of its newest receipt. Groups that were published after the last <see cref="BeginSync"/> may be lost, newest first. Receipts are
+/// not part of the state, so captures and digests must leave them out. <see cref="IVersionedStateMachine.OnVersionRaised"/> always has a group to
+/// itself, and must not commit it.
 /// </para>
 /// <para>
 /// <b>Changing directories.</b> <see cref="Open"/> and <see cref="IStateMachine.Restore"/> discard unpublished changes, and close the previous directory

@@ -6,8 +6,8 @@ using DEngine.Core.StateMachine.Named;
 namespace DEngine.Core.StateMachine.Durable;
 
 /// <summary>
-/// Records one step (the work for one log entry) that has been applied to the files of a durable state machine. It is part of a receipt, which the state
-/// machine stores atomically with those changes.
+/// Records one step (the work for one log entry) that has been applied to the files of a durable state machine. It is part of a receipt, which the
+/// state machine stores atomically with those changes.
 /// </summary>
 /// <param name="Index">The index of the step's entry.</param>
 /// <param name="Term">The term of that entry.</param>

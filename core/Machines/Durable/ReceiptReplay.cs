@@ -3,9 +3,9 @@ using DEngine.Core.StateMachine.Control;
 namespace DEngine.Core.StateMachine.Durable;
 
 /// <summary>
-/// Reads back the steps (the work for log entries) that a durable state machine had already applied to its files after its checkpoint. They come from the
-/// receipts, which record those steps in the files. After a restart, the replica matches them with the log in order, instead of applying them again (U15).
-/// Only one receipt is in memory at a time.
+/// Reads back the steps (the work for log entries) that a durable state machine had already applied to its files after its checkpoint. They come from
+/// the receipts, which record those steps in the files. After a restart, the replica matches them with the log in order, instead of applying them
+/// again (U15). Only one receipt is in memory at a time.
 /// </summary>
 internal sealed class ReceiptReplay
 {
@@ -39,7 +39,8 @@ internal sealed class ReceiptReplay
     public RecordedStep? TryTake(in MachineStep step) => Next?.Fingerprint == RecordedStep.FingerprintOf(step) ? Take() : null;
 
     /// <summary>
-    /// Accepts every step that the files contain before an adoption (an operator's choice of this node's state for all replicas), whether or not the log has it.
+    /// Accepts every step that the files contain before an adoption (an operator's choice of this node's state for all replicas), whether or not the
+    /// log has it.
     /// </summary>
     /// <param name="adoption">The step at which an operator has adopted this node's state, or null to accept everything.</param>
     /// <returns>The hash chain over the replies after the accepted steps, or null if there were none.</returns>

@@ -3,7 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// An image (a state machine's serialized state) that is built piece by piece. Its first pieces stay in memory, and the rest are written to a scratch file.
+/// An image (a state machine's serialized state) that is built piece by piece. Its first pieces stay in memory, and the rest are written to a scratch
+/// file.
 /// </summary>
 /// <param name="header">The header of the image.</param>
 /// <param name="space">Where the pieces are stored. With the default value, all pieces stay in memory.</param>

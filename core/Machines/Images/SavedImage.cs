@@ -1,8 +1,8 @@
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// An image (a state machine's serialized state) that is read from the node's snapshot whenever it is needed, so that a halted replica with a large state uses
-/// no extra memory or disk space.
+/// An image (a state machine's serialized state) that is read from the node's snapshot whenever it is needed, so that a halted replica with a large
+/// state uses no extra memory or disk space.
 /// </summary>
 /// <param name="header">The header of the image.</param>
 /// <param name="files">The node's image files.</param>

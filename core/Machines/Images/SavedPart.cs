@@ -3,9 +3,9 @@ using DEngine.Core.StateMachine.Control;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// Reads one state machine's part of a snapshot, without the application's code. The part consists of a header, the pieces of a serialized state, and the
-/// steps (commands and other work from the log) that a halted replica has yet to execute on that state. Reading does not prevent the snapshot from being
-/// deleted (D7). Every later snapshot of a halted replica contains the same state, so reading then continues in a later one.
+/// Reads one state machine's part of a snapshot, without the application's code. The part consists of a header, the pieces of a serialized state, and
+/// the steps (commands and other work from the log) that a halted replica has yet to execute on that state. Reading does not prevent the snapshot
+/// from being deleted (D7). Every later snapshot of a halted replica contains the same state, so reading then continues in a later one.
 /// </summary>
 /// <param name="files">The node's image files, or null if the storage cannot read its snapshots back.</param>
 /// <param name="prefix">The prefix of the state machine.</param>

@@ -3,8 +3,8 @@ using DEngine.Core.Snapshots;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// Tracks the images (serialized states of state machines) that have a scratch file, and schedules the deletion of each file when its image is no longer
-/// referenced (S3). Use it only on the event loop.
+/// Tracks the images (serialized states of state machines) that have a scratch file, and schedules the deletion of each file when its image is no
+/// longer referenced (S3). Use it only on the event loop.
 /// </summary>
 internal sealed class ScratchImages(ISnapshotPort port)
 {

@@ -48,8 +48,8 @@ internal sealed class BoxedDictionaryConverter(Type type) : CollectionConverter<
     }, items);
 
     /// <summary>
-    /// Returns the marker that names the sort order, or null if none is written. Only the commands of a versioned <c>JsonStateMachine</c> need a marker. Their
-    /// JSON rules require an exact round trip, but read keys back with the default comparer unless a marker says that they are ordinal.
+    /// Returns the marker that names the sort order, or null if none is written. Only the commands of a versioned <c>JsonStateMachine</c> need a
+    /// marker. Their JSON rules require an exact round trip, but read keys back with the default comparer unless a marker says that they are ordinal.
     /// </summary>
     protected override string? MarkOf(IComparer<string> order, JsonScope scope) =>
         scope.Rules is { IsStrict: true, IsOrdinal: false, IsReleased: false } && StringComparer.Ordinal.Equals(order) ? ExactText.OrdinalMark : null;

@@ -6,8 +6,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Reads a state from a JSON document that arrives in pieces. A collection that extends beyond one piece is built batch by batch, and is represented by a
-/// placeholder (a hole) in the JSON of the value that contains it. As a result, only the serializer creates values, and never from much more than one piece.
+/// Reads a state from a JSON document that arrives in pieces. A collection that extends beyond one piece is built batch by batch, and is represented
+/// by a placeholder (a hole) in the JSON of the value that contains it. As a result, only the serializer creates values, and never from much more
+/// than one piece.
 /// </summary>
 internal sealed class DocumentReader<T>
 {

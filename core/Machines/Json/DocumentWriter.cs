@@ -6,9 +6,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Writes a state as one JSON document, a batch at a time. A batch holds some items of one collection, with placeholders (holes) for the large collections
-/// inside them, which are written separately. Each batch is read back and compared before any of it is returned (U4). The bytes do not depend on where batches
-/// end.
+/// Writes a state as one JSON document, a batch at a time. A batch holds some items of one collection, with placeholders (holes) for the large
+/// collections inside them, which are written separately. Each batch is read back and compared before any of it is returned (U4). The bytes do not
+/// depend on where batches end.
 /// </summary>
 internal sealed class DocumentWriter
 {

@@ -7,9 +7,10 @@ using DEngine.Core.StateMachine.Named;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Lets a state be compared with that of an earlier release of the application, after this release has added optional constructor parameters to the state type.
-/// States are normally compared only if they have the same shape, which is a hash of the type's members, and this class reconstructs the earlier shape. An added
-/// member is not stored while it has its default value, so a state that stores none of them must have the same hash as in the earlier release.
+/// Lets a state be compared with that of an earlier release of the application, after this release has added optional constructor parameters to the
+/// state type. States are normally compared only if they have the same shape, which is a hash of the type's members, and this class reconstructs the
+/// earlier shape. An added member is not stored while it has its default value, so a state that stores none of them must have the same hash as in the
+/// earlier release.
 /// </summary>
 /// <remarks>
 /// The log holds only a hash of the earlier type, so this class derives a candidate: this type without the members for which the earlier release announced no

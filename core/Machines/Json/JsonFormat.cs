@@ -30,7 +30,9 @@ internal sealed record JsonFormat<T>
         rules.Types.Add(First);
     }
 
-    /// <summary>The contract that releases of the first feature level (0.1) use. It lacks the engine's converters for exact values and sort orders.</summary>
+    /// <summary>
+    /// The contract that releases of the first feature level (0.1) use. It lacks the engine's converters for exact values and sort orders.
+    /// </summary>
     public JsonTypeInfo<T> First { get; }
 
     public JsonTypeInfo<T> Exact { get; }
@@ -68,7 +70,8 @@ internal sealed record JsonFormat<T>
         }
         catch (NotSupportedException) when (Rules.IsOrdinal)
         {
-            // The reply may contain a collection from the state, which has the ordinal comparer after a restore. Only the exact contract reads that back.
+            // The reply may contain a collection from the state, which has the ordinal comparer after a restore. Only the exact contract reads that
+            // back.
             using (new JsonScope(rules).Enter()) return RoundTrip.Write(reply, First, "reply", rules, readAs: Exact);
         }
     }

@@ -17,7 +17,9 @@ internal sealed class JsonScope(JsonRules rules)
     /// <summary>The collections for which the document has placeholders.</summary>
     public List<Hole> Holes => field ??= [];
 
-    /// <summary>The writer in which large collections are replaced with placeholders (holes) and written separately, or null if there is none.</summary>
+    /// <summary>
+    /// The writer in which large collections are replaced with placeholders (holes) and written separately, or null if there is none.
+    /// </summary>
     public Utf8JsonWriter? HoleWriter { get; set; }
 
     /// <summary>The maximum number of items in a collection that is written inline. A collection with more items counts as large.</summary>

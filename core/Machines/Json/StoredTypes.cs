@@ -5,8 +5,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace DEngine.Core.StateMachine.Json;
 
 /// <summary>
-/// Tracks whether hot reload has changed the types of one state machine's state and messages. Their JSON contracts, the hash of their members and their
-/// defaults are fixed at startup and announced to the cluster, so a member that is added later would be dropped from commands and snapshots. Thread-safe.
+/// Tracks whether hot reload has changed the types of one state machine's state and messages. Their JSON contracts, the hash of their members and
+/// their defaults are fixed at startup and announced to the cluster, so a member that is added later would be dropped from commands and snapshots.
+/// Thread-safe.
 /// </summary>
 internal sealed class StoredTypes
 {

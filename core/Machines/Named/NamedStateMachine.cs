@@ -77,8 +77,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal int Version { get; } = (machine as IVersionedStateMachine)?.Version ?? 0;
 
     /// <summary>
-    /// Identifies the format in which the code writes its state: see <see cref="CheckResult.Shape"/>. It is 0 for a custom state machine without a version, so
-    /// that its state is never compared, because one that has already been released may write equal states as different pieces.
+    /// Identifies the format in which the code writes its state: see <see cref="CheckResult.Shape"/>. It is 0 for a custom state machine without a
+    /// version, so that its state is never compared, because one that has already been released may write equal states as different pieces.
     /// </summary>
     internal uint Shape => (machine as IDescribedStateMachine)?.Shape ?? (uint)Version;
 

@@ -3,10 +3,10 @@ using DEngine.Core.StateMachine.Control;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// Determines whether a restore from an archive (the continuous backup) has reproduced the state that the old cluster had (B5). The replica executes the
-/// archived steps, that is, the commands and other work from the old log. A step is trusted if the code has the version that it was written for, as after a
-/// restart. Newer code may have dropped that version's behavior, and the log does not contain a state that an operator has adopted. In those two cases, the
-/// result is trusted only once a later state has the hash that the old cluster agreed on.
+/// Determines whether a restore from an archive (the continuous backup) has reproduced the state that the old cluster had (B5). The replica executes
+/// the archived steps, that is, the commands and other work from the old log. A step is trusted if the code has the version that it was written for,
+/// as after a restart. Newer code may have dropped that version's behavior, and the log does not contain a state that an operator has adopted. In
+/// those two cases, the result is trusted only once a later state has the hash that the old cluster agreed on.
 /// </summary>
 internal sealed class ArchivedCommands
 {
@@ -51,8 +51,8 @@ internal sealed class ArchivedCommands
     }
 
     /// <summary>
-    /// Records the result of comparing the state with the hash that the old cluster agreed on. The comparison is useful even if the state's type has changed,
-    /// because a member that has its default value is not stored, so the two types are often written identically.
+    /// Records the result of comparing the state with the hash that the old cluster agreed on. The comparison is useful even if the state's type has
+    /// changed, because a member that has its default value is not stored, so the two types are often written identically.
     /// </summary>
     public void OnCompared(long checkIndex, bool isEqual)
     {

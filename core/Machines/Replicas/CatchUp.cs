@@ -4,9 +4,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// One attempt to bring a halted replica's rebuilt state up to date by executing its journal, which holds the steps (commands and other work from the log)
-/// since that state. It first looks ahead for operators' decisions to skip a command or to adopt a node's state, because those change the meaning of earlier
-/// steps. A new decision therefore ends the attempt. Use it only on the event loop.
+/// One attempt to bring a halted replica's rebuilt state up to date by executing its journal, which holds the steps (commands and other work from the
+/// log) since that state. It first looks ahead for operators' decisions to skip a command or to adopt a node's state, because those change the
+/// meaning of earlier steps. A new decision therefore ends the attempt. Use it only on the event loop.
 /// </summary>
 internal sealed class CatchUp
 {
@@ -46,7 +46,8 @@ internal sealed class CatchUp
     public MachineStep? Adoption { get; }
 
     /// <summary>
-    /// The index at which an operator adopted this replica's state, or 0 if none did. The replica is not compared with what a majority agreed on before that.
+    /// The index at which an operator adopted this replica's state, or 0 if none did. The replica is not compared with what a majority agreed on
+    /// before that.
     /// </summary>
     public long AdoptedIndex { get; }
 

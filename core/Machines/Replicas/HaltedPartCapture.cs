@@ -4,8 +4,8 @@ using DEngine.Core.StateMachine.Control;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// Writes a halted replica's part of a snapshot: its last good state as bytes (an image), and every step (command or other work from the log) since that state
-/// (U5). It needs none of the application's code.
+/// Writes a halted replica's part of a snapshot: its last good state as bytes (an image), and every step (command or other work from the log) since
+/// that state (U5). It needs none of the application's code.
 /// </summary>
 internal sealed class HaltedPartCapture : IStateCapture, IReadsAhead
 {

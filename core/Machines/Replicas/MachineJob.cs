@@ -6,8 +6,8 @@ using DEngine.Core.StateMachine.Named;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// Work on a state that the snapshot thread does for a replica, piece by piece. Most jobs read or write an image, which is the state in serialized form. The
-/// event loop reads the result when the job is done.
+/// Work on a state that the snapshot thread does for a replica, piece by piece. Most jobs read or write an image, which is the state in serialized
+/// form. The event loop reads the result when the job is done.
 /// </summary>
 internal abstract class MachineJob : IDisposable
 {

@@ -8,7 +8,9 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// </summary>
 /// <param name="code">The state machine's code, or null if this application does not have it.</param>
 /// <param name="header">The header from the part's first piece.</param>
-/// <param name="hasSteps">Whether the part also contains log entries that are yet to be executed, because the replica that wrote it was halted.</param>
+/// <param name="hasSteps">
+/// Whether the part also contains log entries that are yet to be executed, because the replica that wrote it was halted.
+/// </param>
 /// <param name="isIsolated">Whether a failure of the code is recorded instead of thrown.</param>
 internal sealed class PartRestore(NamedStateMachine? code, ImageHeader header, bool hasSteps, bool isIsolated) : IDisposable
 {

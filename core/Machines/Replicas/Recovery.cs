@@ -11,10 +11,10 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// Brings a replica back into service. It is created when the replica halts or is restored from a snapshot, and dropped when the replica runs again. Use it
 /// only on the event loop.
 /// <para>
-/// A halted replica builds a state from an image (a serialized state), its own or a peer's. It then catches up by executing the steps, that is, the commands
-/// and other work from the log, since that image. The files of a durable state machine may already contain steps that the node has not reached. In that case a
-/// third stage, replaying, follows: each step is matched with its record in the files instead of being executed, until the node has caught up with the files
-/// (U15). A failure in any stage halts the replica again, within the same recovery.
+/// A halted replica builds a state from an image (a serialized state), its own or a peer's. It then catches up by executing the steps, that is, the
+/// commands and other work from the log, since that image. The files of a durable state machine may already contain steps that the node has not
+/// reached. In that case a third stage, replaying, follows: each step is matched with its record in the files instead of being executed, until the
+/// node has caught up with the files (U15). A failure in any stage halts the replica again, within the same recovery.
 /// </para>
 /// </summary>
 internal sealed class Recovery(Replica replica, StateMachineSet set)

@@ -13,8 +13,8 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// This node's copy of one state machine. A fault in the application's code halts the replica, and nothing else (U5). Use it only on the event loop.
 /// <para>
 /// The replica receives its work from the log as steps, such as commands and digest checks, and keeps them in a journal. It either runs or has a
-/// <see cref="Recovery"/>, which rebuilds it from its <see cref="ReplicaHistory"/> or from a peer's state. The work that needs the application's code is in
-/// <see cref="StepExecutor"/>, <see cref="ReplicaChecks"/> and <see cref="ReplicaCaptures"/>.
+/// <see cref="Recovery"/>, which rebuilds it from its <see cref="ReplicaHistory"/> or from a peer's state. The work that needs the application's code
+/// is in <see cref="StepExecutor"/>, <see cref="ReplicaChecks"/> and <see cref="ReplicaCaptures"/>.
 /// </para>
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "MachineManager disposes of a job when it has finished.")]
@@ -62,8 +62,8 @@ internal sealed class Replica
     public bool IsRunning => _recovery is null;
 
     /// <summary>
-    /// Whether the files of a durable state machine contain steps that the node has not reached. As the node applies each of them, it is matched with its record
-    /// in the files instead of being executed again (U15).
+    /// Whether the files of a durable state machine contain steps that the node has not reached. As the node applies each of them, it is matched with
+    /// its record in the files instead of being executed again (U15).
     /// </summary>
     public bool IsReplaying => _recovery is { IsReplaying: true };
 
@@ -137,8 +137,8 @@ internal sealed class Replica
     public bool MayOffer => IsRunning && Code is not null && Record is { IsUsed: true, Comparison.DisputedIndex: 0 };
 
     /// <summary>
-    /// Whether checkpoints reference the durable state machine's directory instead of containing its state. They do not until the cluster uses a durable version
-    /// of the code, because until then the application may still be rolled back.
+    /// Whether checkpoints reference the durable state machine's directory instead of containing its state. They do not until the cluster uses a
+    /// durable version of the code, because until then the application may still be rolled back.
     /// </summary>
     public bool IsSavedByReference => Code?.Durable is { IsOpen: true } durable && Record.Code.Version >= durable.FirstVersion;
 
@@ -163,7 +163,8 @@ internal sealed class Replica
     /// <param name="reply">Receives the reply for the proposer of a command.</param>
     public void Take(in MachineStep step, IBufferWriter<byte>? reply = null)
     {
-        // A step that is not executed now gets a copy of its bytes. They are part of a frame of many entries, which a long journal must not keep alive.
+        // A step that is not executed now gets a copy of its bytes. They are part of a frame of many entries, which a long journal must not keep
+        // alive.
         bool executes = IsRunning || IsReplaying;
         History.Add(executes ? step : step with { Bytes = step.Bytes.ToArray() });
         if (step.Kind is StepKind.Version or StepKind.Skip or StepKind.Adopt) RedefinedIndex = step.Index;
@@ -191,8 +192,8 @@ internal sealed class Replica
     }
 
     /// <summary>
-    /// Marks the end of the steps that come from an archive, so that the restored nodes know which results they have to confirm. It is used by a tool that writes
-    /// a restore point of an archive as a backup.
+    /// Marks the end of the steps that come from an archive, so that the restored nodes know which results they have to confirm. It is used by a tool
+    /// that writes a restore point of an archive as a backup.
     /// </summary>
     public void EndArchive()
     {

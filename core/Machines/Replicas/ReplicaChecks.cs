@@ -6,8 +6,8 @@ namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
 /// Compares a replica's replies and state with what a majority has agreed on, and halts the replica if they differ (U6). It also does so while the log is
-/// replayed. The comparison is made at checks, which are log entries at which all replicas compute digests. Two states are normally comparable only if they have
-/// the same shape, which identifies the format in which the code writes them. Use it only on the event loop.
+/// replayed. The comparison is made at checks, which are log entries at which all replicas compute digests. Two states are normally comparable only
+/// if they have the same shape, which identifies the format in which the code writes them. Use it only on the event loop.
 /// </summary>
 internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, StateMachineSet set)
 {

@@ -4,8 +4,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// Holds what a replica is rebuilt from after a halt: its last good state, and every step (command or other work from the log) since (U8). Use it only on the
-/// event loop.
+/// Holds what a replica is rebuilt from after a halt: its last good state, and every step (command or other work from the log) since (U8). Use it
+/// only on the event loop.
 /// </summary>
 /// <param name="baseIndex">The last index of the snapshot that the history starts from, or 0 if there is none.</param>
 internal sealed class ReplicaHistory(long baseIndex)

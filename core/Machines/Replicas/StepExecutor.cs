@@ -8,8 +8,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// Executes a replica's steps (commands and other work from the log) with the application's code, and halts the replica if that code fails. Use it only on the
-/// event loop.
+/// Executes a replica's steps (commands and other work from the log) with the application's code, and halts the replica if that code fails. Use it
+/// only on the event loop.
 /// </summary>
 internal sealed class StepExecutor(Replica replica, NamedStateMachine code, ReplicaChecks checks, StateMachineSet set)
 {

@@ -5,7 +5,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
-/// The steps (commands and other work from the log) that a replica has been given since its last good state, in log order. Use it only on the event loop.
+/// The steps (commands and other work from the log) that a replica has been given since its last good state, in log order. Use it only on the event
+/// loop.
 /// <para>
 /// A journal can hold hundreds of thousands of steps, so it keeps them in a form that the garbage collector need not scan. Consecutive steps usually differ
 /// only in their index, their time and the position of their bytes within one array of the log. Those values go into a row without references, and the steps

@@ -44,8 +44,8 @@ internal sealed class CommandScope(ServiceCore? service)
 
     public void Schedule(in ApplyContext context, string key, TimeSpan delay, object command)
     {
-        // The infinite delay is -1 ms, and is rejected only in a command that a caller sent. A timer runs 1 ms after its due time, so in a timer's command,
-        // a difference of two times is often -1 ms by chance.
+        // The infinite delay is -1 ms, and is rejected only in a command that a caller sent. A timer runs 1 ms after its due time, so in a timer's
+        // command, a difference of two times is often -1 ms by chance.
         if (delay == Infinite && context.Level >= FeatureLevel.Fifth && context.HasSender)
             throw new ArgumentOutOfRangeException(
                 nameof(delay), "A timer cannot wait for Timeout.InfiniteTimeSpan. Call CancelTimer, or pass TimeSpan.MaxValue.");

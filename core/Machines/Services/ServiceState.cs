@@ -36,8 +36,8 @@ internal sealed class ServiceState<TState> : ServiceCore
 
     /// <inheritdoc cref="IDescribedStateMachine.Shape"/>
     /// <remarks>
-    /// This hash does not depend on the version number, so the states of two versions are still compared. That detects a new version that fails to preserve the
-    /// old behavior.
+    /// This hash does not depend on the version number, so the states of two versions are still compared. That detects a new version that fails to
+    /// preserve the old behavior.
     /// </remarks>
     public uint Shape => field != 0 ? field : field = new Vocabulary(Format.First).ShapeWith(DescribeEnvironment);
 

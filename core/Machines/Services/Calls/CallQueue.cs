@@ -4,11 +4,11 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// Decides which external calls of one type a leader attempts during one tenure (a period in which it may do leader-only work), and keeps their outcomes until
-/// the log accepts them (U12). New calls and retries take turns, and retries leave a quarter of the concurrency slots free. Calls that were made before this
-/// tenure are inherited. They are retried from a separate queue with its own throttle, so their number has no effect on any other call. Attempts have no effect
-/// on when a call expires (<see cref="CallType.LeftAt"/>), unless they produce an outcome. None of this is replicated: the next leader retries every pending
-/// call. Use it from only one thread at a time.
+/// Decides which external calls of one type a leader attempts during one tenure (a period in which it may do leader-only work), and keeps their
+/// outcomes until the log accepts them (U12). New calls and retries take turns, and retries leave a quarter of the concurrency slots free. Calls that
+/// were made before this tenure are inherited. They are retried from a separate queue with its own throttle, so their number has no effect on any
+/// other call. Attempts have no effect on when a call expires (<see cref="CallType.LeftAt"/>), unless they produce an outcome. None of this is
+/// replicated: the next leader retries every pending call. Use it from only one thread at a time.
 /// </summary>
 internal sealed class CallQueue
 {

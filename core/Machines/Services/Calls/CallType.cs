@@ -53,8 +53,9 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     /// the backlog nor another leader change extends it (U12).
     /// </summary>
     /// <remarks>
-    /// The cluster's elapsed time may miss any amount of real time between two terms, because it must never make a timer or a lease expire early. A deadline
-    /// must not be late, however. So if the date has advanced further than the elapsed time since the call was made, the difference counts toward the deadline.
+    /// The cluster's elapsed time may miss any amount of real time between two terms, because it must never make a timer or a lease expire early. A
+    /// deadline must not be late, however. So if the date has advanced further than the elapsed time since the call was made, the difference counts
+    /// toward the deadline.
     /// </remarks>
     /// <param name="call">A pending call of this type.</param>
     /// <param name="now">The service's time.</param>

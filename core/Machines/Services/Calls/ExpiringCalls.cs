@@ -4,9 +4,9 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// Lists the pending external calls of one type that the leader gives up when they time out (U12). A call is left out if the external system has already
-/// responded to this node and the outcome is only waiting to be written to the log, because a timeout would replace that outcome with "unknown".
-/// The <see cref="CallQueue"/> reports the outcomes, and the event loop calls <see cref="In"/>.
+/// Lists the pending external calls of one type that the leader gives up when they time out (U12). A call is left out if the external system has
+/// already responded to this node and the outcome is only waiting to be written to the log, because a timeout would replace that outcome with
+/// "unknown". The <see cref="CallQueue"/> reports the outcomes, and the event loop calls <see cref="In"/>.
 /// </summary>
 internal sealed class ExpiringCalls
 {

@@ -3,8 +3,8 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// Holds the outcomes of external calls whose proposals the log has not accepted. They are proposed (offered) again in turn, so an outcome that is permanently
-/// rejected does not block the others.
+/// Holds the outcomes of external calls whose proposals the log has not accepted. They are proposed (offered) again in turn, so an outcome that is
+/// permanently rejected does not block the others.
 /// </summary>
 /// <param name="offersMax">The maximum number of proposals in progress.</param>
 internal sealed class RejectedOutcomes(int offersMax)

@@ -5,14 +5,14 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.StateMachine.Services;
 
 /// <summary>
-/// Summarizes the old events that a service has dropped. A reader whose position is among them may continue if none of the events that it has missed was
-/// visible to it. Tracking begins with the first event of feature level 0.5, which is the same entry on every replica. Immutable.
+/// Summarizes the old events that a service has dropped. A reader whose position is among them may continue if none of the events that it has missed
+/// was visible to it. Tracking begins with the first event of feature level 0.5, which is the same entry on every replica. Immutable.
 /// </summary>
 /// <param name="KnownAfter">The names of the events up to this number are not known.</param>
 /// <param name="NewestByName">For each name, the number of the newest event that was dropped.</param>
 /// <param name="Histories">
-/// The first known position of each <see cref="EventPosition.History"/>, the oldest first. A history identifies the log and the term in which an event was
-/// emitted, and so distinguishes events that have the same number before and after a restore. There is at least one.
+/// The first known position of each <see cref="EventPosition.History"/>, the oldest first. A history identifies the log and the term in which an
+/// event was emitted, and so distinguishes events that have the same number before and after a restore. There is at least one.
 /// </param>
 internal sealed record DroppedEvents(long KnownAfter, ImmutableSortedDictionary<string, long> NewestByName, ImmutableList<EventPosition> Histories)
 {
