@@ -57,7 +57,10 @@ internal readonly record struct DiskFloors(long ReserveBytes, DiskUsage Use = de
     public long AdmittedData =>
         (ReserveBytes / 2) + (Use.CanDropLog ? NextSaveBytes + (EmptyingBytes / 2) : Use.SnapshotBytes > 0 ? Use.SnapshotBytes : NextSaveBytes / 2);
 
-    /// <summary>The floor for a backlog. A leader keeps old entries for a peer only while its own checkpoint and one step of cleaning still fit.</summary>
+    /// <summary>
+    /// The floor for the backlog, which holds compacted entries for a lagging peer. A leader keeps them only while its own checkpoint and one step of
+    /// cleaning (rewriting pages to reclaim their dead space) still fit.
+    /// </summary>
     public long Backlog => Use.SnapshotBytes + Use.UnwrittenBytes + (Use.CleaningBytes ?? 0) + LastSaves;
 
     /// <summary>

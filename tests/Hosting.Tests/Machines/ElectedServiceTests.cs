@@ -8,7 +8,9 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Hosting.Tests.Machines;
 
-/// <summary>Tests the leader services of two instances without nodes. Each run continues after cancellation until the test ends it.</summary>
+/// <summary>
+/// Tests the leader services of two application instances that embed no node. A service keeps running after cancellation until the test ends it.
+/// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "xunit calls DisposeAsync.")]
 public sealed class ElectedServiceTests : IAsyncLifetime
 {
@@ -76,7 +78,7 @@ public sealed class ElectedServiceTests : IAsyncLifetime
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task The_log_warns_of_a_client_that_gets_no_fence(bool isOwn)
+    public async Task A_warning_is_logged_when_a_leader_service_gets_a_client_that_is_not_fenced(bool isOwn)
     {
         var loggers = new RecordingLoggers();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);

@@ -9,7 +9,7 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Hosting.Tests.Store;
 
-/// <summary>A budget of 16 MiB has 6 MiB for data.</summary>
+/// <summary>Tests the memory budget. Most tests use a budget of 16 MiB, of which 6 MiB is available for data.</summary>
 public sealed class MemoryBudgetTests
 {
     private const long Small = 16 << 20;
@@ -206,7 +206,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void A_budget_that_was_meant_in_megabytes_is_a_mistake()
+    public void A_budget_given_in_megabytes_instead_of_bytes_is_a_configuration_error()
     {
         var options = new DEngineOptions { Memory = { MaxBytes = 512 } };
 

@@ -33,7 +33,9 @@ public sealed class StoredListTests
             StoredPage.Of(scope, new UnreadPage(new RangeQuery(KeyRange.All, new RangeOptions { Revision = asked }), Count: 1, Bytes: 0))!.ReadAll);
     }
 
-    /// <summary>A native frame is made again for each piece that a slow client takes, and has to be the same each time.</summary>
+    /// <summary>
+    /// A native response frame is encoded again for each part that a slow client receives, so it must have the same content each time.
+    /// </summary>
     [Theory]
     [InlineData(StateMachineKind.Paged)]
     [InlineData(StateMachineKind.Memory)]
@@ -63,7 +65,7 @@ public sealed class StoredListTests
     }
 
     [Fact]
-    public async Task Responses_that_wait_for_their_clients_hold_no_more_than_they_can_borrow_and_later_ones_are_sent_from_the_store()
+    public async Task Unsent_responses_hold_only_the_memory_that_the_pool_lends_and_later_responses_are_sent_from_the_store()
     {
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         await cluster.Any.Client.PutAsync("a", new string('a', 30_000));

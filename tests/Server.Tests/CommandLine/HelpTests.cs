@@ -5,7 +5,10 @@ namespace DEngine.Server.Tests.CommandLine;
 /// <summary>What a new user can discover from the help. These tests read only the printed help.</summary>
 public sealed class HelpTests
 {
-    /// <summary>The flags whose description differs between commands, with a pattern that each must match. Other flags have only one.</summary>
+    /// <summary>
+    /// The flags whose description differs between commands, each with a pattern that all its descriptions must match. Every other flag must
+    /// have the same description in all commands.
+    /// </summary>
     private static readonly Dictionary<string, string> Meanings = new()
     {
         ["--all"] = "every key|All failed",
@@ -46,7 +49,7 @@ public sealed class HelpTests
     }
 
     [Fact]
-    public async Task Older_spellings_and_the_charts_own_command_are_in_no_help()
+    public async Task Help_hides_older_spellings_and_the_commands_that_only_the_Helm_chart_uses()
     {
         List<Row> rows = await RowsAsync();
         Assert.DoesNotContain(rows, row => row.Label.Contains("--history", StringComparison.Ordinal) || row.Name is "rollout" or "provision-certs");

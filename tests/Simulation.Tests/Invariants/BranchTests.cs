@@ -10,7 +10,10 @@ using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>Entries 1:1 and 1:2 are committed, then 1:2 is lost, and 2:2 takes its place.</summary>
+/// <summary>
+/// Tests the checkers across an accepted data loss, which forks the committed log into an old and a new branch. Entries 1:1 and 1:2
+/// (term:index) are committed, then 1:2 is lost, and 2:2 takes its place.
+/// </summary>
 [Trait("Size", "Medium")]
 public sealed class BranchTests
 {
@@ -74,7 +77,7 @@ public sealed class BranchTests
     }
 
     [Fact]
-    public void Some_seeds_give_up_on_nodes_that_later_return_and_are_abandoned()
+    public void Some_seeds_accept_the_loss_of_nodes_that_later_return_with_an_abandoned_log()
     {
         IEnumerable<RunPlan> plans =
             Enumerable.Range(1, 1000).Select(seed => RunPlan.Draw((ulong)seed)).Where(plan => plan.Faults.WeightOf(FaultKind.GiveUp) > 0);

@@ -10,11 +10,14 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>Tests the checkers of what a node promises, relies on and sends.</summary>
+/// <summary>
+/// Tests the checkers of what a node sends and relies on. A promise is a vote, vote request or acknowledgment, which a node may send only
+/// after the matching write is durable. A tenure is the period in which a leader may run leader services.
+/// </summary>
 public sealed class PromiseTests
 {
     [Fact]
-    public void A_promise_needs_its_write_and_a_term_has_one_vote()
+    public void A_vote_or_acknowledgment_must_be_durable_before_it_is_sent_and_a_node_votes_once_per_term()
     {
         var stage = new Stage();
         PromiseChecker checker = stage.World.Promises;
@@ -63,7 +66,7 @@ public sealed class PromiseTests
     }
 
     [Fact]
-    public void A_read_needs_a_round_that_began_after_it()
+    public void A_read_needs_a_heartbeat_round_that_began_after_it()
     {
         var stage = new Stage();
         RoundChecker checker = stage.World.Rounds;

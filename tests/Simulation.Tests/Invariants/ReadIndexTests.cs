@@ -5,7 +5,10 @@ using static DEngine.Simulation.Tests.Invariants.Stage;
 
 namespace DEngine.Simulation.Tests.Invariants;
 
-/// <summary>n1 leads and has committed five entries with n2. n3 has missed all but the first.</summary>
+/// <summary>
+/// Tests the checker of ReadIndex reads. An endorsement is a follower's term and identity, which it attaches to its read index request to
+/// confirm the leader for that request. In every test, n1 leads and has committed five entries with n2, and n3 has only the first.
+/// </summary>
 public sealed class ReadIndexTests
 {
     private const string Unconfirmed = "sent after the";
@@ -31,7 +34,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_read_shares_only_a_request_sent_after_it_and_only_the_response_of_the_asked_node_counts()
+    public void A_read_is_confirmed_only_by_a_request_sent_after_it_and_only_by_the_node_that_was_asked()
     {
         ReadIndexChecker checker = _stage.ReadIndexes(2);
         checker.OnRead(token: 1, mayUseLease: false);
@@ -46,7 +49,7 @@ public sealed class ReadIndexTests
     }
 
     [Fact]
-    public void A_read_at_the_leader_shares_only_a_round_that_was_sent_after_it()
+    public void A_read_at_the_leader_is_confirmed_only_by_a_heartbeat_round_sent_after_it()
     {
         ReadIndexChecker checker = _stage.ReadIndexes(1);
         checker.OnRead(token: 1, mayUseLease: false);

@@ -9,7 +9,10 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Identity;
 
-/// <summary>Covers how a node determines the standing of its own directory, and how that affects its behavior (Z4, Z6).</summary>
+/// <summary>
+/// Covers how a node determines whether the cluster accepts its data directory (its standing: member, replaced, removed, stale copy or of another
+/// cluster), and how that affects its behavior (Z4, Z6).
+/// </summary>
 public sealed class OwnDirectoryTests
 {
     private static readonly HistoryId Foreign = new(0, 8, 8);
@@ -81,7 +84,7 @@ public sealed class OwnDirectoryTests
     [InlineData("1 2 3", "1 2 3", false)]
     [InlineData("1", "1 2 3", true)]
     [InlineData("1 2 3", "1", true)]
-    public void A_node_yields_to_another_cluster_only_if_its_log_or_its_file_names_it_alone(string members, string listed, bool yields)
+    public void A_node_stops_for_another_cluster_only_if_it_is_the_only_member_in_its_log_or_its_configuration_file(string members, string listed, bool yields)
     {
         var n1 = new ScriptedRaft(members, listed);
         foreach (NodeId from in (NodeId[])[N2, N3]) n1.Raft.OnGreeting(from, Wiped with { History = Foreign }, n1.Now);

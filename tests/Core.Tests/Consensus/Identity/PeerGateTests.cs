@@ -4,7 +4,10 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.Identity;
 
-/// <summary>Covers whether a frame from n2 is admitted, based on its directory stamp (Z4). The log records n2's second incarnation.</summary>
+/// <summary>
+/// Covers whether a frame from n2 is admitted, based on its directory stamp, which identifies its data directory and incarnation (Z4). The log records
+/// n2's second incarnation. A fork is an incarnation that was started from a copy of the same directory.
+/// </summary>
 public sealed class PeerGateTests
 {
     private static readonly DirectoryStamp Fork = StampOf(2) with { Incarnation = new Incarnation(2, 99) };
@@ -93,7 +96,7 @@ public sealed class PeerGateTests
     }
 
     [Fact]
-    public void A_new_fork_is_an_incarnation_of_the_seen_directory_that_is_not_in_its_past_and_was_not_the_last_one_rejected()
+    public void A_fork_is_new_only_if_it_diverges_from_the_known_directory_and_was_not_the_last_incarnation_rejected()
     {
         Assert.False(_gate.IsNewFork(N2, Fork));
         Check(StampOf(2));

@@ -6,7 +6,10 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 
 namespace DEngine.Core.Tests.Reads;
 
-/// <summary>Covers which permit the gate publishes for a node (R7).</summary>
+/// <summary>
+/// The read gate publishes a permit, which tells other threads whether they may serve eventual and lease reads without the event loop (R7).
+/// While the node's state is hidden, the permit allows neither.
+/// </summary>
 public sealed class PermitTests
 {
     private readonly CountedPermit _permit = new();
@@ -15,7 +18,7 @@ public sealed class PermitTests
     public PermitTests() => _gate = new ReadGate(_permit);
 
     [Fact]
-    public void A_state_that_is_shown_again_serves_eventual_reads_first_and_lease_reads_when_it_is_published()
+    public void A_state_that_is_no_longer_hidden_serves_eventual_reads_immediately_and_lease_reads_after_applying()
     {
         ScriptedRaft node = Leading().TimeOut().Confirmed(2);
         _gate.BeforeSending(node.Raft, 4, isHidden: true, node.Now);

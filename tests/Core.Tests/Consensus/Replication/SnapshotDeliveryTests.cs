@@ -8,6 +8,8 @@ using static DEngine.Core.Tests.Raft.Decisions.ScriptedRaft;
 namespace DEngine.Core.Tests.Replication;
 
 /// <summary>
+/// Covers how a leader tracks the delivery of its state to one peer. A stalled transfer is renewed, which means that it starts again with a
+/// newer state. The peer's pin is the index after which the leader keeps its log for that peer.
 /// The stall timeout is 1,000 ms, or 100 ms if urgent. The leader's store has 800 bytes, and it has sent 100 bytes of the state at entry 9.
 /// </summary>
 public sealed class SnapshotDeliveryTests
@@ -133,7 +135,7 @@ public sealed class SnapshotDeliveryTests
     }
 
     [Fact]
-    public void A_new_offer_waits_only_for_a_peer_that_shares_the_old_one_and_a_new_file_for_any()
+    public void Renewing_a_prepared_state_waits_only_for_peers_that_share_it_and_renewing_a_snapshot_file_waits_for_any_peer()
     {
         static PeerProgress Receiving(StateOffer offer)
         {

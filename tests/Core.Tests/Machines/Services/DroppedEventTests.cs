@@ -4,7 +4,10 @@ using DEngine.Protocol.Services;
 
 namespace DEngine.Core.Tests.Machines;
 
-/// <summary>Covers the result for a reader that sees only news events, once its position has been dropped. The service keeps three events.</summary>
+/// <summary>
+/// The service keeps only its last three events. These tests cover what a reader that reads only News events gets after the event at its
+/// position has been dropped.
+/// </summary>
 public sealed class DroppedEventTests
 {
     private LoneService _board = new(new Board());
@@ -47,7 +50,7 @@ public sealed class DroppedEventTests
     }
 
     [Fact]
-    public void Replicas_agree_across_the_upgrade_wherever_they_were_restored_and_what_was_dropped_before_counts_as_lost()
+    public void Replicas_agree_across_a_level_upgrade_wherever_they_were_restored_and_events_dropped_before_it_count_as_lost()
     {
         _board.Context = _board.Context with { Level = FeatureLevel.Fourth };
         EventPosition early = Post(news: 1, noise: 0);

@@ -12,7 +12,10 @@ using static DEngine.Core.Tests.Members.Scripted.Roster;
 
 namespace DEngine.Core.Tests.AdminRequests;
 
-/// <summary>Covers a leader's response to each admin request, based on what it knows about the nodes that the request needs (Z12).</summary>
+/// <summary>
+/// Covers a leader's response to each admin request, based on what it knows about the nodes that the request needs (Z12). In a member list,
+/// "l" marks a learner, "w" a witness, "p" a promotable member and "r" a read-only one. A node's "file" is its configured member list.
+/// </summary>
 public sealed class AdminRequestDecisionTests
 {
     [Fact]
@@ -152,7 +155,7 @@ public sealed class AdminRequestDecisionTests
     [Theory]
     [InlineData("1a 2", null, 2)]
     [InlineData("1a 2w", "n1:1", 0)]
-    public void A_leader_hands_over_to_have_its_own_address_tried_unless_it_is_the_only_server(string members, string? address, uint successor)
+    public void A_leader_hands_over_so_that_another_node_can_probe_its_new_address_unless_it_is_the_only_server(string members, string? address, uint successor)
     {
         var desk = new Desk(new ScriptedRaft(members, listed: "1 2").Lead(), MemberOrder.Join(N1, "n1:1"));
         Assert.Equal(OrderStatus.Begun, desk.Confirm(2).Status);

@@ -14,7 +14,7 @@ public sealed class RestoredServiceTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Commands_of_an_old_version_count_under_later_code_only_if_a_comparison_confirms_them(bool toolHasCode)
+    public async Task Commands_of_an_old_version_are_replayed_by_later_code_only_if_a_recorded_state_check_confirms_the_result(bool toolHasCode)
     {
         long tail;
         await using (var old = new EngineCluster(1, _place.Configure) { StateMachines = { [Name] = () => new FirstTill() } })
@@ -32,7 +32,8 @@ public sealed class RestoredServiceTests : IDisposable
         await using EngineCluster dropped = Running(() => new LaterTill(fee: 1));
         Assert.Contains("needs version 1 of its code", await HaltAsync(await _place.RestoreAsync(dropped, point: null, services)), StringComparison.Ordinal);
 
-        // No comparison follows the command at this point. The halt outlasts a restart, and ends under the release that it names.
+        // No state check follows the command at this restore point, so the state machine halts. The halt outlasts a restart, and ends when the
+        // node runs the version that the halt message names.
         await using EngineCluster unconfirmed = Running(() => new LaterTill(fee: 1));
         string halt = await HaltAsync(await _place.RestoreAsync(unconfirmed, new() { Revision = tail }, services));
         Assert.Contains($"entry {tail} needs the behaviour of version 1", halt, StringComparison.Ordinal);
@@ -44,7 +45,7 @@ public sealed class RestoredServiceTests : IDisposable
     }
 
     [Fact]
-    public async Task An_adopted_state_that_the_log_does_not_hold_halts_the_node_of_the_same_id_until_an_operator_accepts_its_state()
+    public async Task A_restore_after_a_state_adoption_that_no_full_backup_holds_halts_until_an_operator_adopts_a_state_again()
     {
         await using (var old = new EngineCluster(1, _place.Configure) { StateMachines = { [Name] = () => new FirstTill() } })
         {

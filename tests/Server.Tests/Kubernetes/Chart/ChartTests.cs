@@ -19,7 +19,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     private ApiClient Api => plane.Server.Client;
 
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
-    public async Task No_write_is_lost_to_an_update_while_a_pod_is_down_to_a_lost_volume_or_to_a_cold_start()
+    public async Task No_write_is_lost_during_an_update_with_a_pod_down_after_a_lost_volume_or_in_a_cold_start()
     {
         await using Installation release = await Installation.CreateAsync(plane, "infra");
         Kubelet kubelet = release.Kubelet;
@@ -306,7 +306,10 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
 
     private async Task<JsonNode> CertificatesAsync(Installation release) => (await Api.GetAsync(release.PathOf("secrets/dengine-node")))["data"]!;
 
-    /// <summary>The Job reads the StatefulSet before each of its decisions.</summary>
+    /// <summary>
+    /// Waits until the rollout Job has made the given number of further decisions. The Job reads the StatefulSet before each, so this counts the
+    /// API server's GET requests for StatefulSets.
+    /// </summary>
     private async Task UntilJobHasLookedAsync(Installation release, int times)
     {
         double goal = await LooksAsync() + times;
