@@ -52,7 +52,7 @@ internal sealed class FastLeader : INetwork, IPersistence, ISnapshotPort, IReply
             Directory: new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), HistoryId.None));
         var ports = new NodePorts(this, this, this, this, this) { Archive = this, DateMsAt = static now => (Start + now).ToUnixTimeMilliseconds() };
         _node = new Node(start, ports, DeterministicRandom.For(seed: 1, concern: 1), _now);
-        Rest();
+        IdleForTenSeconds();
         Invariant.Holds(_node.Archive!.RestorableIndex > 0, "a single node becomes the leader and takes a first backup");
     }
 
@@ -68,7 +68,7 @@ internal sealed class FastLeader : INetwork, IPersistence, ISnapshotPort, IReply
             _node.SubmitOperation(++_puts, command, _now + TimeSpan.FromMinutes(1), _now);
         }
 
-        Rest();
+        IdleForTenSeconds();
     }
 
     public void Send(NodeId target, ReadOnlySpan<byte> frame) => Invariant.Broken("there is no peer");
@@ -93,7 +93,7 @@ internal sealed class FastLeader : INetwork, IPersistence, ISnapshotPort, IReply
     {
     }
 
-    private void Rest()
+    private void IdleForTenSeconds()
     {
         for (int second = 0; second < 10; second++) PassSecond();
     }

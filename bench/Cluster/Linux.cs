@@ -19,7 +19,7 @@ internal static class Linux
     public static TimeSpan IdleTime => Ticks(File.ReadLines("/proc/stat").First(), 4, 5);
 
     /// <summary>Processor time of this process and of its children that have ended.</summary>
-    public static TimeSpan FamilyTime => Ticks(File.ReadAllText("/proc/self/stat").Split(')')[^1], 11, 12, 13, 14);
+    public static TimeSpan SelfAndChildrenTime => Ticks(File.ReadAllText("/proc/self/stat").Split(')')[^1], 11, 12, 13, 14);
 
     /// <summary>
     /// Returns a process's exact processor time. Process.TotalProcessorTime counts in steps of 10 ms, which is about what an idle node uses in a second.

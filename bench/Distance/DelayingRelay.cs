@@ -58,8 +58,8 @@ internal sealed class DelayingRelay : IDisposable
             {
                 caller.NoDelay = callee.NoDelay = true;
                 callee.Connect(_target);
-                Pass(caller, callee);
-                Pass(callee, caller);
+                Forward(caller, callee);
+                Forward(callee, caller);
             }
             catch (SocketException)
             {
@@ -70,7 +70,7 @@ internal sealed class DelayingRelay : IDisposable
         }
     }
 
-    private void Pass(Socket from, Socket to)
+    private void Forward(Socket from, Socket to)
     {
         BlockingCollection<(long ArrivedAt, byte[] Bytes)> underWay = [];
         Run(Receive);

@@ -108,7 +108,7 @@ internal sealed class ClusterRun : IDisposable
         await StepAsync($"node {Killed + 1} is killed and stays down", KillAsync, cancellationToken);
         await StepAsync($"node {Killed + 1} starts and catches up", ReturnAsync, cancellationToken);
         await StepAsync($"node {Replaced + 1} is emptied and replaced", ReplaceAsync, cancellationToken);
-        return await _ledger.AroundAsync(
+        return await _ledger.TrackBackupAsync(
             () => StepAsync("save a backup", stop => _cluster.CommandAsync("snapshot save", [Backup, .. _cluster.AtLeader], stop), cancellationToken));
     }
 

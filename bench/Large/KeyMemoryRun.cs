@@ -15,10 +15,10 @@ internal static class KeyMemoryRun
     public const string ShortLog = "raft.snapshot.max_log_bytes_before_snapshot=2097152";
 
     /// <summary>The time to wait for a snapshot or checkpoint that the last writes have triggered.</summary>
-    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SnapshotWait = TimeSpan.FromSeconds(2);
 
     /// <summary>Returns the lower of the two key counts.</summary>
-    public static int Few(int keys) => keys / 4;
+    public static int LowerKeyCount(int keys) => keys / 4;
 
     public static async Task RunAsync(Product product, int keys, DirectoryInfo data, NodeFigures figures, CancellationToken cancellationToken)
     {
@@ -31,9 +31,9 @@ internal static class KeyMemoryRun
         async Task MeasureAsync()
         {
             await LargeStoreClient.StartAndReadAsync(group, cancellationToken);
-            (long Running, long Restarted) few = await GrowAsync(group, ledger, 0, Few(keys), cancellationToken);
-            (long Running, long Restarted) many = await GrowAsync(group, ledger, Few(keys), keys, cancellationToken);
-            double added = keys - Few(keys);
+            (long Running, long Restarted) few = await GrowAsync(group, ledger, 0, LowerKeyCount(keys), cancellationToken);
+            (long Running, long Restarted) many = await GrowAsync(group, ledger, LowerKeyCount(keys), keys, cancellationToken);
+            double added = keys - LowerKeyCount(keys);
             figures.Add(NodeFigure.RunningBytesPerKey, (many.Running - few.Running) / added);
             figures.Add(NodeFigure.RestartedBytesPerKey, (many.Restarted - few.Restarted) / added);
         }
@@ -56,7 +56,7 @@ internal static class KeyMemoryRun
 
     private static async Task<long> MemoryAtRestAsync(NodeGroup group, CancellationToken cancellationToken)
     {
-        await Task.Delay(Rest, cancellationToken);
+        await Task.Delay(SnapshotWait, cancellationToken);
         long bytes = PeakMeter.AnonymousBytes(group.Nodes[0].Id);
         group.ThrowIfEnded();
         return bytes;

@@ -27,7 +27,7 @@ internal sealed record WrittenKeys(int ValueBytes, int[] Acknowledged, int[] Sen
     /// Runs <paramref name="save"/>, and returns the versions that its backup may contain: everything that was acknowledged before it, and nothing that is sent
     /// after it.
     /// </summary>
-    public async Task<WrittenKeys> AroundAsync(Func<Task> save)
+    public async Task<WrittenKeys> TrackBackupAsync(Func<Task> save)
     {
         int[] before = [.. Acknowledged];
         await save();

@@ -24,9 +24,9 @@ internal static class ServicesCommand
         IServiceClient service = cluster.Engines[0].Service(Name);
         rows.Add(await Pairing.CompareAsync(
             $"idle CPU in ms per second, with {Timers:N0} pending timers, relative to none", warmUps: 1, rounds: 3, Enumerable.Average,
-            () => RestAfterAsync(
+            () => MeasureIdleAfterAsync(
                 first => service.SendAsync(new SetTimers(first, TimersPerCommand, TimeSpan.FromDays(1)), cancellationToken).AsTask(), cancellationToken),
-            () => RestAfterAsync(first => service.SendAsync(new CancelTimers(first, TimersPerCommand), cancellationToken).AsTask(), cancellationToken),
+            () => MeasureIdleAfterAsync(first => service.SendAsync(new CancelTimers(first, TimersPerCommand), cancellationToken).AsTask(), cancellationToken),
             cancellationToken));
         MarkdownTable.Write(Columns, rows, textColumns: 1);
         Console.WriteLine();
@@ -77,7 +77,7 @@ internal static class ServicesCommand
     }
 
     /// <summary>Changes all timers, and then measures the idle CPU time.</summary>
-    private static async Task<double> RestAfterAsync(Func<int, Task> changeFrom, CancellationToken cancellationToken)
+    private static async Task<double> MeasureIdleAfterAsync(Func<int, Task> changeFrom, CancellationToken cancellationToken)
     {
         for (int first = 0; first < Timers; first += TimersPerCommand) await changeFrom(first);
         return await Rest.MeasureAsync(cancellationToken);

@@ -80,9 +80,9 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
     }
 
     /// <exception cref="IOException">A node has exited, or the wait has timed out.</exception>
-    public async Task UntilAsync(Func<Task<bool>> isSo)
+    public async Task UntilAsync(Func<Task<bool>> condition)
     {
-        for (long began = Stopwatch.GetTimestamp(); !await isSo(); await Task.Delay(Pause, stop))
+        for (long began = Stopwatch.GetTimestamp(); !await condition(); await Task.Delay(Pause, stop))
         {
             foreach ((int node, (Process process, _)) in _running)
             {

@@ -122,7 +122,7 @@ public sealed class Applier
         Applied = entry.Position;
         if (entry.Stamp.Time > Time) Time = entry.Stamp.Time;
         long expectedMs = DateMs;
-        if (RecordedDate.In(entry) is { } date) Date = date;
+        if (RecordedDate.FromEntry(entry) is { } date) Date = date;
         if (entry.Stamp.Level > Level) OnFirstOfLevel(entry);
         _reply.ResetWrittenCount();
         ApplyStatus status = Execute(entry, out reply);

@@ -52,7 +52,7 @@ public sealed partial class Node
         _raft.Tick(now);
         Times.SetClock(_raft.ClusterTime, now);
         bool mayPropose = _condition.MayPropose && !_freeSpace.IsUnwritable(now);
-        if (mayPropose) _raft.RecordTimes(whenIdle: RunsOwnStateMachine && !_freeSpace.BlocksGrowth(0), now);
+        if (mayPropose) _raft.AppendClockNoopIfDue(whenIdle: RunsOwnStateMachine && !_freeSpace.BlocksGrowth(0), now);
         _proposer.DecideWaiting(now);
         _ownSession.Tick(now);
         _jsonChecks.Submit();

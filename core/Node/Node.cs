@@ -420,7 +420,7 @@ public sealed partial class Node
     public void SubmitCommand(ulong token, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         Write write = Unwrap(ReplyTarget.Sink(token), kind, payload, _raft.Term, _now = now);
-        if (_options.Requests?.RejectionOfTransaction(write.Command, Store?.Parser) is { } error) _responder.Explain(write.Target, error, now);
+        if (_options.Requests?.RejectionOfTransaction(write.Command, Store?.Parser) is { } error) _responder.RejectWithoutCounting(write.Target, error, now);
         else Route(write, now);
     }
 

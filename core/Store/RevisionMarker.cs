@@ -20,7 +20,7 @@ internal static class RevisionMarker
     private static readonly byte[] Command = new StoreCommand.Transact(Transaction).Encode().Span.ToArray();
 
     /// <summary>The payload for an entry that a leader proposes on its own.</summary>
-    public static ReadOnlyMemory<byte> Payload => CallerMark.Trusted.Before(Command).Fill(0, 0, 0);
+    public static ReadOnlyMemory<byte> Payload => CallerMark.Trusted.PrependTo(Command).Fill(0, 0, 0);
 
     /// <param name="command">The command, without its caller mark.</param>
     public static bool IsIn(ReadOnlySpan<byte> command) => command.SequenceEqual(Command);

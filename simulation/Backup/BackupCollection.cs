@@ -79,7 +79,7 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
         copy.CapacityBytes = long.MaxValue;
         var file = new ArrayBufferWriter<byte>();
         var verifier = new SnapshotVerifier();
-        LogPosition owed = node.Durable.Vouched;
+        LogPosition acknowledged = node.Durable.LastAcknowledgedEntry;
         bool hasBeginning = node.ReadTruth(copy).HasBeginning && !node.HasCorruptedPage;
         string warning;
         try
@@ -89,15 +89,15 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
         }
         catch (IOException rejection)
         {
-            if (!hasBeginning && (owed.Index == 0 || node.IsMissingAcknowledgedData || node.HasCorruptedPage || node.Truth.Corruption != default)) return;
-            throw new ViolationException($"BAK the directory of {node.Id} has entries up to {owed}, but its backup fails: {rejection.Message}");
+            if (!hasBeginning && (acknowledged.Index == 0 || node.IsMissingAcknowledgedData || node.HasCorruptedPage || node.Truth.Corruption != default)) return;
+            throw new ViolationException($"BAK the directory of {node.Id} has entries up to {acknowledged}, but its backup fails: {rejection.Message}");
         }
 
         verifier.Add(file.WrittenSpan);
         var backup = new Backup(node.Id, file.WrittenSpan.ToArray(), world.Checker.EntriesThrough(verifier.Last));
-        if (warning.Length == 0 && verifier.Last < owed)
+        if (warning.Length == 0 && verifier.Last < acknowledged)
             throw new ViolationException(
-                $"BAK the backup of the directory of {node.Id} ends at {verifier.Last} without a warning; the node has acknowledged {owed}");
+                $"BAK the backup of the directory of {node.Id} ends at {verifier.Last} without a warning; the node has acknowledged {acknowledged}");
 
         // A newly received snapshot can connect to the log that was set aside, so the directory may be complete before the running node has recovered (Y4).
         if (warning.Length == 0 && node.Durable.IsIncomplete && node.Durable.HasLostBeyond(verifier.Last))

@@ -22,16 +22,16 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
     /// </summary>
     public void CheckAll()
     {
-        for (int number = 0; number < world.Backups.Count; number++) Check(world.Backups[number], meetsOld: number == world.Backups.Count - 1);
+        for (int number = 0; number < world.Backups.Count; number++) Check(world.Backups[number], addsOldNode: number == world.Backups.Count - 1);
     }
 
-    public void Check(Backup backup, bool meetsOld) => Within(backup, cluster =>
+    public void Check(Backup backup, bool addsOldNode) => WithRestoredCluster(backup, cluster =>
     {
         DeterministicRandom random = NextStream();
         cluster.CheckCorruptedFiles();
-        int odd = cluster.VoterCount > 1 ? (int)random.Next(cluster.VoterCount) : -1;
-        StartAllBut(cluster, odd);
-        if (odd < 0)
+        int skippedPosition = cluster.VoterCount > 1 ? (int)random.Next(cluster.VoterCount) : -1;
+        StartAllBut(cluster, skippedPosition);
+        if (skippedPosition < 0)
         {
             cluster.Form();
             cluster.EndCalls();
@@ -39,18 +39,18 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
         }
 
         // The old node either is present before the new cluster has formed, which prevents it from forming, or returns afterwards.
-        meetsOld = meetsOld && MayMeet(world.Nodes[odd]);
-        if (!meetsOld || random.Chance(0.7))
+        addsOldNode = addsOldNode && MayStartInRestoredCluster(world.Nodes[skippedPosition]);
+        if (!addsOldNode || random.Chance(0.7))
         {
             // A node that is started although its restore was interrupted gets the state from the others.
-            cluster.Interrupt(odd);
-            cluster.Start(odd);
+            cluster.Interrupt(skippedPosition);
+            cluster.Start(skippedPosition);
             cluster.Form();
             cluster.EndCalls();
         }
 
-        if (!meetsOld) return;
-        cluster.Meet(odd, world.Nodes[odd].Copy());
+        if (!addsOldNode) return;
+        cluster.RunOnOldDirectory(skippedPosition, world.Nodes[skippedPosition].Copy());
         world.Contents.RecordMax(Quantity.MixedHistories, world.Contents[Quantity.MixedHistories] + 1);
     });
 
@@ -61,7 +61,7 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
     /// <param name="lacksReplies">
     /// Whether the restore tool ran without a service's code, in which case the sessions record that service's calls as deferred.
     /// </param>
-    public void CheckState(Backup backup, bool lacksReplies) => Within(backup, cluster =>
+    public void CheckState(Backup backup, bool lacksReplies) => WithRestoredCluster(backup, cluster =>
     {
         for (int position = 0; position < cluster.VoterCount; position++) cluster.Restore(position);
         cluster.StartAlone(0, lacksReplies);
@@ -75,7 +75,7 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
     public DirectoryImage MakeDirectory(int position, bool isFormed)
     {
         DirectoryImage? made = null;
-        Within(world.Backups[world.Backups.Count - 1], cluster =>
+        WithRestoredCluster(world.Backups[world.Backups.Count - 1], cluster =>
         {
             if (isFormed && position < cluster.VoterCount)
             {
@@ -93,9 +93,9 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
         return made!;
     }
 
-    private static void StartAllBut(RestoredCluster cluster, int odd)
+    private static void StartAllBut(RestoredCluster cluster, int skippedPosition)
     {
-        foreach (int position in Enumerable.Range(0, cluster.VoterCount).Where(position => position != odd))
+        foreach (int position in Enumerable.Range(0, cluster.VoterCount).Where(position => position != skippedPosition))
         {
             cluster.Restore(position);
             cluster.StartRestored(position);
@@ -106,11 +106,11 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
     /// Returns true if a node of the old cluster may be added to a restored cluster. It must start there as it would in the old cluster, and must be unable to
     /// become leader by itself.
     /// </summary>
-    private bool MayMeet(SimulatedNode node) =>
+    private bool MayStartInRestoredCluster(SimulatedNode node) =>
         node is { HasOwnDirectory: true, IsWitness: false, IsMissingAcknowledgedData: false, Durable.LastIndex: > 0 } && world.Divergence.WrongCount == 0
         && world.TakesPart(node) && !world.Checker.IsAlone(node.Id, node.Durable);
 
-    private void Within(Backup backup, Action<RestoredCluster> use)
+    private void WithRestoredCluster(Backup backup, Action<RestoredCluster> use)
     {
         try
         {

@@ -46,8 +46,8 @@ internal sealed class RestoredCluster
     /// <param name="old">The plan of the cluster from which the backup was taken.</param>
     /// <param name="backup">The backup from which the new cluster starts.</param>
     /// <param name="random">The random stream for the new cluster.</param>
-    /// <param name="oldBooks">The tracker of the old cluster's application state machine, or null if there is none.</param>
-    public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random, StateMachineChecker? oldBooks = null)
+    /// <param name="oldChecker">The tracker of the old cluster's application state machine, or null if there is none.</param>
+    public RestoredCluster(RunPlan old, Backup backup, DeterministicRandom random, StateMachineChecker? oldChecker = null)
     {
         (_backup, _random) = (backup, random);
         _id = BackupFileChecker.Verify(backup, ref _random);
@@ -59,8 +59,8 @@ internal sealed class RestoredCluster
         // These nodes have no pages. If the old cluster had pages, its memory budget did not count the values, so they would not fit in that budget here.
         _plan = _plan with { Node = old.Node with { Snapshots = quick, Memory = old.Pages.PageBytes > 0 ? null : old.Node.Memory } };
         _world = new SimulatedWorld(_plan, new RunScript());
-        if (oldBooks is not null) _world.Machine!.Inherit(oldBooks);
-        _lost = (oldBooks?.Committed ?? []).Where(step => step is { Kept: null, IsQuery: false } && step.Context.Index > backup.Last.Index)
+        if (oldChecker is not null) _world.Machine!.Inherit(oldChecker);
+        _lost = (oldChecker?.Committed ?? []).Where(step => step is { Kept: null, IsQuery: false } && step.Context.Index > backup.Last.Index)
             .Take(RetriesMax).Select(step => step.Command);
         _world.Checker.Inherit(backup.Entries);
         _world.Floods.Expect(backup.Entries.Count);
@@ -167,7 +167,7 @@ internal sealed class RestoredCluster
     /// <summary>
     /// Runs a node for a while on its data directory from the old cluster. The node must not accept entries from the other nodes, nor they from it.
     /// </summary>
-    public void Meet(int position, DirectoryImage old)
+    public void RunOnOldDirectory(int position, DirectoryImage old)
     {
         SimulatedNode node = _world.Nodes[position];
         _world.Replace(node, old, TimeSpan.Zero);

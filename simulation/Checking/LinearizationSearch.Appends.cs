@@ -143,7 +143,7 @@ internal sealed partial class LinearizationSearch
     }
 
     // R3: Returns true if a step can observe the state, or a value that extends it, before a required step has definitely replaced it.
-    private bool MayBeSeen(int state)
+    private bool MayBeObserved(int state)
     {
         if (_optionalCas > 0)
             return true;
@@ -174,7 +174,7 @@ internal sealed partial class LinearizationSearch
             if (step.Kind == HistoryStepKind.Cas && step.First != _state)
                 continue;
             int result = ResultWithAppends(step);
-            if (result == _state || result == ValueTable.Dead || !MayBeSeen(result) || !MayReach(~index, result))
+            if (result == _state || result == ValueTable.Dead || !MayBeObserved(result) || !MayReach(~index, result))
                 continue;
             bool helps = _target >= 0 && _values.CanGrowInto(result, _required[_target].First);
             _moves.Add(new Move(~index, result, @class, helps ? _required[_target].Complete : int.MaxValue));

@@ -78,7 +78,7 @@ internal sealed partial class LinearizationSearch
     private void FindMoves()
     {
         int start = _moves.Count;
-        int firstCompletion = NoteWanted();
+        int firstCompletion = CollectWantedStates();
         if (HasAppends)
             FindTarget();
         if (TryForcedWrite(out Move forced))
@@ -102,7 +102,7 @@ internal sealed partial class LinearizationSearch
     }
 
     // Fills _wanted, _wanting and _wantedBy from the steps that may be placed next, and returns the earliest completion of any unplaced required step.
-    private int NoteWanted()
+    private int CollectWantedStates()
     {
         int entry = _next[_head];
         for (; !IsCompletion(entry); entry = _next[entry])

@@ -59,7 +59,7 @@ internal static class ViolationText
             return;
         HistoryValue value = culprit.Value;
         string name = Operation.Shown(value);
-        Operation[] writers = [.. operations.Where(o => Leaves(o, value) && o.InvokePosition < culprit.CompletePosition)];
+        Operation[] writers = [.. operations.Where(o => WritesValue(o, value) && o.InvokePosition < culprit.CompletePosition)];
         Operation[] failed = [.. writers.Where(o => o.Outcome == OperationResult.Fail)];
         writers = [.. writers.Where(o => o.Outcome != OperationResult.Fail)];
         if (writers.Length == 0)
@@ -96,7 +96,7 @@ internal static class ViolationText
             text.Append("\n    ").Append(operation);
     }
 
-    private static bool Leaves(Operation operation, HistoryValue value) => operation.Function switch
+    private static bool WritesValue(Operation operation, HistoryValue value) => operation.Function switch
     {
         HistoryFunction.Write => operation.Value == value,
         HistoryFunction.Cas => operation.NewValue == value,

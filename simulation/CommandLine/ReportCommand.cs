@@ -44,7 +44,7 @@ internal static class ReportCommand
 
             // Buffer the page, so that an invalid scenario does not overwrite the report of an earlier run.
             using var page = new StringWriter();
-            int code = text is null ? OfSeed(seed!.Value, page, output) : OfScenario(scenario!, text, page, output);
+            int code = text is null ? WriteSeedReport(seed!.Value, page, output) : WriteScenarioReport(scenario!, text, page, output);
             File.WriteAllText(path, page.ToString());
             output.WriteLine($"report: {path}");
             return code;
@@ -56,14 +56,14 @@ internal static class ReportCommand
         }
     }
 
-    private static int OfSeed(ulong seed, TextWriter page, TextWriter output)
+    private static int WriteSeedReport(ulong seed, TextWriter page, TextWriter output)
     {
         RunResult result = Report.Write(RunPlan.Draw(seed), page);
         output.WriteLine(result);
         return result.IsFailure ? ExitCodes.CheckFailed : ExitCodes.Done;
     }
 
-    private static int OfScenario(string name, string text, TextWriter page, TextWriter output)
+    private static int WriteScenarioReport(string name, string text, TextWriter page, TextWriter output)
     {
         Scenarios.ScenarioResult result = Report.Write(name, text, page);
         output.WriteLine(result);

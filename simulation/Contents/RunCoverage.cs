@@ -74,7 +74,7 @@ internal sealed class RunCoverage
     /// <param name="options">The node's options.</param>
     /// <param name="compared">The node's confirmed digest index before the frame.</param>
     /// <param name="confirmed">The node's confirmed round before the frame.</param>
-    public void OnTaken(Node node, NodeOptions options, long compared, long confirmed)
+    public void OnFrameProcessed(Node node, NodeOptions options, long compared, long confirmed)
     {
         if (!node.Raft.IsLeader) return;
         (long index, long round) = (node.ConfirmedDigestIndex, node.Raft.ConfirmedRound);

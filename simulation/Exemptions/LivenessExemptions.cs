@@ -69,14 +69,14 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
     /// <param name="failure">The message of the liveness failure.</param>
     /// <returns>A description of the exemption, or null if none applies.</returns>
     public string? Take(string failure) =>
-        world.Exemptions.Take(Exemption.NoQuorumOfDisks, LacksQuorumOfDisks) ? "too few nodes can start to form a quorum"
+        world.Exemptions.RecordIfApplies(Exemption.NoQuorumOfDisks, LacksQuorumOfDisks) ? "too few nodes can start to form a quorum"
         : world.Exemptions.DivergedStates.ExemptsUndecided() ? "a diverged state has spread, and the other nodes are not a quorum"
-        : world.Exemptions.Take(Exemption.OnlyWitnessLeft, failure.StartsWith("LIVE no progress", StringComparison.Ordinal) && IsOnlyWitnessLeft)
+        : world.Exemptions.RecordIfApplies(Exemption.OnlyWitnessLeft, failure.StartsWith("LIVE no progress", StringComparison.Ordinal) && IsOnlyWitnessLeft)
             ? "the nodes that stored the last entries that a witness has seen are gone"
-        : world.Exemptions.Take(Exemption.VotersWiped, AreTooManyVotersWiped || HaveAllLostTheirLogs)
+        : world.Exemptions.RecordIfApplies(Exemption.VotersWiped, AreTooManyVotersWiped || HaveAllLostTheirLogs)
             ? "voters have lost their data directories, and the other nodes cannot elect a leader"
-        : world.Exemptions.Take(Exemption.NoSoundState, HasNoSoundState) ? "every node that could become leader has lost a value that no other node has"
-        : world.Exemptions.Take(Exemption.DurableStateLost, DurableStateExemption.Applies(world, plan, failure))
+        : world.Exemptions.RecordIfApplies(Exemption.NoSoundState, HasNoSoundState) ? "every node that could become leader has lost a value that no other node has"
+        : world.Exemptions.RecordIfApplies(Exemption.DurableStateLost, DurableStateExemption.Applies(world, plan, failure))
             ? "no node that is left can provide the state of a durable state machine"
         : null;
 

@@ -15,23 +15,23 @@ internal sealed class CorruptedSnapshotChecker
     /// The number of times that the first chunk may be sent before the sender must have verified the file again. Reads of that chunk that began before
     /// the corruption, for other peers, may still be in flight.
     /// </summary>
-    private const int BeginningsMax = 3;
+    private const int FirstChunkSendsMax = 3;
 
-    private readonly Dictionary<(NodeId Node, string File), byte[]> _sound = [];
-    private readonly Dictionary<(NodeId Node, string File), int> _begun = [];
+    private readonly Dictionary<(NodeId Node, string File), byte[]> _originalContents = [];
+    private readonly Dictionary<(NodeId Node, string File), int> _firstChunkSends = [];
     private readonly HashSet<(NodeId Node, string File)> _offered = [];
 
     /// <summary>Returns true if the snapshot that ends at <paramref name="last"/> has been corrupted on any disk.</summary>
-    public bool WasHit(LogPosition last) => _sound.Keys.Any(hit => hit.File == FileOf(last));
+    public bool WasCorrupted(LogPosition last) => _originalContents.Keys.Any(hit => hit.File == FileOf(last));
 
     /// <summary>Records the contents of a snapshot file that is about to be corrupted.</summary>
     public void OnCorrupting(NodeId node, string file, byte[] content)
     {
         if (!file.EndsWith(".snap", StringComparison.Ordinal)) return;
-        _sound.TryAdd((node, file), content);
+        _originalContents.TryAdd((node, file), content);
 
         // If the snapshot has not been offered to any peer yet, no part of it has been verified.
-        _begun[(node, file)] = _offered.Contains((node, file)) ? 0 : BeginningsMax + 1;
+        _firstChunkSends[(node, file)] = _offered.Contains((node, file)) ? 0 : FirstChunkSendsMax + 1;
     }
 
     /// <summary>Checks a snapshot chunk that a node sends.</summary>
@@ -39,10 +39,10 @@ internal sealed class CorruptedSnapshotChecker
     {
         string file = FileOf(chunk.Snapshot.Last);
         _offered.Add((node, file));
-        if (!_sound.TryGetValue((node, file), out byte[]? sound) || sound.Length != chunk.Snapshot.Bytes) return;
-        int begun = _begun.GetValueOrDefault((node, file));
-        if (chunk.Offset == 0) _begun[(node, file)] = ++begun;
-        if (begun > BeginningsMax && !bytes.SequenceEqual(sound.AsSpan((int)chunk.Offset, bytes.Length)))
+        if (!_originalContents.TryGetValue((node, file), out byte[]? sound) || sound.Length != chunk.Snapshot.Bytes) return;
+        int begun = _firstChunkSends.GetValueOrDefault((node, file));
+        if (chunk.Offset == 0) _firstChunkSends[(node, file)] = ++begun;
+        if (begun > FirstChunkSendsMax && !bytes.SequenceEqual(sound.AsSpan((int)chunk.Offset, bytes.Length)))
             throw new ViolationException($"SCRUB {node} sends {bytes.Length} bytes of {file} at {chunk.Offset} that differ from what was written");
     }
 

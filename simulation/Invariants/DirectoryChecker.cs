@@ -21,14 +21,14 @@ namespace DEngine.Simulation.Invariants;
 internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
 {
     private readonly Dictionary<(NodeIdentity Directory, Incarnation Incarnation), DirectoryIncarnation> _incarnations = [];
-    private readonly List<DirectoryIncarnation>[,] _seen = new List<DirectoryIncarnation>[nodeCount, nodeCount];
+    private readonly List<DirectoryIncarnation>[,] _incarnationsHeardFrom = new List<DirectoryIncarnation>[nodeCount, nodeCount];
     private readonly int[,] _notifiedLosses = new int[nodeCount, nodeCount];
 
     /// <summary>
     /// For each node, the number of configurations that existed when it was last notified that it is not a member, or 0 if it has not been notified.
     /// </summary>
     private readonly int[] _excludedAtConfiguration = new int[nodeCount];
-    private readonly HashSet<(int Listener, NodeId Speaker, long Term, MessageKind Kind)> _taken = [];
+    private readonly HashSet<(int Listener, NodeId Speaker, long Term, MessageKind Kind)> _acceptedVoteMessages = [];
     private readonly MessageDecoder _decoder = new();
 
     /// <summary>Records that a node starts a new incarnation, in which it remembers nothing that other nodes have told it.</summary>
@@ -40,7 +40,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     {
         for (int speaker = 0; speaker < nodeCount; speaker++)
         {
-            _seen[position, speaker]?.Clear();
+            _incarnationsHeardFrom[position, speaker]?.Clear();
             _notifiedLosses[position, speaker] = 0;
         }
 
@@ -64,7 +64,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     {
         int listener = node.Position;
         if (frame.Sender.Incarnation is not { } directoryIncarnation) return null;
-        List<DirectoryIncarnation> seen = _seen[listener, speaker] ??= [];
+        List<DirectoryIncarnation> seen = _incarnationsHeardFrom[listener, speaker] ??= [];
         if (seen.Count == 0 || seen[^1] != directoryIncarnation) seen.Add(directoryIncarnation);
         var kind = (MessageKind)frame.Bytes[FrameFormat.HeaderBytes];
         string? reason = FindReason(node, seen, new NodeId((uint)speaker + 1), frame.Sender.Stamp, directoryIncarnation, kind);
@@ -84,12 +84,12 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     /// <param name="speaker">The sender's position.</param>
     /// <param name="kind">The kind of message in the frame.</param>
     /// <param name="reason">The value that <see cref="OnArriving"/> returned.</param>
-    public void OnTaken(int listener, Node node, long termBefore, int speaker, MessageKind kind, string? reason)
+    public void OnFrameProcessed(int listener, Node node, long termBefore, int speaker, MessageKind kind, string? reason)
     {
         var sender = new NodeId((uint)speaker + 1);
         if (reason is null)
         {
-            if (kind is MessageKind.VoteRequest or MessageKind.VoteResponse) _taken.Add((listener, sender, node.Raft.Term, kind));
+            if (kind is MessageKind.VoteRequest or MessageKind.VoteResponse) _acceptedVoteMessages.Add((listener, sender, node.Raft.Term, kind));
             return;
         }
 
@@ -99,12 +99,12 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
 
     /// <summary>Returns true if the candidate received a vote response from the voter, and had no way of knowing that it should not count.</summary>
     public bool HasTakenVote(NodeId candidate, NodeId voter, long term) =>
-        _taken.Contains(((int)candidate.Value - 1, voter, term, MessageKind.VoteResponse));
+        _acceptedVoteMessages.Contains(((int)candidate.Value - 1, voter, term, MessageKind.VoteResponse));
 
     /// <summary>Checks a node's vote for a candidate.</summary>
     public void OnVote(NodeId voter, NodeId candidate, long term)
     {
-        if (voter != candidate && !_taken.Contains(((int)voter.Value - 1, candidate, term, MessageKind.VoteRequest)))
+        if (voter != candidate && !_acceptedVoteMessages.Contains(((int)voter.Value - 1, candidate, term, MessageKind.VoteRequest)))
             throw new ViolationException($"IDN {voter} votes for {candidate} in term {term}, although it could know that its directory is not the member's");
     }
 
@@ -112,7 +112,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     public void OnServed(SimulatedNode node)
     {
         if (node.HasForeignDirectory) throw new ViolationException($"IDN {node.Id} serves more than an eventual read from the history of another cluster");
-        if (_excludedAtConfiguration[node.Position] is > 0 and var count && !(node.HasOwnDirectory && checker.MayMean(node.Id, node.Identity, count - 1)))
+        if (_excludedAtConfiguration[node.Position] is > 0 and var count && !(node.HasOwnDirectory && checker.MayListDirectory(node.Id, node.Identity, count - 1)))
         {
             throw new ViolationException(
                 $"IDN {node.Id} serves more than an eventual read, although it has been notified that its directory is not the member's");
@@ -127,7 +127,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     /// Returns true if a configuration's record of a member shows that a directory is a stale copy, in the incarnation
     /// <paramref name="directoryIncarnation"/> or in any later one.
     /// </summary>
-    public bool Knows(Member? named, DirectoryIncarnation directoryIncarnation) =>
+    public bool ProvesStaleCopy(Member? named, DirectoryIncarnation directoryIncarnation) =>
         named is { } member && member.Identity == directoryIncarnation.Directory
             && _incarnations.TryGetValue((member.Identity, member.Incarnation), out DirectoryIncarnation? known)
         && !directoryIncarnation.Continues(known);
@@ -140,7 +140,7 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         // A new directory does not claim to belong to any history, wherever it comes from.
         if (directoryIncarnation.IsFromOtherCluster != node.HasForeignDirectory)
             return members.History.IsFormed && !stamp.History.IsNone ? "belongs to another history" : null;
-        if (directoryIncarnation.IsStaleCopy && (Knows(members.Find(speaker), directoryIncarnation) || HasSeenLaterIncarnation(seen, directoryIncarnation)))
+        if (directoryIncarnation.IsStaleCopy && (ProvesStaleCopy(members.Find(speaker), directoryIncarnation) || HasSeenLaterIncarnation(seen, directoryIncarnation)))
             return "runs on a stale copy of its directory";
 
         // The sender of a request may be a member that this node does not know about yet.

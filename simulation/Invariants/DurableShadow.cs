@@ -18,14 +18,14 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     private readonly List<LogPosition> _log = [];
     private readonly Queue<Submitted> _inProgress = new();
     private readonly HashSet<LogPosition> _lost = [];
-    private readonly HashSet<LogPosition> _owed = [];
+    private readonly HashSet<LogPosition> _entriesToRegain = [];
     private readonly HashSet<LogPosition> _regained = [];
     private long _first = 1;
     private LogPosition _snapshot;
 
     /// <summary>The index up to which the node's acknowledgments rely on a snapshot.</summary>
-    private long _vouchedIndex;
-    private LogPosition _contradicted;
+    private long _snapshotBackedIndex;
+    private LogPosition _conflictingSnapshot;
     private bool _hasStarted;
 
     public HardState HardState { get; private set; }
@@ -49,7 +49,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     public IReadOnlyList<LogPosition> Log => _log.Count == 0 ? Committed[..(int)_snapshot.Index] : [.. Committed[..(int)(_first - 1)], .. _log];
 
     /// <summary>The log entries that no write in progress is about to replace.</summary>
-    public IReadOnlyList<LogPosition> Settled
+    public IReadOnlyList<LogPosition> StableEntries
     {
         get
         {
@@ -59,14 +59,14 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     }
 
     /// <summary>The last entry on which the node's acknowledgments rely, in its log or in a snapshot, or the origin if there is none.</summary>
-    public LogPosition Vouched =>
-        Settled is [.., var last] && last.Index > _vouchedIndex ? last : _vouchedIndex > 0 ? Committed[(int)_vouchedIndex - 1] : default;
+    public LogPosition LastAcknowledgedEntry =>
+        StableEntries is [.., var last] && last.Index > _snapshotBackedIndex ? last : _snapshotBackedIndex > 0 ? Committed[(int)_snapshotBackedIndex - 1] : default;
 
     /// <summary>Whether a fault has removed a snapshot since the last startup.</summary>
     public bool WasSnapshotRemoved { get; set; }
 
     /// <summary>The index up to which the node's acknowledgments rely on a snapshot.</summary>
-    public long SnapshotBackedIndex => _vouchedIndex;
+    public long SnapshotBackedIndex => _snapshotBackedIndex;
 
     public long LastIndex => Math.Max(_snapshot.Index, LogEnd);
 
@@ -95,7 +95,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     public DurableShadow Copy()
     {
         var copy = new DurableShadow(committedWith);
-        copy.Take(this);
+        copy.CopyFrom(this);
         return copy;
     }
 
@@ -103,20 +103,20 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     public void OnReplacedBy(DurableShadow other)
     {
         OnWiped();
-        Take(other);
+        CopyFrom(other);
     }
 
-    private void Take(DurableShadow other)
+    private void CopyFrom(DurableShadow other)
     {
         _log.AddRange(other._log);
         foreach (Submitted submitted in other._inProgress) _inProgress.Enqueue(submitted);
         _lost.UnionWith(other._lost);
-        _owed.Clear();
-        _owed.UnionWith(other._owed);
+        _entriesToRegain.Clear();
+        _entriesToRegain.UnionWith(other._entriesToRegain);
         _regained.Clear();
         _regained.UnionWith(other._regained);
         _first = other._first;
-        (_snapshot, _vouchedIndex, _contradicted) = (other._snapshot, other._vouchedIndex, other._contradicted);
+        (_snapshot, _snapshotBackedIndex, _conflictingSnapshot) = (other._snapshot, other._snapshotBackedIndex, other._conflictingSnapshot);
         _hasStarted = other._hasStarted;
         HardState = other.HardState;
         IsIncomplete = other.IsIncomplete;
@@ -132,7 +132,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         _inProgress.Clear();
         _log.Clear();
         _first = 1;
-        (_snapshot, _vouchedIndex, _contradicted) = (default, 0, default);
+        (_snapshot, _snapshotBackedIndex, _conflictingSnapshot) = (default, 0, default);
         HardState = default;
         IsIncomplete = false;
         IsMarkedRecovering = false;
@@ -143,7 +143,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     {
         IsIncomplete = false;
         IsLossAccepted = false;
-        _owed.Clear();
+        _entriesToRegain.Clear();
     }
 
     /// <summary>
@@ -152,7 +152,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     /// </summary>
     public LogPosition? FindMissing(RaftLog log)
     {
-        foreach (LogPosition owed in _owed)
+        foreach (LogPosition owed in _entriesToRegain)
         {
             if (owed.Index > log.Base.Index && !log.Contains(owed)) return owed;
         }
@@ -172,7 +172,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
 
     public void OnSubmitted(PersistBatch batch, RaftLog log)
     {
-        LogPosition[] entries = batch.Fills.Count > 0 ? Filled(batch, log) : Positions(batch);
+        LogPosition[] entries = batch.Fills.Count > 0 ? PositionsAfterRepair(batch, log) : Positions(batch);
         _inProgress.Enqueue(new Submitted(batch.Ticket, batch.HardState, batch.TruncateFrom, entries, batch.Recovery == RecoveryReason.None));
     }
 
@@ -180,7 +180,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
     /// Returns the positions that a batch which repairs a gap makes durable: from its first repaired entry to the end of the log, whether or not they are
     /// already on disk.
     /// </summary>
-    private static LogPosition[] Filled(PersistBatch batch, RaftLog log)
+    private static LogPosition[] PositionsAfterRepair(PersistBatch batch, RaftLog log)
     {
         var positions = new List<LogPosition>();
         for (long index = batch.Fills[0].Index; index <= log.LastIndex; index++) positions.Add(log[index].Position);
@@ -206,7 +206,7 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
             if (next.EndsRecovery) IsMarkedRecovering = false;
         }
 
-        if (_contradicted != LogPosition.Origin) OnSnapshot(_contradicted, isOwn: false);
+        if (_conflictingSnapshot != LogPosition.Origin) OnSnapshot(_conflictingSnapshot, isOwn: false);
     }
 
     /// <summary>
@@ -223,12 +223,12 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         bool isOutsideLog = _log.Count == 0 || last.Index < _first || (last.Index > LogEnd && last.Term >= _log[^1].Term);
         if (!isOutsideLog && !HoldsInLog(last))
         {
-            _contradicted = last;
+            _conflictingSnapshot = last;
             return;
         }
 
         if (last.Index > _snapshot.Index) _snapshot = last;
-        if (!isOwn || last.Index <= LogEnd) _vouchedIndex = Math.Max(_vouchedIndex, last.Index);
+        if (!isOwn || last.Index <= LogEnd) _snapshotBackedIndex = Math.Max(_snapshotBackedIndex, last.Index);
     }
 
     /// <summary>
@@ -243,8 +243,8 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         // The process may have ended while it was setting corrupted data aside, and the loss is recorded before that. Alternatively, a power loss may have
         // removed the log's record of the snapshot.
         bool cannotKnow = WasSnapshotRemoved && recovery.Storage.Recovery == RecoveryReason.UnsyncedLost;
-        if (reached < _vouchedIndex && !cannotKnow && recovery.Storage is { Damage.Length: 0, Recovery: not RecoveryReason.Damaged })
-            throw new ViolationException($"DUR {node} lost its snapshot up to {_vouchedIndex}; recovered {recovery.Snapshot}");
+        if (reached < _snapshotBackedIndex && !cannotKnow && recovery.Storage is { Damage.Length: 0, Recovery: not RecoveryReason.Damaged })
+            throw new ViolationException($"DUR {node} lost its snapshot up to {_snapshotBackedIndex}; recovered {recovery.Snapshot}");
         IsLossAccepted = WasSnapshotRemoved = false;
         _regained.Clear();
         if (recovery.Storage.Recovery == RecoveryReason.None)
@@ -255,13 +255,13 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
             else if (_hasStarted) CheckOrder(node, recovery);
             IsIncomplete = false;
             IsMarkedRecovering = false;
-            _owed.Clear();
+            _entriesToRegain.Clear();
         }
         else
         {
             Losses++;
             _lost.UnionWith(Log);
-            if (!IsMarkedRecovering) _owed.UnionWith(_log.Where(position => position.Index < ReplacedFrom()));
+            if (!IsMarkedRecovering) _entriesToRegain.UnionWith(_log.Where(position => position.Index < ReplacedFrom()));
             IsIncomplete = true;
             IsMarkedRecovering = true;
         }
@@ -273,8 +273,8 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
         RaftLog log = recovery.Log;
         _first = log.FirstIndex;
         for (long index = log.FirstIndex; index <= log.LastIndex; index++) _log.Add(log[index].Position);
-        (_snapshot, _contradicted) = (recovery.Snapshot.Last, default);
-        _vouchedIndex = _snapshot.Index;
+        (_snapshot, _conflictingSnapshot) = (recovery.Snapshot.Last, default);
+        _snapshotBackedIndex = _snapshot.Index;
         HardState = recovery.HardState;
     }
 

@@ -22,7 +22,7 @@ internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
 
     private double _unexplained;
     private long _otherCauses;
-    private (long Entries, long Causes, TimeSpan At) _seen;
+    private (long Entries, long Causes, TimeSpan At) _lastObserved;
 
     private long Causes => world.Operations + (world.Machine?.Fires ?? 0) + _otherCauses;
 
@@ -38,11 +38,11 @@ internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
     /// <summary>Checks the growth of the log after each event. A quiet period earns no credit for a later flood.</summary>
     public void Observe()
     {
-        if (world.States.LastIndex == _seen.Entries) return;
+        if (world.States.LastIndex == _lastObserved.Entries) return;
         (long Entries, long Causes, TimeSpan At) now = (world.States.LastIndex, Causes, world.Queue.Now);
-        double explained = (EntriesPerCause * (now.Causes - _seen.Causes)) + ((now.At - _seen.At) / plan.Node.Raft.HeartbeatInterval);
-        _unexplained = Math.Max(Math.Min(0, _unexplained), _unexplained - explained) + now.Entries - _seen.Entries;
-        _seen = now;
+        double explained = (EntriesPerCause * (now.Causes - _lastObserved.Causes)) + ((now.At - _lastObserved.At) / plan.Node.Raft.HeartbeatInterval);
+        _unexplained = Math.Max(Math.Min(0, _unexplained), _unexplained - explained) + now.Entries - _lastObserved.Entries;
+        _lastObserved = now;
         world.Contents.RecordMax(Quantity.UnexplainedEntries, (long)_unexplained);
         if (_unexplained > UnexplainedMax)
             throw new ViolationException($"SPIN the log has {now.Entries} entries, and no operation, timer or heartbeat explains the last {_unexplained:0}");

@@ -97,7 +97,7 @@ internal sealed class LimitsChecker(RunPlan plan)
     /// Checks the transfer rate when a leader requests a snapshot chunk from its disk. The rate is checked here, because a disk that was hanging returns many
     /// chunks at once.
     /// </summary>
-    public void OnChunkAsked(Node node, int position, int bytes, TimeSpan now)
+    public void OnChunkRequested(Node node, int position, int bytes, TimeSpan now)
     {
         long rate = plan.Node.Snapshots.BytesPerSecondMax;
         if (rate == 0) return;

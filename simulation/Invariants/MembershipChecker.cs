@@ -17,10 +17,10 @@ namespace DEngine.Simulation.Invariants;
 /// </summary>
 internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, long learnerLagMax)
 {
-    private readonly List<MembershipChange[]>[] _asked = [.. Enumerable.Range(0, nodeCount).Select(_ => new List<MembershipChange[]>())];
+    private readonly List<MembershipChange[]>[] _requestedChanges = [.. Enumerable.Range(0, nodeCount).Select(_ => new List<MembershipChange[]>())];
 
     /// <summary>Records that an operator has requested a membership change from a node.</summary>
-    public void OnAsked(int position, MembershipChange[] changes) => _asked[position].Add(changes);
+    public void OnAsked(int position, MembershipChange[] changes) => _requestedChanges[position].Add(changes);
 
     /// <summary>Checks the membership entries that a leader created in its own term, when it submits them to its disk.</summary>
     public void OnAppended(int position, Node node, PersistBatch batch)
@@ -87,7 +87,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     /// <summary>Checks a node at the end of a pass.</summary>
     public void OnPass(int position, Node node)
     {
-        _asked[position].Clear();
+        _requestedChanges[position].Clear();
         RaftNode raft = node.Raft;
         bool hasCommitted = raft.Log.TryTermAt(raft.CommitIndex, out long committed) && committed == raft.Term;
         if (raft.IsLeader && hasCommitted && raft.MembershipIndex <= raft.CommitIndex && !raft.Membership.IsVoter(node.Id))
@@ -132,9 +132,9 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         bool hasCommitted = leader.Log.TryTermAt(leader.CommitIndex, out long committed) && committed == leader.Term;
         if (!before.IsInitial && !hasCommitted)
             throw new ViolationException($"MEM {leader.Id} changes the members to {next} at {entry.Position}, but has committed nothing in term {leader.Term}");
-        if (!IsDue(position, before, next))
+        if (!IsChangeJustified(position, before, next))
             throw new ViolationException($"MEM {leader.Id} changes the members from {before} to {next} at {entry.Position}; nobody has asked for that");
-        if (!before.IsInitial && FindLost(position, before, next) is { } lost)
+        if (!before.IsInitial && FindUnintendedChange(position, before, next) is { } lost)
             throw new ViolationException($"MEM {leader.Id} changes {lost} in the membership entry at {entry.Position}, from {before} to {next}");
         foreach (ref readonly Member member in next.Members)
         {
@@ -145,9 +145,9 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     /// <summary>
     /// Returns a description of something that a change failed to preserve although it was not meant to affect it, or null if there is nothing.
     /// </summary>
-    private string? FindLost(int position, Membership before, Membership next)
+    private string? FindUnintendedChange(int position, Membership before, Membership next)
     {
-        bool IsNamed(NodeId node) => _asked[position].Exists(changes => changes.Any(change => change.Node == node));
+        bool IsNamed(NodeId node) => _requestedChanges[position].Exists(changes => changes.Any(change => change.Node == node));
         if (next.History != before.History || next.Losses != before.Losses || next.Level < before.Level) return "the history or the feature level";
         NodeId[] removed = [.. before.Removed, .. next.Removed];
         if (removed.Any(node => before.Removed.Contains(node) != next.Removed.Contains(node) && !IsNamed(node))) return "the removed nodes";
@@ -155,7 +155,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         foreach (Member was in before.Members)
         {
             if (next.Find(was.Id) is not { } member) continue;
-            if (_asked[position].Exists(changes => changes.Any(change => change.Node == was.Id && change.NewDirectory?.Directory == member.Identity)))
+            if (_requestedChanges[position].Exists(changes => changes.Any(change => change.Node == was.Id && change.NewDirectory?.Directory == member.Identity)))
             {
                 MemberAttributes due = HasVote(was) ? was.Attributes | MemberAttributes.Replacing : was.Attributes;
                 if (HasVote(member) || member.Attributes != due || member.Address != was.Address) return "more than the directory of an empty member";
@@ -176,11 +176,11 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     /// </summary>
     private void CheckPromotion(RaftNode leader, in Member promoted, LogPosition at)
     {
-        long owed = at.Index - 1 - learnerLagMax;
-        while (owed > leader.Log.Base.Index && leader.Log[at.Index].Stamp.Time - leader.Log[owed].Stamp.Time < leader.Options.CatchUpTime) owed--;
-        if (owed <= leader.Log.Base.Index || !leader.Log.TryTermAt(owed, out long term)) return;
+        long requiredIndex = at.Index - 1 - learnerLagMax;
+        while (requiredIndex > leader.Log.Base.Index && leader.Log[at.Index].Stamp.Time - leader.Log[requiredIndex].Stamp.Time < leader.Options.CatchUpTime) requiredIndex--;
+        if (requiredIndex <= leader.Log.Base.Index || !leader.Log.TryTermAt(requiredIndex, out long term)) return;
         DurableShadow disk = checker.DiskOf((int)promoted.Id.Value - 1);
-        var position = new LogPosition(term, owed);
+        var position = new LogPosition(term, requiredIndex);
         if (!disk.Holds(position) && !disk.HasLost(position))
             throw new ViolationException($"MEM {leader.Id} gives {promoted.Id} a vote at {at}; its disk holds {disk.LastIndex} entries, but not {position}");
     }
@@ -189,22 +189,22 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     /// Returns true if a change is justified: it completes a joint configuration, it leaves all roles as they are (as when directories become known), or an
     /// operator has just requested it. A change of several voters must use a joint configuration whose old half contains all previous voters.
     /// </summary>
-    private bool IsDue(int position, Membership before, Membership next)
+    private bool IsChangeJustified(int position, Membership before, Membership next)
     {
-        SortedDictionary<NodeId, bool> end = EndOf(next);
-        bool keepsRoles = EndOf(before).SequenceEqual(end);
+        SortedDictionary<NodeId, bool> end = FinalRolesOf(next);
+        bool keepsRoles = FinalRolesOf(before).SequenceEqual(end);
         if (before.IsJoint || before.IsInitial) return keepsRoles && !next.IsJoint;
         bool isJointOfThese = !next.IsJoint || before.Members.ToArray().Where(HasVote).All(voter => next.Find(voter.Id) is { WasVoter: true });
         int votersChanged = CountNewVoters(before, next) + CountNewVoters(next, before);
         if (!isJointOfThese || next.IsJoint != votersChanged > 1) return false;
-        return keepsRoles ? !next.IsJoint : _asked[position].Exists(changes => Change(before, changes).SequenceEqual(end));
+        return keepsRoles ? !next.IsJoint : _requestedChanges[position].Exists(changes => Change(before, changes).SequenceEqual(end));
     }
 
     private static int CountNewVoters(Membership before, Membership next) =>
         next.Members.ToArray().Count(member => HasVote(member) && !HasVote(before.FindOrDefault(member.Id)));
 
     /// <summary>Returns the members that remain once a configuration is no longer joint, and whether each one is a voter.</summary>
-    private static SortedDictionary<NodeId, bool> EndOf(Membership membership)
+    private static SortedDictionary<NodeId, bool> FinalRolesOf(Membership membership)
     {
         var end = new SortedDictionary<NodeId, bool>();
         foreach (ref readonly Member member in membership.Members)
@@ -217,7 +217,7 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
 
     private static SortedDictionary<NodeId, bool> Change(Membership before, MembershipChange[] changes)
     {
-        SortedDictionary<NodeId, bool> end = EndOf(before);
+        SortedDictionary<NodeId, bool> end = FinalRolesOf(before);
         foreach (MembershipChange change in changes)
         {
             if (change.Target == MembershipTarget.Removed) end.Remove(change.Node);

@@ -81,7 +81,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
     private void OnVote(Node voter, long term, NodeId candidate, NodeIdentity directory)
     {
         // A node that has a member's ID but is not that member has no vote (Z4). While a cluster is being formed, there are no members yet.
-        bool isNonMember = checker.CommittedMembership is not null && !checker.Knows(voter.Raft.Identity);
+        bool isNonMember = checker.CommittedMembership is not null && !checker.HasListedDirectory(voter.Raft.Identity);
         if (isNonMember && _formed.Contains((directory, term)))
             throw new ViolationException($"IDN {voter.Id} votes for {candidate} in term {term}, on a directory that no member is known by");
         directories.OnVote(voter.Id, candidate, term);
@@ -133,7 +133,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
         private void OnVoteRequest(in VoteRequest message)
         {
-            Count("asks for votes", message.Term);
+            CheckMayCountTowardQuorum("asks for votes", message.Term);
             CheckPromise(_disk.HardState.Term > message.Term || _disk.HardState == new HardState(message.Term, node.Id), "asks for votes", message.Term);
 
             // If that entry has been truncated in the meantime, the node is a follower by now, and counts no votes.
@@ -157,7 +157,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         private void OnVoteResponse(in VoteResponse message)
         {
             if (!message.Granted) return;
-            Count($"votes for {target}", message.Term);
+            CheckMayCountTowardQuorum($"votes for {target}", message.Term);
             CheckPromise(_disk.HardState.Term > message.Term || _disk.HardState == new HardState(message.Term, target), $"votes for {target}", message.Term);
             owner.OnVote(node, message.Term, target, message.Candidate);
             owner._granted.Add((node.Id, node.Raft.Identity, message.Term, message.Candidate));
@@ -166,7 +166,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
         private void OnAppendAccepted(in AppendAccepted message)
         {
-            if (message.Recovery == 0) Count("acknowledges entries", message.Term);
+            if (message.Recovery == 0) CheckMayCountTowardQuorum("acknowledges entries", message.Term);
             CheckPromise(_disk.HardState.Term >= message.Term, "acknowledges entries", message.Term);
             if (message.Match.Index == 0 || message.Term != node.Raft.Term) return;
             if (!_disk.Holds(message.Match)) CheckPromise(isHeld: false, $"acknowledges entries up to {message.Match}", message.Term);
@@ -174,7 +174,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
 
         private void OnHeartbeatResponse(in HeartbeatResponse message)
         {
-            if (message.Round > 0) Count("confirms a leader", message.Term);
+            if (message.Round > 0) CheckMayCountTowardQuorum("confirms a leader", message.Term);
             CheckPromise(_disk.HardState.Term >= message.Term, "confirms a leader", message.Term);
         }
 
@@ -208,7 +208,7 @@ internal sealed class PromiseChecker(SafetyChecker checker, DirectoryChecker dir
         /// Checks a message that counts toward a quorum. A node that has lost entries which it acknowledged must not send one until it has recovered them or
         /// the loss has been accepted (Y1).
         /// </summary>
-        private void Count(string promise, long term)
+        private void CheckMayCountTowardQuorum(string promise, long term)
         {
             if (_disk.IsIncomplete && !_disk.IsLossAccepted)
                 throw new ViolationException($"REC {node.Id} {promise} in term {term}, although it has lost entries that it acknowledged");

@@ -18,7 +18,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
 {
     private readonly long[] _acceptedBefore = new long[nodeCount];
     private readonly bool[] _hasLostMajority = new bool[nodeCount];
-    private readonly bool[] _hasChanged = new bool[nodeCount];
+    private readonly bool[] _hasChangedLog = new bool[nodeCount];
     private long _accepted;
 
     /// <summary>Checks a node that has just started.</summary>
@@ -32,7 +32,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
     {
         _acceptedBefore[position] = _accepted;
         _hasLostMajority[position] = false;
-        _hasChanged[position] = false;
+        _hasChangedLog[position] = false;
         CheckClaim(position, node, recovery, hasLostPower, isCorrupted, corruptionKind);
     }
 
@@ -46,7 +46,7 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
         // record.
         if (claimed == RecoveryReason.UnsyncedLost && !hasLostPower && !isDue && !corruptionKind.HasFlag(PastCorruption.IncarnationRecord))
             throw new ViolationException($"REC {node} reports that it has lost entries, but its machine has not lost power");
-        if (claimed == RecoveryReason.Damaged && !isCorrupted && !isDue && !exemptions.ExemptsClaim(corruptionKind))
+        if (claimed == RecoveryReason.Damaged && !isCorrupted && !isDue && !exemptions.ExemptsCorruptionReport(corruptionKind))
             throw new ViolationException($"REC {node} considers its log corrupted, but has lost nothing that it cannot repair: {recovery.Storage.Damage}");
     }
 
@@ -56,12 +56,12 @@ internal sealed class RecoveryChecker(SafetyChecker checker, ExemptionTracker ex
     /// </summary>
     public void OnSubmitted(int position, NodeId node, PersistBatch batch)
     {
-        if (batch.Fills.Count > 0 && _hasChanged[position])
+        if (batch.Fills.Count > 0 && _hasChangedLog[position])
         {
             throw new ViolationException(
                 $"REC {node} repairs a gap from {batch.Fills[0].Position} onward, although it has accepted other entries since it started");
         }
-        _hasChanged[position] |= batch.EntryCount > 0 || batch.TruncateFrom is not null;
+        _hasChangedLog[position] |= batch.EntryCount > 0 || batch.TruncateFrom is not null;
     }
 
     /// <summary>

@@ -30,7 +30,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
 
     /// <summary>The committed entries that a leader lacked under an exemption.</summary>
     private readonly HashSet<LogPosition> _givenUp = [];
-    private readonly Seen[] _seen = new Seen[nodeCount];
+    private readonly Seen[] _lastObserved = new Seen[nodeCount];
     private readonly List<(LogPosition Position, Membership Membership)> _memberships = formed is null ? [] : [(LogPosition.Origin, formed)];
     private DurableShadow[]? _shadows;
 
@@ -148,7 +148,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     public int MembershipCount => _memberships.Count;
 
     /// <summary>Returns true if any configuration has a member with this directory.</summary>
-    public bool Knows(NodeIdentity identity)
+    public bool HasListedDirectory(NodeIdentity identity)
     {
         foreach ((_, Membership membership) in _memberships)
         {
@@ -182,7 +182,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     /// <param name="node">The node.</param>
     /// <param name="identity">The directory.</param>
     /// <param name="from">The number of configurations to skip because they are too old to matter.</param>
-    public bool MayMean(NodeId node, NodeIdentity identity, int from)
+    public bool MayListDirectory(NodeId node, NodeIdentity identity, int from)
     {
         foreach ((_, Membership membership) in _memberships.Skip(from))
         {
@@ -199,14 +199,14 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     public void OnWiped(int position)
     {
         Disks[position].OnWiped();
-        _seen[position] = default;
+        _lastObserved[position] = default;
     }
 
     /// <summary>Records that a node's disk now has another directory, or a stale copy of its own.</summary>
     public void OnReplaced(int position, DurableShadow directory)
     {
         Disks[position].OnReplacedBy(directory);
-        _seen[position] = default;
+        _lastObserved[position] = default;
     }
 
     /// <summary>Checks the Log Matching property for entries that a node has appended. They are in its log, but not yet durable.</summary>
@@ -299,7 +299,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         CheckBase(node, recovery.Log.Base);
         CheckContent(node, recovery.Log);
         Disks[position].OnRecovered(node, recovery);
-        _seen[position] = new Seen(_seen[position].Term, 0, 0);
+        _lastObserved[position] = new Seen(_lastObserved[position].Term, 0, 0);
     }
 
     /// <summary>Records that a snapshot is durable on a node, which has either written or received it.</summary>
@@ -320,7 +320,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     /// <summary>Compares a node with its own past and with the others.</summary>
     public void Check(int position, Node node)
     {
-        ref Seen seen = ref _seen[position];
+        ref Seen seen = ref _lastObserved[position];
         RaftNode raft = node.Raft;
         long term = raft.Term;
         if (raft.DurableTicket == raft.LastTicket && term < seen.Term)
@@ -389,8 +389,8 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     private void CheckQuorum(Node node, Entry entry)
     {
         LogPosition position = entry.Position;
-        if (IsDecided(node, entry, voter => Disks[(int)voter.Id.Value - 1].Holds(position))) return;
-        if (exemptions.ExemptsQuorum(node.Id, position, isHeld => IsDecided(node, entry, isHeld))) return;
+        if (IsHeldByQuorum(node, entry, voter => Disks[(int)voter.Id.Value - 1].Holds(position))) return;
+        if (exemptions.ExemptsQuorum(node.Id, position, isHeld => IsHeldByQuorum(node, entry, isHeld))) return;
         IEnumerable<string> holders = Enumerable.Range(0, nodeCount).Where(holder => Disks[holder].Holds(position)).Select(holder => $"n{holder + 1}");
         throw new ViolationException(
             $"CQ {node.Id} committed {position}, which only {string.Join(' ', holders)} hold durably, of the members {node.Raft.Membership}");
@@ -416,11 +416,11 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     /// have appended in the meantime. Later configurations do not count for an entry that is itself a configuration, because the next one is appended only
     /// after it is committed. The quorum is computed independently of the engine.
     /// </summary>
-    private bool IsDecided(Node node, in Entry entry, Func<Member, bool> isHeld) =>
+    private bool IsHeldByQuorum(Node node, in Entry entry, Func<Member, bool> isHeld) =>
         Majorities.Agree(node.Raft.MembershipAt(entry.Index), isHeld)
-        || (entry.Kind != EntryKind.Membership && (Majorities.Agree(node.Raft.Membership, isHeld) || IsDecidedLater(entry.Index, isHeld)));
+        || (entry.Kind != EntryKind.Membership && (Majorities.Agree(node.Raft.Membership, isHeld) || IsHeldByLaterQuorum(entry.Index, isHeld)));
 
-    private bool IsDecidedLater(long index, Func<Member, bool> isHeld) =>
+    private bool IsHeldByLaterQuorum(long index, Func<Member, bool> isHeld) =>
         _memberships.Exists(later => later.Position.Index > index && Majorities.Agree(later.Membership, isHeld));
 
     private readonly record struct Seen(long Term, long Commit, long Applied);

@@ -97,17 +97,17 @@ internal sealed class TimeChecker(SimulatedWorld world, RunPlan plan)
             throw new ViolationException(
                 $"TIME {leader.Id} stamps {entry.Position} {leadMs - leadMsMax:0} ms ahead of the time that has really elapsed since an earlier entry");
         }
-        if (isFirst) CheckLoss(leader, entry, previousTerm);
+        if (isFirst) CheckNoTimeLost(leader, entry, previousTerm);
         if (plan.Machine is { IsService: true }) _commandTimes[(entry.Index, entry.Stamp.Time)] = at;
 
-        RecordedDate? recorded = RecordedDate.In(entry);
+        RecordedDate? recorded = RecordedDate.FromEntry(entry);
         if (recorded is null && entry.Stamp.Level >= FeatureLevel.Fourth && (isFirst || (isKnown && previous.Date is null)))
             throw new ViolationException($"TIME {leader.Id} appends {entry} without a date");
         if (recorded is { } date && (isKnown || entry.Index == 1)) CheckDate(leader, entry, date, previous.Date, at);
         _entries[entry.Position] = new Written(Math.Min(leadMs, leadMsMax), recorded ?? previous.Date);
     }
 
-    private void CheckLoss(SimulatedNode leader, in Entry first, long previousTerm)
+    private void CheckNoTimeLost(SimulatedNode leader, in Entry first, long previousTerm)
     {
         ReceivedHeartbeat own = LastHeartbeatOf(leader, previousTerm), voted = _votes.GetValueOrDefault((first.Term, leader.Id));
         ReceivedHeartbeat lastHeartbeat = voted.Term == previousTerm && voted.SentAt > own.SentAt ? voted : own;

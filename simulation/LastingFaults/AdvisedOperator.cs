@@ -50,11 +50,11 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
             case Advice.ResetAndReplace:
             case Advice.FreeDiskSpace when HasMissedDeletions(node):
                 world.Empty(node);
-                Note($"reset {node.Id}");
+                RecordStep($"reset {node.Id}");
                 break;
             case Advice.Replace or Advice.Join when _replacing.Add(node.Position):
                 world.Operator.Replace(node.Position, TimeSpan.MaxValue);
-                Note($"replaced {node.Id}");
+                RecordStep($"replaced {node.Id}");
                 break;
             case Advice.RestoreMajority:
                 RestoreMajority();
@@ -62,11 +62,11 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
             case Advice.FreeDiskSpace when node.Disk.CapacityBytes < plan.Disk.CapacityBytes && !node.Health.LacksSpaceForState:
                 // Deletions would reach this follower only after the puts that do not fit, so the advice is to add space to its volume.
                 node.Disk.CapacityBytes = plan.Disk.CapacityBytes;
-                Note($"enlarged the volume of {node.Id}");
+                RecordStep($"enlarged the volume of {node.Id}");
                 break;
             case Advice.FreeDiskSpace:
                 values.DeleteHalfAndCompact();
-                Note(Deleted);
+                RecordStep(Deleted);
                 break;
             default:
                 // A supervisor restarts processes that exit, and for any other advice the operator only has to wait.
@@ -87,7 +87,7 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
         foreach (SimulatedNode node in lacking) world.Restart(node, node.PutPageBack);
         if (lacking.Length > 0)
         {
-            Note("put the missing files back");
+            RecordStep("put the missing files back");
             return;
         }
 
@@ -95,17 +95,17 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
         if (Array.Exists(previews, preview => preview.Cost.EmptiesStore))
         {
             HasDeclinedEmptyStore = !HasFiles;
-            Note("declined to empty the store");
+            RecordStep("declined to empty the store");
             return;
         }
 
         if (!HasFiles) values.GiveUpAfter(previews.Max(preview => preview.Answer.Last.Index));
         world.AcceptLosses();
-        Note("asked to accept the loss");
+        RecordStep("asked to accept the loss");
     }
 
     /// <summary>Records a step, and gives it time to take effect before the next one is taken.</summary>
-    private void Note(string step)
+    private void RecordStep(string step)
     {
         _steps.Add(step);
         _busyUntil = world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 10);

@@ -34,7 +34,7 @@ internal sealed class LastingFaultRun
     private readonly AdvisedOperator _operator;
     private readonly MemberFaults _members;
     private DeterministicRandom _random;
-    private bool _isDownDue;
+    private bool _mustTakeMemberDown;
 
     public LastingFaultRun(SimulatedWorld world, RunPlan plan)
     {
@@ -59,21 +59,21 @@ internal sealed class LastingFaultRun
         _world.RunUntil(_world.Queue.Now + RecoveryTimeout, IsRecovered);
 
         // A member that goes down early falls behind the leader's log. One that goes down late may interrupt a transfer or a repair.
-        _isDownDue = Has(LastingFault.MemberDown);
-        if (_isDownDue && _random.Chance(0.6)) TakeMemberDown();
-        Fill();
+        _mustTakeMemberDown = Has(LastingFault.MemberDown);
+        if (_mustTakeMemberDown && _random.Chance(0.6)) TakeMemberDown();
+        FillStore();
         (long term, int filled) = (_world.HighestTerm(), _values.Count);
         SimulatedNode? follower = Has(LastingFault.LostDisk | LastingFault.SmallerDisk) ? _members.SelectFollower() : null;
         long received = follower?.BulkBytesReceived ?? 0;
         _world.BackgroundFaults.ScheduleNext();
-        Strike(follower);
+        InjectLastingFaults(follower);
 
         // After an ordinary fault, the quorum may need a member that first has to receive the whole state.
         var progress = new QuorumProgressChecker(_world, _plan, _members, (Timeout * 10) + (_plan.BackgroundFaultCount > 0 ? TransferTime : TimeSpan.Zero));
         if (BitOperations.PopCount((uint)_plan.LastingFault) > 1 && progress.IsQuorumHealthy) WriteWithoutOperator(progress);
 
         // The space of deleted keys must be reclaimed, so a single put is not enough after the disks were full.
-        bool serves = ServesAgain(progress, putsOwed: Has(LastingFault.FullDisks) ? Math.Max(1, filled / 8) : 1);
+        bool serves = ServesAgain(progress, requiredPuts: Has(LastingFault.FullDisks) ? Math.Max(1, filled / 8) : 1);
         if (_operator.HasDeclinedEmptyStore)
             return new Ending(RunVerdict.Unrecoverable,
                 "files are permanently lost, and the operator was warned that accepting the loss would empty the store");
@@ -82,7 +82,7 @@ internal sealed class LastingFaultRun
         {
             if (_values.FindUnreadable() is { } unavailable) return StuckEnding($"{unavailable} cannot be read while {down.Id} is down");
             _members.BringBack();
-            if (!ServesAgain(progress, putsOwed: 1)) return StuckEnding($"{down.Id} does not catch up when it returns");
+            if (!ServesAgain(progress, requiredPuts: 1)) return StuckEnding($"{down.Id} does not catch up when it returns");
         }
 
         if (_values.FindUnreadable() is { } key) return StuckEnding($"{key} cannot be read");
@@ -99,7 +99,7 @@ internal sealed class LastingFaultRun
 
     private bool Has(LastingFault anyOf) => (_plan.LastingFault & anyOf) != 0;
 
-    private void Fill()
+    private void FillStore()
     {
         // A leader with a larger disk can learn only from its followers that the cluster is full.
         if (Has(LastingFault.FullDisks) && _plan is { NodeCount: > 1, Disk.CapacityBytes: < long.MaxValue } && _random.Chance(0.3))
@@ -113,7 +113,7 @@ internal sealed class LastingFaultRun
         Wait(Timeout);
     }
 
-    private void Strike(SimulatedNode? follower)
+    private void InjectLastingFaults(SimulatedNode? follower)
     {
         if (Has(LastingFault.LostDisk)) _world.Empty(follower!);
         if (Has(LastingFault.SmallerDisk)) ShrinkDisk(follower!);
@@ -173,9 +173,9 @@ internal sealed class LastingFaultRun
     }
 
     /// <summary>
-    /// Keeps writing while the operator follows advice. Returns true if the cluster recovers in time and then acknowledges <paramref name="putsOwed"/> puts.
+    /// Keeps writing while the operator follows advice. Returns true if the cluster recovers in time and then acknowledges <paramref name="requiredPuts"/> puts.
     /// </summary>
-    private bool ServesAgain(QuorumProgressChecker progress, int putsOwed)
+    private bool ServesAgain(QuorumProgressChecker progress, int requiredPuts)
     {
         for (TimeSpan end = _world.Queue.Now + RecoveryTimeout; _world.Queue.Now < end && !_operator.HasDeclinedEmptyStore; Wait(Timeout))
         {
@@ -185,7 +185,7 @@ internal sealed class LastingFaultRun
             bool isWell = !_operator.FollowAdvice() && _world.RunUntil(_world.Queue.Now + Timeout, IsRecovered) && isCalm;
 
             // The other fault may be over before the member has gone down.
-            if (_isDownDue && (isWell || _random.Chance(0.3)))
+            if (_mustTakeMemberDown && (isWell || _random.Chance(0.3)))
             {
                 TakeMemberDown();
                 isWell = false;
@@ -193,7 +193,7 @@ internal sealed class LastingFaultRun
 
             while (Put(progress) && isWell)
             {
-                if (--putsOwed == 0) return true;
+                if (--requiredPuts == 0) return true;
             }
         }
 
@@ -202,7 +202,7 @@ internal sealed class LastingFaultRun
 
     private void TakeMemberDown()
     {
-        _isDownDue = false;
+        _mustTakeMemberDown = false;
         _members.TakeOneDown();
     }
 

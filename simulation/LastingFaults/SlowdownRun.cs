@@ -60,7 +60,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
 
         // The leader's commands are applied first, so it counts as a single sender until the followers have been sending for a few round trips.
         double rate = MeasureRate(first);
-        CheckBacklog((_traffic with { Senders = Senders.OthersJoin }).Promise.Backlog);
+        CheckBacklog((_traffic with { Senders = Senders.OthersJoin }).DocumentedLimits.Backlog);
         SlowDown(_traffic.Senders == Senders.One ? first : all);
         CheckRecovery(first, rate);
         if (!WaitUntilIdle()) return Ending.StuckIf($"LIVE not at rest after slow commands: {Phases.Describe(world)}");
@@ -99,7 +99,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
         while (world.Queue.Now < slowedAt + (plan.Node.ForwardTimeout / 2)) SendAndWait(senders, arrivals);
 
         // Retries are in the log from here on. They take no time to apply, so they are not part of the backlog.
-        CheckBacklog(_traffic.Promise.Backlog);
+        CheckBacklog(_traffic.DocumentedLimits.Backlog);
         while (world.Queue.Now < slowedAt + RequestTimeout) SendAndWait(senders, arrivals);
         world.CommandTime = null;
     }

@@ -23,7 +23,7 @@ internal readonly record struct SlowdownTraffic(Senders Senders, int BatchSize)
     /// <summary>
     /// The largest backlog, in commands, and the longest time per command at which every caller still learns whether its command was applied.
     /// </summary>
-    public (int Backlog, TimeSpan CommandTime) Promise => (Senders, BatchSize) switch
+    public (int Backlog, TimeSpan CommandTime) DocumentedLimits => (Senders, BatchSize) switch
     {
         (Senders.One, 1) => (896, TimeSpan.FromMilliseconds(5)),
         (Senders.All, 1) => (768, TimeSpan.FromMilliseconds(6)),

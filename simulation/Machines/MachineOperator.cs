@@ -17,7 +17,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
 {
     private readonly TimeSpan _pause = plan.Node.Raft.ElectionTimeoutMax;
     private TimeSpan _nextAt;
-    private TimeSpan? _helplessSince;
+    private TimeSpan? _needsAdoptionSince;
     private TimeSpan? _raisableSince;
     private int _adoptions;
 
@@ -61,10 +61,10 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
         bool isHelpless = record.Comparison.DisputedIndex > 0
             || Array.Exists(members, node => ReplicaOn(node)!.WantsPeerState
                 && !Array.Exists(members, other => ReplicaOn(other)!.MayOffer && IsLinked(node, other)));
-        _helplessSince = isHelpless ? _helplessSince ?? now : null;
-        if (now - _helplessSince > 6 * _pause && members.Length > 0)
+        _needsAdoptionSince = isHelpless ? _needsAdoptionSince ?? now : null;
+        if (now - _needsAdoptionSince > 6 * _pause && members.Length > 0)
         {
-            (_helplessSince, HasOverruled) = (null, true);
+            (_needsAdoptionSince, HasOverruled) = (null, true);
             return new MachineControl.Adopt(machineChecker.Name, members[_adoptions++ % members.Length].Id);
         }
 

@@ -70,9 +70,9 @@ internal sealed class ReferenceReplica(
     public ReferenceStep? StepOfCall(ReadOnlySpan<byte> body) => _calls.GetValueOrDefault(Encoding.Latin1.GetString(body));
 
     /// <returns>False if the step halts every node until an operator skips it.</returns>
-    public bool Take(in MachineStep step)
+    public bool ApplyStep(in MachineStep step)
     {
-        if (step.IsBatch) return TakeBatch(step);
+        if (step.IsBatch) return ApplyBatch(step);
         if (machine is Meter && step.Kind == StepKind.Command && Meter.IsPoison(step.Context, step.Bytes.Span)) return false;
         ServiceCommand? entry = step.Kind == StepKind.Service ? ServiceCommand.TryRead(step.Bytes) : null;
         if (entry is ServiceCommand.Call && StepOfCall(step.Bytes.Span) is { } first)
@@ -171,7 +171,7 @@ internal sealed class ReferenceReplica(
     }
 
     /// <summary>Applies and checks each command as if it had been proposed alone. If a command halts the nodes, the whole batch is skipped.</summary>
-    private bool TakeBatch(in MachineStep batch)
+    private bool ApplyBatch(in MachineStep batch)
     {
         List<MachineStep> commands = [];
         foreach (ReadOnlySpan<byte> command in CommandBatch.CommandsIn(batch.Bytes.Span))
@@ -179,7 +179,7 @@ internal sealed class ReferenceReplica(
         if (machine is Meter && commands.Exists(command => Meter.IsPoison(command.Context, command.Bytes.Span))) return false;
 
         int first = _steps.Count;
-        foreach (MachineStep command in commands) _ = Take(command);
+        foreach (MachineStep command in commands) _ = ApplyStep(command);
         List<ReferenceStep> taken = _steps[first..];
         _steps.RemoveRange(first, taken.Count);
         _indexes.RemoveRange(first + 1, taken.Count - 1);

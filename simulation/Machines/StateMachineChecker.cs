@@ -42,7 +42,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     private EventKeyChecker _keys = new();
     private int _commands;
     private int _results;
-    private bool? _mayWorkUnasked;
+    private bool? _mayRunTimersAndCallsOverride;
 
     /// <summary>The number of entries that a leader has proposed for a timer.</summary>
     public int Fires { get; private set; }
@@ -98,7 +98,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     /// grows with the number of commands. The final phase of the run overrides it.
     /// </summary>
     public bool MayRunTimersAndCalls { get =>
-        _mayWorkUnasked ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayWorkUnasked = value; }
+        _mayRunTimersAndCallsOverride ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayRunTimersAndCallsOverride = value; }
 
     /// <summary>The steps that the model has seen on the current branch, in order.</summary>
     public IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> Committed => _replicas.GetValueOrDefault(branches.Current)?.Applied ?? [];
@@ -253,7 +253,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
             HaveRepliesDiffered |= !_firstReplies[PositionOf(step.Context)].Span.SequenceEqual(kept.Span);
         ReferenceReplica replica = ReplicaOf(branches.Of(PositionOf(step.Context)));
         if (_steps.TryAdd(PositionOf(step.Context), step)) Count(step);
-        if (replica.LastIndex < step.Index && !replica.Take(step) && own.MayFail) _poisoned.Add(step.Index);
+        if (replica.LastIndex < step.Index && !replica.ApplyStep(step) && own.MayFail) _poisoned.Add(step.Index);
     }
 
     /// <summary>
@@ -343,7 +343,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     {
         if (_replicas.TryGetValue(branch, out ReferenceReplica? replica)) return replica;
         _replicas.Add(branch, replica = new ReferenceReplica(Create(), own.CreateModel(), _keys, ExternalSystem));
-        foreach (LogPosition position in branch.Positions.Where(_steps.ContainsKey)) _ = replica.Take(_steps[position]);
+        foreach (LogPosition position in branch.Positions.Where(_steps.ContainsKey)) _ = replica.ApplyStep(_steps[position]);
         return replica;
     }
 }

@@ -57,7 +57,7 @@ internal sealed class AccessModel
     public bool HasRole(string role) => _roles.Contains(role);
 
     /// <summary>Returns true if a command requires a caller, but names none.</summary>
-    public bool LacksCaller(ReadOnlySpan<byte> command) => IsEnabled && !CallerMark.IsIn(command) && !IsOfNode(command);
+    public bool LacksCaller(ReadOnlySpan<byte> command) => IsEnabled && !CallerMark.IsIn(command) && !IsSentByNode(command);
 
     /// <summary>
     /// Removes the prefix that identifies the caller from a command, and authorizes the command. Returns the reply if the command is rejected or changes
@@ -67,7 +67,7 @@ internal sealed class AccessModel
     {
         CallerMark caller = CallerMark.Take(ref command);
         string? user = Caller = CredentialIds.FirstOrDefault(credential => credential.Value == caller.LoginId).Key;
-        bool isOfNode = caller == default && IsOfNode(command);
+        bool isOfNode = caller == default && IsSentByNode(command);
         if (IsEnabled && !isOfNode && caller.Kind != CallerKind.Trusted)
         {
             if (user is null || ServiceBodyOf(command) is [not 1, ..] || !(Has(user, Root) || Allows(user, store, command)))
@@ -84,7 +84,7 @@ internal sealed class AccessModel
         return bytes.WrittenSpan.ToArray();
     }
 
-    private static bool IsOfNode(ReadOnlySpan<byte> command) => command is [9, ..] or [0xFF, 0xFF, 0xFF, 0xFF, ..] || ServiceBodyOf(command) is [not 1, ..];
+    private static bool IsSentByNode(ReadOnlySpan<byte> command) => command is [9, ..] or [0xFF, 0xFF, 0xFF, 0xFF, ..] || ServiceBodyOf(command) is [not 1, ..];
 
     /// <summary>
     /// Returns the bytes that follow the name in an entry for a service, starting with its kind, or an empty span for any other command. Kind 1 is a remote

@@ -93,7 +93,7 @@ internal sealed record ModelState
     public static string Page(IEnumerable<ModelRecord> records, bool more = false, long? count = null) =>
         $"[{string.Join(", ", records)}]{(more ? " and more" : "")}{(count is null ? "" : $" of {count}")}";
 
-    public ModelRecord[] In(KeyRange keys) => [.. Records.Values.Where(record => Covers(keys, record.Key))];
+    public ModelRecord[] RecordsIn(KeyRange keys) => [.. Records.Values.Where(record => Covers(keys, record.Key))];
 
     public string[] KeysOf(long lease) => [.. Records.Values.Where(record => record.Lease == lease).Select(record => record.Key)];
 
@@ -150,7 +150,7 @@ internal sealed record ModelState
             _ => $"{record.Modified:D19}",
         };
 
-        ModelRecord[] all = In(keys);
+        ModelRecord[] all = RecordsIn(keys);
         if (options.CountOnly) return Page([], more: false, all.Length);
         ModelRecord[] matching = Array.FindAll(all, record =>
             IsWithin(record.Modified, options.MinRevision, options.MaxRevision)

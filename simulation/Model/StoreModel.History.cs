@@ -18,7 +18,7 @@ internal sealed partial class StoreModel
 
     private readonly List<ModelState> _past = [];
     private (long Term, long TimeMs) _stamp, _counted;
-    private byte[] _chosen = [];
+    private byte[] _engineReply = [];
     private FeatureLevel _level;
 
     /// <summary>The step limits of the run.</summary>
@@ -31,7 +31,7 @@ internal sealed partial class StoreModel
     {
         _past.Add(State);
         if (entry.Stamp.Level > _level) _level = entry.Stamp.Level;
-        (_stamp, _chosen) = ((entry.Term, Math.Max(_stamp.TimeMs, (long)entry.Stamp.Time.TotalMilliseconds)), reply.ToArray());
+        (_stamp, _engineReply) = ((entry.Term, Math.Max(_stamp.TimeMs, (long)entry.Stamp.Time.TotalMilliseconds)), reply.ToArray());
         State = State with { Index = entry.Index, Events = [], Expired = [], Responses = [] };
         if (!State.HasHistory && entry.Stamp.Level >= FeatureLevel.Second) State = State with { Revision = entry.Index, CompactRevision = entry.Index };
     }
@@ -116,7 +116,7 @@ internal sealed partial class StoreModel
     /// Returns the lease ID that the engine chose at a step, or -1 if it is invalid. The engine may choose any positive ID that no lease has.
     /// </summary>
     private long NewLease(int step) =>
-        StoreReply.TryRead(_chosen) is { Status: StoreStatus.Ok } reply && reply.Numbers.ElementAtOrDefault(
+        StoreReply.TryRead(_engineReply) is { Status: StoreStatus.Ok } reply && reply.Numbers.ElementAtOrDefault(
             step) is > 0 and var id && !State.Leases.ContainsKey(id) ? id : -1;
 
     /// <summary>Ends each implicit lease, which was created for a key, once no key is attached to it.</summary>

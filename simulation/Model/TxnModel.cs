@@ -51,7 +51,7 @@ internal sealed class TxnModel(ModelState before, ModelState newest, Func<long, 
     private bool Choose(Txn transaction)
     {
         var absent = new ModelRecord("", "", 0, 0, 0);
-        bool succeeded = transaction.Conditions.All(condition => _before.In(condition.Keys).DefaultIfEmpty(absent).All(record => Holds(condition, record)));
+        bool succeeded = transaction.Conditions.All(condition => _before.RecordsIn(condition.Keys).DefaultIfEmpty(absent).All(record => Holds(condition, record)));
         foreach (TxnOperation operation in succeeded ? transaction.Success : transaction.Failure)
         {
             int step = Numbers.Count;
@@ -84,7 +84,7 @@ internal sealed class TxnModel(ModelState before, ModelState newest, Func<long, 
 
     private (string, long) Delete(DeleteOperation delete)
     {
-        ModelRecord[] deleted = State.In(delete.Keys);
+        ModelRecord[] deleted = State.RecordsIn(delete.Keys);
         State = State.Delete(deleted.Select(record => record.Key));
         return (ModelState.Page(delete.WithPrevious ? deleted : []), deleted.Length);
     }

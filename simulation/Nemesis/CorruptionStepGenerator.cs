@@ -56,7 +56,7 @@ internal sealed class CorruptionStepGenerator(RunPlan plan, SimulatedWorld world
             return;
         }
 
-        RegionRole?[] roles = [null, .. world.Nodes[node].ReadTruth(world.Nodes[node].Disk).Places.Select(place => place.Role).Distinct()];
+        RegionRole?[] roles = [null, .. world.Nodes[node].ReadTruth(world.Nodes[node].Disk).Regions.Select(place => place.Role).Distinct()];
         do
         {
             CorruptionKind corruptionKind = random.Chance(0.3) ? CorruptionKind.Bit : (CorruptionKind)random.Next(4);

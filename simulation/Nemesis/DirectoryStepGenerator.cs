@@ -31,7 +31,7 @@ internal sealed class DirectoryStepGenerator(RunPlan plan, SimulatedWorld world)
             return;
         }
 
-        if (FindImage() is { } imaged && random.Chance(0.7))
+        if (FindNodeToRollBack() is { } imaged && random.Chance(0.7))
         {
             world.Perform(new RollbackStep(imaged.Position, generateDowntime(ref random), IsPartial: random.Chance(0.25)));
 
@@ -68,7 +68,7 @@ internal sealed class DirectoryStepGenerator(RunPlan plan, SimulatedWorld world)
     }
 
     /// <summary>Returns a node whose directory may be rolled back to an earlier copy, or null if there is none.</summary>
-    private SimulatedNode? FindImage()
+    private SimulatedNode? FindNodeToRollBack()
     {
         foreach (SimulatedNode node in world.Nodes)
         {

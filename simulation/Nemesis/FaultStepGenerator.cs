@@ -27,8 +27,8 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     private readonly LossGenerator _losses = new(plan, world);
     private readonly SuccessorCrashGenerator _successors = new(plan, world);
     private int? _divergedNode;
-    private int? _cutOff;
-    private int? _unnamed;
+    private int? _lastIsolatedNode;
+    private int? _nodeWithFailedDirectorySync;
 
     public void Generate(FaultKind kind, ref DeterministicRandom random)
     {
@@ -44,7 +44,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 break;
             case FaultKind.PowerLoss:
                 // A file name whose directory sync failed may be visible now, and disappear with the power loss.
-                if (_unnamed is { } unnamed && random.Chance(0.7)) (node, _unnamed) = (unnamed, null);
+                if (_nodeWithFailedDirectorySync is { } unnamed && random.Chance(0.7)) (node, _nodeWithFailedDirectorySync) = (unnamed, null);
                 world.Perform(new CrashStep(node, GenerateUnsynced(node, ref random), DrawDowntime(ref random)));
                 break;
             case FaultKind.PowerLossOfAll:
@@ -124,7 +124,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
             case Moment.Start when random.Chance(0.5):
                 // Replay responses to the requests of the node's previous incarnation.
                 MessageKind response = random.Chance(0.5) ? MessageKind.ReadIndexResponse : MessageKind.ForwardedResult;
-                world.Perform(new EchoStep(node, (int)random.Between(1, Echoes.OfKindKept), (int)random.Between(1, 8), response));
+                world.Perform(new EchoStep(node, (int)random.Between(1, Echoes.FramesKeptPerKind), (int)random.Between(1, 8), response));
                 return;
             case Moment.Conflict when plan.Disk.Flush is not null && !plan.Faults.SparesProcesses && random.Chance(0.6):
                 // The node's earlier entries are synced, but those that it has acknowledged since are not.
@@ -260,7 +260,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     {
         if (random.Chance(0.2)) return new EchoStep(node, Echoes.FramesKept, Echoes.FramesKept);
         MessageKind kind = random.Chance(0.5) ? favourite : NetworkPlan.PeerKinds[(int)random.Next(NetworkPlan.PeerKinds.Length)];
-        return new EchoStep(node, Echoes.OfKindKept, Echoes.OfKindKept, kind);
+        return new EchoStep(node, Echoes.FramesKeptPerKind, Echoes.FramesKeptPerKind, kind);
     }
 
     private void GenerateStop(int node, ref DeterministicRandom random)
@@ -283,7 +283,7 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
             case FaultKind.Isolate:
                 int bridge = random.Chance(0.4) ? (int)random.Next(nodes) : -1;
                 world.Perform(new CutStep(Shapes.Isolate(nodes, node, bridge), duration));
-                _cutOff = node;
+                _lastIsolatedNode = node;
                 if (plan.Faults.HangsWhenAlone > 0 && random.Chance(plan.Faults.HangsWhenAlone))
                     world.Perform(new DiskHangStep(node, duration + DrawDuration(ref random), DiskPart.Log));
 
@@ -357,16 +357,16 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
                 break;
             case FaultKind.SyncError:
                 // A directory sync happens with every new file, so fail the next one or the one after it.
-                bool isOfName = random.Chance(0.3);
-                if (isOfName) _unnamed = node;
-                DiskOperationKind sync = isOfName ? DiskOperationKind.SyncDirectory : DiskOperationKind.Sync;
-                if (isOfName) count = 1 + (count % 2);
+                bool isDirectorySync = random.Chance(0.3);
+                if (isDirectorySync) _nodeWithFailedDirectorySync = node;
+                DiskOperationKind sync = isDirectorySync ? DiskOperationKind.SyncDirectory : DiskOperationKind.Sync;
+                if (isDirectorySync) count = 1 + (count % 2);
                 world.Perform(new DiskFaultStep(node, DiskFaultKind.IoError, sync, count, 0, duration, IsDropped: random.Chance(0.5)));
                 break;
             default:
                 // A node that was cut off may have entries that no other node has.
                 int rotting = plan.Faults.RotsEverywhere ? node : plan.Faults.RottingNode;
-                if (plan.Faults.RotsAtEnd > 0 && _cutOff is { } alone && random.Chance(0.7)) rotting = alone;
+                if (plan.Faults.RotsAtEnd > 0 && _lastIsolatedNode is { } alone && random.Chance(0.7)) rotting = alone;
                 if (!_losses.MayCorrupt(rotting)) break;
                 world.Perform(GenerateCorruption(rotting, inSnapshots: false, ref random));
                 if (plan.Faults.RotsAgain) CorruptAgain(rotting, ref random);

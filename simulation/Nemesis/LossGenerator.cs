@@ -14,16 +14,16 @@ namespace DEngine.Simulation.Nemesis;
 internal sealed class LossGenerator(RunPlan plan, SimulatedWorld world)
 {
     /// <summary>The fraction of runs in which power losses and admin requests are injected without checking that the committed entries survive.</summary>
-    private const double Reckless = 0.2;
+    private const double UncheckedRunFraction = 0.2;
 
-    private readonly bool _isReckless = new RandomStreams(plan.Seed).Of(Concern.Loss).Chance(Reckless);
+    private readonly bool _skipsSurvivalCheck = new RandomStreams(plan.Seed).Of(Concern.Loss).Chance(UncheckedRunFraction);
 
     /// <summary>
     /// Returns what a power loss does to a node's unsynced writes. In a run that acknowledges entries before syncing them, the writes are kept if the node is
     /// the last one that stores all committed entries, unless this is one of the runs that skip that check.
     /// </summary>
     public Unsynced Survivable(int node, Unsynced unsynced) =>
-        plan.Disk.Flush is null || _isReckless || world.IsKeptBy(other => other.Position != node) ? unsynced : Unsynced.Kept;
+        plan.Disk.Flush is null || _skipsSurvivalCheck || world.IsCommittedLogKeptBy(other => other.Position != node) ? unsynced : Unsynced.Kept;
 
     /// <summary>
     /// Returns true if a node's disk may be corrupted. Most runs allow several disks to be corrupted at the same time, so that the nodes have to repair the
@@ -65,7 +65,7 @@ internal sealed class LossGenerator(RunPlan plan, SimulatedWorld world)
         });
         foreach (SimulatedNode other in nodes.Where(other => other.Position != node))
         {
-            Unsynced unsynced = _isReckless || world.IsKeptBy(third => third != other && third.Position != node) ? Unsynced.Lost : Unsynced.Kept;
+            Unsynced unsynced = _skipsSurvivalCheck || world.IsCommittedLogKeptBy(third => third != other && third.Position != node) ? Unsynced.Lost : Unsynced.Kept;
             if (random.Chance(0.8)) world.Perform(new CrashStep(other.Position, unsynced, random.Between(timeout / 100, timeout / 3)));
         }
     }
@@ -75,6 +75,6 @@ internal sealed class LossGenerator(RunPlan plan, SimulatedWorld world)
     {
         bool IsThere(SimulatedNode node) => !world.IsUnreachable(node, target) && !node.IsGivenUp;
         return !target.HasLeftLoop && world.Checker.CommittedMembership is not null
-            && world.IsQuorumOfAll(IsThere) && !world.IsQuorumOfAll(node => IsThere(node) && !node.IsIncomplete) && (_isReckless || world.IsKeptBy(IsThere));
+            && world.IsQuorumOfAll(IsThere) && !world.IsQuorumOfAll(node => IsThere(node) && !node.IsIncomplete) && (_skipsSurvivalCheck || world.IsCommittedLogKeptBy(IsThere));
     }
 }

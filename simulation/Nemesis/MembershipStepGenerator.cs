@@ -33,7 +33,7 @@ internal sealed class MembershipStepGenerator(RunPlan plan, SimulatedWorld world
             if (GenerateChange(members, asked, ref random) is { } change && !changes.Exists(other => other.Node == change.Node)) changes.Add(change);
         }
 
-        return changes.Count > 0 && world.IsSensible(members, changes) ? new MembershipStep(asked, changes) : null;
+        return changes.Count > 0 && world.LeavesIntactQuorum(members, changes) ? new MembershipStep(asked, changes) : null;
     }
 
     /// <summary>

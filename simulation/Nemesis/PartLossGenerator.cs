@@ -37,7 +37,7 @@ internal sealed class PartLossGenerator(RunPlan plan, SimulatedWorld world)
         TimeSpan down = generateDowntime(ref random);
 
         // A directory that loses the last file of its log is like a wiped one.
-        if (part == DirectoryPart.HardState && world.Nodes[node].IsCopyAllOfLog && !world.MayWipe(node)) return;
+        if (part == DirectoryPart.HardState && world.Nodes[node].HasOnlyVoteCopyLeft && !world.MayWipe(node)) return;
         world.Perform(new PartLossStep(node, part, bytes, down));
         if (!random.Chance(0.3)) return;
         DiskFaultKind crash = DiskFaultKind.CrashBefore + (byte)random.Next(3);

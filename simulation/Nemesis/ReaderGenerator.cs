@@ -14,7 +14,7 @@ namespace DEngine.Simulation.Nemesis;
 internal sealed class ReaderGenerator
 {
     /// <summary>The fraction of runs that have no such readers.</summary>
-    private const double Without = 0.25;
+    private const double RunsWithoutReadersFraction = 0.25;
 
     private readonly RunPlan _plan;
     private readonly SimulatedWorld _world;
@@ -30,7 +30,7 @@ internal sealed class ReaderGenerator
         _world = world;
         _streams = new RandomStreams(plan.Seed);
         DeterministicRandom random = _streams.Of(Concern.Readers);
-        IsOn = !random.Chance(Without) && plan.Workload.HasThreadReads;
+        IsOn = !random.Chance(RunsWithoutReadersFraction) && plan.Workload.HasThreadReads;
         _interval = plan.Node.Raft.HeartbeatInterval * (0.1 + random.NextDouble());
         _eventual = plan.Clocks.IsBounded ? 0.3 * random.NextDouble() : 1;
         _storms = random.Chance(0.2) ? 0.01 : 0;

@@ -27,7 +27,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
 
     public UpdateGenerator Updates { get; } = new(plan, world);
 
-    private bool IsSpared => plan.Faults.SparesForming && world.Checker.CommittedMembership is null;
+    private bool IsWaitingForClusterToForm => plan.Faults.SparesForming && world.Checker.CommittedMembership is null;
 
     public FrameFate FateOf(in FrameName frame)
     {
@@ -41,7 +41,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     public CrashNewLeaderStep? OnNewLeader(int node, long term)
     {
         DeterministicRandom random = _streams.Of(Concern.NewLeader, node, term);
-        if (world.IsSettled || IsSpared || !random.Chance(plan.Faults.MishapOfNewLeader)) return null;
+        if (world.IsSettled || IsWaitingForClusterToForm || !random.Chance(plan.Faults.MishapOfNewLeader)) return null;
         if (random.Chance(0.3) && !plan.Faults.SparesProcesses)
         {
             // Crash in the pass that made the node the leader. Its first entry is on its own disk, and has reached some of the other nodes or none.
@@ -74,7 +74,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     }
 
     /// <summary>Stops a node whose disk is full, so that the rejected writes are still waiting during the shutdown.</summary>
-    public void OnFullStops(int node)
+    public void StopNodeWithFullDisk(int node)
     {
         if (world.IsSettled || world.Nodes[node].Node is not { IsStorageFull: true }) return;
         DeterministicRandom random = _streams.Of(Concern.Fault, 2, ++_fullStops);
@@ -87,7 +87,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
         if (world.IsSettled) return;
         DeterministicRandom random = _streams.Of(Concern.Fault, 1, _faults);
         ScheduleNext();
-        if (IsSpared) return;
+        if (IsWaitingForClusterToForm) return;
         _steps.Generate(plan.Faults.Pick(ref random), ref random);
         Backups.AfterFault();
         GenerateSuspicions();
@@ -122,7 +122,7 @@ internal sealed class SwarmNemesis(RunPlan plan, SimulatedWorld world) : INemesi
     {
         ClientRestarts.OnMoment(moment, node);
         double probability = plan.Faults.Moments[(int)moment];
-        if (probability == 0 || world.IsSettled || IsSpared) return;
+        if (probability == 0 || world.IsSettled || IsWaitingForClusterToForm) return;
         long subject = ((long)moment << 8) + node;
         DeterministicRandom random = _streams.Of(Concern.Moment, subject, ++_moments[(int)moment, node]);
         if (!random.Chance(probability)) return;

@@ -54,7 +54,7 @@ internal sealed class UpdateGenerator(RunPlan plan, SimulatedWorld world)
         bool isRolling = plan.Faults.Updates == Updates.Rolling;
         SimulatedNode[] old = Array.FindAll(world.Nodes.ToArray(), node => node.Installed.Level < FeatureLevel.Newest);
         if (isRolling && old.Length > 0 && random.Chance(0.6)) Install(old[random.Next(old.Length)].Position, FeatureLevel.Newest, ref random);
-        else if (isRolling && !(_forcesOutdatedNode && world.Members.Level < FeatureLevel.Newest) && random.Chance(0.15)) PutBack(ref random);
+        else if (isRolling && !(_forcesOutdatedNode && world.Members.Level < FeatureLevel.Newest) && random.Chance(0.15)) RollBackRandomNode(ref random);
         else if (world.LeaderOr(-1) is >= 0 and var leader && world.Members.Level < FeatureLevel.Newest) Upgrade(leader, isRolling, ref random);
     }
 
@@ -74,12 +74,12 @@ internal sealed class UpdateGenerator(RunPlan plan, SimulatedWorld world)
     {
         world.Perform(new UpgradeStep(leader));
         if (world.Nodes[leader].Node?.Raft.Membership.Level != FeatureLevel.Newest) return;
-        if (_forcesOutdatedNode) CrashAndPutBack();
-        while (isRolling && random.Chance(0.85)) PutBack(ref random);
+        if (_forcesOutdatedNode) CrashAndRollBackFollower();
+        while (isRolling && random.Chance(0.85)) RollBackRandomNode(ref random);
     }
 
     /// <summary>Crashes a follower and rolls it back. A node that stops gracefully would receive the new level first, and then fail to start.</summary>
-    private void CrashAndPutBack()
+    private void CrashAndRollBackFollower()
     {
         SimulatedNode? follower = Array.Find(world.Nodes.ToArray(), node => node is { Node: not null, IsLeader: false } && world.Members.IsMember(node.Id));
         if (follower is null) return;
@@ -88,7 +88,7 @@ internal sealed class UpdateGenerator(RunPlan plan, SimulatedWorld world)
         _pausedUntil = world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 4);
     }
 
-    private void PutBack(ref DeterministicRandom random) => Install((int)random.Next(plan.NodeCount), plan.OldLevel, ref random);
+    private void RollBackRandomNode(ref DeterministicRandom random) => Install((int)random.Next(plan.NodeCount), plan.OldLevel, ref random);
 
     private void Install(int node, FeatureLevel level, ref DeterministicRandom random)
     {

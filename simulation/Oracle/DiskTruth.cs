@@ -62,7 +62,7 @@ internal sealed class DiskTruth
     /// <summary>
     /// The address before which, according to some intact record, everything had been synced. Corruption before it cannot be mistaken for a torn write.
     /// </summary>
-    public long WitnessedBefore { get; private set; }
+    public long KnownSyncedBefore { get; private set; }
 
     /// <summary>
     /// Whether the log ends in a recycled segment, with a multi-sector record that is one bit away from valid and that no later record shows to be synced. A
@@ -89,7 +89,7 @@ internal sealed class DiskTruth
     /// </summary>
     public bool IsReachLost { get; private set; }
 
-    public IEnumerable<DiskRegion> Places => Log.Concat(Copies).Concat(Snapshots.SelectMany(places => places));
+    public IEnumerable<DiskRegion> Regions => Log.Concat(Copies).Concat(Snapshots.SelectMany(places => places));
 
     /// <summary>
     /// The regions in segments that the log has dropped. A dropped segment's file remains until the next startup if the directory had no space for a file name.
@@ -157,19 +157,19 @@ internal sealed class DiskTruth
         return false;
     }
 
-    public override string ToString() => string.Join("; ", Places.Where(place => place.WrongBits > 0).Select(place => $"{place}")
+    public override string ToString() => string.Join("; ", Regions.Where(place => place.WrongBits > 0).Select(place => $"{place}")
         .Concat(IsIdentityLost ? ["both copies of identity"] : []).DefaultIfEmpty("nothing"));
 
     private void ReadCopies(WrittenFile file)
     {
         for (int at = 0; at + SectorBytes <= file.Bytes.Length; at += SectorBytes)
         {
-            Copies.Add(file.Place(at, SectorBytes, RegionRole.Copy, default));
+            Copies.Add(file.RegionAt(at, SectorBytes, RegionRole.Copy, default));
             int second = at + (SectorBytes / 2);
             IsReachLost |= (IsHalfHit(at) && (IsHalfHit(second) || IsHalfTorn(second))) || (IsHalfTorn(at) && IsHalfHit(second));
         }
 
-        bool IsHalfHit(int at) => file.Place(at, SectorBytes / 2, RegionRole.Copy, default).WrongBits > 0;
+        bool IsHalfHit(int at) => file.RegionAt(at, SectorBytes / 2, RegionRole.Copy, default).WrongBits > 0;
         bool IsHalfTorn(int at) => file.U32(at + CopyCheckedBytes) != Crc32C.Compute(file.Bytes.AsSpan(at, CopyCheckedBytes));
     }
 
@@ -181,7 +181,7 @@ internal sealed class DiskTruth
 
     private static bool IsRecordOf(LogPosition entry, WrittenFile file, long address, int at) =>
         file.I64(at + 16) == entry.Index && file.I64(at + 24) == entry.Term && LengthOf(file.Bytes.AsSpan(at)) is var length && at + length <= file.Bytes.Length
-        && file.Place(at, 0, (RegionRole)file.Bytes[at + 12], entry).HoldsEntry && HasChecksum(file.Bytes.AsSpan(at, (int)length), address + at);
+        && file.RegionAt(at, 0, (RegionRole)file.Bytes[at + 12], entry).HoldsEntry && HasChecksum(file.Bytes.AsSpan(at, (int)length), address + at);
 
     private static long LengthOf(ReadOnlySpan<byte> record) => (RecordHeaderBytes + 7L + BitConverter.ToUInt32(record[8..])) & ~7;
 
@@ -191,7 +191,7 @@ internal sealed class DiskTruth
     private static bool CrossesSectors(int offset, long length) => (offset % SectorBytes) + length > SectorBytes;
 
     private bool MayBeTorn(DiskRegion place) =>
-        place.File == Log[^1].File && place.WrongBits == 1 && place.Address >= WitnessedBefore && CrossesSectors(place.Offset, place.Length);
+        place.File == Log[^1].File && place.WrongBits == 1 && place.Address >= KnownSyncedBefore && CrossesSectors(place.Offset, place.Length);
 
     private bool IsPossiblyTorn(WrittenFile file, string name)
     {
@@ -221,7 +221,7 @@ internal sealed class DiskTruth
 
         // A segment header records where the previous segment ends.
         if (file.I64(48) is > 0 and var end) Log.RemoveAll(place => place.Address >= address - (1L << 32) + end);
-        Log.Add(file.Place(0, SectorBytes, RegionRole.Header, default) with { Address = address });
+        Log.Add(file.RegionAt(0, SectorBytes, RegionRole.Header, default) with { Address = address });
 
         // A rebuilt header may not have the checksum that the first record is chained to, if that record has yet to be marked as lost.
         bool isGuess = (file.U32(56) & 2) != 0 && file.Bytes.Length >= SectorBytes + RecordHeaderBytes;
@@ -232,22 +232,22 @@ internal sealed class DiskTruth
             if (at + length > file.Bytes.Length || file.U32(at + 4) != chain) return;
             if (!HasChecksum(file.Bytes.AsSpan(at, (int)length), address + at)) return;
             var role = (RegionRole)file.Bytes[at + 12];
-            DiskRegion record = file.Place(at, (int)length, role, new LogPosition(file.I64(at + 24), file.I64(at + 16)));
+            DiskRegion record = file.RegionAt(at, (int)length, role, new LogPosition(file.I64(at + 24), file.I64(at + 16)));
             Log.Add(record with { Address = address + at, FollowsLoss = IsBeyondRepair(Log[^1]) });
-            if (record.WrongBits == 0) WitnessedBefore = Math.Max(WitnessedBefore, file.I64(at + 32));
+            if (record.WrongBits == 0) KnownSyncedBefore = Math.Max(KnownSyncedBefore, file.I64(at + 32));
             chain = file.U32(role == RegionRole.Lost ? at + 24 : at);
         }
     }
 
     private void ReadSnapshot(WrittenFile file, LogPosition last)
     {
-        List<DiskRegion> places = [file.Place(0, Math.Min(SnapshotHeaderBytes, file.Bytes.Length), RegionRole.SnapshotHeader, last)];
+        List<DiskRegion> places = [file.RegionAt(0, Math.Min(SnapshotHeaderBytes, file.Bytes.Length), RegionRole.SnapshotHeader, last)];
         Snapshots.Add(places);
         for (int at = SnapshotHeaderBytes; at + ChunkHeaderBytes <= file.Bytes.Length && places[^1].Role != RegionRole.SnapshotEnd; at += places[^1].Length)
         {
             long length = (long)ChunkHeaderBytes + file.U32(at);
             if (at + length > file.Bytes.Length) return;
-            places.Add(file.Place(at, (int)length, file.U32(at + 4) == EndSection ? RegionRole.SnapshotEnd : RegionRole.SnapshotChunk, last));
+            places.Add(file.RegionAt(at, (int)length, file.U32(at + 4) == EndSection ? RegionRole.SnapshotEnd : RegionRole.SnapshotChunk, last));
         }
     }
 
@@ -272,7 +272,7 @@ internal sealed class DiskTruth
 
         public long I64(int at) => BitConverter.ToInt64(Bytes, at);
 
-        public DiskRegion Place(int offset, int length, RegionRole role, LogPosition position)
+        public DiskRegion RegionAt(int offset, int length, RegionRole role, LogPosition position)
         {
             int wrong = 0;
             for (int at = offset + Bytes.AsSpan(offset, length).CommonPrefixLength(_shown.AsSpan(offset, length)); at < offset + length; at++)

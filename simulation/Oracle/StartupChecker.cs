@@ -49,9 +49,9 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     /// Returns whether the node may report that it lost data to corruption. A corrupted snapshot does not justify that if an older snapshot and the log
     /// together cover all of it.
     /// </summary>
-    public bool MayClaimCorruption(IReadOnlyList<LogPosition> owed) =>
+    public bool MayClaimCorruption(IReadOnlyList<LogPosition> requiredEntries) =>
         (Corruption & (PastCorruption.Log | PastCorruption.Files | PastCorruption.Reach)) != 0 || past.HasFlag(PastCorruption.Snapshot)
-        || (before.IsSnapshotCorrupted && !IsSnapshotInLog(owed));
+        || (before.IsSnapshotCorrupted && !IsSnapshotInLog(requiredEntries));
 
     /// <summary>
     /// Checks that a failed startup is justified. The term and vote are stored both in the log and in a separate copy, so a node may give up only if neither
@@ -65,9 +65,9 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     }
 
     /// <param name="found">What the startup recovered.</param>
-    /// <param name="owed">The entries that the startup must recover: those that the disk reported as written, and that were not about to be replaced.</param>
+    /// <param name="requiredEntries">The entries that the startup must recover: those that the disk reported as written, and that were not about to be replaced.</param>
     /// <param name="after">The data directory after the startup.</param>
-    public void OnStarted(NodeRecovery found, IReadOnlyList<LogPosition> owed, DiskTruth after)
+    public void OnStarted(NodeRecovery found, IReadOnlyList<LogPosition> requiredEntries, DiskTruth after)
     {
         if (Corruption.HasFlag(PastCorruption.Reach) && found.Storage.Recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost)
             throw Violation("trusts the end of its log, although it has lost the record of how far the log reached (D10)");
@@ -81,8 +81,8 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
             throw Violation($"starts from {found.Snapshot}, although it has a snapshot up to {readable}");
 
         HashSet<LogPosition> given = [.. (found.Storage.Pieces ?? []).SelectMany(piece => piece).Select(entry => entry.Position)];
-        bool isOvertaken = owed.Any(entry => entry.Index == found.Snapshot.Last.Index && entry != found.Snapshot.Last);
-        foreach (LogPosition entry in isOvertaken ? [] : Readable(owed))
+        bool isOvertaken = requiredEntries.Any(entry => entry.Index == found.Snapshot.Last.Index && entry != found.Snapshot.Last);
+        foreach (LogPosition entry in isOvertaken ? [] : Readable(requiredEntries))
         {
             // A record that may be torn is neither trusted nor silently dropped. The node reports it as lost.
             bool isAskedBack = before.EndsPossiblyTorn && found.Storage.Recovery == RecoveryReason.Damaged
@@ -103,7 +103,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     }
 
     /// <summary>Returns those of the given entries whose latest record is readable, and that no later record has dropped or replaced.</summary>
-    private IEnumerable<LogPosition> Readable(IReadOnlyList<LogPosition> owed)
+    private IEnumerable<LogPosition> Readable(IReadOnlyList<LogPosition> requiredEntries)
     {
         var records = new Dictionary<long, DiskRegion>();
         (long first, long last) = (0, 0);
@@ -114,14 +114,14 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
             if (place.Role is RegionRole.Drop or RegionRole.Restart) first = Math.Max(first, place.Position.Index);
         }
 
-        return owed.Where(entry =>
+        return requiredEntries.Where(entry =>
             entry.Index >= first && records.TryGetValue(entry.Index, out DiskRegion? place) && place.Position == entry && !before.IsBeyondRepair(place));
     }
 
-    private bool IsSnapshotInLog(IReadOnlyList<LogPosition> owed)
+    private bool IsSnapshotInLog(IReadOnlyList<LogPosition> requiredEntries)
     {
         (long from, long to) = (before.ReadableSnapshot.Index, before.Snapshots[^1][0].Position.Index);
-        return Readable(owed).Count(entry => entry.Index > from && entry.Index <= to) == to - from;
+        return Readable(requiredEntries).Count(entry => entry.Index > from && entry.Index <= to) == to - from;
     }
 
     private ViolationException Violation(string what) => new($"ROT {node} {what}. Corrupted: {before}");

@@ -54,7 +54,7 @@ internal sealed class StartupReportChecker(NodeId node, DiskTruth before, PastCo
         foreach (Match named in Regex.Matches(corruption, @"([\w.-]+) is corrupted at offset (\d+)"))
         {
             (string file, int offset) = (named.Groups[1].Value, int.Parse(named.Groups[2].Value, CultureInfo.InvariantCulture));
-            DiskRegion? place = before.Places.FirstOrDefault(place => place.File == file && place.Offset <= offset && offset < place.Offset + place.Length);
+            DiskRegion? place = before.Regions.FirstOrDefault(place => place.File == file && place.Offset <= offset && offset < place.Offset + place.Length);
             if (place is { WrongBits: 0, Role: not (RegionRole.Lost or RegionRole.Header) })
                 throw Violation($"reports corruption at {offset}, which is {place}");
         }

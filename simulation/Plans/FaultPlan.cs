@@ -100,11 +100,11 @@ public sealed record FaultPlan
     public FaultPlan With(FaultKind kind, int weight) => this with { Weights = Weights.SetItem((int)kind, weight) };
 
     /// <summary>Returns a copy of the plan with every kind of fault and every moment turned off.</summary>
-    internal FaultPlan Nothing() =>
+    internal FaultPlan WithoutFaults() =>
         this with { Weights = [.. new int[Weights.Length]], Moments = [.. new double[Moments.Length]], Updates = Updates.None, ClientRestarts = 0 };
 
     /// <summary>Returns a copy of the plan without the faults that terminate a process.</summary>
-    internal FaultPlan Sparing()
+    internal FaultPlan WithoutProcessTermination()
     {
         FaultPlan sparing = this with { SparesProcesses = true };
         foreach (FaultKind kind in ProcessEndingFaults) sparing = sparing.With(kind, 0);
@@ -115,7 +115,7 @@ public sealed record FaultPlan
     /// Returns a copy of the plan with most of the basic fault kinds turned off at random. Faults that are unrelated to a fault profile would mostly get in its
     /// way.
     /// </summary>
-    internal FaultPlan Quieter(ref DeterministicRandom random)
+    internal FaultPlan WithFewerFaultKinds(ref DeterministicRandom random)
     {
         FaultPlan quieter = this;
         for (FaultKind kind = 0; kind < FaultKind.WrongEffect; kind++)

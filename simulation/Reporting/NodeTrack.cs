@@ -45,7 +45,7 @@ internal sealed class NodeTrack
             Set(NodeField.PendingReads, 0);
         }
 
-        Note(row);
+        RecordChanges(row);
     }
 
     private void ReadMachine(TimeSpan now, SimulatedNode node)
@@ -90,7 +90,7 @@ internal sealed class NodeTrack
         Set(NodeField.TransferTarget, raft.TransferTarget.Value);
     }
 
-    private void Note(int row)
+    private void RecordChanges(int row)
     {
         long mask = 0;
         for (int field = 0; field < FieldCount; field++)

@@ -16,7 +16,7 @@ internal sealed class OperationTrack
     /// <summary>
     /// Process numbers in the history that are at or below this value belong to callers' threads on the nodes. Their reads are recorded as steps.
     /// </summary>
-    public const int OfThreads = -1;
+    public const int ThreadProcessMax = -1;
 
     public int Begin(int row, OperationStep step)
     {
@@ -39,7 +39,7 @@ internal sealed class OperationTrack
         var next = new Dictionary<long, int>();
         foreach (HistoryEvent happened in history.Events)
         {
-            if (happened.Process <= OfThreads) continue;
+            if (happened.Process <= ThreadProcessMax) continue;
             int from = next.GetValueOrDefault(happened.Process);
             if (happened.Type == HistoryEventType.Invoke)
                 from = _operations.FindIndex(from, operation => operation.IsInHistory && operation.Step.Client == happened.Process);

@@ -23,10 +23,10 @@ public static class BitFlipRun
         var world = new SimulatedWorld(plan, script: null);
         var outcome = BitFlipOutcome.None;
         string file = "";
-        RunResult run = Simulator.RunAndCheck(world, plan, Carry);
+        RunResult run = Simulator.RunAndCheck(world, plan, RunPhases);
         return new BitFlipResult(run, outcome, file);
 
-        Ending Carry()
+        Ending RunPhases()
         {
             DeterministicRandom random = new RandomStreams(seed).Of(Concern.BitFlip, subject: 1);
             world.Begin();

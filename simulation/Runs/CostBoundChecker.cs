@@ -67,7 +67,7 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         node.Propose(1);
         world.Watcher?.OnNode(world.Queue.Now, node, EventKind.Fault);
         if (!IsWithin(bound, () => node.Node!.AppliedIndex > committed)) return $"a write at {node.Id} takes more than {bound}";
-        return Rest();
+        return WaitUntilAtRest();
     }
 
     /// <summary>
@@ -82,7 +82,7 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         world.RunUntil(world.Queue.Now + (Timeout * 3));
         (long bytes, int snapshots) = (follower.BulkBytesReceived, follower.SnapshotsReceived);
         world.Network.Heal(cut);
-        if (Rest() is { } restless) return restless;
+        if (WaitUntilAtRest() is { } restless) return restless;
         if (world.HighestTerm() != term || !leader.IsLeader)
             return $"{leader.Id} could reach a quorum, but has lost term {term} because {follower.Id} was cut off";
         (bytes, snapshots) = (follower.BulkBytesReceived - bytes, follower.SnapshotsReceived - snapshots);
@@ -90,8 +90,8 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         long needed = (MissedEntries * FrameBytesMax) + (snapshots * (snapshot + ((2 + (snapshot / plan.Node.Snapshots.ChunkBytes)) * FrameBytesMax)));
 
         // A frame that overtakes another is rejected and resent, which never happens on a production connection.
-        bool isDear = snapshots > 2 || (plan.Network.KeepsOrder && bytes > 2 * needed);
-        return isDear ? $"{follower.Id} lacked {MissedEntries} entries, but was sent {snapshots} snapshots and {bytes} bytes" : null;
+        bool isTooCostly = snapshots > 2 || (plan.Network.KeepsOrder && bytes > 2 * needed);
+        return isTooCostly ? $"{follower.Id} lacked {MissedEntries} entries, but was sent {snapshots} snapshots and {bytes} bytes" : null;
     }
 
     /// <summary>
@@ -119,14 +119,14 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         holder.Release();
         bool isRevoked = IsWithin(timeToLive, () => holder.IsIdle);
         holder.Stop();
-        return isRevoked ? Rest() : "a lease that was released is not revoked";
+        return isRevoked ? WaitUntilAtRest() : "a lease that was released is not revoked";
     }
 
     private string? FindCostlyTransfer(SimulatedNode leader, SimulatedNode follower)
     {
         long term = world.HighestTerm();
         leader.TransferLeadership(follower.Id);
-        return IsWithin(Timeout, () => follower.IsLeader) && world.HighestTerm() == term + 1 ? Rest() : $"a transfer to {follower.Id} takes more than one term";
+        return IsWithin(Timeout, () => follower.IsLeader) && world.HighestTerm() == term + 1 ? WaitUntilAtRest() : $"a transfer to {follower.Id} takes more than one term";
     }
 
     /// <summary>Checks that an isolated leader is replaced, steps down, and causes no new term when it reconnects.</summary>
@@ -141,10 +141,10 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         world.RunUntil(world.Queue.Now + Timeout);
         term = world.HighestTerm();
         world.Network.Heal(cut);
-        return Rest() ?? (world.HighestTerm() == term ? null : $"{leader.Id} is back, and has ended term {term}");
+        return WaitUntilAtRest() ?? (world.HighestTerm() == term ? null : $"{leader.Id} is back, and has ended term {term}");
     }
 
-    private string? Rest() => IsWithin(waitLimit, () => Phases.AtRest(world)) ? null : "the cluster does not settle after one fault or request";
+    private string? WaitUntilAtRest() => IsWithin(waitLimit, () => Phases.AtRest(world)) ? null : "the cluster does not settle after one fault or request";
 
     private bool IsWithin(TimeSpan time, Func<bool> isSo) => world.RunUntil(world.Queue.Now + time, isSo);
 }

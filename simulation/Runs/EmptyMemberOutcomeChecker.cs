@@ -17,11 +17,11 @@ internal static class EmptyMemberOutcomeChecker
     {
         if (!plan.ReplacesEmpty) return "";
         bool IsSettled() => world.LeaderOr(-1) >= 0 && world.Members.Equals(world.Checker.CommittedMembership)
-            && !world.Nodes.ToArray().Any(node => IsOwed(world, node));
+            && !world.Nodes.ToArray().Any(node => IsAwaitingReplacement(world, node));
         return world.RunUntil(world.Queue.Now + timeout, IsSettled) ? "" : $"LIVE an empty member is not replaced automatically: {Phases.Describe(world)}";
     }
 
-    private static bool IsOwed(SimulatedWorld world, SimulatedNode node)
+    private static bool IsAwaitingReplacement(SimulatedWorld world, SimulatedNode node)
     {
         Membership members = world.Members;
         int leader = world.LeaderOr(-1);

@@ -29,12 +29,12 @@ internal sealed class LeaseWatch(SimulatedWorld world, RunPlan plan)
     }
 
     /// <summary>Returns a failure message if the leader should have held its lease for more of the time, or an empty string otherwise.</summary>
-    public string FindLack()
+    public string FindLeaseShortfall()
     {
         int leader = world.LeaderOr(-1);
 
         // If disks can stall, a leader may transfer leadership even without faults.
-        if (leader < 0 || world.HighestTerm() != _term || !MayExpect(world.Nodes[leader].Node!.Raft)) return "";
+        if (leader < 0 || world.HighestTerm() != _term || !MustHoldLeaseContinuously(world.Nodes[leader].Node!.Raft)) return "";
         TimeSpan time = _last - _begin;
         return _held >= time * ShareMin
             ? ""
@@ -45,7 +45,7 @@ internal sealed class LeaseWatch(SimulatedWorld world, RunPlan plan)
     /// Returns whether the leader can be expected to hold its lease continuously. A leader whose leadership transfer failed has no lease for the rest of its
     /// term (R4).
     /// </summary>
-    private bool MayExpect(RaftNode leader)
+    private bool MustHoldLeaseContinuously(RaftNode leader)
     {
         return RoundTiming.RenewalGapMax(plan) < plan.Node.Raft.LeaseDuration && RoundTiming.RemembersUntilConfirmed(plan)
             && !leader.HasForfeitedLease && leader.HasCommittedInTerm && plan.Network.BytesPerSecond == 0;

@@ -24,7 +24,7 @@ internal static class MembershipChangeChecker
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax * 20;
         foreach (MembershipTarget target in (MembershipTarget[])[other, own])
         {
-            if (!IsMade(world, member, target, timeout))
+            if (!TryMakeChange(world, member, target, timeout))
                 return $"LIVE {member.Id} should become a {target}, but does not, even without faults: {Phases.Describe(world)}";
         }
 
@@ -59,7 +59,7 @@ internal static class MembershipChangeChecker
         Membership members = world.Members;
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (node.Position == leader || !IsThere(world, leader, node)) continue;
+            if (node.Position == leader || !IsReachable(world, leader, node)) continue;
             if (members.HasWitness && (node.IsWitness != members.IsVoter(node.Id))) continue;
             int there = 0;
             int voters = 0;
@@ -67,7 +67,7 @@ internal static class MembershipChangeChecker
             {
                 if (other == node || !members.IsVoter(other.Id)) continue;
                 voters++;
-                if (other.Position == leader || IsThere(world, leader, other)) there++;
+                if (other.Position == leader || IsReachable(world, leader, other)) there++;
             }
 
             if (there >= Membership.MajorityOf(voters)) return node;
@@ -76,14 +76,14 @@ internal static class MembershipChangeChecker
         return null;
     }
 
-    private static bool IsThere(SimulatedWorld world, int leader, SimulatedNode node) =>
+    private static bool IsReachable(SimulatedWorld world, int leader, SimulatedNode node) =>
         world.TakesPart(node) && node.Node is not null && !world.Network.IsCut(leader, node.Position) && !world.Network.IsCut(node.Position, leader);
 
     /// <summary>
     /// Asks the leader for the change and returns whether it was made. The request is retried if it has no effect, because the leader may have just been
     /// elected.
     /// </summary>
-    private static bool IsMade(SimulatedWorld world, SimulatedNode member, MembershipTarget target, TimeSpan timeout)
+    private static bool TryMakeChange(SimulatedWorld world, SimulatedNode member, MembershipTarget target, TimeSpan timeout)
     {
         bool IsSo() => world.LeaderOr(-1) >= 0 && world.Members is { IsJoint: false } members && members.IsMember(member.Id)
             && members.IsVoter(member.Id) == (target == MembershipTarget.Voter);

@@ -114,7 +114,7 @@ internal static class Phases
             return $"LIVE unstable leadership: term {term} has become {world.HighestTerm()} although a quorum has no faults: {Describe(world)}";
 
         if (busy.Length > 0) return busy;
-        string withoutLease = leases.FindLack();
+        string withoutLease = leases.FindLeaseShortfall();
         if (withoutLease.Length > 0) return withoutLease;
         if (CreateArchiveChecker(world, plan)?.FindLag(quiet) is { Length: > 0 } lag) return lag;
 
@@ -123,7 +123,7 @@ internal static class Phases
         string leftover = LeftoverChecker.FindLeftoversAfterSaves(world, plan, quiet);
         if (leftover.Length > 0) return leftover;
         if (DiskSpaceChecker.FindWaste(world, plan, quiet) is { Length: > 0 } waste) return waste;
-        if (world.Administrators.FindOpen() is { Length: > 0 } open) return open;
+        if (world.Administrators.FindDisabledAuthentication() is { Length: > 0 } open) return open;
         world.CheckResponses();
         world.Divergence.CheckEnd(world);
         string uncompared = DigestComparisonChecker.FindUncompared(world, quiet);
@@ -173,11 +173,11 @@ internal static class Phases
             if (!world.RunUntil(world.Queue.Now + elections, () => world.LeaderOr(-1) >= 0 && AtRest(world)))
                 return $"LIVE no node leads after a transfer: {Describe(world)}";
             SimulatedNode leader = world.Nodes[world.LeaderOr(-1)];
-            if (leader == target) return ReadOnly(world, bound);
+            if (leader == target) return CheckReadsWithoutWrites(world, bound);
             target = SuccessorOf(world, leader);
             if (target is null) return "";
             leader.TransferLeadership(target.Id);
-            if (world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 2), () => target.IsLeader)) return ReadOnly(world, bound);
+            if (world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 2), () => target.IsLeader)) return CheckReadsWithoutWrites(world, bound);
             failed = $"LIVE {target.Id} was chosen to lead, but does not: {Describe(world)}";
         }
 
@@ -207,7 +207,7 @@ internal static class Phases
         return null;
     }
 
-    private static string ReadOnly(SimulatedWorld world, TimeSpan bound)
+    private static string CheckReadsWithoutWrites(SimulatedWorld world, TimeSpan bound)
     {
         foreach (SimulatedClient client in world.Clients) client.SetGoal(1, readsOnly: true);
         return world.RunUntil(world.Queue.Now + bound, () => AllDone(world)) ? "" : $"LIVE there are no writes, and reads get no response: {Describe(world)}";
@@ -230,8 +230,8 @@ internal static class Phases
 
         TimeSpan perMessage = (plan.Network.DelayMax * 2) + (plan.Disk.LatencyMax * 4) + (plan.Disk.LatencyMax * (20 * plan.Disk.Stall));
         perMessage += TransferTime(world, plan) / Math.Max(1, last - first);
-        long owed = plan.Workload.ClientCount * (SuccessesRequired + 2);
-        return perMessage * (Math.Max(0, last - first) + owed);
+        long remainingOperations = plan.Workload.ClientCount * (SuccessesRequired + 2);
+        return perMessage * (Math.Max(0, last - first) + remainingOperations);
     }
 
     /// <summary>Returns how long it may take to transfer the largest snapshot, one chunk at a time, at the slowest rate that the plan allows.</summary>

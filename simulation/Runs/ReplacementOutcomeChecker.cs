@@ -37,7 +37,7 @@ internal static class ReplacementOutcomeChecker
             if (2 * witnesses > others.Length || (node.IsWitness && 2 * (witnesses + 1) > others.Length + 1)) continue;
             if (!node.HasOwnDirectory) world.Empty(node);
             Membership before = world.Members;
-            ReplacementStep outcome = Ask(world, node, timeout);
+            ReplacementStep outcome = RequestReplacement(world, node, timeout);
 
             // A fault that makes the node's state diverge was waiting for its first command, and the node has now correctly stopped because of it.
             if (node.Aftermath == Aftermath.Down) continue;
@@ -51,14 +51,14 @@ internal static class ReplacementOutcomeChecker
             // Compare only this member, because the leader may record another node's new incarnation in the meantime.
             if (hasVote && world.Members.Find(node.Id) != before.Find(node.Id))
                 return $"LIVE {node.Id} needs no replacement, but its membership has changed from {before}: {Phases.Describe(world)}";
-            if (!hasVote && FindSilence(world, node, timeout) is { Length: > 0 } silence) return silence;
+            if (!hasVote && CheckCommitWithNodeVote(world, node, timeout) is { Length: > 0 } silence) return silence;
         }
 
         return "";
     }
 
     /// <summary>Requests the replacement, and retries while the leader still receives delayed messages from the node's previous data directory.</summary>
-    private static ReplacementStep Ask(SimulatedWorld world, SimulatedNode node, TimeSpan timeout)
+    private static ReplacementStep RequestReplacement(SimulatedWorld world, SimulatedNode node, TimeSpan timeout)
     {
         ReplacementStep outcome = default;
         for (int attempt = 0; attempt < Attempts; attempt++)
@@ -78,7 +78,7 @@ internal static class ReplacementOutcomeChecker
     }
 
     /// <summary>Isolates as many other voters as possible while leaving a quorum that includes the node, and checks that a write still commits.</summary>
-    private static string FindSilence(SimulatedWorld world, SimulatedNode node, TimeSpan timeout)
+    private static string CheckCommitWithNodeVote(SimulatedWorld world, SimulatedNode node, TimeSpan timeout)
     {
         int leader = world.LeaderOr(-1);
         if (leader < 0) return "";

@@ -17,7 +17,7 @@ internal static class ScrubChecker
     {
         if (plan.Disk.Scrub is not { } limits) return "";
         SimulatedNode[] corrupted =
-            [.. world.Nodes.ToArray().Where(node => node is { IsCorrupted: true, Aftermath: Aftermath.Whole, Node: not null } && !WaitsOutside(node))];
+            [.. world.Nodes.ToArray().Where(node => node is { IsCorrupted: true, Aftermath: Aftermath.Whole, Node: not null } && !IsBehindAndOutOfLeadersReach(node))];
         double pass = 2.0 * world.Nodes.ToArray().Max(node => node.Disk.UsedBytes) / limits.BytesPerSecond;
         TimeSpan bound = (limits.Interval + TimeSpan.FromSeconds(pass)) * 5;
         if (corrupted.Length == 0) return FindSkipped(world, bound);
@@ -38,7 +38,7 @@ internal static class ScrubChecker
             // A startup may repair a bit in a dropped segment before it removes the file.
             if (left.Length > 0 && !(finding == DiskFinding.Intact && truth.Dropped.Any(place => place.WrongBits > 0)))
                 return $"SCRUB {node.Id} has reread all its data on disk, but corruption remains: {left}";
-            if (truth.Places.Except(truth.Dropped).FirstOrDefault(place => place.WrongBits > 0) is { } missed)
+            if (truth.Regions.Except(truth.Dropped).FirstOrDefault(place => place.WrongBits > 0) is { } missed)
                 return $"SCRUB {node.Id} has reread all its data on disk, but has missed {missed}";
             if (node.Pages?.FindCorruptedPage() is { Length: > 0 } page && (!node.HasLostValue || CanBeRepaired(node)))
                 return $"SCRUB {node.Id} has reread all its data on disk, but still uses the corrupted {page}";
@@ -53,7 +53,7 @@ internal static class ScrubChecker
             && (world.Members.IsQuorum(voter => Array.Exists(others, other => other.Id == voter)) || !world.Members.IsQuorum(voter => voter != node.Id));
 
         // No leader restores such a node's lost data, or tells it that its entries are committed. Until they are committed, no snapshot replaces them.
-        bool WaitsOutside(SimulatedNode node) => (node.IsIncomplete || node.Node!.AppliedIndex < node.Node.Raft.Log.LastIndex)
+        bool IsBehindAndOutOfLeadersReach(SimulatedNode node) => (node.IsIncomplete || node.Node!.AppliedIndex < node.Node.Raft.Log.LastIndex)
             && (!world.TakesPart(node) || world.Network.IsCut(world.LeaderOr(node.Position), node.Position));
     }
 

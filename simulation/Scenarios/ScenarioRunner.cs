@@ -128,7 +128,7 @@ internal sealed class ScenarioRun
     {
         foreach (Preset preset in _scenario.Presets) World.Nodes[preset.Node].Preset(preset.Terms, preset.HardState);
         World.Begin(_scenario.DownAtFirst);
-        Go(TimeSpan.Zero);
+        RunFor(TimeSpan.Zero);
         bool hasFinished = false;
         foreach (Statement statement in _scenario.Statements)
         {
@@ -136,7 +136,7 @@ internal sealed class ScenarioRun
             if (statement is FinishStatement finish)
             {
                 hasFinished = true;
-                if (finish.At is { } end) Go(end - World.Queue.Now);
+                if (finish.At is { } end) RunFor(end - World.Queue.Now);
                 foreach ((int node, Aftermath left) in finish.Left) World.LeaveAs(node, left);
                 Effects.OnFinish();
                 Ending ending = Phases.Finish(World, _scenario.Plan);
@@ -144,7 +144,7 @@ internal sealed class ScenarioRun
                 continue;
             }
 
-            if (statement.At is { } at) GoTo(at);
+            if (statement.At is { } at) RunTo(at);
             Execute(statement);
         }
 
@@ -160,14 +160,14 @@ internal sealed class ScenarioRun
                 Effects.Perform(Line, act.Step);
                 break;
             case WaitStatement wait:
-                Go(wait.Duration);
+                RunFor(wait.Duration);
                 break;
             case CampaignStatement campaign:
-                Effects.Reject(Line, Obstacles.ToCampaign(World.Nodes[campaign.Node]));
+                Effects.Reject(Line, Obstacles.FindForCampaign(World.Nodes[campaign.Node]));
                 Campaign(campaign.Node);
                 break;
             case ElectStatement elect:
-                Effects.Reject(Line, Obstacles.ToElection(World.Nodes[elect.Node]));
+                Effects.Reject(Line, Obstacles.FindForElection(World.Nodes[elect.Node]));
                 Elect(elect);
                 break;
             case UntilStatement until:
@@ -197,7 +197,7 @@ internal sealed class ScenarioRun
     private void Elect(ElectStatement elect)
     {
         // Also wait for connections to settle, because a node that has just started does not know yet which incarnation of a peer is the current one.
-        if (World.Dials.SettledAt is var settled && settled > World.Queue.Now) Go(settled - World.Queue.Now);
+        if (World.Dials.SettledAt is var settled && settled > World.Queue.Now) RunFor(settled - World.Queue.Now);
         RaftOptions raft = _scenario.Plan.Node.Raft;
         foreach (SimulatedNode other in World.Nodes)
         {
@@ -233,15 +233,15 @@ internal sealed class ScenarioRun
         if (!held) throw new UnmetException(Line, $"timed out after {Times.Write(within)} waiting until {condition.Text}; {condition.Actual(_scene)}");
     }
 
-    private void GoTo(TimeSpan instant)
+    private void RunTo(TimeSpan instant)
     {
         if (instant < World.Queue.Now) throw new UnmetException(Line, $"this line's time has passed: it is already {Times.Write(World.Queue.Now)}");
         if (instant == World.Queue.Now) return;
-        Go(instant - World.Queue.Now - new TimeSpan(1));
+        RunFor(instant - World.Queue.Now - new TimeSpan(1));
         World.AdvanceTo(instant);
     }
 
-    private void Go(TimeSpan time) => World.RunUntil(World.Queue.Now + time, _never.Count == 0 ? null : () => CheckNever());
+    private void RunFor(TimeSpan time) => World.RunUntil(World.Queue.Now + time, _never.Count == 0 ? null : () => CheckNever());
 
     private bool CheckNever()
     {

@@ -19,10 +19,10 @@ internal sealed class AnnotatedScenarioWriter : IWorldWatcher
     private const int ReasonLinesMax = 3;
 
     private readonly Candidate _candidate;
-    private readonly List<(TimeSpan At, string Line)> _notes = [];
+    private readonly List<(TimeSpan At, string Line)> _annotations = [];
     private readonly HashSet<(int Node, long Term)> _leaders = [];
     private readonly Dictionary<FrameName, TimeSpan> _sent = [];
-    private readonly Dictionary<CrashNewLeaderStep, TimeSpan> _struck = [];
+    private readonly Dictionary<CrashNewLeaderStep, TimeSpan> _leaderCrashTimes = [];
     private readonly HashSet<int> _up = [];
     private bool _isSettled;
 
@@ -44,26 +44,26 @@ internal sealed class AnnotatedScenarioWriter : IWorldWatcher
     public void OnNode(TimeSpan now, SimulatedNode node, EventKind happened)
     {
         if (node.Node is not null) _up.Add(node.Position);
-        else if (_up.Remove(node.Position) && happened != EventKind.Fault) Note(now, $"the process of {node.Id} exits");
+        else if (_up.Remove(node.Position) && happened != EventKind.Fault) AddAnnotation(now, $"the process of {node.Id} exits");
         if (node.Node is { Raft: { IsLeader: true } raft } && _leaders.Add((node.Position, raft.Term)))
-            Note(now, $"{node.Id} becomes leader in term {raft.Term}");
+            AddAnnotation(now, $"{node.Id} becomes leader in term {raft.Term}");
     }
 
     public void OnSent(in SentFrame frame, ReadOnlySpan<byte> bytes) => _sent.TryAdd(frame.Name, frame.At);
 
     public void OnStep(TimeSpan now, Scenarios.Steps.Step step)
     {
-        if (step is CrashNewLeaderStep waiting) _struck.TryAdd(waiting, now);
+        if (step is CrashNewLeaderStep waiting) _leaderCrashTimes.TryAdd(waiting, now);
     }
 
     public void OnEnded(TimeSpan now, OperationStep operation, string outcome) =>
-        Note(now, $"the operation of client c{operation.Client} ends: {Outcomes.Write(Enum.Parse<HistoryEventType>(outcome))}");
+        AddAnnotation(now, $"the operation of client c{operation.Client} ends: {Outcomes.Write(Enum.Parse<HistoryEventType>(outcome))}");
 
     public void OnSettled(TimeSpan now) => _isSettled = true;
 
-    private void Note(TimeSpan now, string what)
+    private void AddAnnotation(TimeSpan now, string what)
     {
-        if (!_isSettled) _notes.Add((now, $"# {Clock(now)}: {what}"));
+        if (!_isSettled) _annotations.Add((now, $"# {Clock(now)}: {what}"));
     }
 
     private string Write(string remark, RunResult run)
@@ -72,18 +72,18 @@ internal sealed class AnnotatedScenarioWriter : IWorldWatcher
         top.AddRange(ScenarioWriter.Head(_candidate.Plan));
         top.AddRange(_candidate.PresetsNotEmpty.Select(ScenarioWriter.WritePreset));
         RunScript script = _candidate.Script;
-        List<(TimeSpan At, string Line)> lines = [.. ScenarioWriter.Waiting(_candidate.Plan, script).Select(w => (WhenOf(w.Frame, w.Leader), w.Line))];
-        lines.AddRange(ScenarioWriter.Timed(_candidate.Plan, script));
+        List<(TimeSpan At, string Line)> lines = [.. ScenarioWriter.TriggeredFaultLines(_candidate.Plan, script).Select(w => (WhenOf(w.Frame, w.Leader), w.Line))];
+        lines.AddRange(ScenarioWriter.TimedStepLines(_candidate.Plan, script));
         lines.Add((_candidate.Plan.SafetyPhase, ScenarioWriter.Finish(_candidate.Plan)));
         int spare = Math.Max(0, LinesMax - top.Count - lines.Count);
-        lines.AddRange(_notes.TakeLast(spare));
+        lines.AddRange(_annotations.TakeLast(spare));
         return string.Join('\n', top.Concat(lines.OrderBy(line => line.At).Select(line => line.Line))) + "\n";
     }
 
     private TimeSpan WhenOf(FrameName? frame, CrashNewLeaderStep? leader)
     {
         if (frame is { } named) return _sent.GetValueOrDefault(named);
-        return leader is null ? TimeSpan.Zero : _struck.GetValueOrDefault(leader);
+        return leader is null ? TimeSpan.Zero : _leaderCrashTimes.GetValueOrDefault(leader);
     }
 
     /// <summary>

@@ -13,7 +13,7 @@ internal sealed record Decision
 
     public (FrameName Frame, FrameFate Fate)? Framed { get; init; }
 
-    public CrashNewLeaderStep? Waiting { get; init; }
+    public CrashNewLeaderStep? NewLeaderCrash { get; init; }
 
     public bool IsOperation => Timed is { Step: OperationStep };
 
@@ -24,7 +24,7 @@ internal sealed record Decision
     public static List<Decision> Of(RunScript script) =>
     [
         .. script.Fates.OrderBy(f => (f.Key.Term, f.Key.From, f.Key.To, f.Key.Kind, f.Key.Ordinal)).Select(f => new Decision { Framed = (f.Key, f.Value) }),
-        .. script.NewLeaders.Select(w => new Decision { Waiting = w }),
+        .. script.NewLeaders.Select(w => new Decision { NewLeaderCrash = w }),
         .. script.Steps.Select(t => new Decision { Timed = t }),
     ];
 
@@ -36,7 +36,7 @@ internal sealed record Decision
         {
             if (decision.Timed is { } timed) script.Steps.Add(timed);
             else if (decision.Framed is { } framed) script.Fates.Add(framed.Frame, framed.Fate);
-            else script.NewLeaders.Add(decision.Waiting!);
+            else script.NewLeaders.Add(decision.NewLeaderCrash!);
         }
 
         return script;

@@ -72,7 +72,7 @@ internal static class AccessGenerator
         CallerMark caller = random.Chance(0.8) && state.CredentialIds.TryGetValue(name, out long credentialId)
             ? new(CallerKind.User, credentialId)
             : CallerMark.Trusted;
-        return caller.Before(command).Span.ToArray();
+        return caller.PrependTo(command).Span.ToArray();
     }
 
     private static AccessCommand OnService(AccessCommand onKeys, ref DeterministicRandom random)

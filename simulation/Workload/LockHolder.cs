@@ -35,7 +35,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
     private readonly int _index;
     private readonly ClientRouter _router;
     private readonly Dictionary<long, SimulatedWire> _wires = [];
-    private readonly Dictionary<ulong, (byte[] Command, Action<StoreReply?> OnEnd)> _asked = [];
+    private readonly Dictionary<ulong, (byte[] Command, Action<StoreReply?> OnEnd)> _pendingCommands = [];
     private readonly Dictionary<ulong, (string Key, KeyPoller Poller, TimeSpan SentAt)> _reads = [];
 
     /// <summary>The handlers of outcomes that arrived during a call into the router.</summary>
@@ -69,7 +69,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
     public NodeId Node => _router.Node;
 
     /// <summary>Whether the holder has no lease and no request in progress.</summary>
-    public bool IsIdle => _leases.Count + _asked.Count == 0;
+    public bool IsIdle => _leases.Count + _pendingCommands.Count == 0;
 
     private TimeSpan Now => _world.Queue.Now;
 
@@ -152,8 +152,8 @@ internal sealed class LockHolder : IClientPort, IWireUser
 
     void IClientPort.Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
-        (byte[] command, Action<StoreReply?> onEnd) = _asked[operation];
-        _asked.Remove(operation);
+        (byte[] command, Action<StoreReply?> onEnd) = _pendingCommands[operation];
+        _pendingCommands.Remove(operation);
         StoreReply? read = outcome == OperationOutcome.Applied ? StoreReply.TryRead(reply.ToArray()) : null;
         if (read is not null) CommandOutcomeChecker.CheckReply(_world.Commands.OnApplied(Name, command, read.Index), Name, reply, read.Index);
         _ended.Enqueue(() => onEnd(read));
@@ -169,8 +169,8 @@ internal sealed class LockHolder : IClientPort, IWireUser
     /// <summary>Submits a command. The callback receives null unless the store has replied.</summary>
     private void Ask(StoreCommand command, Action<StoreReply?> onEnd)
     {
-        CommandBuffer buffer = _world.States.Access.IsEnabled ? CallerMark.Trusted.Before(command.Encode().Span) : command.Encode();
-        _asked.Add(++_lastId, (buffer.Span.ToArray(), onEnd));
+        CommandBuffer buffer = _world.States.Access.IsEnabled ? CallerMark.Trusted.PrependTo(command.Encode().Span) : command.Encode();
+        _pendingCommands.Add(++_lastId, (buffer.Span.ToArray(), onEnd));
         _world.Floods.OnOtherCause();
         _router.Submit(_lastId, buffer, Now + _plan.TimeToLive, Now);
     }
@@ -262,7 +262,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
             Poll();
 
             // Process the leases first, so that a response does not grant a lock whose lease is already lost.
-            foreach (Lease lease in _leases.ToArray()) Keep(lease);
+            foreach (Lease lease in _leases.ToArray()) MaintainLease(lease);
         }
         while (TryAct());
 
@@ -290,7 +290,7 @@ internal sealed class LockHolder : IClientPort, IWireUser
         return true;
     }
 
-    private void Keep(Lease lease)
+    private void MaintainLease(Lease lease)
     {
         (LeaseRenewalScheduler scheduler, TimeSpan sentAt) = (lease.Scheduler, Now);
         if (_isDone) scheduler.Release(Now);

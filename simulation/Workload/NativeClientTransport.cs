@@ -26,7 +26,7 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
     private readonly Dictionary<ulong, Asked> _attempts = [];
     private readonly TimeSpan _leaderlessMax;
     private readonly EndpointList<int> _endpoints;
-    private readonly bool _learns;
+    private readonly bool _discoversEndpoints;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
     private ulong _nextId;
     private long _respondingConnection;
@@ -45,7 +45,7 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
         // If nodes have addresses, a client is given only the first one.
         int endpoints = plan.HasAddresses ? 1 : plan.NodeCount + plan.Workload.Native.DeadEndpoints;
         _endpoints = new EndpointList<int>([.. Enumerable.Range(0, endpoints)], static (one, other) => one == other);
-        _learns = plan.HasAddresses;
+        _discoversEndpoints = plan.HasAddresses;
         ClientRouterOptions options = NativeClientPlan.RouterOf(plan);
         _leaderlessMax = endpoints > 1 ? options.LeaderlessMax : TimeSpan.MaxValue;
         _router = new ClientRouter(endpoints, options, this, random);
@@ -88,7 +88,7 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
     {
         Wire = wire;
         _reportedMembers = null;
-        if (_learns && _world.Nodes[wire.Endpoint].Node is { Raft: var raft }) _router.OnGreeted(wire.Connection, node, raft.Identity, raft.History, Now);
+        if (_discoversEndpoints && _world.Nodes[wire.Endpoint].Node is { Raft: var raft }) _router.OnGreeted(wire.Connection, node, raft.Identity, raft.History, Now);
         else _router.OnConnected(wire.Connection, node, Now);
         ScheduleNext();
     }
@@ -211,7 +211,7 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
 
     private void ScheduleNext()
     {
-        if (_learns) LearnMembers();
+        if (_discoversEndpoints) LearnMembers();
         CheckDeadlines();
         CheckLeader();
         if (_router.NextDeadline is not { } next) return;

@@ -51,7 +51,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
         {
             StoreAction.None when IsCall(operation) => BeginCall(operation),
             StoreAction.None when IsForMachine(operation.Step) => BeginProposal(operation),
-            StoreAction.None => Note(operation, now),
+            StoreAction.None => BeginKeyValueOperation(operation, now),
             StoreAction.Access => AccessGenerator.Change(world.States.Access, hasService: plan.Machine is not null, ref random).Encode().Span.ToArray(),
             StoreAction.Quota => QuotaCommand.Encode(QuotaGenerator.Change(plan.Workload, world.States.Access.IsEnabled, ref random)).Span.ToArray(),
             _ => _store.Begin(operation.Step),
@@ -216,7 +216,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
 
     private long CountMin(ClientOperation operation) => operation.CountedOn == world.States ? operation.CountMin : 0;
 
-    private byte[] Note(ClientOperation operation, TimeSpan now)
+    private byte[] BeginKeyValueOperation(ClientOperation operation, TimeSpan now)
     {
         byte[] key = Encoding.UTF8.GetBytes(operation.Key);
         byte[] value = Encoding.UTF8.GetBytes(operation.Step.Value);

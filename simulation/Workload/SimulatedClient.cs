@@ -37,9 +37,9 @@ internal sealed class SimulatedClient : ISessionPort
     private SessionClient _session;
     private DeterministicRandom _routing;
     private ClientOperation? _current;
-    private ClientOperation? _cancels;
+    private ClientOperation? _operationToCancel;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
-    private bool _decides;
+    private bool _generatesOperations;
     private long _generatedCount;
     private int _endpoint;
     private int _generation;
@@ -62,7 +62,7 @@ internal sealed class SimulatedClient : ISessionPort
         _streams = new RandomStreams(plan.Seed);
         _operations = new OperationGenerator(plan, index, world.Machine);
         _tracker = new OperationTracker(world, plan, index);
-        _decides = decides;
+        _generatesOperations = decides;
         Index = index;
         DeterministicRandom random = _streams.Of(Concern.Client, index);
         _sequenceReuse = new SequenceNumberReuse(world, plan, index);
@@ -121,7 +121,7 @@ internal sealed class SimulatedClient : ISessionPort
         _livenessTimeouts = 0;
         _generatedCount = readsOnly ? FirstLivenessOperation * 2 : Math.Max(_generatedCount, FirstLivenessOperation);
         SwitchNode();
-        _decides = true;
+        _generatesOperations = true;
         _generation++;
         if (_current is null) ScheduleBegin(TimeSpan.Zero);
     }
@@ -166,7 +166,7 @@ internal sealed class SimulatedClient : ISessionPort
     {
         TimeSpan now = _world.Queue.Now;
         if (now >= _wakeAt) _wakeAt = TimeSpan.MaxValue;
-        ClientOperation? cancelled = _cancels == _current && now >= _cancels?.GiveUpAt ? _cancels : null;
+        ClientOperation? cancelled = _operationToCancel == _current && now >= _operationToCancel?.GiveUpAt ? _operationToCancel : null;
         if (cancelled is not null) _session.Cancel(cancelled.Number);
         _session.Tick(now);
         if (cancelled is not null && cancelled == _current) throw new ViolationException($"ANS client {Index} has canceled a write, but receives no outcome");
@@ -266,7 +266,7 @@ internal sealed class SimulatedClient : ISessionPort
 
     private TimeSpan TimeoutFor(OperationStep step) => step.Timeout ?? Timeout;
 
-    private bool MayBegin() => _goal is { } goal ? Succeeded < goal : _decides && _generatedCount < _plan.Workload.OperationsMax;
+    private bool MayBegin() => _goal is { } goal ? Succeeded < goal : _generatesOperations && _generatedCount < _plan.Workload.OperationsMax;
 
     /// <summary>
     /// Switches to another node. It often picks a node that believes that it is the leader (if two do, one is wrong). It never picks a permanently broken node,
@@ -326,8 +326,8 @@ internal sealed class SimulatedClient : ISessionPort
         {
             // An impatient client occasionally closes its session and starts another, and cancels operations for which it has set no deadline.
             if (_plan.Workload.IsHasty && step.Number % 5 == 0) _session.Close(now);
-            _cancels = _plan.Workload.IsHasty && step.Number % 2 == 0 ? operation : null;
-            _session.Submit(operation.Number, CommandBuffer.Copy(command), _cancels is null ? operation.GiveUpAt : TimeSpan.MaxValue, now);
+            _operationToCancel = _plan.Workload.IsHasty && step.Number % 2 == 0 ? operation : null;
+            _session.Submit(operation.Number, CommandBuffer.Copy(command), _operationToCancel is null ? operation.GiveUpAt : TimeSpan.MaxValue, now);
         }
     }
 

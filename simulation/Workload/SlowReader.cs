@@ -42,7 +42,7 @@ internal sealed class SlowReader
         _rest = random.Chance(0.8) ? KeyRange.All : KeyRange.Prefix(StoreRequestGenerator.Prefix);
 
         ModelState shown = _branch.At(_revision).Store;
-        IEnumerable<ModelEvent> entries = shown.In(_rest).Select(record => new ModelEvent(record, null));
+        IEnumerable<ModelEvent> entries = shown.RecordsIn(_rest).Select(record => new ModelEvent(record, null));
         ModelEvent[] expected = [.. _readsEvents ? shown.Events : _isDescending ? entries.Reverse() : entries];
         _pieceItems = 1 + (expected.Length / PiecesMax);
         _checker = new ViewChecker($"a slow reader of {(_readsEvents ? "events" : "a range")} on {node.Id}", _revision, expected);
@@ -58,12 +58,12 @@ internal sealed class SlowReader
     {
         // The model cannot check a new view of a state that has diverged, or whose history an operator has abandoned.
         bool canBeChecked = !_opened!.IsReleased || (_node.MustMatchModel && _node.Branch == _branch);
-        if (canBeChecked && TryReadOn()) return true;
+        if (canBeChecked && TryReadNextPiece()) return true;
         _view.Close();
         return false;
     }
 
-    private bool TryReadOn()
+    private bool TryReadNextPiece()
     {
         int failedReads = _node.Faults.FailedReads;
         try
@@ -87,7 +87,7 @@ internal sealed class SlowReader
         }
         catch (StorageDamagedException failure)
         {
-            _checker.OnFailed(failure.Message, _node.Faults.FailedReads > failedReads || _node.Pages is { WasLastReadHit: true });
+            _checker.OnFailed(failure.Message, _node.Faults.FailedReads > failedReads || _node.Pages is { WasLastReadPageCorrupted: true });
             return false;
         }
     }

@@ -20,7 +20,7 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
     private byte[] _value = new byte[256];
     private byte[] _command = new byte[256];
     private long _applied;
-    private long _looked;
+    private long _innerPublishedIndex;
 
     public IStore Store => (IStore)_store;
 
@@ -101,7 +101,7 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
     private void OnPublished(long appliedIndex)
     {
         Root = NewestRoot();
-        _applied = _looked = appliedIndex;
+        _applied = _innerPublishedIndex = appliedIndex;
     }
 
     public PublishedRoot NewestRoot()
@@ -129,10 +129,10 @@ internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null)
     /// </summary>
     private ReadOnlySpan<byte> Lookup(ReadOnlySpan<byte> key)
     {
-        if (_looked < _applied)
+        if (_innerPublishedIndex < _applied)
         {
             _store.Publish(_applied);
-            _looked = _applied;
+            _innerPublishedIndex = _applied;
         }
 
         return NewestView().TryGet(key, out KeyValueRecord? record) ? record.Value.Span : default;

@@ -9,7 +9,7 @@ namespace DEngine.Simulation.World;
 internal sealed class EventQueue
 {
     /// <summary>An offset that is added to the sequence of every event that does not come first in its instant.</summary>
-    private const long Second = 1L << 62;
+    private const long OrdinaryEventOffset = 1L << 62;
 
     /// <summary>The number of children of a heap node. It gives half the depth of a binary heap, and keeps siblings adjacent in memory.</summary>
     private const int Arity = 4;
@@ -28,7 +28,7 @@ internal sealed class EventQueue
     public int Count { get; private set; }
 
     public void At(TimeSpan instant, in SimulationEvent simulationEvent) =>
-        Add(Math.Max(instant.Ticks, Now.Ticks), ++_sequence + Second, simulationEvent);
+        Add(Math.Max(instant.Ticks, Now.Ticks), ++_sequence + OrdinaryEventOffset, simulationEvent);
 
     public void After(TimeSpan delay, in SimulationEvent simulationEvent) => At(Now + delay, simulationEvent);
 

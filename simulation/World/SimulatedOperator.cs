@@ -41,7 +41,7 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
     }
 
     /// <summary>Polls the leader again for a pending request.</summary>
-    public void OnAsks(int position, int number)
+    public void OnPollDue(int position, int number)
     {
         if (!_requests.TryGetValue(position, out Request? request) || request.Number != number || world.Queue.Now > request.Until) return;
         Ask(world.Nodes[position], request);
@@ -54,7 +54,7 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
         {
             if (world.LeaderOr(-1) is not (>= 0 and var position)) return;
             leader = world.Nodes[position];
-            request.Turn(leader, ReplacementOf(node, leader.Node!.Raft));
+            request.SwitchToLeader(leader, ReplacementOf(node, leader.Node!.Raft));
         }
 
         if (leader.PausedUntil > world.Queue.Now || leader.HasLeftLoop) return;
@@ -98,7 +98,7 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
 
         public ReplacementStep Outcome { get; set; }
 
-        public void Turn(SimulatedNode leader, Replacement replacement)
+        public void SwitchToLeader(SimulatedNode leader, Replacement replacement)
         {
             Leader = leader;
             IncarnationNumber = leader.IncarnationNumber;

@@ -39,7 +39,7 @@ internal sealed partial class SimulatedWorld
         foreach (SimulatedNode other in _nodes)
         {
             bool mayVote = other.Position != position && Checker.PossibleMemberships.Any(possible => possible.IsMember(other.Id));
-            if (mayVote && !Directories.Knows(Checker.CommittedMemberOn(other.Position, _nodes[position].Id), past)) return false;
+            if (mayVote && !Directories.ProvesStaleCopy(Checker.CommittedMemberOn(other.Position, _nodes[position].Id), past)) return false;
         }
 
         return true;
@@ -48,7 +48,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>Removes part of a data directory. If the last file of the log is lost, the node also loses its identity, as on a wiped disk.</summary>
     private void LosePart(SimulatedNode node, PartLossStep loss)
     {
-        bool isCopyAll = node.IsCopyAllOfLog;
+        bool isCopyAll = node.HasOnlyVoteCopyLeft;
         node.LosePart(loss.Part, loss.Bytes);
         if (!isCopyAll || WriteAheadLog.IsIn(node.Disk)) return;
         node.OnLogLost();

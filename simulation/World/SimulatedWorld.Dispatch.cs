@@ -201,7 +201,7 @@ internal sealed partial class SimulatedWorld
                 else _clients[request.Client].OnResponse(happened.Number, request, response!);
                 break;
             case EventKind.OperatorAsks:
-                Operator.OnAsks((int)happened.Number, happened.From);
+                Operator.OnPollDue((int)happened.Number, happened.From);
                 break;
             case EventKind.WireOpens:
                 Wires.Open(happened.Number);
@@ -257,7 +257,7 @@ internal sealed partial class SimulatedWorld
                 ((SwarmNemesis)_nemesis).OnThreadReads();
                 break;
             case EventKind.FullStops:
-                ((SwarmNemesis)_nemesis).OnFullStops((int)due.Number);
+                ((SwarmNemesis)_nemesis).StopNodeWithFullDisk((int)due.Number);
                 break;
             case EventKind.BackupDue:
                 ((SwarmNemesis)_nemesis).Backups.OnDue();

@@ -43,7 +43,7 @@ internal sealed partial class SimulatedWorld
 
     /// <summary>Returns whether everything that is committed is on the disk of a server that has not lost it since, and that can become the leader.</summary>
     /// <param name="counts">Selects the nodes to consider.</param>
-    public bool IsKeptBy(Func<SimulatedNode, bool> counts) => Checker.CommittedMembership is not { } members || States.LastIndex == 0
+    public bool IsCommittedLogKeptBy(Func<SimulatedNode, bool> counts) => Checker.CommittedMembership is not { } members || States.LastIndex == 0
         || _nodes.Any(node => counts(node) && IsServer(node, members) && node is { IsGivenUp: false, HasDiverged: false, Aftermath: not Aftermath.Down }
             && node.Durable.Holds(States.Last) && !node.Durable.HasRegained(States.Last) && !node.MayHaveLostMore);
 

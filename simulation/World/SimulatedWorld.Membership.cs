@@ -18,7 +18,7 @@ internal sealed partial class SimulatedWorld
     /// Returns the membership that a node is started with. That is the initial configuration that every new data directory gets or, if the cluster was formed
     /// before the run, the membership that the node's log would contain.
     /// </summary>
-    private Membership StartOf(SimulatedNode node) =>
+    private Membership StartupMembershipOf(SimulatedNode node) =>
         node.Truth.Home is { _plan.IsForming: false } home && !node.WasWiped && home._formed.IsMember(node.Id)
             ? home._formed
             : FileOf(node) ?? _configuredMembers;
@@ -80,7 +80,7 @@ internal sealed partial class SimulatedWorld
 
     /// <summary>Returns whether, according to the oracle, the other nodes have everything that a quorum needs.</summary>
     public bool CanDoWithout(int position) =>
-        Checker.CommittedMembership is not null && _nodes[position].HasOwnDirectory && IsKeptBy(node => node.Position != position)
+        Checker.CommittedMembership is not null && _nodes[position].HasOwnDirectory && IsCommittedLogKeptBy(node => node.Position != position)
         && IsQuorumOfAll(node => node.Position != position && !node.IsMissingAcknowledgedData && !node.IsGivenUp);
 
     /// <summary>Returns whether the intact nodes that satisfy the predicate are a quorum in every configuration that may still take effect.</summary>
@@ -99,7 +99,7 @@ internal sealed partial class SimulatedWorld
     /// Returns whether a change leaves a quorum of voters whose disks have not been wiped. An operator who knows of a wiped disk would not request a change
     /// that leaves fewer, but the leader may not know of the disk yet.
     /// </summary>
-    public bool IsSensible(Membership members, List<MemberChange> changes)
+    public bool LeavesIntactQuorum(Membership members, List<MemberChange> changes)
     {
         var voters = new HashSet<NodeId>(members.Voters.ToArray());
         foreach (MemberChange change in changes)

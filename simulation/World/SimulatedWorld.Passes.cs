@@ -69,7 +69,7 @@ internal sealed partial class SimulatedWorld
         Directories.OnServed(node);
         LogPosition source = node.Branch.PositionAt(view.AppliedIndex);
         Reads.CheckFreshness($"a lease read of {read.Key} on a thread of {node.Id}", Reads.Acknowledged, source);
-        int process = OperationTrack.OfThreads - node.Position;
+        int process = OperationTrack.ThreadProcessMax - node.Position;
         History.InvokeRead(process, read.Key, Queue.Now);
         Histories.BeforeResponse(process, source);
         History.Ok(process, Queue.Now, HistoryValue.From(node.ValueOf(read.Key)));

@@ -15,7 +15,7 @@ namespace DEngine.Simulation.World;
 /// <summary>Performs steps (faults, client operations and operator actions) on the world, and ends the safety phase, in which faults are injected.</summary>
 internal sealed partial class SimulatedWorld
 {
-    private readonly Aftermath[] _left;
+    private readonly Aftermath[] _plannedAftermaths;
     private long _faults;
     private long? _faultsWhenSettled;
 
@@ -266,7 +266,7 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>Sets the state in which a node is left when the safety phase ends, overriding the plan.</summary>
-    public void LeaveAs(int node, Aftermath aftermath) => _left[node] = aftermath;
+    public void LeaveAs(int node, Aftermath aftermath) => _plannedAftermaths[node] = aftermath;
 
     /// <summary>
     /// Ends the safety phase. The faults of a quorum are healed, and the other nodes are left permanently as the plan specifies. From now on, the cluster must
@@ -298,19 +298,19 @@ internal sealed partial class SimulatedWorld
         foreach (SimulatedNode node in _nodes)
         {
             if (node.Aftermath == Aftermath.Down || node.Finding != DiskFinding.Intact || node.IsIncomplete) continue;
-            if (_left[node.Position] == Aftermath.Whole || mayBreak-- <= 0) continue;
-            node.Aftermath = _left[node.Position];
+            if (_plannedAftermaths[node.Position] == Aftermath.Whole || mayBreak-- <= 0) continue;
+            node.Aftermath = _plannedAftermaths[node.Position];
         }
 
         foreach (SimulatedNode node in _nodes)
         {
             node.PreferredLeaders.Clear();
-            Leave(node);
+            ApplyAftermath(node);
             Watcher?.OnNode(Queue.Now, node, EventKind.Fault);
         }
     }
 
-    private void Leave(SimulatedNode node)
+    private void ApplyAftermath(SimulatedNode node)
     {
         int nodes = _nodes.Length;
         node.Disarm();
@@ -355,7 +355,7 @@ internal sealed partial class SimulatedWorld
         node.Clock.Restart(Queue.Now, random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)));
         try
         {
-            node.Start(StartOf(node));
+            node.Start(StartupMembershipOf(node));
             if (node.Aftermath == Aftermath.Frozen) node.PausedUntil = TimeSpan.MaxValue;
             OnMoment(node, Moment.Start);
             if (node.IsIncomplete) OnMoment(node, Moment.Lacking);

@@ -53,7 +53,7 @@ internal sealed partial class SimulatedWorld
     {
         _plan = plan;
         _streams = new RandomStreams(plan.Seed);
-        _left = [.. plan.Aftermath];
+        _plannedAftermaths = [.. plan.Aftermath];
         _nemesis = script is null ? new SwarmNemesis(plan, this) : new ScriptedNemesis(script);
         Network = new SimulatedNetwork(plan, Queue, _nemesis);
         Wires = new SimulatedWires(this, plan, breaks: script is null);

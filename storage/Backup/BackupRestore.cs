@@ -18,11 +18,11 @@ internal static class BackupRestore
     public const string WitnessMessage =
         "This data directory or snapshot belongs to a witness, which stores no data. Use the data directory or a backup of another node.";
 
-    private const string OfNode =
+    private const string NodeSnapshotMessage =
         "This file is a node's internal snapshot, which refers to the data directories of the old cluster. "
         + "Convert it to a backup first: put it in an empty directory under its original name, and run 'dengine snapshot save FILE --data-dir DIRECTORY'.";
 
-    private const string Changed = "The backup changed while it was being read.";
+    private const string BackupChangedMessage = "The backup changed while it was being read.";
 
     /// <summary>
     /// Restores a backup in the way that a node receives a leader's snapshot: every byte is verified, and the file gets its name only when all of it is
@@ -81,7 +81,7 @@ internal static class BackupRestore
         using SnapshotRestore restore = new Applier(machine, new SessionOptions()).BeginRestore();
         long present = files.BeginReceive(snapshot);
         bool isComplete = source is null ? present == snapshot.Bytes : TryCopy(source, snapshot, files);
-        if ((isComplete ? Finish(files, restore) : Changed) is { } problem) throw new InvalidDataException($"Nothing was restored. {problem}");
+        if ((isComplete ? Finish(files, restore) : BackupChangedMessage) is { } problem) throw new InvalidDataException($"Nothing was restored. {problem}");
     }
 
     /// <returns>The reason why the backup cannot be used, or null if it has been restored.</returns>
@@ -93,19 +93,19 @@ internal static class BackupRestore
         if (bump != 0)
         {
             using var values = new ScratchValues(disk);
-            if (RevisionBump.Write(source, snapshot, bump, files, values) is not { } bumped) return Changed;
+            if (RevisionBump.Write(source, snapshot, bump, files, values) is not { } bumped) return BackupChangedMessage;
             _ = files.Load(bumped, restore);
-            return restore.LacksData ? WitnessMessage : restore.Membership is null ? null : OfNode;
+            return restore.LacksData ? WitnessMessage : restore.Membership is null ? null : NodeSnapshotMessage;
         }
 
         if (IsOld(source))
         {
             _ = files.Load(OldSnapshot.Translate("the backup", (_, bytes) => source.Read(bytes), new OldContent(), files), restore);
-            return restore.Membership is null ? null : OfNode;
+            return restore.Membership is null ? null : NodeSnapshotMessage;
         }
 
         _ = files.BeginReceive(snapshot);
-        return TryCopy(source, snapshot, files) ? Finish(files, restore) : Changed;
+        return TryCopy(source, snapshot, files) ? Finish(files, restore) : BackupChangedMessage;
     }
 
     /// <returns>False if the source's length differs from the snapshot's.</returns>
@@ -125,7 +125,7 @@ internal static class BackupRestore
         do check = files.FinishReceive(restore);
         while (check == SnapshotCheck.GoesOn);
         if (restore.HasLackedSpace) throw new DiskFullException("There is not enough disk space to unpack the backup's keys and values into page files.");
-        return restore.LacksData ? WitnessMessage : check == SnapshotCheck.Wrong ? restore.Problem ?? Changed : restore.Membership is null ? null : OfNode;
+        return restore.LacksData ? WitnessMessage : check == SnapshotCheck.Wrong ? restore.Problem ?? BackupChangedMessage : restore.Membership is null ? null : NodeSnapshotMessage;
     }
 
     private static bool IsOld(Stream source)

@@ -38,7 +38,7 @@ internal readonly partial record struct FileOwner(uint User, uint Group)
     /// Returns the owner of the first of these paths that does not belong to root. Returns null if there is none, or if this process is not root and so keeps
     /// the files that it creates.
     /// </summary>
-    public static FileOwner? ToKeep(params string[] paths) =>
+    public static FileOwner? FindOwnerToPreserve(params string[] paths) =>
         Environment.IsPrivilegedProcess ? paths.Select(Of).FirstOrDefault(owner => owner is { User: not 0 }) : null;
 
     /// <summary>

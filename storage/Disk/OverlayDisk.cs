@@ -10,41 +10,41 @@ namespace DEngine.Storage.Disk;
 internal sealed class OverlayDisk(IDisk original, IEnumerable<string> names, IDisk own) : IDisk
 {
     /// <summary>The files of the original disk, by their current names.</summary>
-    private readonly Dictionary<string, OverlaidFile> _loans =
+    private readonly Dictionary<string, OverlaidFile> _overlaidFiles =
         names.ToDictionary(static name => name, static name => new OverlaidFile(name), StringComparer.Ordinal);
 
     public long FreeBytes => own.FreeBytes;
 
     /// <summary>Returns the name of the original file that has this file's bytes, or null if the file is new or has been written to.</summary>
-    public string? OriginalOf(string name) => _loans.GetValueOrDefault(name) is { Length: null } loan ? loan.Original : null;
+    public string? OriginalOf(string name) => _overlaidFiles.GetValueOrDefault(name) is { Length: null } loan ? loan.Original : null;
 
-    public IDiskFile Create(string name) => _loans.ContainsKey(name) ? throw new IOException($"The file {name} already exists.") : own.Create(name);
+    public IDiskFile Create(string name) => _overlaidFiles.ContainsKey(name) ? throw new IOException($"The file {name} already exists.") : own.Create(name);
 
     public IDiskFile Open(string name) =>
-        _loans.TryGetValue(name, out OverlaidFile? loan) ? new BorrowedFile(loan, original.Open(loan.Original)) : own.Open(name);
+        _overlaidFiles.TryGetValue(name, out OverlaidFile? loan) ? new BorrowedFile(loan, original.Open(loan.Original)) : own.Open(name);
 
-    public bool Exists(string name) => _loans.ContainsKey(name) || own.Exists(name);
+    public bool Exists(string name) => _overlaidFiles.ContainsKey(name) || own.Exists(name);
 
     public void Rename(string oldName, string newName)
     {
-        if (_loans.Remove(oldName, out OverlaidFile? loan))
+        if (_overlaidFiles.Remove(oldName, out OverlaidFile? loan))
         {
             own.Delete(newName);
-            _loans[newName] = loan;
+            _overlaidFiles[newName] = loan;
             return;
         }
 
         own.Rename(oldName, newName);
-        _loans.Remove(newName);
+        _overlaidFiles.Remove(newName);
     }
 
     public void Delete(string name)
     {
-        _loans.Remove(name);
+        _overlaidFiles.Remove(name);
         own.Delete(name);
     }
 
-    public IReadOnlyList<string> List() => [.. _loans.Keys.Concat(own.List()).Order(StringComparer.Ordinal)];
+    public IReadOnlyList<string> List() => [.. _overlaidFiles.Keys.Concat(own.List()).Order(StringComparer.Ordinal)];
 
     public void SyncDirectory() => own.SyncDirectory();
 

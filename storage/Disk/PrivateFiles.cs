@@ -8,8 +8,8 @@ namespace DEngine.Storage.Disk;
 /// </summary>
 internal static class PrivateFiles
 {
-    private const UnixFileMode OfFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode OfDirectory = OfFile | UnixFileMode.UserExecute;
+    private const UnixFileMode FileModeBits = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode DirectoryModeBits = FileModeBits | UnixFileMode.UserExecute;
 
     /// <summary>Sets a file's mode to 0600, regardless of the umask. It does nothing on a file system without such modes.</summary>
     public static void Restrict(SafeFileHandle file)
@@ -17,7 +17,7 @@ internal static class PrivateFiles
         if (OperatingSystem.IsWindows()) return;
         try
         {
-            File.SetUnixFileMode(file, OfFile);
+            File.SetUnixFileMode(file, FileModeBits);
         }
         catch (Exception denied) when (denied is UnauthorizedAccessException || (denied is IOException io && DiskErrors.IsUnsupported(io)))
         {
@@ -38,7 +38,7 @@ internal static class PrivateFiles
         if (isNew)
         {
             if (OperatingSystem.IsWindows()) Directory.CreateDirectory(path);
-            else Directory.CreateDirectory(path, OfDirectory);
+            else Directory.CreateDirectory(path, DirectoryModeBits);
         }
 
         try

@@ -24,7 +24,7 @@ public sealed class RealDisk : IDisk
     {
         _directory = Path.GetFullPath(directory);
         PrivateFiles.MakeDirectory(_directory);
-        Owner = FileOwner.ToKeep(PathOf(Identity.DirectoryIdentity.FileName), PathOf(LockName), _directory);
+        Owner = FileOwner.FindOwnerToPreserve(PathOf(Identity.DirectoryIdentity.FileName), PathOf(LockName), _directory);
         _lock = new DirectoryLock(_directory);
         Owner?.ApplyTo(PathOf(LockName));
     }

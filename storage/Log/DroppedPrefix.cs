@@ -13,10 +13,10 @@ internal record struct DroppedPrefix(long Before)
     public void Drop(long index) => Before = Math.Max(Before, index);
 
     /// <summary>Records that a suffix has been truncated.</summary>
-    /// <param name="restartsBehind">The last index of the snapshot that replaces the entire log, or 0 if there is none.</param>
-    public void Cut(long restartsBehind)
+    /// <param name="restartsAfter">The last index of the snapshot that replaces the entire log, or 0 if there is none.</param>
+    public void Cut(long restartsAfter)
     {
-        if (restartsBehind > 0) Before = restartsBehind + 1;
+        if (restartsAfter > 0) Before = restartsAfter + 1;
     }
 
     /// <summary>Records an entry that follows the previous one, or replaces an earlier one.</summary>

@@ -47,11 +47,11 @@ internal sealed class OpenSegment(IDiskFile file, SegmentHeader header, long end
     /// <exception cref="DiskFullException">
     /// The end is unchanged. Any bytes that were written after it are erased before anything else is written there.
     /// </exception>
-    public void Append(ReadOnlySpan<byte> records, bool isNote = false)
+    public void Append(ReadOnlySpan<byte> records, bool isControlRecord = false)
     {
         EraseRejectedWrite();
         long newEnd = End.Offset + records.Length;
-        ZeroAhead(isNote ? newEnd : newEnd + ControlRecordBytes);
+        ZeroAhead(isControlRecord ? newEnd : newEnd + ControlRecordBytes);
         if (header.IsRecycled) ZeroLastBlock(newEnd);
         try
         {

@@ -34,8 +34,8 @@ public sealed partial class WriteAheadLog
         // it, a log that looks empty may have had a vote.
         if (!_hardStates.Exists && !_options.IsForReading) throw LogErrors.CopyGone();
         HardState hardState = Newer(replay, copy);
-        bool isMissed = replay.IsCorrupted && !(replay.IsComplete && LackedNothing(replay, orUnsynced: true));
-        LogIncarnation incarnation = replay.Incarnation.Next(_options, isMissed || replay.MayLackEnd, _lossMarker.Exists);
+        bool lacksEntries = replay.IsCorrupted && !(replay.IsComplete && LackedNothing(replay, orUnsynced: true));
+        LogIncarnation incarnation = replay.Incarnation.Next(_options, lacksEntries || replay.MayLackEnd, _lossMarker.Exists);
 
         // The log is a stale copy if the hard-state file has an older incarnation number than the directory expects. Nothing else shows that, so the
         // file keeps the old number until the log itself has recorded that it is superseded (Z8).
@@ -59,16 +59,16 @@ public sealed partial class WriteAheadLog
         if (replay.Entries.IsEmpty && replay.DroppedBefore <= snapshot.Index + 1) _restartsAt = replay.DroppedBefore;
 
         // If a segment header had to be rebuilt, a later startup does not trust the vote in it, so the vote is written again as a record.
-        bool isVoteNews = !replay.IsHardStateCertain || hardState != replay.HardState || replay.LostHeaders.Count > 0;
-        bool isNews = incarnation != replay.Incarnation || replay.IsCorrupted != isMissed || replay.CoveredBefore > 0 || replay.IsTailLost
+        bool mustWriteVote = !replay.IsHardStateCertain || hardState != replay.HardState || replay.LostHeaders.Count > 0;
+        bool isNews = incarnation != replay.Incarnation || replay.IsCorrupted != lacksEntries || replay.CoveredBefore > 0 || replay.IsTailLost
             || replay.Lost.Count + replay.LostHeaders.Count > 0;
         long firstSegment = replay.Segments[0].Sequence > replay.FirstNeeded ? replay.Segments[0].Sequence : 0;
 
         // If the gap cannot be filled from peers, the entries after it are given up. The log has to record that with a truncation, because the corrupted
         // segment may be deleted before the later ones, which would then look valid.
-        bool isCut = isMissed && !IsFillable(completeness);
-        if (isNews || isVoteNews || firstSegment > 0)
-            Begin(incarnation, isVoteNews ? hardState : null, replay.CoveredBefore,
+        bool isCut = lacksEntries && !IsFillable(completeness);
+        if (isNews || mustWriteVote || firstSegment > 0)
+            Begin(incarnation, mustWriteVote ? hardState : null, replay.CoveredBefore,
                 Math.Max(firstSegment, replay.CoveredBefore > 0 ? replay.FirstNeeded : 0), isCut);
 
         // The readable entries after a gap may be the last copy, so they stay until a leader's entries have replaced them.
@@ -223,7 +223,7 @@ public sealed partial class WriteAheadLog
         if (!IsFillable(completeness)) ForgetFrom(_segment, _extent.Last + 1);
         Repair(replay);
         Rewrite(file, replay.SyncedThrough, end);
-        Cut(file, end.Offset);
+        ZeroAfterEnd(file, end.Offset);
         // Whatever is reported from here on is relied on, so it has to be durable, regardless of what the previous process synced.
         SyncFound(file);
         _files.RenameAndRestore(end.Sequence);
@@ -311,7 +311,7 @@ public sealed partial class WriteAheadLog
     /// Zeroes everything after the end, before anything is appended. A valid record there could otherwise rejoin the checksum chain if the entry before it
     /// happens to be written again (BUGS D7).
     /// </summary>
-    private void Cut(IDiskFile file, long end)
+    private void ZeroAfterEnd(IDiskFile file, long end)
     {
         var reader = new SegmentReader(file, _options.ReadAheadBytes);
         for (long offset = end; offset < reader.Length;)

@@ -47,7 +47,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     private bool _isUsable;
     private bool _hasFailed;
     private bool _isReachWithheld;
-    private bool _isDropOwed;
+    private bool _isDropPending;
 
     /// <summary>Initializes a write-ahead log on the specified disk. Call <see cref="Open"/> before you use it.</summary>
     /// <param name="disk">The disk that stores the log's files. It may contain other files too. The caller keeps ownership of it.</param>
@@ -137,11 +137,11 @@ public sealed partial class WriteAheadLog : ILogStorage
             long bytes = Measure(batch);
 
             // A truncation without new entries frees space, like a drop. And a node that starts on a full disk has to be able to record that it is recovering.
-            bool isNote = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
-            if (isNote ? !segment.HasSpaceForControlRecord(bytes) : !segment.HasSpaceFor(bytes) || ShouldCloseForSpace(segment)) segment = Rotate(segment);
+            bool isControlRecord = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
+            if (isControlRecord ? !segment.HasSpaceForControlRecord(bytes) : !segment.HasSpaceFor(bytes) || ShouldCloseForSpace(segment)) segment = Rotate(segment);
             MarkIncompleteBefore(batch);
             LogExtent extent = Encode(batch, segment, bytes);
-            Append(segment, isNote);
+            Append(segment, isControlRecord);
             _extent = extent;
             if (batch.TruncateFrom is { } from) ForgetFrom(segment, from);
             if (batch.RestartsAfter > 0 || !extent.IsEmpty) _restartsAt = extent.IsEmpty ? batch.RestartsAfter + 1 : 0;
@@ -213,7 +213,7 @@ public sealed partial class WriteAheadLog : ILogStorage
 
             _buffer.Begin(segment.End, _chain, _syncedThrough, bytes);
             _buffer.Append(RecordKind.Drop, index, firstNeeded);
-            Append(segment, isNote: true);
+            Append(segment, isControlRecord: true);
             _extent.Drop(index);
             // Without the record, a missing segment counts as corruption, so the record has to be durable before the first segment is removed.
             SyncSegment(segment);
@@ -221,7 +221,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             _closed.RemoveRange(0, dropped);
             _corrupted.RemoveWhere(sequence => sequence < firstNeeded);
             _gaps.Drop(firstNeeded);
-            if (IsDead(segment, index)) DropSegments(Rotate(segment), index);
+            if (ShouldDropActiveSegment(segment, index)) DropSegments(Rotate(segment), index);
         }
         catch (IOException error) when (error is not DiskFullException)
         {
@@ -239,14 +239,14 @@ public sealed partial class WriteAheadLog : ILogStorage
     {
         OpenSegment open = Usable();
         long first = _extent.First;
-        bool isClosed = _isDropOwed && first > 1 && CountDroppable(open, first) > 0;
+        bool isClosed = _isDropPending && first > 1 && CountDroppable(open, first) > 0;
         if (!isClosed && !MayCloseEarly(open, first)) return;
         try
         {
             if (!isClosed) open = Rotate(open);
-            _isDropOwed = true;
+            _isDropPending = true;
             DropSegments(open, first);
-            _isDropOwed = false;
+            _isDropPending = false;
         }
         catch (DiskFullException)
         {
@@ -280,7 +280,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     /// Whether the segment that is being written to has grown large and has no needed entries. On a small volume it may be most of the log. It is dropped if
     /// there is space to create the next segment first.
     /// </summary>
-    private bool IsDead(OpenSegment segment, long index)
+    private bool ShouldDropActiveSegment(OpenSegment segment, long index)
     {
         long successor = SegmentHeader.Bytes + Math.Min(_options.SegmentBytes, _options.ZeroAheadBytes);
         return segment.HighestIndex < index && segment.End.Offset > 2 * successor && _files.IsDiskSpaceLow && _disk.FreeBytes > 2 * successor;
@@ -350,7 +350,7 @@ public sealed partial class WriteAheadLog : ILogStorage
             _buffer.Append(RecordKind.Life, incarnation.BootId, (long)incarnation.Recovery);
             if (hardState is { } known) _buffer.Append(RecordKind.HardState, known.VotedFor.Value, known.Term);
             if (isCut) _buffer.Append(RecordKind.Truncate, _extent.Last + 1, 0);
-            Append(segment, isNote: true);
+            Append(segment, isControlRecord: true);
             _incarnation = incarnation;
             _hardState = hardState ?? _hardState;
             if (incarnation.Recovery == RecoveryReason.None) _gaps.EndRecovery(segment.Sequence);
@@ -370,7 +370,7 @@ public sealed partial class WriteAheadLog : ILogStorage
     private void RecordDurableEnd(bool mustSync, long committedMax = long.MaxValue)
     {
         if (_isReachWithheld) return;
-        bool isVoteNews = _hardStates.Written != _hardState;
+        bool mustWriteVote = _hardStates.Written != _hardState;
         try
         {
             _hardStates.Write(_hardState, _syncedThrough, Math.Min(_committed, committedMax));
@@ -378,11 +378,11 @@ public sealed partial class WriteAheadLog : ILogStorage
         catch (DiskFullException error)
         {
             // The log's reach can be recorded by a later sync, but a vote is sent right after this one.
-            if (isVoteNews) throw new IOException("The file that keeps a copy of the Raft term and vote could not be written: the disk is full.", error);
+            if (mustWriteVote) throw new IOException("The file that keeps a copy of the Raft term and vote could not be written: the disk is full.", error);
             return;
         }
 
-        if (mustSync || isVoteNews || _hardStates.BytesAhead(_syncedThrough) >= UnsyncedReachBytesMax) _hardStates.Sync();
+        if (mustSync || mustWriteVote || _hardStates.BytesAhead(_syncedThrough) >= UnsyncedReachBytesMax) _hardStates.Sync();
     }
 
     /// <summary>
@@ -427,9 +427,9 @@ public sealed partial class WriteAheadLog : ILogStorage
         ForgetFrom(Usable(), _extent.Last + 1);
     }
 
-    private void Append(OpenSegment segment, bool isNote = false)
+    private void Append(OpenSegment segment, bool isControlRecord = false)
     {
-        segment.Append(_buffer.Bytes, isNote);
+        segment.Append(_buffer.Bytes, isControlRecord);
         _chain = _buffer.Chain;
     }
 

@@ -101,7 +101,7 @@ internal static class DirectoryMigration
             WriteLog(entries, snapshot, content, successor);
         }
 
-        ThrowIfOfOtherNode(content.Members, identity, owner);
+        ThrowIfOwnedByOtherNode(content.Members, identity, owner);
         byte[] record = new byte[IdentityRecord.Bytes];
         new IdentityRecord(owner, identity, Incarnation.None, default).Write(record);
         using IDiskFile target = staged.Create(DirectoryIdentity.FileName);
@@ -136,7 +136,7 @@ internal static class DirectoryMigration
     /// Throws if the membership lists the directory as another node's. The owner is stored permanently, so a directory that was put in another node's place
     /// must not get that node as its owner.
     /// </summary>
-    private static void ThrowIfOfOtherNode(Membership? members, NodeIdentity identity, DirectoryOwner owner)
+    private static void ThrowIfOwnedByOtherNode(Membership? members, NodeIdentity identity, DirectoryOwner owner)
     {
         if (members is null || identity.IsNone || owner.Node.IsNone) return;
         foreach (Member member in members.Members)

@@ -17,7 +17,7 @@ internal sealed class SurvivingEntries
     public SurvivingEntries(IOldLog log)
     {
         _log = log;
-        End = log.Read(Note);
+        End = log.Read(TrackChange);
         int start = Math.Max(0, _runs.Count - 1);
         while (start > 0 && !_runs[start].IsAfterGap && _runs[start - 1].Last + 1 == _runs[start].First) start--;
         _runs.RemoveRange(0, start);
@@ -53,7 +53,7 @@ internal sealed class SurvivingEntries
         });
     }
 
-    private void Note(OldChange change)
+    private void TrackChange(OldChange change)
     {
         while (_runs.Count > 0 && _runs[^1].First >= change.CutFrom) _runs.RemoveAt(_runs.Count - 1);
         if (_runs.Count > 0 && _runs[^1].Last >= change.CutFrom) _runs[^1] = _runs[^1] with { Last = change.CutFrom - 1 };

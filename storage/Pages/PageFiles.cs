@@ -15,7 +15,7 @@ namespace DEngine.Storage.Pages;
 /// <param name="options">The sizes.</param>
 internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions options)
 {
-    private const int SmallestShare = 16;
+    private const int SmallestPageDivisor = 16;
 
     /// <summary>The number of states that hold each page, by page number.</summary>
     private readonly Dictionary<long, int> _holders = [];
@@ -90,7 +90,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
 
         // A small page counts as a minimum fraction of a full one, so that views cannot retain too many pages.
         foreach (Page page in pages)
-            _retired.Add(new Retired(page, Views.Retire(Math.Max(page.Head.FileBytes, options.PageBytes / SmallestShare), page.OldestRevision), onUnread));
+            _retired.Add(new Retired(page, Views.Retire(Math.Max(page.Head.FileBytes, options.PageBytes / SmallestPageDivisor), page.OldestRevision), onUnread));
     }
 
     /// <summary>Called when a state is no longer being published, built or saved. Thread-safe.</summary>
@@ -104,7 +104,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
         _ = _retired.RemoveAll(TryRelease);
         _isSweepDue = _retired.Count > 0;
         foreach (LogPosition last in Checkpoints.Keys.Where(last => !IsKept(last)).ToArray()) Checkpoints.Remove(last);
-        foreach (long page in _unheld.Where(page => !IsNamed(page)).ToArray())
+        foreach (long page in _unheld.Where(page => !IsListedInCheckpoint(page)).ToArray())
         {
             Delete(page);
             _unheld.Remove(page);
@@ -117,7 +117,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     /// </summary>
     public void DeleteScratch()
     {
-        foreach (long page in _holders.Keys.Concat(_unheld).Where(page => page >= _firstNumberOfIncarnation && !IsNamed(page)).Order()) Delete(page);
+        foreach (long page in _holders.Keys.Concat(_unheld).Where(page => page >= _firstNumberOfIncarnation && !IsListedInCheckpoint(page)).Order()) Delete(page);
         foreach (string name in disk.List().Where(PageName.IsScratch)) disk.Delete(name);
     }
 
@@ -136,7 +136,7 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     private bool IsKept(LogPosition last) => disk.Exists(SnapshotName.Of(last))
         || (disk.Exists(SnapshotName.Corrupted(last)) && !Checkpoints.Keys.Any(other => other.Index > last.Index && disk.Exists(SnapshotName.Of(other))));
 
-    private bool IsNamed(long page) =>
+    private bool IsListedInCheckpoint(long page) =>
         Checkpoints.Values.Any(pages => pages.ContainsKey(page)) || Writing?.Pages.Exists(listed => listed.Head.Number == page) == true;
 
     private void Delete(long page)

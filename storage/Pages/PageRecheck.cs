@@ -21,7 +21,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
     private IEnumerator<long>? _reads;
 
     /// <summary>The cost of a failed read. A worn disk may take seconds to fail a read, so each failure ends the step.</summary>
-    private long RejectionCost => files.Options.PortionBytes;
+    private long FailedReadCost => files.Options.PortionBytes;
 
     public override bool Step()
     {
@@ -57,7 +57,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
                 continue;
             }
 
-            if (!IsRejected(failed))
+            if (!FailsAgain(failed))
             {
                 _volume.Failed.Remove(failed);
                 SaveIfRepaired(failed.Page);
@@ -67,8 +67,8 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
 
             bool isUndecided = !IsLost(failed), stays = ++failed.FailedRechecks >= FailuresMax;
             if (isUndecided && !stays) _volume.Failed.HasUndecided = true;
-            yield return RejectionCost;
-            foreach (long cost in isUndecided && stays ? Condemn(failed) : []) yield return cost;
+            yield return FailedReadCost;
+            foreach (long cost in isUndecided && stays ? HandlePersistentError(failed) : []) yield return cost;
             yield break;
         }
     }
@@ -77,7 +77,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
     /// Handles a persistent error. A bad sector may hold many values, so all values of the page are read, and the lost ones are requested from the peers
     /// together.
     /// </summary>
-    private IEnumerable<long> Condemn(FailedRead failed)
+    private IEnumerable<long> HandlePersistentError(FailedRead failed)
     {
         Page page = failed.Page;
         page.IsCorrupted = true;
@@ -92,7 +92,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
             if (!_volume.Pages.Contains(page)) yield break;
             string? error = ErrorOf(page, record);
             if (error is not null) _volume.LoseUnreadable(record, page, error);
-            yield return error is null ? record.ValueLength : RejectionCost;
+            yield return error is null ? record.ValueLength : FailedReadCost;
         }
 
         if (!_volume.HasLostIn(page)) Rewritten ??= failed.Error;
@@ -103,7 +103,7 @@ internal sealed class PageRecheck(PageFiles files, PagedStore store) : ReadReche
 
     private bool IsNeeded(Page page, in Row record) => page.HasAlive(record.Address) && _volume.Lost.FindRepaired(record.Address) is null;
 
-    private bool IsRejected(FailedRead failed)
+    private bool FailsAgain(FailedRead failed)
     {
         if (failed.Record is { } record) return ErrorOf(failed.Page, record) is not null;
         try

@@ -20,26 +20,26 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
     /// The allowed dead bytes, in sixteenths of the live bytes. Under random overwrites, a page is then one third live when it is cleaned, so cleaning writes
     /// half a byte for each byte that is put. When disk space is short, much more cleaning is worthwhile.
     /// </summary>
-    private const int DeadShare = 10, DeadShareOnShortDisk = 1;
+    private const int DeadSixteenths = 10, DeadSixteenthsOnLowDisk = 1;
 
     /// <summary>
     /// When disk space is short, dead bytes may take at most the free space divided by this number. So nodes with equal disks become full at nearly the same
     /// write.
     /// </summary>
-    private const int FreeShare = 4;
+    private const int FreeSpaceDivisor = 4;
 
     /// <summary>
     /// A save that has moved more than this many times what it has written leaves the rest to the next save, because the log is waiting for it.
     /// </summary>
-    private const int MovedShareMax = 2, MovedPagesMin = 4;
+    private const int MovedFactorMax = 2, MovedPagesMin = 4;
 
     /// <summary>Pages below an eighth of the page size are merged when more than this many of them follow another small page.</summary>
-    private const int SmallPagesMax = 16, SmallShare = 8;
+    private const int SmallPagesMax = 16, SmallPageDivisor = 8;
 
     /// <summary>If reads fail for this many pages, cleaning stops until the next save.</summary>
     private const int UnreadablePagesMax = 64;
 
-    private readonly long _movedBytesMax = (MovedShareMax * (notes.KeptBytes + snapshotBytes))
+    private readonly long _movedBytesMax = (MovedFactorMax * (notes.KeptBytes + snapshotBytes))
         + (files.Options.Fill.Limits.Of(StepLimit.MovedPages, MovedPagesMin) * volume.PageBytes);
 
     /// <summary>The pages that could not be read because of an I/O error. This save cleans other pages, and the next save retries these.</summary>
@@ -78,7 +78,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
 
     public void Dispose() => volume.Close();
 
-    private static long DeadBytesMax(long liveBytes, PageOptions options) => Math.Max(liveBytes / 16 * DeadShare, options.DeadBytesMin);
+    private static long DeadBytesMax(long liveBytes, PageOptions options) => Math.Max(liveBytes / 16 * DeadSixteenths, options.DeadBytesMin);
 
     private static double LiveShareOf(Page page) => (double)page.LiveBytes / page.Bytes;
 
@@ -158,7 +158,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
         IReadOnlyList<Page> pages = volume.Pages;
         int[] sound = [.. Enumerable.Range(0, pages.Count).Where(at => CanMove(pages[at]))];
         long live = pages.Sum(static page => page.LiveBytes), dead = sound.Sum(at => pages[at].Bytes - pages[at].LiveBytes);
-        if (dead > (isSpaceLow ? Math.Min(live / 16 * DeadShareOnShortDisk, free / FreeShare) : DeadBytesMax(live, files.Options)))
+        if (dead > (isSpaceLow ? Math.Min(live / 16 * DeadSixteenthsOnLowDisk, free / FreeSpaceDivisor) : DeadBytesMax(live, files.Options)))
         {
             bool IsSparse(Page page) => LiveShareOf(page) <= (double)live / (live + dead);
             int emptiest = sound.MinBy(at => (pages[at].LiveBytes > availableBytes || !IsSparse(pages[at]), LiveShareOf(pages[at])));
@@ -172,7 +172,7 @@ internal sealed class PageSave(PageFiles files, PageVolume volume, VersionNotes 
 
     private bool CanMove(Page page) => !volume.HasLostIn(page) && !_unreadable.Contains(page);
 
-    private bool IsSmall(Page page) => page.LiveBytes < volume.PageBytes / SmallShare;
+    private bool IsSmall(Page page) => page.LiveBytes < volume.PageBytes / SmallPageDivisor;
 
     /// <summary>Returns the page at a position and the adjacent pages that are worth moving, extending to the emptier side first.</summary>
     private List<Page> Around(int position, long availableBytes, Func<Page, bool> isWorthMoving)

@@ -22,15 +22,15 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     /// <summary>
     /// Older snapshots count as costly only if the space that they alone need exceeds the size of the newest checkpoint's pages divided by this number.
     /// </summary>
-    private const int OlderShare = 8;
+    private const int OlderSizeDivisor = 8;
 
     private SnapshotId _saved;
     private SnapshotId _receiving;
     private SnapshotRestore? _finishing;
-    private SnapshotPageConverter? _intake;
+    private SnapshotPageConverter? _conversion;
 
     /// <summary>The snapshot whose conversion into pages last ran out of disk space, and the free space that it would have needed.</summary>
-    private (SnapshotId Snapshot, long FreeBytes) _lacked;
+    private (SnapshotId Snapshot, long FreeBytes) _lastSpaceShortage;
     private PageScrub? _scrub;
 
     public bool MayUseReserve
@@ -50,7 +50,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
             long pages = files.Checkpoints.Values.SelectMany(static named => named)
                 .Where(page => !newest.ContainsKey(page.Key)).Distinct().Sum(static page => page.Value);
             long whole = snapshots.OlderThan(_saved) is var older && files.Checkpoints.ContainsKey(older.Last) ? 0 : older.Bytes;
-            return pages + whole > Math.Max(files.Options.DeadBytesMin, newest.Values.Sum() / OlderShare);
+            return pages + whole > Math.Max(files.Options.DeadBytesMin, newest.Values.Sum() / OlderSizeDivisor);
         }
     }
 
@@ -150,7 +150,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
 
     public long BeginReceive(SnapshotId snapshot)
     {
-        EndIntake();
+        EndConversion();
         return snapshots.BeginReceive(_receiving = snapshot);
     }
 
@@ -158,9 +158,9 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
 
     public SnapshotCheck FinishReceive(SnapshotRestore restore)
     {
-        if (restore != _finishing && store is not null) _intake = BeginIntakeIfShort(store, restore);
+        if (restore != _finishing && store is not null) _conversion = BeginConversionIfLowOnSpace(store, restore);
         _finishing = null;
-        SnapshotCheck check = _intake is { } intake ? StepIntake(intake, restore) : snapshots.FinishReceive(restore);
+        SnapshotCheck check = _conversion is { } intake ? StepConversion(intake, restore) : snapshots.FinishReceive(restore);
         if (check == SnapshotCheck.GoesOn) _finishing = restore;
         if (check == SnapshotCheck.Whole && restore.KeptAs.IsNone) files.Checkpoints.Remove(_receiving.Last);
         return check;
@@ -170,7 +170,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
 
     public void DropReceivedBefore(long index)
     {
-        if (_receiving.Last.Index < index) EndIntake();
+        if (_receiving.Last.Index < index) EndConversion();
         snapshots.DropReceivedBefore(index);
     }
 
@@ -188,7 +188,7 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
 
     public void Dispose()
     {
-        _intake?.Dispose();
+        _conversion?.Dispose();
         snapshots.Dispose();
     }
 
@@ -196,20 +196,20 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
     /// <exception cref="DiskFullException">
     /// The snapshot fits in neither way. This is detected before gigabytes are written, because the sender keeps retrying.
     /// </exception>
-    private SnapshotPageConverter? BeginIntakeIfShort(PagedStore paged, SnapshotRestore restore)
+    private SnapshotPageConverter? BeginConversionIfLowOnSpace(PagedStore paged, SnapshotRestore restore)
     {
         (long bytes, long free) = (_receiving.Bytes, files.Disk.FreeBytes);
         if (!PrefersPages && !SnapshotPageConverter.IsNeeded(bytes, free, files.Options)) return null;
-        bool mayTake = SnapshotPageConverter.MayTake(snapshots.Part);
+        bool mayTake = SnapshotPageConverter.CanConvert(snapshots.Part);
         long needed = mayTake
-            ? Math.Max(SnapshotPageConverter.FreeBytesMin(bytes, files.Options), _lacked.Snapshot == _receiving ? _lacked.FreeBytes : 0)
+            ? Math.Max(SnapshotPageConverter.FreeBytesMin(bytes, files.Options), _lastSpaceShortage.Snapshot == _receiving ? _lastSpaceShortage.FreeBytes : 0)
             : bytes;
         if (free < needed) throw new DiskFullException(
             $"Not enough disk space to unpack a snapshot of {bytes} bytes into page files: they need {needed} more bytes, and {free} are free.");
         return mayTake ? new SnapshotPageConverter(files, paged, snapshots, _receiving, restore) : null;
     }
 
-    private SnapshotCheck StepIntake(SnapshotPageConverter intake, SnapshotRestore restore)
+    private SnapshotCheck StepConversion(SnapshotPageConverter intake, SnapshotRestore restore)
     {
         SnapshotCheck check;
         try
@@ -218,17 +218,17 @@ internal sealed class PagedSnapshots(SnapshotFiles snapshots, PageFiles files, P
         }
         catch (DiskFullException)
         {
-            (check, restore.HasLackedSpace, _lacked) = (SnapshotCheck.Wrong, true, (_receiving, intake.ExtraBytes));
+            (check, restore.HasLackedSpace, _lastSpaceShortage) = (SnapshotCheck.Wrong, true, (_receiving, intake.ExtraBytes));
         }
 
-        if (check != SnapshotCheck.GoesOn) EndIntake();
+        if (check != SnapshotCheck.GoesOn) EndConversion();
         return check;
     }
 
-    private void EndIntake()
+    private void EndConversion()
     {
-        _intake?.Discard();
-        _intake = null;
+        _conversion?.Discard();
+        _conversion = null;
     }
 
     private SnapshotId LoadWithPages(Func<SnapshotId, SnapshotRestore, SnapshotId> loadFile, string name, SnapshotId snapshot, SnapshotRestore restore)

@@ -15,7 +15,7 @@ namespace DEngine.Storage.Pages;
 internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, IStoreHolder
 {
     /// <summary>Dropped versions trigger a save only if they exceed the size of the pages divided by this number.</summary>
-    private const int DroppedShare = 4;
+    private const int DroppedSizeDivisor = 4;
 
     /// <summary>
     /// The memory limit for repaired values, in minimum page sizes. A repaired value stays in memory until the rest of its page is repaired, and a page may be
@@ -83,7 +83,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
     /// <summary>
     /// The disk space that cleaning needs: twice the page size (<see cref="PageSave"/>), but at most a fraction of the size of a small store.
     /// </summary>
-    public long CleaningBytes => Math.Min(2 * _volume.PageBytes, _volume.DiskBytes / DroppedShare);
+    public long CleaningBytes => Math.Min(2 * _volume.PageBytes, _volume.DiskBytes / DroppedSizeDivisor);
 
     public long CacheBytes => _volume.Cache.Bytes;
 
@@ -91,7 +91,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     /// <summary>Whether the history has shrunk so much that startup would rebuild a lot of it from the last checkpoint, only to drop it again.</summary>
     private bool HasHistoryShrunk =>
-        _changesAtSave - Engine.Keys.Changes.Count > Math.Max(_files.Options.DeadBytesMin / ChangeBytes, Engine.Keys.Live.Count / DroppedShare)
+        _changesAtSave - Engine.Keys.Changes.Count > Math.Max(_files.Options.DeadBytesMin / ChangeBytes, Engine.Keys.Live.Count / DroppedSizeDivisor)
             && !Engine.HasChangesToDrop;
 
     public StoreView Open(ViewOptions options = ViewOptions.None) => _published.Open(Views, options);
@@ -162,7 +162,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
 
     public bool WantsSave(long snapshotBytes) =>
         _volume.WantsSave || HasHistoryShrunk
-            || _volume.Notes.DroppedBytes - snapshotBytes > Math.Max(_files.Options.DeadBytesMin, _volume.DiskBytes / DroppedShare);
+            || _volume.Notes.DroppedBytes - snapshotBytes > Math.Max(_files.Options.DeadBytesMin, _volume.DiskBytes / DroppedSizeDivisor);
 
     public IPageWriting BeginSave(long snapshotBytes)
     {

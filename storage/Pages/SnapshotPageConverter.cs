@@ -49,7 +49,7 @@ internal sealed class SnapshotPageConverter : IDisposable
     /// <param name="files">The page files of the data directory.</param>
     /// <param name="store">The store that has begun its part of <paramref name="restore"/>.</param>
     /// <param name="snapshots">The snapshot files, which have received all bytes of the snapshot.</param>
-    /// <param name="id">The ID of the snapshot, which <see cref="MayTake"/> must have accepted.</param>
+    /// <param name="id">The ID of the snapshot, which <see cref="CanConvert"/> must have accepted.</param>
     /// <param name="restore">An empty restore. The caller keeps ownership of it.</param>
     public SnapshotPageConverter(PageFiles files, PagedStore store, SnapshotFiles snapshots, SnapshotId id, SnapshotRestore restore)
     {
@@ -85,7 +85,7 @@ internal sealed class SnapshotPageConverter : IDisposable
     /// Returns true if the snapshot's feature level allows a checkpoint to replace it. A checkpoint that replaces a backup needs a level that supports
     /// <see cref="SnapshotSection.Origin"/>.
     /// </summary>
-    public static bool MayTake(IDiskFile snapshot)
+    public static bool CanConvert(IDiskFile snapshot)
     {
         try
         {
@@ -181,7 +181,7 @@ internal sealed class SnapshotPageConverter : IDisposable
 
         // If there is no store, the new file is identical to the received snapshot.
         SnapshotId written = _output.Finish();
-        Name();
+        RenameCheckpoint();
         if (state is not null) _restore.KeptAs = written;
         yield return SnapshotCheck.Whole;
     }
@@ -258,7 +258,7 @@ internal sealed class SnapshotPageConverter : IDisposable
         for (var piece = new ArrayBufferWriter<byte>(); capture.WriteNext(piece); piece.ResetWrittenCount()) yield return piece.WrittenSpan.ToArray();
     }
 
-    private void Name()
+    private void RenameCheckpoint()
     {
         _file!.Dispose();
         _file = null;

@@ -14,7 +14,7 @@ internal sealed class ValueCache(long bytesMax)
     private const int EntryBytes = 128;
 
     /// <summary>Written values enter the queue in runs of about the cache size divided by this number.</summary>
-    private const int RunShare = 64;
+    private const int RunSizeDivisor = 64;
 
     private readonly ConcurrentDictionary<long, ReadOnlyMemory<byte>> _read = new();
 
@@ -54,7 +54,7 @@ internal sealed class ValueCache(long bytesMax)
         int start = 0;
         for (int slot = 1; slot < page.Slots; slot++)
         {
-            if (page.OffsetOf(slot) - start <= BytesMax / RunShare) continue;
+            if (page.OffsetOf(slot) - start <= BytesMax / RunSizeDivisor) continue;
             Add(page.AddressOf(slot), page.OffsetOf(slot) - start, isRun: true);
             start = page.OffsetOf(slot);
         }

@@ -66,10 +66,10 @@ public sealed partial class SnapshotFiles
     {
         ArgumentNullException.ThrowIfNull(restore);
         Invariant.Holds(_part is not null && _partEnd == _partId.Bytes, "every byte of the snapshot has been received", _partEnd, _partId.Bytes);
-        bool isIt = false;
+        bool isExpectedSnapshot = false;
         try
         {
-            if (!Check(_part, restore, out isIt)) return SnapshotCheck.GoesOn;
+            if (!Check(_part, restore, out isExpectedSnapshot)) return SnapshotCheck.GoesOn;
         }
         catch (InvalidDataException problem)
         {
@@ -84,7 +84,7 @@ public sealed partial class SnapshotFiles
         }
 
         _check = null;
-        if (isIt)
+        if (isExpectedSnapshot)
         {
             Sync(_part);
             NameReceived(SnapshotName.Part(_partId), _partId.Last);
@@ -92,9 +92,9 @@ public sealed partial class SnapshotFiles
 
         _part.Dispose();
         _part = null;
-        if (!isIt) _disk.Delete(SnapshotName.Part(_partId));
+        if (!isExpectedSnapshot) _disk.Delete(SnapshotName.Part(_partId));
         _partId = default;
-        return isIt ? SnapshotCheck.Whole : SnapshotCheck.Wrong;
+        return isExpectedSnapshot ? SnapshotCheck.Whole : SnapshotCheck.Wrong;
     }
 
     /// <inheritdoc/>
@@ -138,9 +138,9 @@ public sealed partial class SnapshotFiles
     }
 
     /// <summary>Reads the next portion of the received file into the restore. Returns false if more remains to be read.</summary>
-    private bool Check(IDiskFile part, SnapshotRestore restore, out bool isIt)
+    private bool Check(IDiskFile part, SnapshotRestore restore, out bool isExpectedSnapshot)
     {
-        isIt = false;
+        isExpectedSnapshot = false;
         SnapshotReader reader = _check ??= SnapshotReader.Open(part);
         long portionEnd = reader.VerifiedBytes + PortionBytes;
         while (reader.TryRead(out SnapshotSection section, out ReadOnlySpan<byte> piece))
@@ -149,7 +149,7 @@ public sealed partial class SnapshotFiles
             if (reader.VerifiedBytes >= portionEnd) return false;
         }
 
-        isIt = reader.Is(_partId);
+        isExpectedSnapshot = reader.Is(_partId);
         return true;
     }
 

@@ -127,7 +127,7 @@ public sealed partial class SnapshotFiles
     }
 
     /// <summary>Returns true if the file at this position is intact, although it is not the snapshot that was requested.</summary>
-    private bool IsOther(LogPosition last)
+    private bool IsIntactButDifferent(LogPosition last)
     {
         using var snapshot = new ScrubbedSnapshot(_disk.Open(SnapshotName.Of(last)), last);
         return snapshot.TryRead(long.MaxValue, out _);

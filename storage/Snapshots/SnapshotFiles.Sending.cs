@@ -26,7 +26,7 @@ public sealed partial class SnapshotFiles
             _sent = null;
             string name = SnapshotName.Of(snapshot.Last);
             if (!_disk.Exists(name)) return 0;
-            if (Identify(snapshot.Last) != snapshot) return IsOther(snapshot.Last) ? 0 : throw Isolate(snapshot.Last, 0);
+            if (Identify(snapshot.Last) != snapshot) return IsIntactButDifferent(snapshot.Last) ? 0 : throw Isolate(snapshot.Last, 0);
             _sent = new SentSnapshot(_disk.Open(name), snapshot);
             if (_marks.Remove(snapshot.Last, out SnapshotMark mark)) _sent.ResumeFrom(mark);
         }

@@ -68,7 +68,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
             _count += taken;
             bytes = bytes[taken..];
             if (HasBadLength())
-                Lose($"The chunk at offset {Bytes} has an invalid length ({SnapshotFormat.LengthOf(_pending)} bytes), so the rest is unreadable");
+                StopWithCorruption($"The chunk at offset {Bytes} has an invalid length ({SnapshotFormat.LengthOf(_pending)} bytes), so the rest is unreadable");
             else if (_count == Wanted()) Take();
         }
     }
@@ -77,9 +77,9 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
     public void Complete()
     {
         if (_isLost) return;
-        if (Last == LogPosition.Origin) Lose("The file is not a DEngine snapshot: it does not start with a snapshot header (ENGSNAP1)");
-        else if (!HasEnded) Lose($"The snapshot is truncated: it ends {_count} bytes after offset {Bytes}");
-        else if (_count > 0 && !EtcdTrailer.Is(_pending.AsSpan(0, _count), Bytes)) LoseAtEnd();
+        if (Last == LogPosition.Origin) StopWithCorruption("The file is not a DEngine snapshot: it does not start with a snapshot header (ENGSNAP1)");
+        else if (!HasEnded) StopWithCorruption($"The snapshot is truncated: it ends {_count} bytes after offset {Bytes}");
+        else if (_count > 0 && !EtcdTrailer.Is(_pending.AsSpan(0, _count), Bytes)) ReportTrailingData();
         IsWhole = _corruption.Count == 0;
     }
 
@@ -105,7 +105,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
         IsOld = OldSnapshot.TryReadHeader(header, out LogPosition last, out _checksum);
         if (!(IsOld || SnapshotFormat.TryReadHeader(header, out last, out _checksum)) || last == LogPosition.Origin)
         {
-            Lose("The file is not a DEngine snapshot: it does not start with a snapshot header (ENGSNAP1)");
+            StopWithCorruption("The file is not a DEngine snapshot: it does not start with a snapshot header (ENGSNAP1)");
             return;
         }
 
@@ -142,7 +142,7 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
     {
         if (bytes.Length > EtcdTrailer.LengthAfter(Bytes) - _count)
         {
-            LoseAtEnd();
+            ReportTrailingData();
             return;
         }
 
@@ -150,9 +150,9 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
         _count += bytes.Length;
     }
 
-    private void LoseAtEnd() => Lose($"Unexpected data follows the end of the snapshot, at offset {Bytes}");
+    private void ReportTrailingData() => StopWithCorruption($"Unexpected data follows the end of the snapshot, at offset {Bytes}");
 
-    private void Lose(string why)
+    private void StopWithCorruption(string why)
     {
         _corruption.Add(why);
         _isLost = true;

@@ -30,25 +30,25 @@ internal static class Expect
 
     /// <summary>Runs every test case, and throws one exception that lists all the cases that failed.</summary>
     /// <returns>The number of cases that passed.</returns>
-    public static int All(IEnumerable<(string Name, Action Run)> promises)
+    public static int All(IEnumerable<(string Name, Action Run)> cases)
     {
         var broken = new List<(string Name, Exception Error)>();
-        int kept = 0;
-        foreach ((string name, Action run) in promises)
+        int passed = 0;
+        foreach ((string name, Action run) in cases)
         {
             try
             {
                 run();
-                kept++;
+                passed++;
             }
             catch (Exception error)
             {
                 broken.Add((name, error));
             }
         }
-        if (broken.Count == 0) return kept;
+        if (broken.Count == 0) return passed;
         string list = string.Join("\n", broken.Select(one => $"- {one.Name}: {Describe(one.Error)}"));
-        throw new ConformanceException($"{broken.Count} of {kept + broken.Count} conformance cases failed:\n{list}", broken[0].Error);
+        throw new ConformanceException($"{broken.Count} of {passed + broken.Count} conformance cases failed:\n{list}", broken[0].Error);
     }
 
     private static string Describe(Exception error) => error is ConformanceException ? error.Message : $"{error.GetType().Name}: {error.Message}";

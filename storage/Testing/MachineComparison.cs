@@ -24,7 +24,7 @@ internal static class MachineComparison
         ulong digest = one.Machine.ComputeDigest(), otherDigest = other.Machine.ComputeDigest();
         Expect.That(digest == otherDigest, $"Two state machines differ {which}: the digests are {digest:x16} and {otherDigest:x16}.");
         MustBeSame(one.Snapshot(), other.Snapshot(), $"two state machines, {which}");
-        (string? seen, string? otherSeen) = (one.Seen, other.Seen);
+        (string? seen, string? otherSeen) = (one.VisibleState, other.VisibleState);
         if (seen == otherSeen) return;
         string difference = ShowDifference(Encoding.UTF8.GetBytes(seen ?? ""), Encoding.UTF8.GetBytes(otherSeen ?? ""));
         throw new ConformanceException($"Two state machines differ {which}: their readers see different states. ReadPublished returns {difference}.");

@@ -174,7 +174,7 @@ internal sealed class MachineUnderTest(StateMachineFixture fixture, ulong seed =
         _random = other._random;
     }
 
-    public string? Seen => fixture.ReadPublished(Machine);
+    public string? VisibleState => fixture.ReadPublished(Machine);
 
     public void Dispose()
     {

@@ -169,13 +169,13 @@ public static class StateMachineConformance
     private static void ReadersSeeWhatIsPublished(StateMachineFixture fixture)
     {
         using MachineUnderTest machine = New(fixture).Run(50);
-        string? before = machine.Seen;
+        string? before = machine.VisibleState;
         if (before is null) return;
         machine.ApplyOnly(50);
-        Expect.That(machine.Seen == before, "Readers can see the effects of commands that were applied but not yet published.");
+        Expect.That(machine.VisibleState == before, "Readers can see the effects of commands that were applied but not yet published.");
         machine.Publish();
         using MachineUnderTest other = New(fixture).Run(50).Run(50);
-        Expect.That(machine.Seen == other.Seen, "Readers of two state machines see different states after the same commands.");
+        Expect.That(machine.VisibleState == other.VisibleState, "Readers of two state machines see different states after the same commands.");
     }
 
     private static void SnapshotsAreEqual(StateMachineFixture fixture)

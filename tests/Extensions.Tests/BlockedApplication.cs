@@ -99,7 +99,7 @@ internal static class BlockedApplication
         KeyLock held = Wait(store.LockAsync("job", new KeyLockOptions { TimeToLive = TimeToLive }));
         Console.WriteLine(store.ConnectedNode);
         Console.ReadLine();
-        Outlive(store, TimeToLive * 1.5);
+        WaitForClusterTime(store, TimeToLive * 1.5);
         Assert.False(held.Lost.IsCancellationRequested);
         Assert.NotNull(Wait(store.GetAsync(held.Key)));
         Console.WriteLine("kept");
@@ -124,7 +124,7 @@ internal static class BlockedApplication
     {
         DirectoryInfo directory = Directory.CreateTempSubdirectory("dengine-blocked-");
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddDEngine<Stuck>(options => Alone(options, directory.FullName)).AddLeaderHostedService<Service>();
+        builder.Services.AddDEngine<Stuck>(options => ConfigureSingleNode(options, directory.FullName)).AddLeaderHostedService<Service>();
         var warning = new PoolWarning();
         builder.Logging.AddProvider(warning);
         IHost host = builder.Build();
@@ -140,7 +140,7 @@ internal static class BlockedApplication
         return 0;
     }
 
-    private static void Alone(DEngineOptions options, string directory)
+    private static void ConfigureSingleNode(DEngineOptions options, string directory)
     {
         const string Address = "127.0.0.1:0";
         options.Cluster = new ClusterOptions
@@ -169,7 +169,7 @@ internal static class BlockedApplication
     private static T Wait<T>(ValueTask<T> call) => call.GetAwaiter().GetResult();
 #pragma warning restore CA2012
 
-    private static void Outlive(DEngineClient store, TimeSpan time)
+    private static void WaitForClusterTime(DEngineClient store, TimeSpan time)
     {
         Wait(store.PutAsync("hourglass", "", time));
         while (Wait(store.GetAsync("hourglass")) is not null) Thread.Sleep(200);

@@ -29,19 +29,19 @@ public sealed class BlockedPoolTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_caller_can_block_on_each_call_of_a_client() => await EndsWellAsync(Start(nameof(BlockedApplication.Call), await StartNodesAsync(1)));
+    public async Task A_caller_can_block_on_each_call_of_a_client() => await AssertExitsSuccessfullyAsync(Start(nameof(BlockedApplication.Call), await StartNodesAsync(1)));
 
     [Fact]
     public async Task The_synchronous_methods_of_the_extensions_complete() =>
-        await EndsWellAsync(Start(nameof(BlockedApplication.UseExtensions), await StartNodesAsync(1)));
+        await AssertExitsSuccessfullyAsync(Start(nameof(BlockedApplication.UseExtensions), await StartNodesAsync(1)));
 
     [Fact]
     public async Task A_view_and_a_registration_report_the_blocked_thread_pool() =>
-        await EndsWellAsync(Start(nameof(BlockedApplication.Follow), await StartNodesAsync(1)));
+        await AssertExitsSuccessfullyAsync(Start(nameof(BlockedApplication.Follow), await StartNodesAsync(1)));
 
     [Fact]
     [Trait("Size", "Long")]
-    public Task A_leader_service_keeps_running_and_is_cancelled_when_its_tenure_ends() => EndsWellAsync(Start(nameof(BlockedApplication.Lead), ""));
+    public Task A_leader_service_keeps_running_and_is_cancelled_when_its_tenure_ends() => AssertExitsSuccessfullyAsync(Start(nameof(BlockedApplication.Lead), ""));
 
     [Fact]
     [Trait("Size", "Long")]
@@ -54,14 +54,14 @@ public sealed class BlockedPoolTests : IAsyncLifetime
         Assert.Equal("kept", await ReadLineAsync(application));
 
         foreach (EmbeddedEngine engine in _cluster.Running) await _cluster.StopNodeAsync(engine.NodeId);
-        await EndsWellAsync(application);
+        await AssertExitsSuccessfullyAsync(application);
     }
 
     private static async Task<string> ReadLineAsync(Process application) =>
         await application.StandardOutput.ReadLineAsync().WaitAsync(WaitLimit)
             ?? throw new InvalidOperationException(await application.StandardError.ReadToEndAsync());
 
-    private static async Task EndsWellAsync(Process application)
+    private static async Task AssertExitsSuccessfullyAsync(Process application)
     {
         string errors = await application.StandardError.ReadToEndAsync().WaitAsync(WaitLimit);
         await application.WaitForExitAsync();

@@ -29,7 +29,7 @@ internal sealed class SmallCluster
             foreach (ClusterNode node in _nodes) node.Pass();
             foreach (ClusterNode from in _nodes)
             {
-                foreach (ClusterNode to in _nodes) Carry(from, to);
+                foreach (ClusterNode to in _nodes) DeliverFrames(from, to);
             }
         }
     }
@@ -39,12 +39,12 @@ internal sealed class SmallCluster
     {
         ClusterNode follower = _nodes.First(node => node != Leader);
         Leader.Pass();
-        Carry(Leader, follower);
+        DeliverFrames(Leader, follower);
         follower.Pass();
-        Carry(follower, Leader);
+        DeliverFrames(follower, Leader);
     }
 
-    private static void Carry(ClusterNode from, ClusterNode to)
+    private static void DeliverFrames(ClusterNode from, ClusterNode to)
     {
         for (int i = from.Sent.Count; i > 0; i--)
         {

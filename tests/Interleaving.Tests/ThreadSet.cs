@@ -12,7 +12,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
     private readonly List<Member> _members = [];
     private readonly List<Member> _ready = [];
     private readonly List<(int Thread, string At)> _steps = [];
-    private readonly SemaphoreSlim _back = new(0);
+    private readonly SemaphoreSlim _returnToCaller = new(0);
     private ChoicePath _path = new();
     private Exception? _failure;
     private int _running;
@@ -37,7 +37,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         for (int i = 0; i < bodies.Length; i++)
         {
             _members[i].Begin(bodies[i]);
-            _back.Wait();
+            _returnToCaller.Wait();
         }
 
         _isBeginning = false;
@@ -46,7 +46,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
             if (_failure is not null) Abandon(_failure);
             else if (Choose(self: null) is { } first) first.Continue();
             else Abandon(new InterleavingException("all threads wait at their first steps"));
-            _back.Wait();
+            _returnToCaller.Wait();
         }
 
         if (_failure is not null) throw _failure;
@@ -64,7 +64,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
     public void Dispose()
     {
         foreach (Member member in _members) member.Dispose();
-        _back.Dispose();
+        _returnToCaller.Dispose();
     }
 
     private void Step(Member self, string at, Func<bool>? until)
@@ -75,9 +75,9 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         if (next != self)
         {
             if (next is not null) next.Continue();
-            else if (_isBeginning) _back.Release();
+            else if (_isBeginning) _returnToCaller.Release();
             else Abandon(new InterleavingException($"all threads wait, the last one at {at}"));
-            if (!_isAbandoned) self.Rest();
+            if (!_isAbandoned) self.WaitForTurn();
             if (_isAbandoned) throw new AbandonedException();
         }
 
@@ -89,7 +89,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
     {
         if (error is not AbandonedException) _failure ??= error;
         bool isLast = Interlocked.Decrement(ref _running) == 0;
-        if (isLast || _isBeginning) _back.Release();
+        if (isLast || _isBeginning) _returnToCaller.Release();
         else if (_isAbandoned) return;
         else if (_failure is not null) Abandon(_failure);
         else if (Choose(self: null) is { } next) next.Continue();
@@ -135,7 +135,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
         public Member(ThreadSet set, int number)
         {
             (Set, Number) = (set, number);
-            _thread = new Thread(Live) { IsBackground = true, Name = $"tried thread {number}" };
+            _thread = new Thread(RunThread) { IsBackground = true, Name = $"tried thread {number}" };
             _thread.Start();
         }
 
@@ -157,7 +157,7 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
 
         public void Continue() => _turn.Release();
 
-        public void Rest() => _turn.Wait();
+        public void WaitForTurn() => _turn.Wait();
 
         public void Dispose()
         {
@@ -167,12 +167,12 @@ internal sealed class ThreadSet(int preemptionsMax) : IDisposable
             _turn.Dispose();
         }
 
-        private void Live()
+        private void RunThread()
         {
             _current = this;
             while (true)
             {
-                Rest();
+                WaitForTurn();
                 if (_body is not { } body) return;
                 Exception? error = null;
                 try

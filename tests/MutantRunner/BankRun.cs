@@ -13,7 +13,7 @@ internal sealed class BankRun(string root, Mutant[] mutants, RunOptions options)
     private readonly Outcome?[] _outcomes = new Outcome?[mutants.Length];
     private readonly Lock _lock = new();
 
-    private Mutant[] Open => [.. mutants.Where((_, i) => _outcomes[i] is null)];
+    private Mutant[] Remaining => [.. mutants.Where((_, i) => _outcomes[i] is null)];
 
     /// <param name="copyDirectory">The directory in which the tree is copied and built, or null for a temporary directory.</param>
     /// <returns>The outcomes, in the order of the mutants.</returns>
@@ -25,11 +25,11 @@ internal sealed class BankRun(string root, Mutant[] mutants, RunOptions options)
             if (MutantBank.WhyStale(mutant, root) is { } reason) Run(mutant, () => Outcome.Stale(reason));
         }
 
-        if (Open.Length > 0)
+        if (Remaining.Length > 0)
         {
             Console.WriteLine("Building a copy of the tree ...");
             using var copy = new WorkingCopy(root, copyDirectory);
-            copy.Build(Open.Select(mutant => mutant.Test?.Project ?? WorkingCopy.SimulatorProject).Distinct());
+            copy.Build(Remaining.Select(mutant => mutant.Test?.Project ?? WorkingCopy.SimulatorProject).Distinct());
             var compiler = new MutantCompiler(copy.Root, copy.ProjectDirectories);
             if (options.ScenarioDirectory is null) RunSwitched(copy, compiler);
             RunEach(new SingleRun(copy, compiler, options));
@@ -40,7 +40,7 @@ internal sealed class BankRun(string root, Mutant[] mutants, RunOptions options)
 
     private void RunSwitched(WorkingCopy copy, MutantCompiler compiler)
     {
-        var engine = new SwitchedEngine(copy, compiler, Open.Where(mutant => mutant.Test is null));
+        var engine = new SwitchedEngine(copy, compiler, Remaining.Where(mutant => mutant.Test is null));
         var left = new ConcurrentQueue<Mutant>(engine.Mutants);
         ForEach(Enumerable.Range(0, options.Jobs), _ =>
         {
@@ -51,7 +51,7 @@ internal sealed class BankRun(string root, Mutant[] mutants, RunOptions options)
 
     private void RunEach(SingleRun single)
     {
-        Mutant[] open = Open;
+        Mutant[] open = Remaining;
         if (open.Any(mutant => mutant.Test is not null)) Console.WriteLine("Running the named tests without a mutant ...");
         ForEach(open.Select(mutant => mutant.Test).OfType<MutantTest>().Distinct().GroupBy(test => test.Project), project =>
             single.TestUnchanged(new MutantTest(project.Key, string.Join('|', project.Select(test => test.Filter)))).RequirePass(project.Key));
@@ -85,7 +85,7 @@ internal sealed class BankRun(string root, Mutant[] mutants, RunOptions options)
         lock (_lock)
         {
             _outcomes[Array.IndexOf(mutants, mutant)] = outcome;
-            Console.WriteLine($"[{mutants.Length - Open.Length,3}/{mutants.Length}] {mutant.Id,-5} {found,-18} "
+            Console.WriteLine($"[{mutants.Length - Remaining.Length,3}/{mutants.Length}] {mutant.Id,-5} {found,-18} "
                 + $"{(int)Stopwatch.GetElapsedTime(started).TotalSeconds,3} s  {mutant.Name}  ({(reason.Length <= 160 ? reason : reason[..160] + "...")})");
         }
     }

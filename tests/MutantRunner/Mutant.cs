@@ -13,10 +13,10 @@ internal sealed record Mutant
     public required string Bug { get; init; }
 
     /// <summary>The checker that should detect the bug, and the fault that triggers it.</summary>
-    public required string Notices { get; init; }
+    public required string ExpectedChecker { get; init; }
 
     /// <summary>The system that has had the bug, from the file's <c>seen:</c> line.</summary>
-    public required string Seen { get; init; }
+    public required string SeenIn { get; init; }
 
     /// <summary>The test that must fail, for code that the simulator does not run. If null, the simulator sweeps seeds.</summary>
     public MutantTest? Test { get; init; }
@@ -25,7 +25,7 @@ internal sealed record Mutant
     public required IReadOnlyList<Edit> Edits { get; init; }
 
     /// <summary>Whether an id such as <c>E1</c> or <c>E1a</c> selects this mutant.</summary>
-    public bool IsMeantBy(string row) =>
+    public bool IsSelectedBy(string row) =>
         Id == row || (Id.Length == row.Length + 1 && Id.StartsWith(row, StringComparison.Ordinal) && char.IsAsciiLetterLower(Id[^1]));
 
     /// <summary>The name of the mutant's file in tests/mutants.</summary>

@@ -27,8 +27,8 @@ internal static class MutantText
             Id = stem[..dash],
             Name = stem[(dash + 1)..].Replace('-', ' '),
             Bug = Required(fileName, header, "bug"),
-            Notices = Required(fileName, header, "notices"),
-            Seen = Required(fileName, header, "seen"),
+            ExpectedChecker = Required(fileName, header, "notices"),
+            SeenIn = Required(fileName, header, "seen"),
             Test = ReadTest(fileName, header.GetValueOrDefault("test")),
             Edits = ReadHunks(fileName, lines[hunks..]),
         };

@@ -80,7 +80,7 @@ internal static class MutantsCommand
         var selected = new HashSet<Mutant>();
         foreach (string name in wanted)
         {
-            Mutant[] meant = [.. all.Where(mutant => mutant.IsMeantBy(name))];
+            Mutant[] meant = [.. all.Where(mutant => mutant.IsSelectedBy(name))];
             if (meant.Length == 0) meant = [.. all.Where(mutant => mutant.BeginsWith(name))];
             if (meant.Length == 0) throw new MutantException($"there is no mutant {name}");
             selected.UnionWith(meant);

@@ -7,7 +7,7 @@ internal sealed class WorkingCopy : IDisposable
 
     private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(20);
 
-    private const string Mark = ".copy-of-the-tree";
+    private const string MarkerFileName = ".copy-of-the-tree";
 
     private readonly bool _isKept;
     private readonly string[] _files;
@@ -72,7 +72,7 @@ internal sealed class WorkingCopy : IDisposable
     /// </summary>
     private void RemoveLeftovers()
     {
-        string mark = Path.Combine(Root, Mark);
+        string mark = Path.Combine(Root, MarkerFileName);
         Directory.CreateDirectory(Root);
         if (!File.Exists(mark) && Directory.EnumerateFileSystemEntries(Root).Any())
             throw new MutantException($"{Root} is neither empty nor a copy of the tree");

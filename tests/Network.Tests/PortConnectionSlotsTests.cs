@@ -7,10 +7,10 @@ namespace DEngine.Network.Tests;
 public sealed class PortConnectionSlotsTests : IDisposable
 {
     private readonly Dictionary<Socket, string> _users = [];
-    private readonly PortConnectionSlots _places;
+    private readonly PortConnectionSlots _slots;
     private readonly Socket[] _sockets = [.. Enumerable.Range(0, 12).Select(_ => NewSocket())];
 
-    public PortConnectionSlotsTests() => _places = new(clientsMax: 2, spare: 1, socket => new Owner(_users.GetValueOrDefault(socket), null));
+    public PortConnectionSlotsTests() => _slots = new(clientsMax: 2, spare: 1, socket => new Owner(_users.GetValueOrDefault(socket), null));
 
     private IEnumerable<int> Closed => Enumerable.Range(0, _sockets.Length).Where(number => _sockets[number].SafeHandle.IsClosed);
 
@@ -19,17 +19,17 @@ public sealed class PortConnectionSlotsTests : IDisposable
     [Fact]
     public void Clients_get_a_limited_number_of_slots_and_freed_slots_are_reused()
     {
-        Assert.Equal([true, true, false], _sockets[..3].Select(_places.Take).ToArray());
+        Assert.Equal([true, true, false], _sockets[..3].Select(_slots.Take).ToArray());
         _sockets[0].Dispose();
-        Assert.True(_places.Take(_sockets[3]));
+        Assert.True(_slots.Take(_sockets[3]));
     }
 
     [Fact]
     public void A_member_does_not_use_a_client_slot()
     {
-        _places.Take(_sockets[0]);
-        _places.OnMember(_sockets[0], new NodeId(2));
-        Assert.Equal(0, _places.Clients);
+        _slots.Take(_sockets[0]);
+        _slots.OnMember(_sockets[0], new NodeId(2));
+        Assert.Equal(0, _slots.Clients);
     }
 
     [Fact]
@@ -37,10 +37,10 @@ public sealed class PortConnectionSlotsTests : IDisposable
     {
         foreach ((int number, Socket socket) in _sockets.Index())
         {
-            _places.Take(socket);
-            if (number == 2) _places.OnMember(socket, new NodeId(2));
-            if (number is 3 or 4) _places.OnNonMember(socket);
-            if (number is 5 or 6) await _places.OnHealthCheckAsync(socket);
+            _slots.Take(socket);
+            if (number == 2) _slots.OnMember(socket, new NodeId(2));
+            if (number is 3 or 4) _slots.OnNonMember(socket);
+            if (number is 5 or 6) await _slots.OnHealthCheckAsync(socket);
         }
 
         Assert.Equal([3, 5, 7, 8, 9], Closed);
@@ -55,7 +55,7 @@ public sealed class PortConnectionSlotsTests : IDisposable
         bool Admit(string user, int number)
         {
             _users[_sockets[number]] = user;
-            if (_places.Take(_sockets[number]) || _places.TryAdmit(_sockets[number])) return true;
+            if (_slots.Take(_sockets[number]) || _slots.TryAdmit(_sockets[number])) return true;
             _sockets[number].Dispose();
             return false;
         }

@@ -148,7 +148,7 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
     {
         await using DEngineClient client = Connect(_addresses);
         for (int end = _writes + WritesOfARound; _writes < end; _writes++)
-            await PersistAsync(async () => await client.PutAsync($"k{_writes}", ValueOf(_writes)));
+            await RetryAsync(async () => await client.PutAsync($"k{_writes}", ValueOf(_writes)));
     }
 
     private async Task VerifyAsync(int node)
@@ -156,13 +156,13 @@ internal sealed class ClusterCheck(string[] command, bool usesFaster, bool usesT
         await using DEngineClient client = Connect(_addresses[node]);
         for (int write = 0; write < _writes; write++)
         {
-            KeyValueEntry? found = await PersistAsync(async () => await client.GetAsync($"k{write}", ReadConsistency.Linearizable));
+            KeyValueEntry? found = await RetryAsync(async () => await client.GetAsync($"k{write}", ReadConsistency.Linearizable));
             if (found?.ValueText != ValueOf(write)) throw new InvalidOperationException($"Node {node + 1} has lost write {write}.");
         }
     }
 
     /// <summary>Retries a call through startups and elections, as long as no node has exited by itself.</summary>
-    private async Task<T> PersistAsync<T>(Func<Task<T>> call)
+    private async Task<T> RetryAsync<T>(Func<Task<T>> call)
     {
         for (var clock = Stopwatch.StartNew(); ; await Task.Delay(200))
         {

@@ -39,7 +39,7 @@ public sealed class LogConformanceTests
         LogStorageConformance.Cases.Single(candidate => candidate.Name == name).Run(fixture);
     }
 
-    private static FasterLogOptions In(DirectoryLife incarnation, FasterLogOptions options) =>
+    private static FasterLogOptions OptionsFor(DirectoryLife incarnation, FasterLogOptions options) =>
         options with { Owner = incarnation.Directory, Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog };
 
     private sealed class SimulatedFixture(FasterLogOptions options, ulong seed) : LogStorageFixture
@@ -51,7 +51,7 @@ public sealed class LogConformanceTests
 
         public override ILogStorage Create() => new FasterLogStorage(_disk, options);
 
-        public override ILogStorage CreateIn(DirectoryLife life) => new FasterLogStorage(_disk, In(life, options));
+        public override ILogStorage CreateIn(DirectoryLife life) => new FasterLogStorage(_disk, OptionsFor(life, options));
 
         public override void Crash() => _disk.PowerLoss(ref _random, PowerLossPolicy.Shuffle);
     }
@@ -66,7 +66,7 @@ public sealed class LogConformanceTests
 
         public override ILogStorage Create() => Create(options);
 
-        public override ILogStorage CreateIn(DirectoryLife life) => Create(In(life, options));
+        public override ILogStorage CreateIn(DirectoryLife life) => Create(OptionsFor(life, options));
 
         public override void Crash()
         {

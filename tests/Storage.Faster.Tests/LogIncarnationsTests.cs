@@ -34,7 +34,7 @@ public sealed class LogIncarnationsTests
         {
             var end = new DiskFault(Ends[random.Next(Ends.Length)], (int)random.Next(4096));
             disk.Faults = new FaultAt(disk.OperationCount + random.Next(random.Chance(0.3) ? 30 : 150), end);
-            Live(disk, ref model, ref random);
+            RunIncarnation(disk, ref model, ref random);
             if (random.Chance(0.5)) disk.PowerLoss(ref random, Losses[random.Next(Losses.Length)]);
             else disk.ProcessCrash();
         }
@@ -44,7 +44,7 @@ public sealed class LogIncarnationsTests
         Assert.NotEmpty(model.Current.Entries);
     }
 
-    private static void Live(SimulatedDisk disk, ref LogModel model, ref DeterministicRandom random)
+    private static void RunIncarnation(SimulatedDisk disk, ref LogModel model, ref DeterministicRandom random)
     {
         try
         {

@@ -47,7 +47,7 @@ public sealed class ConformanceTests
         if (fixture.CanCrash || !promise.NeedsCrash) promise.Run(fixture);
     }
 
-    private static WriteAheadLogOptions In(DirectoryLife incarnation, WriteAheadLogOptions options) =>
+    private static WriteAheadLogOptions OptionsFor(DirectoryLife incarnation, WriteAheadLogOptions options) =>
         options with { Owner = incarnation.Directory, Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog };
 
     private sealed class SimulatedFixture(WriteAheadLogOptions options, ulong seed) : LogStorageFixture
@@ -59,7 +59,7 @@ public sealed class ConformanceTests
 
         public override ILogStorage Create() => new WriteAheadLog(_disk, options);
 
-        public override ILogStorage CreateIn(DirectoryLife life) => new WriteAheadLog(_disk, In(life, options));
+        public override ILogStorage CreateIn(DirectoryLife life) => new WriteAheadLog(_disk, OptionsFor(life, options));
 
         public override void Crash() => _disk.PowerLoss(ref _random, PowerLossPolicy.Shuffle);
     }
@@ -74,7 +74,7 @@ public sealed class ConformanceTests
 
         public override ILogStorage Create() => Create(options);
 
-        public override ILogStorage CreateIn(DirectoryLife life) => Create(In(life, options));
+        public override ILogStorage CreateIn(DirectoryLife life) => Create(OptionsFor(life, options));
 
         public override void Crash()
         {

@@ -10,11 +10,11 @@ namespace DEngine.Storage.Tests;
 internal sealed class FaultFrom(long ordinal, DiskFault fault, params DiskOperationKind[] kinds) : IDiskFaults
 {
     /// <summary>The ordinal from which the hard-state file exists. A new log creates the file in its first few operations.</summary>
-    public const long CopyIsThereFrom = 8;
+    public const long HardStateFileExistsFrom = 8;
 
     public DiskFault Before(in DiskOperation operation) =>
         operation.Ordinal >= ordinal && kinds.Contains(operation.Kind) && !IsOverwritten(operation) ? fault : DiskFault.None;
 
     private bool IsOverwritten(in DiskOperation operation) =>
-        fault.Kind == DiskFaultKind.Full && operation is { Kind: DiskOperationKind.Write, File: HardStateFile.Name, Ordinal: >= CopyIsThereFrom };
+        fault.Kind == DiskFaultKind.Full && operation is { Kind: DiskOperationKind.Write, File: HardStateFile.Name, Ordinal: >= HardStateFileExistsFrom };
 }

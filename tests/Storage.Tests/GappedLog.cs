@@ -33,11 +33,11 @@ internal static class GappedLog
     }
 
     /// <summary>Returns a batch that repairs all entries between the intact prefix and the entries after the gap.</summary>
-    public static PersistBatch Filling(List<Entry> sound, IReadOnlyList<Entry> behind)
+    public static PersistBatch CreateRepairBatch(List<Entry> intactPrefix, IReadOnlyList<Entry> afterGap)
     {
-        var batch = new PersistBatch { Ticket = 2, Recovery = RecoveryReason.None, FilledThrough = behind[^1].Index };
-        for (long index = sound.Count + 1; index < behind[0].Index; index++) batch.Fills.Add(Original(index));
-        if (batch.Fills.Count == 0) batch.Fills.Add(Original(behind[0].Index - 1));
+        var batch = new PersistBatch { Ticket = 2, Recovery = RecoveryReason.None, FilledThrough = afterGap[^1].Index };
+        for (long index = intactPrefix.Count + 1; index < afterGap[0].Index; index++) batch.Fills.Add(Original(index));
+        if (batch.Fills.Count == 0) batch.Fills.Add(Original(afterGap[0].Index - 1));
         return batch;
     }
 

@@ -128,7 +128,7 @@ public sealed class PurityTests
         IEnumerable<Finding> types =
             from type in read.Types
             where Impure.Any(name => Covers(name, type)) && !Pure.Any(name => Covers(name, type))
-            where type != "System.Environment" || read.Members.Any(IsImpureOfEnvironment)
+            where type != "System.Environment" || read.Members.Any(IsImpureEnvironmentMember)
             select new Finding(type, $"is referred to by {assembly}");
         IEnumerable<Finding> members =
             from member in read.Members
@@ -139,7 +139,7 @@ public sealed class PurityTests
     }
 
     /// <summary>Compiler-generated iterators read the thread ID only so that they can be reused on the same thread. It affects no result.</summary>
-    private static bool IsImpureOfEnvironment(string member) =>
+    private static bool IsImpureEnvironmentMember(string member) =>
         member.StartsWith("System.Environment.", StringComparison.Ordinal)
         && member is not ("System.Environment.get_CurrentManagedThreadId" or "System.Environment.get_NewLine");
 

@@ -46,7 +46,7 @@ public sealed partial class SupportedApiTests
         Findings.MustBeExcepted(
             from type in Types
             where !IsHidden(type)
-            from exposed in ExposedBy(type).SelectMany(WithParts).Distinct()
+            from exposed in ExposedBy(type).SelectMany(WithComponentTypes).Distinct()
             where Types.Contains(exposed) && IsHidden(exposed)
             select new Finding(TypeText.FullName(type), $"exposes {TypeText.FullName(exposed)}"),
             "An application must be able to see the types of the members that it uses.");
@@ -70,9 +70,9 @@ public sealed partial class SupportedApiTests
             _ => [],
         }).Concat(type.GetInterfaces()).Append(type.BaseType ?? type);
 
-    private static IEnumerable<Type> WithParts(Type type) =>
-        type.HasElementType ? WithParts(type.GetElementType()!)
-        : type.IsConstructedGenericType ? type.GetGenericArguments().SelectMany(WithParts).Append(type.GetGenericTypeDefinition())
+    private static IEnumerable<Type> WithComponentTypes(Type type) =>
+        type.HasElementType ? WithComponentTypes(type.GetElementType()!)
+        : type.IsConstructedGenericType ? type.GetGenericArguments().SelectMany(WithComponentTypes).Append(type.GetGenericTypeDefinition())
         : [type];
 
     [GeneratedRegex(@"^\| `(?<namespace>[\w.]+)` \| (?<types>[^|]+) \|", RegexOptions.Multiline)]

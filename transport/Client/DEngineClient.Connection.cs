@@ -277,7 +277,7 @@ public sealed partial class DEngineClient
         public bool TrySend(long connection, ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload)
         {
             if (ConnectionOf(connection) is not { } open) return false;
-            if (EngineActivities.HasListeners && client.SpanOf(attempt) is { } span) open.Announce(span.ToMessage(), payload.Length);
+            if (EngineActivities.HasListeners && client.SpanOf(attempt) is { } span) open.QueueTraceSpan(span.ToMessage(), payload.Length);
             return open.TrySendCommand(attempt, kind, payload.Span);
         }
 
@@ -285,7 +285,7 @@ public sealed partial class DEngineClient
         {
             if (ConnectionOf(connection) is not { } open || !client._reads.TryGetValue(read, out ReadAttempt? attempt)) return false;
             RemoteRead asked = attempt.Read;
-            if (asked.Span is { } span) open.Announce(span.ToMessage(), asked.Query.Length + asked.Key.Length + asked.After.Length);
+            if (asked.Span is { } span) open.QueueTraceSpan(span.ToMessage(), asked.Query.Length + asked.Key.Length + asked.After.Length);
             if (!asked.Query.IsEmpty) return TrySendQuery(open, attempt);
             return asked.Limit > 0
                 ? open.TrySendScan(new ClientScan(read, asked.Consistency, asked.Limit), asked.Key.Span, asked.After.Span)
@@ -313,8 +313,8 @@ public sealed partial class DEngineClient
             {
                 ReadStatus.Overloaded => failed.Read.Rejection?.ToException()
                     ?? new OverloadedException("Too many reads are pending on the node or in this client."),
-                ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NotServed(),
-                ReadStatus.NoLeader => client.NotServed(),
+                ReadStatus.Stopping => client._isDisposed ? Disposed() : client.NotServedError(),
+                ReadStatus.NoLeader => client.NotServedError(),
                 ReadStatus.Unauthenticated => client.ErrorOf(AccessCheckResult.Unauthenticated, failed.Read.Summary),
                 ReadStatus.PermissionDenied => client.ErrorOf(AccessCheckResult.Denied, failed.Read.Summary),
                 ReadStatus.TooLarge => BeyondLimits(),

@@ -34,8 +34,8 @@ public sealed partial class DEngineClient
 
         // The router knows whether a write may have happened over an earlier connection.
         foreach (ulong write in _writes.Keys) _router.Cancel(write);
-        FailReads(NotServed);
-        FailStreams(NotServed);
+        FailReads(NotServedError);
+        FailStreams(NotServedError);
     }
 
     /// <summary>Records a successful connection. The caller must hold the lock.</summary>

@@ -31,7 +31,7 @@ public sealed partial class DEngineClient
     {
         cancellationToken.ThrowIfCancellationRequested();
         return SubmitAsync(
-            new RemoteWrite<WriteResult>(this, command, static (_, written) => written, cancellationToken) { TakesRejection = true, Span = span });
+            new RemoteWrite<WriteResult>(this, command, static (_, written) => written, cancellationToken) { ReturnsAccessDenial = true, Span = span });
     }
 
     private Call<T> SubmitAsync<T>(CommandBuffer command, Func<DEngineClient, WriteResult, T> resultOf, CancellationToken cancellationToken)
@@ -81,7 +81,7 @@ public sealed partial class DEngineClient
         public Activity? Span { get; set; }
 
         /// <summary>Whether an access denial is returned as the result, instead of causing the client to authenticate again.</summary>
-        public bool TakesRejection { get; init; }
+        public bool ReturnsAccessDenial { get; init; }
 
         /// <summary>Registers for cancellation, which makes the router end the write and report whether it may have been applied.</summary>
         public void OnSubmitted(ulong id)
@@ -101,7 +101,7 @@ public sealed partial class DEngineClient
         public void Deliver()
         {
             if (_failure is not null) Fail(_failure);
-            else if (_written.Rejection != AccessCheckResult.Allowed && !TakesRejection) _ = RetryAsync();
+            else if (_written.Rejection != AccessCheckResult.Allowed && !ReturnsAccessDenial) _ = RetryAsync();
             else if (cancellationToken.IsCancellationRequested && _written.Outcome == OperationOutcome.NoLeader)
                 Fail(new OperationCanceledException(cancellationToken));
             else if (cancellationToken.IsCancellationRequested && _written.Outcome == OperationOutcome.Unknown) Fail(StoppedWaiting());

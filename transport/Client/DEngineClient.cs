@@ -227,7 +227,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     private DEngineException ErrorOf(in WriteResult written) => written switch
     {
         { Outcome: OperationOutcome.NoLeader } when _isDisposed => Disposed(),
-        { Cause: { } rejection } => rejection.IsNoLeader() ? NotServed() : rejection.ToException(),
+        { Cause: { } rejection } => rejection.IsNoLeader() ? NotServedError() : rejection.ToException(),
         { Outcome: OperationOutcome.Applied, OtherReply: null } => new InvalidRequestException(
             "The cluster cannot decode this write. Run the same DEngine release on the client and the nodes."),
         _ => new UnknownOutcomeException(
@@ -254,7 +254,7 @@ public sealed partial class DEngineClient : IKeyValueClient, IAsyncDisposable, I
     /// <summary>The outcome of the last connection to each endpoint, for error messages. The caller must hold the lock.</summary>
     private string EndpointOutcomes => string.Join("; ", Addresses.Select(address => $"{address}: {_lastOutcomes.GetValueOrDefault(address, "no response")}"));
 
-    private DEngineException NotServed()
+    private DEngineException NotServedError()
     {
         lock (_gate)
         {

@@ -14,7 +14,7 @@ public sealed class TlsCertificates
     private volatile CertificateSet _current;
 
     /// <summary>The newest certificate set. It is also the current set, unless a node's reload validator has rejected it.</summary>
-    private CertificateSet _offered;
+    private CertificateSet _newest;
 
     private ReloadValidator? _reloadValidators;
 
@@ -27,12 +27,12 @@ public sealed class TlsCertificates
     /// <param name="intermediates">The intermediate certificates between the certificate and its root. They are sent with the certificate.</param>
     /// <exception cref="ArgumentException">The certificate has no private key or fails an in-memory test handshake, or the list of CAs is empty.</exception>
     public TlsCertificates(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates = null) =>
-        _current = _offered = CertificateSet.Of(certificate, authorities, intermediates);
+        _current = _newest = CertificateSet.Of(certificate, authorities, intermediates);
 
     private TlsCertificates(CertificateFiles files)
     {
         _files = files;
-        _current = _offered = files.Load();
+        _current = _newest = files.Load();
     }
 
     /// <summary>Returns the reason why a node will not switch from the current set to the next one, or null if it will.</summary>
@@ -89,7 +89,7 @@ public sealed class TlsCertificates
             // A node without its CAs would accept any publicly trusted certificate as a member's.
             if (_current.Authorities is not null) ArgumentNullException.ThrowIfNull(authorities);
             if (_current.Own is not null) ArgumentNullException.ThrowIfNull(certificate);
-            (_files, _offered) = (null, next);
+            (_files, _newest) = (null, next);
             _ = Reload();
         }
     }
@@ -112,7 +112,7 @@ public sealed class TlsCertificates
         {
             try
             {
-                _offered = _files?.Load() ?? _offered;
+                _newest = _files?.Load() ?? _newest;
             }
             catch (IOException error)
             {
@@ -125,13 +125,13 @@ public sealed class TlsCertificates
 
     private string? Reload()
     {
-        if (_offered == _current) return null;
+        if (_newest == _current) return null;
         foreach (ReloadValidator validator in Delegate.EnumerateInvocationList(_reloadValidators))
         {
-            if (validator(_current, _offered) is { } reason) return reason;
+            if (validator(_current, _newest) is { } reason) return reason;
         }
 
-        _current = _offered;
+        _current = _newest;
         return null;
     }
 }

@@ -26,7 +26,7 @@ internal sealed class ExpiryCase(IKeyValueClient client)
     private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(1200);
 
     /// <summary>The pause between writing the last key and the first expiry, so that the puts do not overlap with the work of writing the keys.</summary>
-    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PauseBeforeExpiry = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan TimeToLiveMin = TimeSpan.FromMilliseconds(100), WaitTimeout = TimeSpan.FromSeconds(30);
 
@@ -48,7 +48,7 @@ internal sealed class ExpiryCase(IKeyValueClient client)
     private async Task<Sample> RunAsync(NodeGroup cluster, ClusterScenario puts, CancellationToken cancellationToken)
     {
         var others = new OthersMeter(() => cluster.ProcessorTime + Linux.ProcessorTime(Environment.ProcessId));
-        LoadResult without = await PaceAsync(puts, Rest, cancellationToken);
+        LoadResult without = await PaceAsync(puts, PauseBeforeExpiry, cancellationToken);
         TimeSpan firstEnd = await WriteKeysInTimeAsync();
         long count = await CountAsync();
         if (count != Keys)
@@ -83,7 +83,7 @@ internal sealed class ExpiryCase(IKeyValueClient client)
         for (int attempt = 1; attempt <= AttemptsMax; attempt++, allowed *= 2)
         {
             await UntilGoneAsync();
-            TimeSpan writtenBy = _clock.Elapsed + allowed, firstEnd = writtenBy + Rest;
+            TimeSpan writtenBy = _clock.Elapsed + allowed, firstEnd = writtenBy + PauseBeforeExpiry;
             await WriteAsync(Keys, key => _clock.Elapsed is var now && now < writtenBy ? firstEnd + (EndsWithin * (key * Stride % Keys) / Keys) - now : null);
             if (_clock.Elapsed < writtenBy) return firstEnd;
         }

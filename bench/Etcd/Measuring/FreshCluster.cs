@@ -35,7 +35,7 @@ internal static class FreshCluster
     public static async Task<Sample> MeasureCommandAsync(NodeGroup cluster, CancellationToken cancellationToken)
     {
         string leader = cluster.Endpoints[await cluster.FindLeaderAsync(cancellationToken)];
-        var others = new OthersMeter(() => Linux.FamilyTime);
+        var others = new OthersMeter(() => Linux.SelfAndChildrenTime);
         double[] times = new double[Commands];
         for (int i = 0; i < times.Length; i++)
         {

@@ -28,7 +28,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
 
         // These startups are not counted. They make this process compile its clients.
         foreach (Product product in _products) await StartAsync(product, 1, cancellationToken);
-        if (Selected("rest").Length > 0) await RestAsync(cancellationToken);
+        if (Selected("rest").Length > 0) await MeasureIdleAsync(cancellationToken);
         for (int round = 1; round <= options.Rounds * SingleStarts; round++)
         {
             foreach (Product product in Selected("start-1")) Add(await StartAsync(product, 1, cancellationToken), round);
@@ -73,7 +73,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
     /// <summary>
     /// Measures idle clusters. They all idle at the same time, because they leave the machine nearly idle, and then need to settle only once.
     /// </summary>
-    private async Task RestAsync(CancellationToken cancellationToken)
+    private async Task MeasureIdleAsync(CancellationToken cancellationToken)
     {
         results.Announce("idle: starting three nodes of each system, and letting them settle");
         var clusters = new List<NodeGroup>();
@@ -115,7 +115,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
 
     private async Task<Sample> StartAsync(Product product, int nodes, CancellationToken cancellationToken)
     {
-        var others = new OthersMeter(() => Linux.FamilyTime);
+        var others = new OthersMeter(() => Linux.SelfAndChildrenTime);
         TimeSpan took;
         using (var cluster = new NodeGroup(product, data, nodes)) took = await StartAndWriteAsync(cluster, cancellationToken);
         return Timed(product.Label($"{product.Name}-start-{nodes}"), took, others.Read());
@@ -123,7 +123,7 @@ internal sealed class LifecycleRounds(EtcdOptions options, DirectoryInfo data, R
 
     private async Task<IEnumerable<Sample>> FailOverAsync(Product product, CancellationToken cancellationToken)
     {
-        var others = new OthersMeter(() => Linux.FamilyTime);
+        var others = new OthersMeter(() => Linux.SelfAndChildrenTime);
         var times = new List<TimeSpan>();
         using (var cluster = new NodeGroup(product, data, 3, BenchTimeouts.Short))
         {

@@ -14,7 +14,7 @@ internal static class MachineLimit
 
     public static Sample Measure(DirectoryInfo data)
     {
-        var others = new OthersMeter(() => Linux.FamilyTime);
+        var others = new OthersMeter(() => Linux.SelfAndChildrenTime);
         double sync = Sync(Path.Combine(data.FullName, "sync")), roundTrip = RoundTrip();
         var figures = new Dictionary<string, double> { [Figure.LimitMs] = sync + roundTrip, [Figure.SyncMs] = sync, [Figure.RoundTripMs] = roundTrip };
         return new Sample(Catalog.Machine, figures, others.Read());

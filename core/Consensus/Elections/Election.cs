@@ -112,7 +112,7 @@ internal sealed class Election(TimeSpan leaderProtection)
         _preVotes.Clear();
     }
 
-    /// <summary>Counts a pre-vote, and returns whether there are enough to start an election. The rules are those of <see cref="Count"/>.</summary>
+    /// <summary>Counts a pre-vote, and returns whether there are enough to start an election. The rules are those of <see cref="CountVote"/>.</summary>
     public bool CountPreVote(NodeId voter, Membership membership)
     {
         _preVotes.Add(voter);
@@ -131,7 +131,7 @@ internal sealed class Election(TimeSpan leaderProtection)
     /// Counts a vote, and returns whether the election is won. A duplicate counts only once. Winning takes a quorum, or all voters if the election forms a new
     /// cluster: see <see cref="Membership.IsInitial"/>.
     /// </summary>
-    public bool Count(NodeId voter, NodeIdentity directory, Membership membership, long? givenUpTerm = null)
+    public bool CountVote(NodeId voter, NodeIdentity directory, Membership membership, long? givenUpTerm = null)
     {
         Invariant.Holds(!voter.IsNone, "a vote has a voter");
         _votes[voter] = directory;

@@ -8,7 +8,7 @@ namespace DEngine.Core.Elections;
 internal sealed class Tenure(TimeSpan electedAt, TimeSpan electionTimeout)
 {
     /// <summary>The fraction of the election timeout that a tenure lasts. The rest is a margin for clock drift and late timers.</summary>
-    private const double Share = 0.75;
+    private const double TimeoutFraction = 0.75;
 
     /// <summary>The shortest time between renewals. A peer can announce any timeout, and a tiny one must not keep the leader busy with rounds.</summary>
     private static readonly TimeSpan RenewalIntervalMin = TimeSpan.FromMilliseconds(1);
@@ -31,7 +31,7 @@ internal sealed class Tenure(TimeSpan electedAt, TimeSpan electionTimeout)
     /// <summary>Renews the tenure from a confirmed round.</summary>
     /// <param name="roundStartedAt">The start time of a round that a quorum has confirmed.</param>
     /// <param name="shortestTimeout">The shortest election timeout of any member.</param>
-    public void Renew(TimeSpan roundStartedAt, TimeSpan shortestTimeout) => _until = roundStartedAt + (shortestTimeout * Share);
+    public void Renew(TimeSpan roundStartedAt, TimeSpan shortestTimeout) => _until = roundStartedAt + (shortestTimeout * TimeoutFraction);
 
     /// <summary>Returns when the tenure ends, or null if it has not begun or has lapsed.</summary>
     public TimeSpan? Until(TimeSpan now) => now >= _from && now < _until ? _until : null;

@@ -14,7 +14,7 @@ internal sealed class CommitStall(RaftOptions options)
     /// <summary>A large entry gets one more election timeout for this many bytes.</summary>
     private const int BytesPerTimeout = 256 << 10;
 
-    private Progress _seen;
+    private Progress _lastProgress;
     private TimeSpan _waited;
     private TimeSpan _waitedWithSuccessors;
 
@@ -30,8 +30,8 @@ internal sealed class CommitStall(RaftOptions options)
     /// </param>
     public void OnHeartbeat(Progress progress, bool hasSuccessors)
     {
-        bool hasMoved = progress.Committed > _seen.Committed || progress.Entries > _seen.Entries || progress.Transfers > _seen.Transfers;
-        _seen = progress;
+        bool hasMoved = progress.Committed > _lastProgress.Committed || progress.Entries > _lastProgress.Entries || progress.Transfers > _lastProgress.Transfers;
+        _lastProgress = progress;
         _waited = hasMoved ? TimeSpan.Zero : _waited + options.HeartbeatInterval;
         _waitedWithSuccessors = hasMoved || !hasSuccessors ? TimeSpan.Zero : _waitedWithSuccessors + options.HeartbeatInterval;
     }

@@ -104,7 +104,7 @@ internal sealed class LeaderReads(RaftState state, LeaderLog log, ProgressTracke
         {
             // A spare follower, which the quorum does not need because others are faster, is sent a round late, if at all. Its response still proves
             // that it followed this leader after the round had started.
-            if (follower.Rounds.IsHeld && ConfirmedRound < Round) replicator.OfferRound(follower);
+            if (follower.Rounds.IsHeld && ConfirmedRound < Round) replicator.SendOrHoldRound(follower);
             else follower.Rounds.IsHeld = false;
         }
     }
@@ -136,7 +136,7 @@ internal sealed class LeaderReads(RaftState state, LeaderLog log, ProgressTracke
         if (!state.IsAlone && !state.Rounds.IsStarting)
         {
             _ = state.Rounds.Start(state.Now);
-            foreach (PeerProgress follower in followers.Peers) replicator.OfferRound(follower);
+            foreach (PeerProgress follower in followers.Peers) replicator.SendOrHoldRound(follower);
         }
 
         state.Reads.Join(Round);

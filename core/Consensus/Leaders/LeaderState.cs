@@ -123,7 +123,7 @@ internal sealed class LeaderState
     /// Appends a no-op if the voters' wall clocks no longer agree with the date that the log has recorded. With <paramref name="whenIdle"/>, it also
     /// appends one if the log has long been idle, so that the log records how much time has elapsed.
     /// </summary>
-    public void RecordTimes(bool whenIdle)
+    public void AppendClockNoopIfDue(bool whenIdle)
     {
         if (_transfer.IsInProgress || !_log.TryBeginDateCheck()) return;
 

@@ -117,7 +117,7 @@ internal sealed class Replicator(
     }
 
     /// <summary>Sends the current round to a follower, unless a quorum of faster followers will confirm it anyway.</summary>
-    public void OfferRound(PeerProgress follower)
+    public void SendOrHoldRound(PeerProgress follower)
     {
         if (!MayBeSpare(follower) || !_roundSpares.TryHold(follower, state.Membership, state.Now)) SendHeartbeat(follower, state.Rounds.Last);
     }
@@ -188,7 +188,7 @@ internal sealed class Replicator(
     private void SendNextEntries(PeerProgress follower, RaftLog entries)
     {
         RaftOptions options = state.Options;
-        follower.AcceptedBytes.Fade(options.ElectionTimeoutMin / 2, state.Now);
+        follower.AcceptedBytes.Decay(options.ElectionTimeoutMin / 2, state.Now);
         int bytesMax = (int)Math.Min(options.AppendBytesMax, options.Limits.Of(StepLimit.UnprovenBytes, AppendBytesUnproven) + follower.AcceptedBytes.Bytes);
         int countMax = (int)Math.Clamp(log.Gathering.ReleasedIndex + 1 - follower.Next, 0, options.AppendEntriesMax);
         int count = entries.CountFitting(follower.Next, countMax, bytesMax, out long bytes);

@@ -54,7 +54,7 @@ internal sealed class AddressBook(RaftNode raft, INetwork network, TimeSpan nonM
 
     /// <summary>Temporarily gives an address that a peer reports as its own priority over all its other addresses.</summary>
     /// <returns>Whether the peer is already connected at that address.</returns>
-    public bool Try(NodeId peer, string address)
+    public bool TryPreferredAddress(NodeId peer, string address)
     {
         if (Remember(peer, address, isFirst: true)) Publish();
         return network.ConnectedAt(peer) == address;

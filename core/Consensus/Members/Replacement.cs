@@ -61,8 +61,8 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         if (peer is null && becomesVoter && !mayBeNew && !raft.MayHaveLeft(node)) return Reject(ReplacementReason.NeverMember);
         if (peer is null && !mayBeNew && raft.Membership.WasRemoved(node)) return Reject(ReplacementReason.WasRemoved);
         if (raft.MembershipIndex > raft.CommitIndex || raft.Membership.IsJoint) return Wait(ReplacementReason.NotCommitted);
-        if (peer is null) return Make(MembershipTarget.Learner, raft, now);
-        if (standing == DirectoryStanding.Replaced) return Make(MembershipTarget.Removed, raft, now);
+        if (peer is null) return ProposeChange(MembershipTarget.Learner, raft, now);
+        if (standing == DirectoryStanding.Replaced) return ProposeChange(MembershipTarget.Removed, raft, now);
         if (peer.ConfirmedRound < _firstRound) return Wait(ReplacementReason.NotHeard);
         HasProgressed |= peer.Match > _progress?.Match || peer.SnapshotProgress > _progress?.Transfer;
         _progress = (peer.Match, peer.SnapshotProgress);
@@ -71,7 +71,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
 
         // The node must have stored the latest configuration. One that does not get that far may never get any further.
         if (peer.CountedMatch < raft.MembershipIndex) return Wait(ReplacementReason.NotCaughtUp);
-        return isVoter || !becomesVoter ? new ReplacementStep(ReplacementStage.Done) : Make(MembershipTarget.Voter, raft, now);
+        return isVoter || !becomesVoter ? new ReplacementStep(ReplacementStage.Done) : ProposeChange(MembershipTarget.Voter, raft, now);
     }
 
     /// <summary>
@@ -85,7 +85,7 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         return isCommitted ? new ReplacementStep(ReplacementStage.Done) : Wait(ReplacementReason.NotCommitted);
     }
 
-    private ReplacementStep Make(MembershipTarget target, RaftNode raft, TimeSpan now)
+    private ReplacementStep ProposeChange(MembershipTarget target, RaftNode raft, TimeSpan now)
     {
         _before ??= raft.Membership.Find(node);
         string? address = target == MembershipTarget.Learner ? Address ?? raft.StampOf(node).Address ?? (_before ?? raft.Listed.Find(node))?.Address : null;

@@ -28,7 +28,7 @@ public sealed partial class RaftNode
     /// has accepted the loss reports that with every vote until it has seen this configuration committed.
     /// </summary>
     /// <param name="givenUpTerm">See <see cref="Elections.Election.GivenUpTerm"/>.</param>
-    private Membership Branch(long givenUpTerm)
+    private Membership CreateConfigurationAfterLoss(long givenUpTerm)
     {
         HistoryId history = Membership.History with { Branch = 1 + (_random.NextUInt64() >> 1) };
 

@@ -108,7 +108,7 @@ public sealed partial class RaftNode
         bool awaitsVotes = Role == Role.Candidate || _election.IsOpen;
         if (!awaitsVotes || response.Term != Term || !response.Granted || !IsResponseToThisDirectory(response.Candidate)) return;
         if (IsOutdated(from)) _state.ReportOutdated(from);
-        else if (_election.Count(from, response.Voter, Membership, response.GivenUpTerm)) BecomeLeader();
+        else if (_election.CountVote(from, response.Voter, Membership, response.GivenUpTerm)) BecomeLeader();
     }
 
     public void OnStaleTerm(NodeId from, in StaleTerm message, TimeSpan now)
@@ -220,7 +220,7 @@ public sealed partial class RaftNode
     private void CountOwnVoteIfDurable()
     {
         if (Role != Role.Candidate || IsStoringVote) return;
-        if (_election.Count(Id, Identity, Membership)) BecomeLeader();
+        if (_election.CountVote(Id, Identity, Membership)) BecomeLeader();
     }
 
     private void BecomeLeader()
@@ -237,7 +237,7 @@ public sealed partial class RaftNode
 
         // The term's first entry forms a new cluster, or starts a new branch of the history if a voter has accepted a data loss (Y3). Otherwise it is a no-op.
         if (Membership.IsInitial) _leadership.Members.Append(Membership.WithDirectories(DirectoryOfVoter, NewHistory()));
-        else if (_election.GivenUpTerm is { } givenUp && Membership.History.IsFormed) _leadership.Members.Append(Branch(givenUp));
+        else if (_election.GivenUpTerm is { } givenUp && Membership.History.IsFormed) _leadership.Members.Append(CreateConfigurationAfterLoss(givenUp));
         else _leadership.AppendNoop();
         _election.Win();
     }

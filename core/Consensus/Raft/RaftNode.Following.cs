@@ -50,7 +50,7 @@ public sealed partial class RaftNode
                 break;
             case AppendOutcome.PreviousEntryMissing:
                 LogPosition hint = Log.LastAtOrBelow(request.Previous.Index, request.Previous.Term);
-                Confirmations.Send(from, new AppendRejected(Term, request.Previous.Index, hint, Confirmable(request.Round), Identity));
+                Confirmations.Send(from, new AppendRejected(Term, request.Previous.Index, hint, RoundForResponse(request.Round), Identity));
                 break;
             case AppendOutcome.PreviousEntryCompacted:
                 // Compacted entries are committed. The leader checks that its own log has this position (Y6).
@@ -89,7 +89,7 @@ public sealed partial class RaftNode
         RequestRecovery();
         EndRecoveryIfDone();
         if (heartbeat.Round == 0) return;
-        Confirmations.Send(from, new HeartbeatResponse(Term, Confirmable(heartbeat.Round), Identity) { DateMs = _time.DateMsFor(from) });
+        Confirmations.Send(from, new HeartbeatResponse(Term, RoundForResponse(heartbeat.Round), Identity) { DateMs = _time.DateMsFor(from) });
     }
 
     /// <summary>Reports that a peer has sent something that no correct node sends (M2). The message has no other effect.</summary>
@@ -158,7 +158,7 @@ public sealed partial class RaftNode
     /// one by that number.
     /// </summary>
     private void Acknowledge(NodeId leader, LogPosition match) =>
-        Effects.AfterPersist.Send(leader, new AppendAccepted(Term, match, Confirmable(_match.RoundIn(Term)), RecoveryMark, Identity));
+        Effects.AfterPersist.Send(leader, new AppendAccepted(Term, match, RoundForResponse(_match.RoundIn(Term)), RecoveryIdForAcks, Identity));
 
     /// <summary>
     /// Appends the entries that the log lacks. The log is truncated only at a real conflict, because a delayed copy of an old append must not remove newer

@@ -26,7 +26,7 @@ public sealed partial class RaftNode
     private readonly TimeSpan _startedAt;
     private bool _isFormingReported;
     private DirectoryStamp _stamp;
-    private Membership? _stampOf;
+    private Membership? _stampedMembership;
 
     /// <summary>The identity of this node's data directory, or none in tests that do not need one.</summary>
     public NodeIdentity Identity { get; }
@@ -51,9 +51,9 @@ public sealed partial class RaftNode
         get
         {
             // The stamp is read for every frame, so it is cached, and rebuilt only when the membership changes.
-            if (_stampOf != Membership)
+            if (_stampedMembership != Membership)
             {
-                _stampOf = Membership;
+                _stampedMembership = Membership;
                 string? logged = IsKnownAs(Id, Identity) ? Membership.FindOrDefault(Id).Address : null;
                 _stamp = new DirectoryStamp(
                     Identity, Incarnation, History, _pastIncarnations, Membership.Losses, (uint)Options.ElectionTimeoutMin.TotalMilliseconds,

@@ -160,8 +160,8 @@ public sealed partial class RaftNode : ILeaderHost
         return _leadership?.Reads.IsEndorsed(from, request) ?? false;
     }
 
-    /// <inheritdoc cref="LeaderState.RecordTimes"/>
-    internal void RecordTimes(bool whenIdle, TimeSpan now) => LeadershipAt(now)?.RecordTimes(whenIdle);
+    /// <inheritdoc cref="LeaderState.AppendClockNoopIfDue"/>
+    internal void AppendClockNoopIfDue(bool whenIdle, TimeSpan now) => LeadershipAt(now)?.AppendClockNoopIfDue(whenIdle);
 
     /// <inheritdoc cref="LeaderState.OnForwardedBy"/>
     internal void OnForwardedBy(NodeId from, TimeSpan now) => _leadership?.OnForwardedBy(from, now);

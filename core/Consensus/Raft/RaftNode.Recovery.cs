@@ -48,13 +48,13 @@ public sealed partial class RaftNode
     /// <summary>
     /// The recovery id that acknowledgments carry, or 0 if this node counts toward a quorum. It tells the leader which acknowledgments it may count.
     /// </summary>
-    private ulong RecoveryMark => Counts ? 0 : _recovery.Id;
+    private ulong RecoveryIdForAcks => Counts ? 0 : _recovery.Id;
 
     /// <summary>
     /// Returns the round number for a response. Leases and reads rely on confirmed rounds, so a node that does not count toward a quorum negates the number.
     /// That shows that it has received the round, without confirming it.
     /// </summary>
-    private long Confirmable(long round) => Counts ? round : -round;
+    private long RoundForResponse(long round) => Counts ? round : -round;
 
     /// <summary>
     /// Handles an operator's accept-loss command: this node continues with the data that is left, although acknowledged entries may be lost. The longest log

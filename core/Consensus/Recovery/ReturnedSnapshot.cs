@@ -8,7 +8,7 @@ namespace DEngine.Core.Recovery;
 /// <summary>The rules for a snapshot that could not be read at an earlier startup, and that an operator may have restored or repaired since (Y4).</summary>
 internal static class ReturnedSnapshot
 {
-    private const int PartBytes = 1 << 20;
+    private const int BatchBytes = 1 << 20;
 
     /// <summary>
     /// Whether a snapshot that was set aside is better than what the node has. Positions are ordered by term first, so a snapshot from before an accepted loss
@@ -16,14 +16,14 @@ internal static class ReturnedSnapshot
     /// </summary>
     /// <param name="aside">The last position of the snapshot that was set aside.</param>
     /// <param name="usable">The last position of the newest snapshot in use, or the origin if there is none.</param>
-    /// <param name="restsOn">The log needs a snapshot up to this index.</param>
+    /// <param name="requiredSnapshotIndex">The log needs a snapshot up to this index.</param>
     /// <param name="entries">The entries of the log.</param>
     /// <param name="found">The result of opening the log's storage.</param>
-    public static bool IsWanted(LogPosition aside, LogPosition usable, long restsOn, List<Entry> entries, in LogRecovery found)
+    public static bool IsWanted(LogPosition aside, LogPosition usable, long requiredSnapshotIndex, List<Entry> entries, in LogRecovery found)
     {
-        if (aside <= usable || aside.Index <= usable.Index || aside.Index < restsOn) return false;
+        if (aside <= usable || aside.Index <= usable.Index || aside.Index < requiredSnapshotIndex) return false;
         if (found.Recovery == RecoveryReason.Damaged && (entries.Count == 0 || aside > entries[^1].Position)) return true;
-        return restsOn > usable.Index && (entries.Count == 0 ? aside.Index == restsOn : Continues(entries, aside));
+        return requiredSnapshotIndex > usable.Index && (entries.Count == 0 ? aside.Index == requiredSnapshotIndex : Continues(entries, aside));
     }
 
     /// <summary>
@@ -45,13 +45,13 @@ internal static class ReturnedSnapshot
         LogPosition last = entries.Count > 0 ? entries[^1].Position : snapshot;
         IReadOnlyList<Entry>? piece = found.Pieces?.MaxBy(static piece => piece[^1].Position);
         if (piece is not null && !Continues(piece, last)) return found;
-        Queue<Entry> behind = new((piece ?? []).Where(entry => entry.Index > last.Index));
-        bool isComplete = found.CompleteThroughBeforeTruncation == last.Index + behind.Count;
+        Queue<Entry> remaining = new((piece ?? []).Where(entry => entry.Index > last.Index));
+        bool isComplete = found.CompleteThroughBeforeTruncation == last.Index + remaining.Count;
         try
         {
-            while (behind.Count > 0)
+            while (remaining.Count > 0)
             {
-                PersistBatch part = NextPart(behind);
+                PersistBatch part = NextBatch(remaining);
                 log.Write(part);
                 entries.AddRange(part.Entries);
                 found = found with { LastPosition = entries[^1].Position, DroppedBefore = entries[0].Index };
@@ -71,10 +71,10 @@ internal static class ReturnedSnapshot
         return isComplete ? found with { Recovery = RecoveryReason.None, Pieces = null } : found;
     }
 
-    private static PersistBatch NextPart(Queue<Entry> entries)
+    private static PersistBatch NextBatch(Queue<Entry> entries)
     {
         var part = new PersistBatch();
-        for (long bytes = 0; bytes < PartBytes && entries.TryDequeue(out Entry entry); bytes += entry.Size) part.Add(entry);
+        for (long bytes = 0; bytes < BatchBytes && entries.TryDequeue(out Entry entry); bytes += entry.Size) part.Add(entry);
         return part;
     }
 

@@ -12,7 +12,7 @@ namespace DEngine.Core.Replication;
 internal sealed class Commitment(long index, bool isKnown = true)
 {
     private (long Term, long Index) _leaderCommit;
-    private long _shownFrom;
+    private long _servableFromIndex;
 
     /// <summary>The highest index that is known to be committed.</summary>
     public long Index { get; private set; } = index;
@@ -59,11 +59,11 @@ internal sealed class Commitment(long index, bool isKnown = true)
     /// index that this leader has announced, even if this node's log has not reached it.
     /// </summary>
     /// <param name="term">The leader's term.</param>
-    public void OnCommittedInTerm(long term) => (IsKnown, _shownFrom) = (true, _leaderCommit.Term == term ? Math.Max(Index, _leaderCommit.Index) : Index);
+    public void OnCommittedInTerm(long term) => (IsKnown, _servableFromIndex) = (true, _leaderCommit.Term == term ? Math.Max(Index, _leaderCommit.Index) : Index);
 
     /// <summary>Whether a state may be served to readers, because it is at least roughly as new as what the node served before it restarted (R8).</summary>
     /// <param name="appliedIndex">The index up to which the state has been applied.</param>
-    public bool MayShow(long appliedIndex) => IsKnown && appliedIndex >= _shownFrom;
+    public bool MayShow(long appliedIndex) => IsKnown && appliedIndex >= _servableFromIndex;
 
     /// <summary>
     /// Records the commit index that a term's leader has announced, which may be beyond this node's log. The values from earlier leaders are discarded, because

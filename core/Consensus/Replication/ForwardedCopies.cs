@@ -33,7 +33,7 @@ internal sealed class ForwardedCopies
     private long _laterCopyIndex;
 
     /// <summary>Records a command that has arrived for the term that this node leads, and returns what is known about its other copies.</summary>
-    public ForwardedCopy Note(NodeId from, ulong id, long term)
+    public ForwardedCopy RecordArrival(NodeId from, ulong id, long term)
     {
         if (term != _term)
         {
@@ -53,7 +53,7 @@ internal sealed class ForwardedCopies
         return ForwardedCopy.First;
     }
 
-    /// <summary>Whether <see cref="Note"/> would return <see cref="ForwardedCopy.Barred"/>.</summary>
+    /// <summary>Whether <see cref="RecordArrival"/> would return <see cref="ForwardedCopy.Barred"/>.</summary>
     public bool IsBarred(NodeId from, ulong id, long term) =>
         term == _term && _ranges.TryGetValue((from, id >> 32), out (long Seen, long Refused) range) && (uint)id <= range.Refused;
 
@@ -62,7 +62,7 @@ internal sealed class ForwardedCopies
     /// </summary>
     public bool TryBarFirst(NodeId from, ulong id, long term)
     {
-        if (Note(from, id, term) != ForwardedCopy.First) return false;
+        if (RecordArrival(from, id, term) != ForwardedCopy.First) return false;
         _ranges[(from, id >> 32)] = ((uint)id, (uint)id);
         return true;
     }

@@ -6,14 +6,14 @@ namespace DEngine.Core.Replication;
 internal sealed class RecentBytes
 {
     private double _bytes;
-    private TimeSpan _fadedAt;
+    private TimeSpan _decayedAt;
 
     public long Bytes => (long)_bytes;
 
     public void Add(long bytes) => _bytes += bytes;
 
-    public void Fade(TimeSpan period, TimeSpan now)
+    public void Decay(TimeSpan period, TimeSpan now)
     {
-        if (now > _fadedAt) (_bytes, _fadedAt) = (_bytes * (period / (period + now - _fadedAt)), now);
+        if (now > _decayedAt) (_bytes, _decayedAt) = (_bytes * (period / (period + now - _decayedAt)), now);
     }
 }

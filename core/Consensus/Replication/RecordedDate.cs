@@ -15,7 +15,7 @@ internal readonly record struct RecordedDate(long OffsetMs)
     public static RecordedDate? Of(long dateMs, TimeSpan time) => dateMs == 0 ? null : new RecordedDate(dateMs - (time.Ticks / TimeSpan.TicksPerMillisecond));
 
     /// <summary>Returns the date that an entry records, or null if it records none.</summary>
-    public static RecordedDate? In(in Entry entry)
+    public static RecordedDate? FromEntry(in Entry entry)
     {
         if (entry.Kind is not (EntryKind.Noop or EntryKind.Membership) || entry.Stamp.Level < FeatureLevel.Fourth) return null;
         ReadOnlySpan<byte> payload = entry.Payload.Span;

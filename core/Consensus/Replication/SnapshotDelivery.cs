@@ -25,7 +25,7 @@ internal enum SnapshotReason : byte
 internal sealed class SnapshotDelivery(SnapshotReason reason, long neededIndex, StallTimer stall)
 {
     /// <summary>A state counts as shrunk if its size has fallen by more than the original size divided by this number.</summary>
-    private const int ShrunkShare = 8;
+    private const int ShrinkDivisor = 8;
 
     private const int RenewalGrowthMax = 64;
 
@@ -56,7 +56,7 @@ internal sealed class SnapshotDelivery(SnapshotReason reason, long neededIndex, 
     /// Whether the leader's state has become much smaller since the snapshot was taken, so that a newer snapshot may fit on the follower's disk. The
     /// decrease is compared with the size of the whole snapshot, which may be mostly the application's state.
     /// </summary>
-    private bool HasStateShrunk => _capturedBytes - stall.Last.StateBytes > Math.Max(_capturedBytes, Transfer?.Snapshot.Bytes ?? 0) / ShrunkShare;
+    private bool HasStateShrunk => _capturedBytes - stall.Last.StateBytes > Math.Max(_capturedBytes, Transfer?.Snapshot.Bytes ?? 0) / ShrinkDivisor;
 
     /// <summary>Called in every pass, after the timer has been updated.</summary>
     public void OnPass()

@@ -44,7 +44,7 @@ internal sealed class SnapshotSender(SnapshotPolicy policy, StepLimits limits = 
         }
         else
         {
-            transfer.Pace.Fade(policy.Patience / 3, now);
+            transfer.Pace.Decay(policy.Patience / 3, now);
             if (!IsWindowOpen(transfer) || now < _nextBytesAt) return false;
             length = (int)Math.Min(Math.Min(policy.ChunkBytes, FittingBytes(transfer) / ChunksPerWindow), transfer.Snapshot.Bytes - offset);
             Invariant.Holds(length > 0, "an open window has capacity for at least one byte", offset, transfer.Snapshot);

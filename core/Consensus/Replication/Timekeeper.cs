@@ -63,7 +63,7 @@ internal sealed class Timekeeper(RaftState state, Func<TimeSpan, long?> dateMsAt
     {
         _clock.Follow(entry.Term, entry.Stamp.Time, state.Now);
         _lastStamp = entry.Stamp.Time;
-        if (RecordedDate.In(entry) is { } date) _recordedDate = date;
+        if (RecordedDate.FromEntry(entry) is { } date) _recordedDate = date;
     }
 
     /// <summary>Adopts the times of a restored snapshot, unless the log has later ones.</summary>

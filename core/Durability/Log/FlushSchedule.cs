@@ -10,7 +10,7 @@ namespace DEngine.Core.Persistence;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FlushSchedule(FlushLimits? limits)
 {
-    private bool _isPromise;
+    private bool _mustSurvivePowerLoss;
 
     /// <summary>The sync deadline for the writes that no sync covers yet, or null if there are none.</summary>
     private TimeSpan? _deadline;
@@ -31,7 +31,7 @@ public sealed class FlushSchedule(FlushLimits? limits)
     /// Gets whether the written data must be synced before it is acknowledged. With memory-first persistence, that is so if it includes state that must survive
     /// a power loss, or if the limit on unsynced entries has been reached (S3).
     /// </summary>
-    public bool MustSyncFirst => IsDirty && (limits is null || _isPromise || BufferedEntries >= limits.BufferedEntriesMax);
+    public bool MustSyncFirst => IsDirty && (limits is null || _mustSurvivePowerLoss || BufferedEntries >= limits.BufferedEntriesMax);
 
     /// <summary>
     /// Gets the latest time at which the next background sync must start, or null if no writes are waiting for one or a sync is already in progress.
@@ -52,13 +52,13 @@ public sealed class FlushSchedule(FlushLimits? limits)
     {
         // These must also survive a power loss. A node that forgets its vote can vote twice. A node that forgets that it is recovering counts toward a quorum
         // without entries that it has acknowledged. A node that forgets the membership may not know that it is a member (Z4).
-        _isPromise |= batch.HardState is not null || batch.Recovery is not null || batch.HasMembership;
+        _mustSurvivePowerLoss |= batch.HardState is not null || batch.Recovery is not null || batch.HasMembership;
         _deadline ??= limits is null ? TimeSpan.Zero : now + limits.Interval;
         BufferedEntries += batch.EntryCount;
     }
 
     /// <summary>Records that everything written so far is durable.</summary>
-    public void OnSynced() => (_deadline, _syncing, _isPromise, BufferedEntries) = (null, null, false, 0);
+    public void OnSynced() => (_deadline, _syncing, _mustSurvivePowerLoss, BufferedEntries) = (null, null, false, 0);
 
     internal void OnSyncBegun() => (_deadline, _syncing) = (null, (BufferedEntries, _deadline!.Value));
 

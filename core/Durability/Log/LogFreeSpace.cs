@@ -28,10 +28,10 @@ internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
     {
         get
         {
-            if (Leaves(_fullBelow, options.RoomMarginBytes)) return false;
+            if (WouldLeaveFree(_fullBelow, options.RoomMarginBytes)) return false;
             storage.GiveBack();
             Measure();
-            return !Leaves(_fullBelow, options.RoomMarginBytes);
+            return !WouldLeaveFree(_fullBelow, options.RoomMarginBytes);
         }
     }
 
@@ -49,8 +49,8 @@ internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
     /// <param name="addsNoData">The <see cref="PersistBatch.AddsNoData"/> flag of the whole batch.</param>
     public bool Admits(PersistBatch part, long bytes, bool addsNoData = false)
     {
-        if (!part.HasCommands || Leaves(_leavesFree, bytes + (options.RoomMarginBytes / 2))) return true;
-        return _deletionsLeaveFree is { } floor && Leaves(Math.Max(floor, 1), bytes) && (addsNoData || !AddsData(part));
+        if (!part.HasCommands || WouldLeaveFree(_leavesFree, bytes + (options.RoomMarginBytes / 2))) return true;
+        return _deletionsLeaveFree is { } floor && WouldLeaveFree(Math.Max(floor, 1), bytes) && (addsNoData || !AddsData(part));
     }
 
     public void OnWritten(long bytes) => _written += bytes + Entry.HeaderSize;
@@ -90,7 +90,7 @@ internal sealed class LogFreeSpace(ILogStorage storage, LogWorkOptions options)
     }
 
     /// <summary>Returns true if <paramref name="left"/> bytes remain free after a write. If that is 0, the device is not queried.</summary>
-    private bool Leaves(long left, long bytes)
+    private bool WouldLeaveFree(long left, long bytes)
     {
         if (left == 0) return true;
 

@@ -44,7 +44,7 @@ internal sealed class LogParts
         foreach (Entry fill in batch.Fills) CurrentBytes += fill.Size;
         foreach (ref readonly Entry entry in batch.Entries) CurrentBytes += entry.Size;
         _isWhole = CurrentBytes <= bytesMax;
-        if (!_isWhole) Cut(batch);
+        if (!_isWhole) BuildNextPart(batch);
     }
 
     /// <summary>Forgets the current batch. Call it after a truncation has removed the written parts of a partly written batch.</summary>
@@ -64,7 +64,7 @@ internal sealed class LogParts
             return;
         }
 
-        Cut(batch);
+        BuildNextPart(batch);
     }
 
     /// <summary>
@@ -72,7 +72,7 @@ internal sealed class LogParts
     /// node's recovery, so the record that ends it goes with the last of them. Next come the truncation together with the first new entries, and then
     /// the remaining entries. If the batch has no replacements, a change of the recovery state goes with the last new entry.
     /// </summary>
-    private void Cut(PersistBatch batch)
+    private void BuildNextPart(PersistBatch batch)
     {
         bool isFirst = _fills == 0 && _entries == 0;
         _part.Reset();
@@ -95,14 +95,14 @@ internal sealed class LogParts
             _part.FilledThrough = batch.FilledThrough;
             bool isLast = _fills == batch.Fills.Count;
             if (isLast) _part.Recovery = batch.Recovery;
-            if (isLast && batch.EntryCount == 0) CutAsIn(batch);
+            if (isLast && batch.EntryCount == 0) CopyTruncationFrom(batch);
             if (isLast && batch.EntryCount == 0) _part.Committed = batch.Committed;
             ClosesGap = isLast && batch.EntryCount > 0;
             return;
         }
 
         ClosesGap = false;
-        if (_entries == 0) CutAsIn(batch);
+        if (_entries == 0) CopyTruncationFrom(batch);
         do
         {
             Entry entry = batch.Entries[_entries++];
@@ -118,5 +118,5 @@ internal sealed class LogParts
         if (batch.Fills.Count == 0) _part.Recovery = batch.Recovery;
     }
 
-    private void CutAsIn(PersistBatch batch) => (_part.TruncateFrom, _part.RestartsAfter) = (batch.TruncateFrom, batch.RestartsAfter);
+    private void CopyTruncationFrom(PersistBatch batch) => (_part.TruncateFrom, _part.RestartsAfter) = (batch.TruncateFrom, batch.RestartsAfter);
 }

@@ -37,7 +37,7 @@ public sealed class LogWork
     private long _lastAdded;
     private long _triedDrop;
     private long _droppedForSpaceBefore;
-    private long _cutTicket;
+    private long _earlyTruncationTicket;
     private long _committed;
     private bool _isRejected;
     private bool _isRejectedDespiteFreeSpace;
@@ -160,7 +160,7 @@ public sealed class LogWork
             isRejected = !TryWrite(batch, ref bytes, now);
             if (isRejected)
             {
-                if (!TryCut(now)) break;
+                if (!TryTruncateEarly(now)) break;
                 isRejected = false;
                 continue;
             }
@@ -304,7 +304,7 @@ public sealed class LogWork
     /// tickets of the skipped batches complete with that batch's ticket.
     /// </summary>
     /// <returns>True if the log was truncated. The write is then worth retrying, because drops may now go further.</returns>
-    private bool TryCut(TimeSpan now)
+    private bool TryTruncateEarly(TimeSpan now)
     {
         _part.Reset();
         long lowest = long.MaxValue;
@@ -337,10 +337,10 @@ public sealed class LogWork
         }
 
         // Truncating early is useless if it saves no write and lets no drop go further, because the log is append-only.
-        if (until <= _cutTicket || (until == _waiting.Peek().Ticket && wanted <= _part.TruncateFrom)) return false;
+        if (until <= _earlyTruncationTicket || (until == _waiting.Peek().Ticket && wanted <= _part.TruncateFrom)) return false;
         if (!TryWritePart(_part)) return false;
         _parts.Forget();
-        _cutTicket = until;
+        _earlyTruncationTicket = until;
         _droppedForSpaceBefore = 0;
         _flush.OnWritten(_part, now);
         while (_waiting.Peek().Ticket < until) _waiting.Dequeue();
@@ -383,7 +383,7 @@ public sealed class LogWork
 
     private long LowestIndex(PersistBatch batch)
     {
-        long lowest = batch.TruncateFrom is { } from && batch.Ticket != _cutTicket ? from : long.MaxValue;
+        long lowest = batch.TruncateFrom is { } from && batch.Ticket != _earlyTruncationTicket ? from : long.MaxValue;
         if (batch.Fills.Count > 0) lowest = Math.Min(lowest, batch.Fills[0].Index);
         return batch.EntryCount > 0 ? Math.Min(lowest, batch.Entries[0].Index) : lowest;
     }

@@ -124,7 +124,7 @@ public sealed class PersistBatch
     {
         Invariant.Holds(EntryCount == 0 || _entries[EntryCount - 1].Index + 1 == entry.Index, "a persist batch has no gaps");
         if (EntryCount == _entries.Length) Array.Resize(ref _entries, EntryCount * 2);
-        Note(entry.Kind);
+        UpdateFlagsFor(entry.Kind);
         _entries[EntryCount++] = entry;
     }
 
@@ -139,7 +139,7 @@ public sealed class PersistBatch
 
         // Recompute the flags, so that removed commands do not make the rest of the batch wait for disk space.
         HasMembership = HasCommands = false;
-        foreach (ref readonly Entry entry in Entries) Note(entry.Kind);
+        foreach (ref readonly Entry entry in Entries) UpdateFlagsFor(entry.Kind);
     }
 
     /// <summary>Clears the batch for reuse, and releases its references to the payloads.</summary>
@@ -165,7 +165,7 @@ public sealed class PersistBatch
         Ticket = 0;
     }
 
-    private void Note(EntryKind kind)
+    private void UpdateFlagsFor(EntryKind kind)
     {
         HasMembership |= kind == EntryKind.Membership;
         HasCommands |= kind is EntryKind.Command or EntryKind.RegisterSession;

@@ -19,7 +19,7 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
     /// Whether the disk may still hold entries from before the start of the in-memory log. They may be from an earlier incarnation that ended before dropping
     /// them, from before a leader's snapshot, or in files that otherwise hold only truncated entries.
     /// </summary>
-    private bool _isDropOwed = true;
+    private bool _isDiskDropPending = true;
 
     /// <summary>The last index of a part of the log that is corrupted on disk. That part is dropped as soon as a snapshot covers it (Y4).</summary>
     public long CorruptedThrough { get; set; }
@@ -29,7 +29,7 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
         Math.Min(policy.LogBytesBeside(snapshotBytes) * (isSendingSnapshot ? GrowthForTransfer : 1), policy.LogBytesInTransferMax);
 
     /// <summary>Records a truncation. The truncated entries may have been the only reason to keep a log file.</summary>
-    public void OnTruncated() => _isDropOwed = true;
+    public void OnTruncated() => _isDiskDropPending = true;
 
     /// <summary>Drops the entries that no longer need to be kept.</summary>
     /// <param name="log">The log.</param>
@@ -55,9 +55,9 @@ internal sealed class LogCompaction(SnapshotPolicy policy)
         through = Math.Min(through, appliedIndex);
         if (through >= log.FirstIndex) beforeDrop?.Invoke(through);
         if (through >= log.FirstIndex) log.DropThrough(through);
-        else if (!_isDropOwed || appliedIndex < log.Base.Index) return false;
+        else if (!_isDiskDropPending || appliedIndex < log.Base.Index) return false;
         Invariant.Holds(log.Base.Index <= snapshotIndex, "compacted entries are covered by a snapshot (K2)", log.Base, snapshotIndex);
-        _isDropOwed = false;
+        _isDiskDropPending = false;
         return true;
     }
 

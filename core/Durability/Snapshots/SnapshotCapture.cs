@@ -28,7 +28,7 @@ public sealed class SnapshotCapture : IDisposable
     private ReadOnlyMemory<byte>? _times;
     private int _timesWritten;
     private bool _hasEnded;
-    private bool _isMarkDue;
+    private bool _isOmittedMarkerDue;
     private Membership? _membership;
 
     internal SnapshotCapture(
@@ -38,7 +38,7 @@ public sealed class SnapshotCapture : IDisposable
         _membership = membership is { IsInitial: false } ? membership : null;
         _sessions = sessions;
         _state = state;
-        _isMarkDue = state is null;
+        _isOmittedMarkerDue = state is null;
         _applied = applied;
         _stateDigest = stateDigest;
         _time = time;
@@ -106,9 +106,9 @@ public sealed class SnapshotCapture : IDisposable
         }
 
         section = SnapshotSection.Omitted;
-        if (_isMarkDue)
+        if (_isOmittedMarkerDue)
         {
-            _isMarkDue = false;
+            _isOmittedMarkerDue = false;
             return true;
         }
 

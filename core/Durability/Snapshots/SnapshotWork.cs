@@ -48,13 +48,13 @@ public sealed class SnapshotWork(
     private readonly List<SnapshotId> _undecided = [];
 
     /// <summary>The peers for which a transfer has begun, but no bytes have been read yet.</summary>
-    private readonly List<NodeId> _beginning = [];
+    private readonly List<NodeId> _peersAwaitingFirstRead = [];
     private SnapshotRequest.Save? _saving;
     private bool _isWritingPages;
     private LogPosition _lastSaved;
     private SnapshotId _receiving;
     private SnapshotRestore? _finishing;
-    private bool _owesBuildEnded;
+    private bool _isBuildEndedPending;
     private SnapshotId _lastReceived;
     private long _received;
     private (SnapshotId Snapshot, int Steps) _furthestRestore;
@@ -147,16 +147,16 @@ public sealed class SnapshotWork(
         Lane.LongJobs => _longJobs.Count > 0,
         Lane.MachineJobs => _machineJobs.Count > 0,
         Lane.Save => IsSaving,
-        Lane.Requests => _finishing is not null || _owesBuildEnded || _requests.Count > 0,
+        Lane.Requests => _finishing is not null || _isBuildEndedPending || _requests.Count > 0,
         _ => throw new InvariantViolationException($"broken: unknown lane {lane}"),
     };
 
     private SnapshotResult? StepRequest()
     {
         if (_finishing is not null) return StepFinish(_finishing);
-        if (_owesBuildEnded)
+        if (_isBuildEndedPending)
         {
-            _owesBuildEnded = false;
+            _isBuildEndedPending = false;
             return new SnapshotResult.BuildEnded();
         }
 
@@ -176,7 +176,7 @@ public sealed class SnapshotWork(
                 store.Bytes.Release();
                 return result;
             case SnapshotRequest.Build build:
-                _owesBuildEnded = true;
+                _isBuildEndedPending = true;
                 return build.Snapshot == _receiving && _received == _receiving.Bytes ? BeginFinish(needsData: true) : null;
             case SnapshotRequest.Reload reload:
                 SnapshotRestore restore = reload.BeginRestore();
@@ -327,7 +327,7 @@ public sealed class SnapshotWork(
             if (!read.InMemory.IsEmpty) read.InMemory.Span.Slice((int)read.Offset, read.Length).CopyTo(bytes.Span);
             else if (read.Offer is { } offer) count = read.Length > 0 ? offer.Read(read.Peer, read.Offset, bytes.Span) : 0;
             else if (read.Length > 0) count = ReadStored(read, bytes.Span);
-            else if (read.Offset == 0 && !_beginning.Contains(read.Peer)) _beginning.Add(read.Peer);
+            else if (read.Offset == 0 && !_peersAwaitingFirstRead.Contains(read.Peer)) _peersAwaitingFirstRead.Add(read.Peer);
             if (count == ISnapshotStorage.ReadGoesOn)
             {
                 bytes.Release();
@@ -350,7 +350,7 @@ public sealed class SnapshotWork(
     /// </summary>
     private int ReadStored(SnapshotRequest.Read read, Span<byte> bytes)
     {
-        if (_beginning.Remove(read.Peer) && read.Offset > 0) storage.Read(read.Snapshot, 0, []);
+        if (_peersAwaitingFirstRead.Remove(read.Peer) && read.Offset > 0) storage.Read(read.Snapshot, 0, []);
         return storage.Read(read.Snapshot, read.Offset, bytes);
     }
 

@@ -236,9 +236,9 @@ internal sealed class MachineRegistry
         if (skip.Index < record.Comparison.AgreedIndex) return $"A majority has got past entry {skip.Index}, so it is not skipped.";
 
         // If the state cannot be saved, any command up to the fault may have caused that.
-        bool isGuilty = record.Halts.Values.Any(halt => halt.Fault.Kind == HaltKind.Save ? skip.Index <= halt.Fault.Index
+        bool mayHaveCausedHalt = record.Halts.Values.Any(halt => halt.Fault.Kind == HaltKind.Save ? skip.Index <= halt.Fault.Index
             : halt.Fault.Kind == HaltKind.Command && skip.Index == halt.Fault.Index);
-        return isGuilty && skip.Index > 0 && skip.Index < index ? ""
+        return mayHaveCausedHalt && skip.Index > 0 && skip.Index < index ? ""
             : $"The state machine \"{skip.Name}\" has not failed on entry {skip.Index}, so it is not skipped: {record.Halts.Values.First().Fault.Cause}.";
     }
 

@@ -114,7 +114,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     /// read the whole state.
     /// </summary>
     /// <returns>True if the files are ahead of the replica, so that they already contain the step or do not hold the state as of that step.</returns>
-    public bool Pass(in MachineStep step, ulong replies)
+    public bool MatchOrRecordPassiveStep(in MachineStep step, ulong replies)
     {
         if (step.Kind == StepKind.Adopt) Replay?.EndAdoption();
         if (Replay is { IsAhead: true })

@@ -23,7 +23,7 @@ internal sealed class ReceiptReplay
     public ReceiptReplay(Func<long, ParsedReceipt> read, long checkpointed, long newest)
     {
         (_read, _number, _newest) = (read, checkpointed, newest);
-        Fill();
+        LoadNextSteps();
     }
 
     /// <summary>The entry of the newest step in the files, which is committed because it was applied. Null if it is not known.</summary>
@@ -65,11 +65,11 @@ internal sealed class ReceiptReplay
     private RecordedStep Take()
     {
         RecordedStep taken = _steps.Dequeue();
-        Fill();
+        LoadNextSteps();
         return taken;
     }
 
-    private void Fill()
+    private void LoadNextSteps()
     {
         while (_steps.Count == 0 && _number < _newest) _read(++_number).Steps.ForEach(_steps.Enqueue);
     }

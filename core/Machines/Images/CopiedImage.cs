@@ -50,7 +50,7 @@ internal sealed class CopiedImage(ImageHeader header, ImageSpace space = default
     public byte[] ReadPiece(int number)
     {
         Invariant.Holds(number < Count, "a piece is read after it has been added (U8)", number, Count);
-        return HeldPiece(number) ?? NoteLoss(() => _file!.Read(number - _held.Count));
+        return HeldPiece(number) ?? ReadOrMarkLost(() => _file!.Read(number - _held.Count));
     }
 
     public void DeleteFile() => _file?.Delete();

@@ -21,7 +21,7 @@ internal abstract class MachineImage(ImageHeader header)
     public IEnumerable<byte[]?> ReadInSteps()
     {
         using IEnumerator<byte[]?> pieces = Read().GetEnumerator();
-        while (NoteLoss(pieces.MoveNext)) yield return pieces.Current;
+        while (ReadOrMarkLost(pieces.MoveNext)) yield return pieces.Current;
     }
 
     /// <summary>Returns only the pieces. It is meant for tools, which do not need to interleave the reads with other work.</summary>
@@ -29,7 +29,7 @@ internal abstract class MachineImage(ImageHeader header)
 
     protected abstract IEnumerable<byte[]?> Read();
 
-    protected TResult NoteLoss<TResult>(Func<TResult> read)
+    protected TResult ReadOrMarkLost<TResult>(Func<TResult> read)
     {
         try
         {

@@ -16,7 +16,7 @@ internal sealed class SavedPart(IImageFiles? files, byte[] prefix, long index, I
     private ISnapshotPieces? _snapshot;
     private bool _isInPart;
     private int _seenPieces;
-    private int _givenPieces;
+    private int _returnedPieces;
 
     /// <summary>The header of the state. It is known by the time the first piece is returned, or the enumeration ends.</summary>
     public ImageHeader? Header { get; private set; } = header;
@@ -65,7 +65,7 @@ internal sealed class SavedPart(IImageFiles? files, byte[] prefix, long index, I
 
         // Below feature level 0.2 a part begins with the name alone.
         if (!_isInPart) OnHeader(chunk.Length == prefix.Length ? new ImageHeader(_snapshot.LastIndex) : SetPieces.ReadHeader(chunk[prefix.Length..]).Header);
-        else if (++_seenPieces > _givenPieces) (piece, _givenPieces) = (chunk[prefix.Length..].ToArray(), _seenPieces);
+        else if (++_seenPieces > _returnedPieces) (piece, _returnedPieces) = (chunk[prefix.Length..].ToArray(), _seenPieces);
         return _isInPart = true;
     }
 

@@ -40,7 +40,7 @@ internal sealed class BoxedDictionaryConverter(Type type) : CollectionConverter<
 
     protected override IDictionary Append(IDictionary collection, List<KeyValuePair<string, object?>> items) => _dictionaries.Append(JsonScope.Current switch
     {
-        { Rules.IsReleased: true } => Empty(null),
+        { Rules.BehavesAsRelease4: true } => Empty(null),
         { IsMessage: true } => collection,
         _ when Ascends(items, OrderOf(collection)) => collection,
         _ when Ascends(items, StringComparer.Ordinal) => Empty(StringComparer.Ordinal),
@@ -52,7 +52,7 @@ internal sealed class BoxedDictionaryConverter(Type type) : CollectionConverter<
     /// marker. Their JSON rules require an exact round trip, but read keys back with the default comparer unless a marker says that they are ordinal.
     /// </summary>
     protected override string? MarkOf(IComparer<string> order, JsonScope scope) =>
-        scope.Rules is { IsStrict: true, IsOrdinal: false, IsReleased: false } && StringComparer.Ordinal.Equals(order) ? ExactText.OrdinalMark : null;
+        scope.Rules is { IsStrict: true, IsOrdinal: false, BehavesAsRelease4: false } && StringComparer.Ordinal.Equals(order) ? ExactText.OrdinalMark : null;
 
     protected override bool HasMoreThan(IDictionary collection, int count) => collection.Count > count;
 

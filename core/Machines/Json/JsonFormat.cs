@@ -182,7 +182,7 @@ internal sealed record JsonFormat<T>
     {
         if (!Rules.IsNative) return isStrict == Rules.IsStrict ? Rules : Rules with { IsStrict = isStrict };
         return level >= FeatureLevel.Fifth ? Rules with { IsStrict = isStrict, AcceptsBoxedOrder = true }
-            : Rules with { IsStrict = isStrict, IsReleased = true, Members = Rules.Members.FieldsOnly };
+            : Rules with { IsStrict = isStrict, BehavesAsRelease4 = true, Members = Rules.Members.FieldsOnly };
     }
 
     private byte[] Write(T value, string what, FeatureLevel level, JsonRules rules)

@@ -29,7 +29,7 @@ internal sealed record JsonRules(JsonWarnings Warnings, bool IsStrict)
     /// <summary>
     /// Whether the document belongs to an entry below feature level 0.5, so that a Native AOT application reads and validates it as release 0.4 does.
     /// </summary>
-    public bool IsReleased { get; init; }
+    public bool BehavesAsRelease4 { get; init; }
 
     /// <summary>
     /// Whether a dictionary that uses <see cref="BoxedDictionaryConverter"/> may have the default comparer. A replica that has restored it may have the ordinal

@@ -13,7 +13,7 @@ internal sealed class StateShape
     private readonly HashSet<Type> _seen = [];
 
     /// <summary>The types that may have fields which reflection cannot see in this application.</summary>
-    private readonly List<Type> _unseen = [];
+    private readonly List<Type> _typesWithHiddenFields = [];
 
     /// <summary>The properties that JSON writes and never reads, such as "Coupon.IsExpired".</summary>
     private readonly List<string> _computed = [];
@@ -52,11 +52,11 @@ internal sealed class StateShape
                 + "first, because the attribute also changes the replies, events and external calls that contain the type.");
         }
 
-        if (shape._unseen.Count == 0) return;
-        rules?.Warnings.Add($"Native AOT hides the fields of {string.Join(", ", shape._unseen.Select(TypeFacts.NameOf))}, "
+        if (shape._typesWithHiddenFields.Count == 0) return;
+        rules?.Warnings.Add($"Native AOT hides the fields of {string.Join(", ", shape._typesWithHiddenFields.Select(TypeFacts.NameOf))}, "
             + "so any data that is not serialized to JSON would be silently lost when a snapshot is restored. "
             + "Once the cluster has feature level 0.5, put [DynamicDependency(DynamicallyAccessedMemberTypes.AllFields, "
-            + $"typeof({TypeFacts.NameOf(shape._unseen[0])}))] on the state machine's constructor, for each of these types.");
+            + $"typeof({TypeFacts.NameOf(shape._typesWithHiddenFields[0])}))] on the state machine's constructor, for each of these types.");
     }
 
     private void Check(Type type, string path)
@@ -92,7 +92,7 @@ internal sealed class StateShape
         if (type.IsAbstract) return;
         _computed.AddRange(json.Properties.Where(static property => property.Get is not null && !StoredMembers.IsRestored(property))
             .Select(property => $"{name}.{StoredMembers.NameOf(property)}"));
-        if (_members.MayHideFields(json)) _unseen.Add(type);
+        if (_members.MayHideFields(json)) _typesWithHiddenFields.Add(type);
         foreach (FieldInfo field in _members.FieldsOf(type)) CheckMember(json, TypeFacts.NameOf(field), field.FieldType, field.IsInitOnly, path);
         foreach (JsonPropertyInfo property in _members.WithoutField(json))
             CheckMember(json, StoredMembers.NameOf(property), property.PropertyType, IsInitOnly(property), path);

@@ -63,37 +63,37 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
         }
 
         if (ReferenceEquals(written, read)) return null;
-        if (written is null || read is null || _path.Count > 2 * RoundTrip.DepthMax) return At(Changed);
+        if (written is null || read is null || _path.Count > 2 * RoundTrip.DepthMax) return PrefixWithPath(Changed);
         if (written is IConvertible && (rules?.Tolerance is null || read is not JsonElement)) return OfPlainValues(written, read);
-        if (written is byte[] bytes && read is byte[] again) return bytes.AsSpan().SequenceEqual(again) ? null : At(Changed);
+        if (written is byte[] bytes && read is byte[] again) return bytes.AsSpan().SequenceEqual(again) ? null : PrefixWithPath(Changed);
         if (rules?.Tolerance?.AreEquivalent(written, read) == true) return null;
         if (written is IEnumerable items && read is IEnumerable others)
             return OfCollections(items, rules?.Tolerance is null ? others : MessageTolerance.InOrderOf(items, others));
         Type type = written.GetType();
         if (type != read.GetType())
-            return At($"is a {TypeFacts.NameOf(type)} and comes back as a {TypeFacts.NameOf(read.GetType())}. Name it in a [JsonDerivedType] of that type");
+            return PrefixWithPath($"is a {TypeFacts.NameOf(type)} and comes back as a {TypeFacts.NameOf(read.GetType())}. Name it in a [JsonDerivedType] of that type");
         if (TypeFacts.Of(type).IsPlain) return written is JsonElement or ReadOnlyMemory<byte> or Memory<byte> ? null : OfPlainValues(written, read);
         foreach (StoredMember field in _members.Of(type))
         {
             if (rules?.Tolerance?.Ignores(field) == true) continue;
-            if (Inside(field, field.ValueIn(written), field.ValueIn(read)) is { } difference) return difference;
+            if (CompareMember(field, field.ValueIn(written), field.ValueIn(read)) is { } difference) return difference;
         }
 
         return null;
     }
 
     /// <summary>Compares two items of the collection at the root.</summary>
-    public string? OfItems(object? written, object? read) => IsRootAnItem ? OfValues(written, read) : Inside(null, written, read);
+    public string? OfItems(object? written, object? read) => IsRootAnItem ? OfValues(written, read) : CompareMember(null, written, read);
 
     /// <summary>Compares how two collections order their items, and not the items.</summary>
     public string? OfComparers(object written, object read) => (rules is null ? null : FindUnportableOrder(written, rules)) ?? FindLostComparer(written, read);
 
-    public string OutOfOrder() => At("comes back in another order. Its comparer must be the same on every thread: use StringComparer.Ordinal for strings");
+    public string OutOfOrder() => PrefixWithPath("comes back in another order. Its comparer must be the same on every thread: use StringComparer.Ordinal for strings");
 
     private static bool HasIdenticalFields(object one, object other, StoredMembers members) => Array.TrueForAll(members.Of(one.GetType()),
         field => Equals(field.ValueIn(one), field.ValueIn(other)) && IsIdentical(field.ValueIn(one), field.ValueIn(other), members));
 
-    private string? Inside(StoredMember? field, object? written, object? read)
+    private string? CompareMember(StoredMember? field, object? written, object? read)
     {
         _path.Add(field);
         try
@@ -108,10 +108,10 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
 
     private string? OfPlainValues(object written, object read)
     {
-        if (written is DateTime { Kind: DateTimeKind.Local } && (rules is { RejectsLocalTimes: true } ? At(LocalTime) : Unportable(LocalTime)) is { } local)
+        if (written is DateTime { Kind: DateTimeKind.Local } && (rules is { RejectsLocalTimes: true } ? PrefixWithPath(LocalTime) : Unportable(LocalTime)) is { } local)
             return local;
-        if (rules?.Tolerance is not null && written is string && !written.Equals(read)) return At($"{Changed}; a string must be valid Unicode");
-        if (!written.Equals(read)) return At(rules is null && written is string ? $"{Changed}; a string must be valid Unicode at feature level 0.1" : Changed);
+        if (rules?.Tolerance is not null && written is string && !written.Equals(read)) return PrefixWithPath($"{Changed}; a string must be valid Unicode");
+        if (!written.Equals(read)) return PrefixWithPath(rules is null && written is string ? $"{Changed}; a string must be valid Unicode at feature level 0.1" : Changed);
         return IsIdentical(written, read, _members) ? null : Unportable(Inexact);
     }
 
@@ -121,7 +121,7 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
         {
             (object? own, object? restored) = (comparer.GetValue(written), comparer.GetValue(read));
             if (IsSameComparer(comparer, own, restored)) continue;
-            if (rules is { IsNative: true, IsReleased: false } && BoxedDictionaryConverter.IsNeededFor(written.GetType()))
+            if (rules is { IsNative: true, BehavesAsRelease4: false } && BoxedDictionaryConverter.IsNeededFor(written.GetType()))
             {
                 // The stored order of the keys may fit both comparers. The default one has been reported by FindUnportableOrder.
                 if (own == Comparer<string>.Default) continue;
@@ -132,7 +132,7 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
                 }
             }
 
-            return At("loses its comparer. Use the default one, or StringComparer.Ordinal in an ImmutableSortedDictionary or ImmutableSortedSet"
+            return PrefixWithPath("loses its comparer. Use the default one, or StringComparer.Ordinal in an ImmutableSortedDictionary or ImmutableSortedSet"
                 + (rules is null ? ". At feature level 0.1 a reply keeps ordinal keys only if the initial state has them" : ""));
         }
 
@@ -145,11 +145,11 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
         IEnumerator others = read.GetEnumerator();
         foreach (object? item in written)
         {
-            if (!others.MoveNext()) return At("loses items. It must be a public property with init, or a parameter of the record");
-            if (Inside(null, item, others.Current) is { } difference) return difference;
+            if (!others.MoveNext()) return PrefixWithPath("loses items. It must be a public property with init, or a parameter of the record");
+            if (CompareMember(null, item, others.Current) is { } difference) return difference;
         }
 
-        return others.MoveNext() ? At("gains items") : null;
+        return others.MoveNext() ? PrefixWithPath("gains items") : null;
     }
 
     private bool IsSameComparer(PropertyInfo comparer, object? written, object? read)
@@ -191,9 +191,9 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
     private string? Unportable(string cause)
     {
         if (rules is null) return null;
-        if (rules.IsStrict) return At(cause);
+        if (rules.IsStrict) return PrefixWithPath(cause);
         if (rules.Warnings.IsFirst(Member() ?? (object)root, cause))
-            rules.Warnings.Add(rules.IsNative ? $"{At(cause)}." : $"{At(cause)}. A state machine that declares a version rejects such a value.");
+            rules.Warnings.Add(rules.IsNative ? $"{PrefixWithPath(cause)}." : $"{PrefixWithPath(cause)}. A state machine that declares a version rejects such a value.");
         return null;
     }
 
@@ -202,5 +202,5 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
 
     private string Path() => root + string.Concat(_path.Select(field => field is null ? "[]" : $".{field.Name}"));
 
-    private string At(string what) => $"{Path()} {what}";
+    private string PrefixWithPath(string what) => $"{Path()} {what}";
 }

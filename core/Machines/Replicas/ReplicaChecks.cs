@@ -45,7 +45,7 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
     {
         if (_newest is not null && !_agreed.Contains(_newest)) _newest.DropCapture();
         _newest = new OwnCheck(step.Index, archive) { Result = new CheckResult(replica.ReplyHash, 0, 0) };
-        if (step.Subject == 0 || code.Shape == 0 || code.Durable?.Pass(step, replica.ReplyHash) == true) return;
+        if (step.Subject == 0 || code.Shape == 0 || code.Durable?.MatchOrRecordPassiveStep(step, replica.ReplyHash) == true) return;
         code.Publish(step.Index);
         EarlierShape? earlier = FindEarlierShape();
         IStateCapture capture = code.Capture();

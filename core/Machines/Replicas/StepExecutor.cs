@@ -160,6 +160,6 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
         }
 
         replica.WantsSnapshot = true;
-        _ = code.Durable?.Pass(step, replica.ReplyHash);
+        _ = code.Durable?.MatchOrRecordPassiveStep(step, replica.ReplyHash);
     }
 }

@@ -49,7 +49,7 @@ internal sealed class CommandScope(ServiceCore? service)
         if (delay == Infinite && context.Level >= FeatureLevel.Fifth && context.HasSender)
             throw new ArgumentOutOfRangeException(
                 nameof(delay), "A timer cannot wait for Timeout.InfiniteTimeSpan. Call CancelTimer, or pass TimeSpan.MaxValue.");
-        Set(context, key, ServiceTime.After(context.Time, delay), command, isDated: false);
+        SetTimer(context, key, ServiceTime.After(context.Time, delay), command, isDated: false);
     }
 
     /// <param name="context">The context of the current command.</param>
@@ -57,7 +57,7 @@ internal sealed class CommandScope(ServiceCore? service)
     /// <param name="dateMs">The date at which the timer is due, in milliseconds since 1970.</param>
     /// <param name="command">The command that the timer runs.</param>
     public void ScheduleAt(in ApplyContext context, string key, long dateMs, object command) =>
-        Set(context, key, TimeSpan.FromMilliseconds(Math.Max(dateMs, context.DateMs)), command, isDated: true);
+        SetTimer(context, key, TimeSpan.FromMilliseconds(Math.Max(dateMs, context.DateMs)), command, isDated: true);
 
     public bool Cancel(in ApplyContext context, string key)
     {
@@ -98,7 +98,7 @@ internal sealed class CommandScope(ServiceCore? service)
     private static byte[] Write(MessageType type, object message, string what, in ApplyContext context) =>
         type.Format.WriteKept(message, what, isStrict: context.Version > 0, context.Level);
 
-    private void Set(in ApplyContext context, string key, TimeSpan due, object command, bool isDated)
+    private void SetTimer(in ApplyContext context, string key, TimeSpan due, object command, bool isDated)
     {
         CheckKey(key, "timer");
         CommandType type = ServiceFor(context).TimerTypeOf(command);

@@ -42,7 +42,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
         AccessState state = Access.State;
         if (!state.IsEnabled && raft.AuthRequirement.Root == 0) return;
         if (raft.History.IsFormed && raft.AuthRequirement.Root != raft.History.Root) raft.OnAuthRequirement(default);
-        bool isMissing = HasUsers && RootAccount.IsMissing(raft.AuthRequirement, state, raft.Membership.Losses);
+        bool isMissing = HasUsers && RootAccount.LacksEnablingEntry(raft.AuthRequirement, state, raft.Membership.Losses);
         if (HasUsers && !isMissing && raft.History.IsFormed && applier.Applied > raft.AuthRequirement.At && !Matches(raft.AuthRequirement, state))
             raft.OnAuthRequirement(new AuthRequirement(raft.History.Root, applier.Applied, state.IsEnabled));
 
@@ -88,7 +88,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
         }
 
         raft.Effects.Events.Add(new AuthenticationReenabled(HasRootPassword: Access.State.FindUser(AccessFields.Root)?.Password is not null));
-        foreach (AccessCommand command in RootAccount.Requiring)
+        foreach (AccessCommand command in RootAccount.EnablingCommands)
         {
             bool isProposed = raft.Propose(EntryKind.Command, RootAccount.PayloadOf(command), now, out _proposed);
             Invariant.Holds(isProposed, "a leader that accepts proposals accepts its own");

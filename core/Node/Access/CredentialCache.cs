@@ -19,18 +19,18 @@ internal sealed class CredentialCache
 
     private const long GraceMsMax = 1000;
 
-    private ImmutableDictionary<(long Login, UInt128 Id), long> _ends = ImmutableDictionary<(long, UInt128), long>.Empty;
+    private ImmutableDictionary<(long Login, UInt128 Id), long> _expirations = ImmutableDictionary<(long, UInt128), long>.Empty;
 
     /// <summary>The wall clock, by which tokens expire on all nodes. Any thread may call it.</summary>
     public Func<long> UnixMs { get; set; } = static () => 0;
 
-    public int Count => _ends.Count;
+    public int Count => _expirations.Count;
 
     /// <summary>All proofs, in no particular order.</summary>
-    public IEnumerable<CredentialProof> All => _ends.Select(static end => new CredentialProof(end.Key.Login, end.Key.Id, end.Value));
+    public IEnumerable<CredentialProof> All => _expirations.Select(static end => new CredentialProof(end.Key.Login, end.Key.Id, end.Value));
 
     /// <summary>Returns whether a node has verified this password.</summary>
-    public bool Knows(in CredentialProof password) => Volatile.Read(ref _ends).ContainsKey((password.LoginId, password.Id));
+    public bool Knows(in CredentialProof password) => Volatile.Read(ref _expirations).ContainsKey((password.LoginId, password.Id));
 
     /// <param name="token">The token, with the expiration time that it was issued with.</param>
     /// <param name="atMs">The time to check, in Unix milliseconds.</param>
@@ -58,18 +58,18 @@ internal sealed class CredentialCache
     /// </summary>
     public bool TryAdd(in CredentialProof proof, AccessState users)
     {
-        bool isNews = _ends.TryGetValue((proof.LoginId, proof.Id), out long endMs)
+        bool isNews = _expirations.TryGetValue((proof.LoginId, proof.Id), out long endMs)
             ? proof.EndMs > endMs
-            : _ends.Count < (proof.EndMs == CredentialProof.NoEnd ? 2 * TokensMax : TokensMax);
+            : _expirations.Count < (proof.EndMs == CredentialProof.NoEnd ? 2 * TokensMax : TokensMax);
         if (!isNews || HasEnded(proof, users, UnixMs())) return false;
-        Volatile.Write(ref _ends, _ends.SetItem((proof.LoginId, proof.Id), proof.EndMs));
+        Volatile.Write(ref _expirations, _expirations.SetItem((proof.LoginId, proof.Id), proof.EndMs));
         return true;
     }
 
     public void RemoveEnded(AccessState users)
     {
         long nowMs = UnixMs();
-        Volatile.Write(ref _ends, _ends.RemoveRange(All.Where(proof => HasEnded(proof, users, nowMs)).Select(static proof => (proof.LoginId, proof.Id))));
+        Volatile.Write(ref _expirations, _expirations.RemoveRange(All.Where(proof => HasEnded(proof, users, nowMs)).Select(static proof => (proof.LoginId, proof.Id))));
     }
 
     /// <summary>
@@ -80,5 +80,5 @@ internal sealed class CredentialCache
         proof.EndMs <= nowMs || (proof.LoginId <= users.Revision && users.FindUserByLoginId(proof.LoginId) is null);
 
     private long EndOf(in CredentialProof token) =>
-        Volatile.Read(ref _ends).TryGetValue((token.LoginId, token.Id), out long endMs) ? Math.Max(endMs, token.EndMs) : token.EndMs;
+        Volatile.Read(ref _expirations).TryGetValue((token.LoginId, token.Id), out long endMs) ? Math.Max(endMs, token.EndMs) : token.EndMs;
 }

@@ -68,7 +68,7 @@ internal sealed class ArchiveManager(
         long lastWrite = writer.LastWrite.Index;
         UnarchivedIndex = RestorableIndex < lastWrite && writer.IsResponsible ? lastWrite : 0;
         if (RestorableIndex >= lastWrite) (_restorableAt, _waiting, _idle) = (now, null, (lastWrite, appliedIndex));
-        else if (RestorableIndex > 0) DateOldestWrite(now);
+        else if (RestorableIndex > 0) EstimateOldestWriteTime(now);
         Age = now > _restorableAt ? now - _restorableAt : TimeSpan.Zero;
     }
 
@@ -100,7 +100,7 @@ internal sealed class ArchiveManager(
     /// early for a while, and a low disk may drop the entry in the meantime. The timestamp is therefore remembered, and the age decreases only when the archive
     /// has made progress.
     /// </summary>
-    private void DateOldestWrite(TimeSpan now)
+    private void EstimateOldestWriteTime(TimeSpan now)
     {
         RaftLog log = raft.Log;
         long oldest = Math.Max(RestorableIndex, RestorableIndex >= _idle.WriteIndex ? _idle.AppliedIndex : 0) + 1;

@@ -21,9 +21,9 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private const int PausePerFailure = 4;
 
     private readonly MergePlanner _merges = new(options);
-    private ArchiveJob.Advance? _short;
-    private ArchiveJob? _long;
-    private TimeSpan _longAt;
+    private ArchiveJob.Advance? _shortJob;
+    private ArchiveJob? _longJob;
+    private TimeSpan _nextLongJobAt;
     private TimeSpan _surveyAt;
 
     /// <summary>The earliest time at which a failure may trigger another listing, because a listing of many files takes many calls.</summary>
@@ -77,7 +77,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     public bool IsFullDue => IsWriting && Fulls.DueSince is not null;
 
     /// <summary>Whether a long job is in progress.</summary>
-    public bool IsBusy => _long is not null;
+    public bool IsBusy => _longJob is not null;
 
     /// <summary>Whether this node is responsible for archiving what it has applied, because no other node is known to be the leader.</summary>
     public bool IsResponsible => (raft.IsLeader || raft.Leader.IsNone) && HasDates;
@@ -93,7 +93,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private bool MayWrite => raft.IsLeader && applier.Applied.Term == raft.Term && HasDates;
 
     /// <summary>The tip, if this node may continue from it without being the archive's writer, and otherwise null.</summary>
-    private ArchiveTip? OwnTip => _isTrusted && HasDates && Progress.Tip is { } tip && !IsForeign(tip.Point) ? tip : null;
+    private ArchiveTip? OwnTip => _isTrusted && HasDates && Progress.Tip is { } tip && !DiffersFromLog(tip.Point) ? tip : null;
 
     private HistoryId History => raft.MembershipAt(applier.AppliedIndex).History;
 
@@ -108,15 +108,15 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         AbandonFullIfDiskIsLow();
         if (!isTrusted || !MayWrite)
         {
-            if (_isLeaving && _short is null && IsResponsible && OwnTip is { } known && Runs.TryBeginCheck(now)) Advance(known, mayRecordGap: false, now);
+            if (_isLeaving && _shortJob is null && IsResponsible && OwnTip is { } known && Runs.TryBeginCheck(now)) Advance(known, mayRecordGap: false, now);
             return false;
         }
 
         if (_term != raft.Term) BeginTerm(now);
         if (_hasSurveyed) Fulls.Tick(LastWrite.Index, now);
-        if (_short is null && (Progress.Tip ?? _opening) is { } tip && Runs.TryBeginCheck(now)) Advance(tip, _hasSurveyed, now);
-        if (_long is null && now >= _longAt) BeginLongJob(now);
-        if (_long is null && now >= _mergeAt && _hasSurveyed && applier.Level >= FeatureLevel.Fifth && Progress.Tip is { History: var history }
+        if (_shortJob is null && (Progress.Tip ?? _opening) is { } tip && Runs.TryBeginCheck(now)) Advance(tip, _hasSurveyed, now);
+        if (_longJob is null && now >= _nextLongJobAt) BeginLongJob(now);
+        if (_longJob is null && now >= _mergeAt && _hasSurveyed && applier.Level >= FeatureLevel.Fifth && Progress.Tip is { History: var history }
             && _merges.Plan(history, now) is { } merge)
             Submit(merge, now);
         Duties = new ArchiveJobStatus(Fulls.Newest?.DateMs is { } dateMs ? TimeSpan.FromMilliseconds(Math.Max(0, PresentAt(now).DateMs - dateMs)) : null,
@@ -130,7 +130,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     {
         _isLeaving = true;
         Runs.RunAt(now);
-        if (MayWrite) return Progress.RestorableIndex < index || Fulls.IsOwedToMachines;
+        if (MayWrite) return Progress.RestorableIndex < index || Fulls.IsNeededByMachines;
         return IsResponsible && OwnTip?.Point.Index is { } tip && tip < index && tip >= raft.Log.Base.Index;
     }
 
@@ -140,16 +140,16 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     {
         _mergeAt = now + options.Pause;
         bool isKnown = !raft.IsLeader || (IsWriting && _hasSurveyed);
-        return _long is null && isKnown && !applier.IsStoreReleased && OwnTip is { } tip ? BeginFull(tip.History, now) : null;
+        return _longJob is null && isKnown && !applier.IsStoreReleased && OwnTip is { } tip ? BeginFull(tip.History, now) : null;
     }
 
     /// <summary>Returns whether a job is still in progress.</summary>
-    public bool IsInProgress(ArchiveJob job) => job == _long || job == _short;
+    public bool IsInProgress(ArchiveJob job) => job == _longJob || job == _shortJob;
 
     public void OnDone(ArchiveJob job, TimeSpan now)
     {
-        if (job.IsLong) (_long, _retainedAtCapture) = (null, null);
-        else _short = null;
+        if (job.IsLong) (_longJob, _retainedAtCapture) = (null, null);
+        else _shortJob = null;
         if (job is ArchiveJob.Run) Runs.OnRunEnded();
         if (job is { Failure: not null } and not ArchiveJob.Merge { IsFileCorrupted: false }) Failures++;
         if (!IsWriting || job.Begun.Term != _term)
@@ -168,11 +168,11 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private void BeginTerm(TimeSpan now)
     {
         (_term, _hasSurveyed, _gapEnd, _expired, _opening, _surveyTriedAt) = (raft.Term, false, 0, null, null, null);
-        _longAt = _surveyAt = now;
+        _nextLongJobAt = _surveyAt = now;
         Runs.RunAt(now);
         Fulls.BeginTerm();
         _merges.BeginTerm();
-        if (Progress.Tip is { } reportedTip && IsForeign(reportedTip.Point)) (Progress.Tip, Progress.RestorableIndex) = (null, 0);
+        if (Progress.Tip is { } reportedTip && DiffersFromLog(reportedTip.Point)) (Progress.Tip, Progress.RestorableIndex) = (null, 0);
     }
 
     private ArchivePoint PresentAt(TimeSpan now)
@@ -194,7 +194,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         {
             if (mayRecordGap) Submit(new ArchiveJob.Gap(tip.History, tip.Point) { Last = Applied }, now);
         }
-        else if (Runs.Cut(tip, isIdle: index >= LastWrite.Index && index >= Fulls.Newest?.Index, now) is { } run)
+        else if (Runs.TakeRunIfDue(tip, isIdle: index >= LastWrite.Index && index >= Fulls.Newest?.Index, now) is { } run)
         {
             Submit(run, now);
         }
@@ -240,7 +240,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     /// </summary>
     private void AbandonFullIfDiskIsLow()
     {
-        if (_long is not ArchiveJob.Full full || !raft.IsRoomShort || !(Store?.Views.RetiredDiskBytes > _retainedAtCapture)) return;
+        if (_longJob is not ArchiveJob.Full full || !raft.IsRoomShort || !(Store?.Views.RetiredDiskBytes > _retainedAtCapture)) return;
         _retainedAtCapture = null;
         port.Abandon(full);
     }
@@ -248,8 +248,8 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private void Submit(ArchiveJob job, TimeSpan now)
     {
         (job.Begun, job.IsByLeader) = ((_term, now), IsWriting);
-        if (job is ArchiveJob.Advance advance) _short = advance;
-        else _long = job;
+        if (job is ArchiveJob.Advance advance) _shortJob = advance;
+        else _longJob = job;
         port.Submit(job);
     }
 
@@ -258,8 +258,8 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     private void OnFailed(ArchiveJob job, TimeSpan now)
     {
         // A listing costs the node nothing, and runs may be waiting for it.
-        if (job is ArchiveJob.Full) _longAt = now + options.Pause + ((now - job.Begun.At) * PausePerFailure);
-        else if (job.IsLong) _longAt = now + options.Pause;
+        if (job is ArchiveJob.Full) _nextLongJobAt = now + options.Pause + ((now - job.Begun.At) * PausePerFailure);
+        else if (job.IsLong) _nextLongJobAt = now + options.Pause;
         else Runs.RunAt(now + options.Pause);
 
         // Whatever made a write fail may also have destroyed files. One listing for each series of failures detects that.
@@ -327,7 +327,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         _resurveyAt = now + options.ResurveyPauseAfter(job.Files);
         SurveyedHistory? found = FindLongest(
             job, listed => Progress.Tip is { } known ? listed.History == known.History : listed.History.IsOf(History) && IsInLog(listed.Point));
-        if (found is { } other && IsForeign(other.Tip.Point)) (found, Progress.Tip) = (null, null);
+        if (found is { } other && DiffersFromLog(other.Tip.Point)) (found, Progress.Tip) = (null, null);
 
         // Files that this leader cannot decrypt are treated as missing, so a full backup follows, and no merge reads them.
         if (found is { LacksKey: true } locked) found = locked with { RestorableIndex = 0, RunsSinceFull = [] };
@@ -347,7 +347,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
         Progress.RestorableIndex = Math.Max(isComplete ? Progress.Tip!.Value.Point.Index : 0, found?.RestorableIndex ?? 0);
     }
 
-    private bool IsBeingWritten(ArchiveTip end) => _short is ArchiveJob.Run run && run.Begun.Term == _term && run.LastIndex == end.Point.Index;
+    private bool IsBeingWritten(ArchiveTip end) => _shortJob is ArchiveJob.Run run && run.Begun.Term == _term && run.LastIndex == end.Point.Index;
 
     /// <summary>
     /// Begins a new history, in a new folder. A node may add to an existing folder only if its log provably continues the entries in that folder (B2). That
@@ -360,7 +360,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
 
         // The log may have just dropped the end of the previous history. The entries since then are lost, and a gap records that before anything else is
         // written.
-        if (FindLongest(job, listed => listed.History.IsOf(History)) is { Tip.Point: var end } && end.Index < raft.Log.Base.Index && !IsForeign(end))
+        if (FindLongest(job, listed => listed.History.IsOf(History)) is { Tip.Point: var end } && end.Index < raft.Log.Base.Index && !DiffersFromLog(end))
             _opening = new ArchiveTip(history, end);
         else
             Progress.Tip = new ArchiveTip(history, Applied);
@@ -386,7 +386,7 @@ internal sealed class ArchiveWriter(RaftNode raft, Applier applier, IArchivePort
     /// Returns whether this log is known to differ from the archive at a point. For an entry before the log's base, it is known only that the term cannot be
     /// higher than the base's.
     /// </summary>
-    private bool IsForeign(in ArchivePoint point) => point.Index >= raft.Log.Base.Index ? !IsInLog(point) : point.Position.Term > raft.Log.Base.Term;
+    private bool DiffersFromLog(in ArchivePoint point) => point.Index >= raft.Log.Base.Index ? !IsInLog(point) : point.Position.Term > raft.Log.Base.Term;
 }
 
 /// <summary>Describes how well a leader keeps up with its long jobs. On any other node, all values are the defaults.</summary>

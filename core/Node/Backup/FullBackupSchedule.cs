@@ -35,7 +35,7 @@ internal sealed class FullBackupSchedule(RaftNode raft, Applier applier, Machine
     /// unable to replay the earlier commands, so a restore must not begin before that entry (B6). A replica that is not running yet is ignored, because it
     /// would only save its old state and those commands again.
     /// </summary>
-    public bool IsOwedToMachines
+    public bool IsNeededByMachines
     {
         get
         {
@@ -74,7 +74,7 @@ internal sealed class FullBackupSchedule(RaftNode raft, Applier applier, Machine
     /// Returns whether a full backup is due. An idle cluster takes none, because its last backup still has its state. Elapsed time pauses while a cluster is
     /// down, and the date may be set back, so the interval may expire on either clock.
     /// </summary>
-    private bool IsDue(long lastWriteIndex) => Newest is not { } full || full.Index < _corruptedIndex || IsOwedToMachines
+    private bool IsDue(long lastWriteIndex) => Newest is not { } full || full.Index < _corruptedIndex || IsNeededByMachines
         || (applier.AppliedIndex > full.Index && _bytesSince > BytesBetweenMax)
         || (lastWriteIndex > full.Index
             && (applier.Time - full.Time >= options.FullInterval || applier.DateMs - full.DateMs >= options.FullInterval.TotalMilliseconds));

@@ -38,7 +38,7 @@ internal sealed class RunSchedule(RaftNode raft, Applier applier, ArchiveOptions
     /// <param name="isIdle">Whether those entries only record elapsed time.</param>
     /// <param name="now">The time of the pass.</param>
     /// <returns>The run, or null if none is due. The run's entries stay valid until <see cref="OnRunEnded"/>.</returns>
-    public ArchiveJob.Run? Cut(ArchiveTip tip, bool isIdle, TimeSpan now)
+    public ArchiveJob.Run? TakeRunIfDue(ArchiveTip tip, bool isIdle, TimeSpan now)
     {
         RaftLog log = raft.Log;
         long first = tip.Point.Index + 1;

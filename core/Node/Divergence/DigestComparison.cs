@@ -212,7 +212,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         if (!IsComparing || report.Term != raft.Term) return;
         if (StatusOf(from) is not { } status || !applier.TryGetDigest(report.Index, out ulong own)) return;
         long confirmed = ConfirmedIndex;
-        bool wasOdd = HasDiverged(status);
+        bool hadDiverged = HasDiverged(status);
         status.OnReport(report.Index, report.Digest, report.Digest == own);
         if (report.Digest != own) CheckOwnDigest(report, own);
         Confirm(AgreedByMajority());
@@ -220,7 +220,7 @@ internal sealed class DigestComparison(RaftNode raft, Applier applier, MessageSe
         foreach (PeerDigestStatus other in _peerStatuses)
         {
             // A peer that has already been notified is notified again at the next comparison, and not after every response.
-            bool isNews = ConfirmedIndex > confirmed || (other == status && !wasOdd);
+            bool isNews = ConfirmedIndex > confirmed || (other == status && !hadDiverged);
             if (isNews && HasDiverged(other)) SendMajorityDigest(other.Peer, other.DiffersFrom);
         }
     }

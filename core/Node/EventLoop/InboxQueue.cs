@@ -35,8 +35,8 @@ internal sealed class InboxQueue(int itemsMax, long bytesMax, Func<TimeSpan> clo
     {
         if (_isClosed) return PostResult.Closed;
         Share share = ShareOf(item);
-        bool isWeighed = share.Bytes > 0 && item.BytesHeld > bytesMax / itemsMax;
-        if (share.Count >= itemsMax || (isWeighed && share.Bytes + item.BytesHeld > bytesMax)) return PostResult.Full;
+        bool isByteLimited = share.Bytes > 0 && item.BytesHeld > bytesMax / itemsMax;
+        if (share.Count >= itemsMax || (isByteLimited && share.Bytes + item.BytesHeld > bytesMax)) return PostResult.Full;
         Add(item, wakes: true);
         return PostResult.Accepted;
     }

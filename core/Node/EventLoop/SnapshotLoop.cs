@@ -21,7 +21,7 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
     /// <summary>If the node has applied nothing for this long, there are no writers to rest for.</summary>
     private static readonly TimeSpan IdleTime = TimeSpan.FromMilliseconds(250);
 
-    private TimeSpan _owed;
+    private TimeSpan _pendingRest;
     private long _appliedIndex;
     private TimeSpan _idleAt;
 
@@ -62,10 +62,10 @@ internal sealed class SnapshotLoop(SnapshotWork work, ISnapshotLoopHost host)
     /// </summary>
     private void Rest(TimeSpan time, bool carriesOver)
     {
-        _owed += time;
-        if (_owed < RestMin) return;
-        var rest = TimeSpan.FromTicks(Math.Min(_owed.Ticks, RestMax.Ticks));
-        _owed = carriesOver ? TimeSpan.FromTicks(Math.Min((_owed - rest).Ticks, 4 * RestMax.Ticks)) : TimeSpan.Zero;
+        _pendingRest += time;
+        if (_pendingRest < RestMin) return;
+        var rest = TimeSpan.FromTicks(Math.Min(_pendingRest.Ticks, RestMax.Ticks));
+        _pendingRest = carriesOver ? TimeSpan.FromTicks(Math.Min((_pendingRest - rest).Ticks, 4 * RestMax.Ticks)) : TimeSpan.Zero;
         host.Rest(rest);
     }
 

@@ -22,7 +22,7 @@ namespace DEngine.Core.Nodes.Machines;
 /// </param>
 internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
 {
-    private readonly Dictionary<Replica, HaltHistory> _trials = [];
+    private readonly Dictionary<Replica, HaltHistory> _histories = [];
 
     /// <summary>Each member's startup count from before the log recorded this node's startup.</summary>
     private (NodeId Member, uint Starts)[] _startsBefore = [];
@@ -47,38 +47,38 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
         LoneHalt? found = null;
         foreach (Replica replica in set.Replicas)
         {
-            if (!_trials.TryGetValue(replica, out HaltHistory? trial)) _trials[replica] = trial = new HaltHistory();
-            LoneHalt? halt = FindLoneHalt(replica, trial, members, mayBeUp, now);
+            if (!_histories.TryGetValue(replica, out HaltHistory? history)) _histories[replica] = history = new HaltHistory();
+            LoneHalt? halt = FindLoneHalt(replica, history, members, mayBeUp, now);
             found ??= halt;
         }
 
         return found;
     }
 
-    private LoneHalt? FindLoneHalt(Replica replica, HaltHistory trial, Membership members, Predicate<NodeId> mayBeUp, TimeSpan now)
+    private LoneHalt? FindLoneHalt(Replica replica, HaltHistory history, Membership members, Predicate<NodeId> mayBeUp, TimeSpan now)
     {
         // A replayed state is hashed off the event loop, and may still turn out to differ.
-        if (replica.IsRunning && (trial.HasRun || replica is { IsVerified: true, CodeFault: null }))
+        if (replica.IsRunning && (history.HasRun || replica is { IsVerified: true, CodeFault: null }))
         {
-            trial.Pass(IsAnnounced);
+            history.ClearHalt(IsAnnounced);
             return null;
         }
 
-        if (trial.Runners is null) trial.HaltedAt = now;
-        trial.Runners = [.. trial.CountsBreaks ? RunnersOf(replica).Intersect(trial.Runners!) : RunnersOf(replica)];
-        trial.CountsBreaks = IsAnnounced;
+        if (history.Runners is null) history.HaltedAt = now;
+        history.Runners = [.. history.CountsInterruptions ? RunnersOf(replica).Intersect(history.Runners!) : RunnersOf(replica)];
+        history.CountsInterruptions = IsAnnounced;
 
         // The log does not show a halt that was hidden by copying a peer's state. Any member that started after this node may have such a halt too.
         MachineFault? covered = replica.IsRunning ? replica.CodeFault : null;
-        if (trial.Runners.Count == 0 || MayBeMajority(members, countsRestarts: covered is not null))
+        if (history.Runners.Count == 0 || MayBeMajority(members, countsRestarts: covered is not null))
         {
-            if (covered is not null) trial.Pass(IsAnnounced);
+            if (covered is not null) history.ClearHalt(IsAnnounced);
             return null;
         }
 
         // A command may halt all replicas at the same time, and must not take all nodes out of service while their reports are still arriving.
-        if (trial.HasRun && replica.Fault?.Kind != HaltKind.Differs && now - trial.HaltedAt < patience) return null;
-        NodeId runner = trial.Runners.Find(runner => mayBeUp(runner.Member)).Member;
+        if (history.HasRun && replica.Fault?.Kind != HaltKind.Differs && now - history.HaltedAt < patience) return null;
+        NodeId runner = history.Runners.Find(runner => mayBeUp(runner.Member)).Member;
         return runner.IsNone ? null : new LoneHalt(replica.Name, runner, covered ?? replica.Fault, IsCovered: covered is not null);
     }
 
@@ -110,10 +110,10 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
         /// <summary>
         /// Whether interruptions on other members count. It is false while the node replays old entries, because their interruptions came before this halt.
         /// </summary>
-        public bool CountsBreaks { get; set; }
+        public bool CountsInterruptions { get; set; }
 
         public TimeSpan HaltedAt { get; set; }
 
-        public void Pass(bool isAnnounced) => (HasRun, Runners, CountsBreaks) = (HasRun || isAnnounced, null, false);
+        public void ClearHalt(bool isAnnounced) => (HasRun, Runners, CountsInterruptions) = (HasRun || isAnnounced, null, false);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class MachineBackpressure(StateMachineSet set, Replica replica, 
     /// A state whose size is the heap limit divided by this number can fill the heap: a small number takes 2 bytes as JSON, and about 50 in an immutable
     /// collection.
     /// </summary>
-    public const int LargeStateShare = 64;
+    public const int LargeStateDivisor = 64;
 
     private (int Changes, bool IsAny) _shortages = (-1, false);
 
@@ -113,7 +113,7 @@ internal sealed class MachineBackpressure(StateMachineSet set, Replica replica, 
 
     private bool HasLargeBacklog(Replica machine, TimeSpan now) =>
         machine.IsRunning && FindShortage(machine, now) is var (_, shortage)
-            && machine.Code?.Service?.Applied.BacklogBytes >= shortage.HeapBytes / LargeStateShare;
+            && machine.Code?.Service?.Applied.BacklogBytes >= shortage.HeapBytes / LargeStateDivisor;
 
     private bool FillsHeap(Replica machine, TimeSpan now) => machine.IsRunning && FindShortage(machine, now) is (_, { IsCertain: true });
 

@@ -26,7 +26,7 @@ namespace DEngine.Core.Nodes.Machines;
 internal sealed class MachineManager(StateMachineSet set, RaftNode raft, MessageSender sender, NodePorts ports, NodeOptions options, Action<byte[]> submit)
 {
     /// <summary>Hashing a state takes at most one part in this many of the snapshot thread's time.</summary>
-    private const int StateCheckShare = 10;
+    private const int StateCheckPauseFactor = 10;
 
     private readonly Dictionary<Replica, ReplicaContext> _contexts = [];
     private readonly Action<NodeEvent> _observer = ports.Observer.OnEvent;
@@ -39,7 +39,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     private TimeSpan _announceAt;
     private int _announcements;
     private long _appliedTerm;
-    private bool _isSnapshotOwed;
+    private bool _isRequestedSnapshotUnsaved;
     private TimeSpan _nextTickAt;
     private TimeSpan _handOverAt = TimeSpan.MaxValue;
     private LoneHalt? _loneHalt;
@@ -181,7 +181,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
                 if (replica.WantsSnapshot) return true;
             }
 
-            return _isSnapshotOwed;
+            return _isRequestedSnapshotUnsaved;
         }
     }
 
@@ -362,12 +362,12 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             context.Source.Tick(now);
             context.Transfer.Tick(applied.Index, now);
             BeginJob(replica, context, applied, now);
-            if (mayPropose && NextControlCommand(replica, context, now) is { } word && (word != context.LastProposed || now >= context.RetryAt))
+            if (mayPropose && NextControlCommand(replica, context, now) is { } control && (control != context.LastProposed || now >= context.RetryAt))
             {
                 // Each retry adds an entry, which a lagging node sees late. Retries at a constant rate could keep it from ever catching up.
-                context.Retries = word == context.LastProposed && !raft.IsLeader ? Math.Min(context.Retries + 1, 6) : 0;
-                (context.LastProposed, context.RetryAt) = (word, now + (RetryInterval * (1 << context.Retries)));
-                submit(word.ToBytes());
+                context.Retries = control == context.LastProposed && !raft.IsLeader ? Math.Min(context.Retries + 1, 6) : 0;
+                (context.LastProposed, context.RetryAt) = (control, now + (RetryInterval * (1 << context.Retries)));
+                submit(control.ToBytes());
             }
         }
 
@@ -390,7 +390,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// <summary>Called just before the node captures its own snapshot.</summary>
     public void OnSaving()
     {
-        _isSnapshotOwed = WantsSnapshot || HasUnsavedDefaults;
+        _isRequestedSnapshotUnsaved = WantsSnapshot || HasUnsavedDefaults;
         foreach (Replica replica in set.Replicas) replica.WantsSnapshot = replica.HasUnsavedDefaults = replica.IsUnchecked = false;
     }
 
@@ -398,7 +398,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// <returns>True if a state machine has halted because of the save, so that an immediate retry is worthwhile.</returns>
     public bool OnSaveEnded(bool isSaved)
     {
-        _isSnapshotOwed &= !isSaved;
+        _isRequestedSnapshotUnsaved &= !isSaved;
         bool hasHalted = false;
         foreach (Replica replica in set.Replicas) hasHalted |= replica.OnSaveEnded(isSaved);
         return hasHalted;
@@ -422,7 +422,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// Returns true if a replica's state is large enough to fill the heap. Commands for a smaller state are never rejected because of memory that the rest of
     /// the application uses.
     /// </summary>
-    private static bool IsLarge(Replica replica, long heapBytes) => replica.Code?.Bytes >= heapBytes / MachineBackpressure.LargeStateShare;
+    private static bool IsLarge(Replica replica, long heapBytes) => replica.Code?.Bytes >= heapBytes / MachineBackpressure.LargeStateDivisor;
 
     private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
 
@@ -458,7 +458,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     {
         if (job is MachineJob.Load load) context.Source.OnLoaded(load, set.PublishedIndex, now);
         if (!(job is MachineJob.Append append ? context.Transfer.OnAppended(append, now) : replica.OnJobDone(job))) return;
-        if (job is MachineJob.Read) context.StateCheckAt = now + ((now - context.JobBegunAt) * StateCheckShare);
+        if (job is MachineJob.Read) context.StateCheckAt = now + ((now - context.JobBegunAt) * StateCheckPauseFactor);
         if (job.Failure is not { } failure) return;
         if (job is MachineJob.ReadFromSnapshot) context.ReloadAt = now + options.Snapshots.RetryInterval;
         if (job is MachineJob.Read { Written: not null }) context.Source.OnOfferFailed(failure, now);

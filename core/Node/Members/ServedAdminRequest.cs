@@ -35,7 +35,7 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
 
     private OrderAnswer Done => new(OrderStatus.Done, raft.Id);
 
-    private bool IsOnlyServer => raft.Membership.Voters.ToArray().All(voter => voter == raft.Id || raft.Membership.IsWitness(voter));
+    private bool IsOnlyDataVoter => raft.Membership.Voters.ToArray().All(voter => voter == raft.Id || raft.Membership.IsWitness(voter));
 
     public void OnReached(in JoinProbe probe, NodeIdentity directory) => (_reached, _reachedDirectory) = (probe, directory);
 
@@ -78,8 +78,8 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
 
         // The node's response to the probe may have come through a different address, so the leader tests the new address before it records it. A leader
         // cannot test its own address, so it steps down and leaves that to the next leader.
-        if (node == raft.Id && !IsOnlyServer) return StepDown(now);
-        if (node != raft.Id && !addresses.Try(node, address)) return new OrderAnswer(OrderStatus.NotHeard, node, address);
+        if (node == raft.Id && !IsOnlyDataVoter) return StepDown(now);
+        if (node != raft.Id && !addresses.TryPreferredAddress(node, address)) return new OrderAnswer(OrderStatus.NotHeard, node, address);
         if (known is { IsVoter: var isVoter })
             return Propose(adminRequest, [new(node, isVoter ? MembershipTarget.Voter : MembershipTarget.Learner, address)], now);
         MemberAttributes attributes = _reached.IsReadOnly ? MemberAttributes.ReadOnly : _reached.IsPromotable ? MemberAttributes.Promotable : default;
@@ -132,7 +132,7 @@ internal sealed class ServedAdminRequest(RaftNode raft, AddressBook addresses, L
     private OrderAnswer Outdated(NodeId node) => new(OrderStatus.Outdated, node) { Level = raft.Membership.Level };
 
     private OrderAnswer StepDown(TimeSpan now) =>
-        new(IsOnlyServer ? OrderStatus.LastVoter : HandOver(static _ => true, now) ?? OrderStatus.Busy);
+        new(IsOnlyDataVoter ? OrderStatus.LastVoter : HandOver(static _ => true, now) ?? OrderStatus.Busy);
 
     /// <returns>Begun, or Busy while the transfer has to wait, or null if no voter can take over.</returns>
     private OrderStatus? HandOver(Func<NodeId, bool> mayLead, TimeSpan now)

@@ -18,10 +18,10 @@ namespace DEngine.Core.Nodes;
 internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions options, FreeSpace freeSpace, ISnapshotPort port, MachineTimer timer)
 {
     /// <summary>A save for <see cref="SaveReason.LongLog"/> has to cover at least the log's limit divided by this number.</summary>
-    private const int LongLogShare = 4;
+    private const int LongLogDivisor = 4;
 
     /// <summary>A save is sped up when the bytes applied since its capture exceed the log's limit divided by this number.</summary>
-    private const int HurryShare = 8;
+    private const int HurryDivisor = 8;
 
     private const int WitnessEntriesMax = 256;
 
@@ -53,7 +53,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
     private long? _corruptedSnapshotIndex;
 
     /// <summary>Whether the paged store has requested a checkpoint, and none has succeeded since. The store requests it only once (K8).</summary>
-    private bool _isCleaningOwed;
+    private bool _isCleaningRequested;
 
     /// <summary>The store's maintenance component, or null if the node has no key-value store.</summary>
     public required StoreMaintenance? Store { private get; init; }
@@ -140,7 +140,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
 
     public void OnSaved(SnapshotResult.Saved saved, TimeSpan now)
     {
-        (_running, _isCleaningOwed) = (null, false);
+        (_running, _isCleaningRequested) = (null, false);
         _ = Machines?.OnSaveEnded(isSaved: true);
         _appliedBytesAtSnapshot = _appliedBytesAtCapture;
         freeSpace.OnSaved(now);
@@ -187,7 +187,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         if (applied >= _corruptedSnapshotIndex) return SaveReason.CorruptedSnapshot;
         if (raft.DropDue > saved && applied >= raft.DropDue) return SaveReason.CorruptedLog;
         if (WritesCheckpoints)
-            return !applier.LacksData && applied >= saved && (_isCleaningOwed || Pages!.Store.WantsSave(CheckpointBytes)) ? SaveReason.PageCleaning : null;
+            return !applier.LacksData && applied >= saved && (_isCleaningRequested || Pages!.Store.WantsSave(CheckpointBytes)) ? SaveReason.PageCleaning : null;
         if (raft.HasCheckpoint) return SaveReason.LeftoverCheckpoint;
         return raft.Offers.WantedIndex > saved && applied >= raft.Offers.WantedIndex ? SaveReason.PeerNeedsState : null;
     }
@@ -202,7 +202,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
             if (!waitsForPeer && _policy.IsDueAfter(EntriesSinceSnapshot, BytesSinceSnapshot, raft.Snapshot.Bytes)) return SaveReason.ManyEntries;
 
             // The log may be long because of entries that are not applied yet. Without the second test each applied entry would then cause a save.
-            if (IsLogLong && BytesSinceSnapshot >= _policy.LogBytesMax / LongLogShare) return SaveReason.LongLog;
+            if (IsLogLong && BytesSinceSnapshot >= _policy.LogBytesMax / LongLogDivisor) return SaveReason.LongLog;
             if (Pages is not null && BytesSinceSnapshot > raft.LogBytesMax) return SaveReason.UnwrittenValues;
             if (IsDueForMachines(now)) return SaveReason.StateMachine;
             if (applier.LacksData && EntriesSinceSnapshot >= options.Limits.Of(StepLimit.WitnessEntries, WitnessEntriesMax)) return SaveReason.WitnessLog;
@@ -238,14 +238,14 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         bool isCheckpoint = paged is not null && WritesCheckpoints;
         CapturePurpose purpose = isCheckpoint ? new CapturePurpose.Checkpoint() : new CapturePurpose.Snapshot();
         SnapshotCapture capture = applier.CaptureFor(purpose, raft.MembershipAt(applier.AppliedIndex));
-        _isCleaningOwed |= isCheckpoint && paged!.WantsSave(CheckpointBytes);
+        _isCleaningRequested |= isCheckpoint && paged!.WantsSave(CheckpointBytes);
         IPageWriting? pages = paged?.BeginSave(CheckpointBytes);
         port.Submit(new SnapshotRequest.Save(capture, MayUseReserve: freeSpace.IsLow) { Pages = pages, Ages = isCheckpoint ? Store!.Ages.ToBytes() : default });
     }
 
     private void HurryIfLogGrows()
     {
-        if (BytesSinceCapture > (WritesCheckpoints ? raft.LogBytesMax : _policy.LogBytesMax) / HurryShare) Hurry();
+        if (BytesSinceCapture > (WritesCheckpoints ? raft.LogBytesMax : _policy.LogBytesMax) / HurryDivisor) Hurry();
     }
 
     private void Hurry()

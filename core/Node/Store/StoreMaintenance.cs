@@ -17,7 +17,7 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
     /// When a leader fails, the time since its last entry is lost. So it writes an entry after a twentieth of the earliest lease's remaining time, within these
     /// limits.
     /// </summary>
-    private const long ClockIntervalMsMin = 250, ClockIntervalMsMax = 2000, ClockIntervalShare = 20;
+    private const long ClockIntervalMsMin = 250, ClockIntervalMsMax = 2000, ClockIntervalDivisor = 20;
 
     /// <summary>Leases that expire within this interval share an entry.</summary>
     private const long ExpiryIntervalMs = 10;
@@ -32,7 +32,7 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
     /// A compaction frees up to the limit divided by this number beyond what the limit requires, so that not every write causes a compaction. See also
     /// <see cref="SlackChangesMax"/>.
     /// </summary>
-    private const int SlackShare = 32;
+    private const int SlackDivisor = 32;
 
     /// <summary>
     /// The most changes that a compaction drops beyond what the limit requires, because every writer waits while a node applies a compaction.
@@ -48,13 +48,13 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
     /// <summary>
     /// Cluster time is durable only in entries. So while history is aging, an idle leader writes an entry after the maximum age divided by this number.
     /// </summary>
-    private const int IdleClockShare = 16;
+    private const int IdleClockDivisor = 16;
 
     /// <summary>When this node last sampled the store's revision, and that revision.</summary>
-    private (TimeSpan At, long Revision) _newestMark;
+    private (TimeSpan At, long Revision) _newestSample;
     private long _settledRevision;
     private long _agedRevision;
-    private (long Term, long Revision) _marked;
+    private (long Term, long Revision) _markerProposedFor;
     private int _roundEntries = 1;
     private int _changesAtRound;
     private int _leasesAtRound;
@@ -101,12 +101,12 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
         NextDeadline = null;
         StoreEngine engine = store.Engine;
         if (!engine.Header.HasHistory) return;
-        Mark(engine.Header, now);
+        SampleRevision(engine.Header, now);
         if (!mayPropose || !raft.TakesProposals || !HasCaughtUp(applied)) return;
 
         if (IsNewestRevisionTooLarge(engine, historyBytesOnDisk))
         {
-            _marked = (raft.Term, engine.Header.Revision);
+            _markerProposedFor = (raft.Term, engine.Header.Revision);
             Propose(RevisionMarker.Payload, now);
         }
 
@@ -148,10 +148,10 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
     /// </summary>
     private bool IsNewestRevisionTooLarge(StoreEngine engine, long historyBytesOnDisk) =>
         engine.Keys is { HistoryRevisions: 1 } keys && keys.HistoryBytes > historyBytesOnDisk && engine.Header.Revision <= _settledRevision
-        && _marked != (raft.Term, engine.Header.Revision) && !keys.Changes[keys.Changes.Count - 1].Record.KeyBytes.SequenceEqual(RevisionMarker.Key);
+        && _markerProposedFor != (raft.Term, engine.Header.Revision) && !keys.Changes[keys.Changes.Count - 1].Record.KeyBytes.SequenceEqual(RevisionMarker.Key);
 
     private bool IsClockDue(StoreEngine engine, TimeSpan now) => Ages.IsAging && engine.Keys.HistoryRevisions > 1
-        && raft.ClusterTimeAt(now) - TimeSpan.FromMilliseconds(engine.Header.Clock.StampMs) > bounds.HistoryAgeMax / IdleClockShare;
+        && raft.ClusterTimeAt(now) - TimeSpan.FromMilliseconds(engine.Header.Clock.StampMs) > bounds.HistoryAgeMax / IdleClockDivisor;
 
     private TimeSpan? LeasesDueAt(StoreEngine engine, TimeSpan now)
     {
@@ -161,18 +161,18 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
         LeaseClock clock = engine.Header.Clock;
         if (clock.Term != raft.Term) return now;
         long leftMs = engine.Leases.Earliest!.DeadlineMs + 1 - clock.NowMs;
-        long dueMs = Math.Min(leftMs, Math.Clamp(leftMs / ClockIntervalShare, ClockIntervalMsMin, ClockIntervalMsMax));
+        long dueMs = Math.Min(leftMs, Math.Clamp(leftMs / ClockIntervalDivisor, ClockIntervalMsMin, ClockIntervalMsMax));
         TimeSpan dueAt = now + TimeSpan.FromMilliseconds(clock.StampMs + dueMs) - raft.ClusterTimeAt(now);
         long pauseMs = !engine.HasLeftExpiredLeases ? ExpiryIntervalMs : -leftMs < BurstLatenessMsMax ? BurstIntervalMs : 0;
         TimeSpan pausedUntil = _proposedAt + TimeSpan.FromMilliseconds(pauseMs);
         return dueAt > pausedUntil ? dueAt : pausedUntil;
     }
 
-    private void Mark(in StoreHeader header, TimeSpan now)
+    private void SampleRevision(in StoreHeader header, TimeSpan now)
     {
-        if (now - _newestMark.At < bounds.HistoryAgeMin) return;
-        _settledRevision = _newestMark.Revision;
-        _newestMark = (now, header.Revision);
+        if (now - _newestSample.At < bounds.HistoryAgeMin) return;
+        _settledRevision = _newestSample.Revision;
+        _newestSample = (now, header.Revision);
         _agedRevision = Ages.AgedRevision(header.CompactRevision, raft.ClusterTimeAt(now));
     }
 
@@ -217,5 +217,5 @@ internal sealed class StoreMaintenance(IStore store, RaftNode raft, StoreBounds 
 
     /// <returns>The amount to drop, and the part of that amount that goes beyond what the limit requires.</returns>
     private static (long Excess, long Slack) ExcessOf(long amount, long bound) =>
-        bound > 0 && amount > bound ? (amount - bound + (bound / SlackShare), bound / SlackShare) : default;
+        bound > 0 && amount > bound ? (amount - bound + (bound / SlackDivisor), bound / SlackDivisor) : default;
 }

@@ -24,7 +24,7 @@ internal sealed class Proposer(
     /// <summary>
     /// Parsed commands take many times their encoded size, so they are kept only while the pending writes use at most their byte limit divided by this number.
     /// </summary>
-    private const int ParsedShare = 16;
+    private const int ParsedBytesDivisor = 16;
 
     private readonly Queue<Write> _queue = new();
 
@@ -144,7 +144,7 @@ internal sealed class Proposer(
             return;
         }
 
-        bool isLaterCopy = write.IsForwarded && copies.Note(write.Target.Peer, write.Target.Id, write.Term) == ForwardedCopy.Later;
+        bool isLaterCopy = write.IsForwarded && copies.RecordArrival(write.Target.Peer, write.Target.Id, write.Term) == ForwardedCopy.Later;
         Propose(write, result.Cost, now);
         if (isLaterCopy) copies.OnLaterCopyProposed(raft.Log.LastIndex);
     }
@@ -161,7 +161,7 @@ internal sealed class Proposer(
         bool isProposed = raft.Propose(write.Command.Kind, write.Command.Payload, now, out LogPosition position);
         Invariant.Holds(isProposed, "a write that passes every check is proposed");
         Values.OnProposed(position.Index, cost);
-        StoreCommand? parsed = pendingWrites.Bytes <= options.PendingWriteBytesMax / ParsedShare ? Store?.Engine.Parser.Parsed : null;
+        StoreCommand? parsed = pendingWrites.Bytes <= options.PendingWriteBytesMax / ParsedBytesDivisor ? Store?.Engine.Parser.Parsed : null;
         proposed.Add(position, write, cost, parsed);
     }
 

@@ -37,13 +37,13 @@ internal sealed class WriteResponder(RaftNode raft, IReplySink replies, MessageS
     public void Reject(ReplyTarget target, Rejection rejection, TimeSpan now)
     {
         rejections.Add(rejection.Status, now);
-        Explain(target, rejection, now);
+        RejectWithoutCounting(target, rejection, now);
     }
 
     /// <summary>
     /// Rejects a write without counting the rejection, which is meant for a caller's own error. A release before 0.5 gets the status without the cause.
     /// </summary>
-    public void Explain(ReplyTarget target, Rejection rejection, TimeSpan now)
+    public void RejectWithoutCounting(ReplyTarget target, Rejection rejection, TimeSpan now)
     {
         ReadOnlySpan<byte> reply = rejection.At(raft.Id).Encode();
         bool knowsCauses = raft.KnowsCauses(target.Route == ReplyRoute.Peer ? target.Peer : raft.Id);

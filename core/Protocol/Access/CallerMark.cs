@@ -45,7 +45,7 @@ internal readonly record struct CallerMark(CallerKind Kind, long LoginId = 0)
     }
 
     /// <summary>Returns a new buffer with this mark followed by the command.</summary>
-    public CommandBuffer Before(ReadOnlySpan<byte> command)
+    public CommandBuffer PrependTo(ReadOnlySpan<byte> command)
     {
         var marked = new CommandBuffer(Size + command.Length);
         Span<byte> bytes = marked.Span;
@@ -56,9 +56,9 @@ internal readonly record struct CallerMark(CallerKind Kind, long LoginId = 0)
     }
 
     /// <summary>Returns the payload of the entry that opens this caller's session.</summary>
-    public byte[] ToArray() => Before([]).Span.ToArray();
+    public byte[] ToArray() => PrependTo([]).Span.ToArray();
 
     /// <summary>Returns a new payload with the envelope's session, this mark and the envelope's command.</summary>
     public ReadOnlyMemory<byte> Into(in SessionEnvelope envelope) =>
-        Before(envelope.Command).Fill(envelope.SessionId, envelope.Sequence, envelope.AcknowledgedBelow);
+        PrependTo(envelope.Command).Fill(envelope.SessionId, envelope.Sequence, envelope.AcknowledgedBelow);
 }

@@ -40,7 +40,7 @@ public sealed partial class ClientRouter
     {
         if (connection != _connection) return false;
         bool isKnown = _readsById.TryGetValue(id, out LinkedListNode<PendingRead>? node);
-        OnContact(ProofOf(status, isKnown ? node!.Value.Consistency : ReadConsistency.Eventual), now);
+        OnContact(ShowsLeader(status, isKnown ? node!.Value.Consistency : ReadConsistency.Eventual), now);
         if (!isKnown) return false;
         PendingRead read = node!.Value;
         read.ThrottledAttempts = 0;
@@ -69,7 +69,7 @@ public sealed partial class ClientRouter
     internal void OnReadThrottled(long connection, ulong id, TimeSpan now)
     {
         if (connection != _connection) return;
-        OnContact(ProofOf(ReadStatus.Overloaded, ReadConsistency.Eventual), now);
+        OnContact(ShowsLeader(ReadStatus.Overloaded, ReadConsistency.Eventual), now);
         if (_readsById.GetValueOrDefault(id)?.Value is not { } read) return;
         read.SentAt = null;
         read.NextAttempt = now + (_options.ReadRetryInterval * (1 << Math.Min(read.ThrottledAttempts++, ThrottleDoublingsMax)));
@@ -79,7 +79,7 @@ public sealed partial class ClientRouter
     /// Returns true if a response shows that the node has a leader, false if the node has none or is stopping, and null if it shows neither. A node serves an
     /// eventual read whether or not it knows a leader.
     /// </summary>
-    private static bool? ProofOf(ReadStatus status, ReadConsistency consistency) => status switch
+    private static bool? ShowsLeader(ReadStatus status, ReadConsistency consistency) => status switch
     {
         ReadStatus.NoLeader or ReadStatus.Stopping => false,
         ReadStatus.Ready when consistency != ReadConsistency.Eventual => true,

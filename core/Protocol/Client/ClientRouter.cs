@@ -202,7 +202,7 @@ public sealed partial class ClientRouter
     public void OnResult(long connection, ulong attempt, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply, TimeSpan now)
     {
         if (connection != _connection) return;
-        OnContact(ProofOf(status), now);
+        OnContact(ShowsLeader(status), now);
         if (!leader.IsNone) _leader = leader;
         _pendingAttempts.Remove(attempt);
         _session.OnResult(attempt, status, reply, now);
@@ -241,7 +241,7 @@ public sealed partial class ClientRouter
     /// Returns true if a response shows that a leader has responded, false if no leader was found, and null if it shows neither. An unknown outcome counts as
     /// no leader found, because a node that receives the leader's messages but cannot reach it would give that response forever.
     /// </summary>
-    private static bool? ProofOf(CommandStatus status) => status switch
+    private static bool? ShowsLeader(CommandStatus status) => status switch
     {
         CommandStatus.NoLeader or CommandStatus.Unknown => false,
         CommandStatus.Overloaded or CommandStatus.StorageFull or CommandStatus.Malformed => null,
@@ -270,7 +270,7 @@ public sealed partial class ClientRouter
             _awaitsLeader = true;
             _probeAt ??= now + _options.ReadRetryInterval;
         }
-        else if (_awaitsLeader && ProofOf(status) == true)
+        else if (_awaitsLeader && ShowsLeader(status) == true)
         {
             (_awaitsLeader, _probeAt) = (false, null);
             _session.OnLeaderKnown(now);

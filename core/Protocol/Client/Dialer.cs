@@ -18,13 +18,13 @@ internal sealed class Dialer
 
     private readonly ClientRouterOptions _options;
     private readonly IClientPort _port;
-    private readonly int _given;
+    private readonly int _configuredCount;
     private NodeId[] _nodes;
     private readonly List<Dial> _dials = [];
     private DeterministicRandom _random;
     private long _lastConnection;
     private int _next;
-    private int _nextGiven;
+    private int _nextConfigured;
     private int _learnedInRow;
     private NodeId _preferred;
     private TimeSpan _nextDial;
@@ -35,7 +35,7 @@ internal sealed class Dialer
         _options = options;
         _port = port;
         _random = new DeterministicRandom(seed);
-        _given = endpoints;
+        _configuredCount = endpoints;
         _nodes = new NodeId[endpoints];
         _next = (int)_random.Next(endpoints);
     }
@@ -64,8 +64,8 @@ internal sealed class Dialer
         }
 
         if (!MayDial || now < _nextDial) return;
-        int endpoint = TakeGivenIfDue() ?? TakeEndpoint();
-        _learnedInRow = endpoint < _given ? 0 : _learnedInRow + 1;
+        int endpoint = TakeConfiguredIfDue() ?? TakeEndpoint();
+        _learnedInRow = endpoint < _configuredCount ? 0 : _learnedInRow + 1;
         var dial = new Dial(++_lastConnection, endpoint, now + _options.DialTimeout);
         _dials.Add(dial);
         _nextDial = now + _options.DialStagger;
@@ -127,12 +127,12 @@ internal sealed class Dialer
         if (_dials.Count == 0 || next < _nextDial) _nextDial = next;
     }
 
-    private int? TakeGivenIfDue()
+    private int? TakeConfiguredIfDue()
     {
-        for (int i = 0; i < _given && _learnedInRow >= LearnedInRowMax; i++)
+        for (int i = 0; i < _configuredCount && _learnedInRow >= LearnedInRowMax; i++)
         {
-            _nextGiven = (_nextGiven + 1) % _given;
-            if (!IsDialled(_nextGiven)) return _nextGiven;
+            _nextConfigured = (_nextConfigured + 1) % _configuredCount;
+            if (!IsDialled(_nextConfigured)) return _nextConfigured;
         }
 
         return null;

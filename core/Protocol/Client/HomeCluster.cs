@@ -56,7 +56,7 @@ internal sealed class HomeCluster(TimeSpan dialTimeout)
     public void OnConnected(NodeIdentity directory, HistoryId history)
     {
         _visited = new Visit(history.Root, Members: []);
-        if (IsHome(directory, history)) Settle();
+        if (IsHome(directory, history)) AdoptConnectedNode();
     }
 
     /// <summary>
@@ -67,10 +67,10 @@ internal sealed class HomeCluster(TimeSpan dialTimeout)
     {
         if (_visited is not { } visit) return;
         (_members, _formerRoot, _root) = (visit.Members, _root, 0);
-        Settle();
+        AdoptConnectedNode();
     }
 
-    private void Settle()
+    private void AdoptConnectedNode()
     {
         if (_visited is { Root: not 0 and var root }) _root = root;
         (_visited, _firstRejected, _goneAt) = (null, null, null);

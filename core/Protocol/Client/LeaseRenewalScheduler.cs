@@ -36,14 +36,14 @@ internal sealed class LeaseRenewalScheduler
     private const int RevocationDoublingsMax = 3;
 
     /// <summary>A timer cannot wait for 50 days, so a longer lease is treated as one of this length.</summary>
-    private static readonly TimeSpan CountedMax = TimeSpan.FromDays(30);
+    private static readonly TimeSpan TimeToLiveMax = TimeSpan.FromDays(30);
 
     private static readonly TimeSpan RetryPauseMax = TimeSpan.FromMilliseconds(250);
 
     /// <summary>A lease does not age while its cluster is down, so a revocation is retried for the time to live plus an outage of this length.</summary>
     private static readonly TimeSpan OutageMax = TimeSpan.FromMinutes(10);
 
-    private readonly TimeSpan _counted;
+    private readonly TimeSpan _timeToLive;
     private HistoryId _history;
 
     /// <summary>When the newest successful grant or renewal was sent, and how long its response took.</summary>
@@ -57,7 +57,7 @@ internal sealed class LeaseRenewalScheduler
 
     private TimeSpan _renewAt;
     private TimeSpan? _revokeAt;
-    private TimeSpan? _owedUntil;
+    private TimeSpan? _revokeRetriesUntil;
     private int _revocations;
     private bool _isOver;
 
@@ -67,7 +67,7 @@ internal sealed class LeaseRenewalScheduler
     /// <param name="now">When the response to the grant arrived.</param>
     public LeaseRenewalScheduler(TimeSpan timeToLive, TimeSpan sentAt, HistoryId history, TimeSpan now)
     {
-        _counted = timeToLive < CountedMax ? timeToLive : CountedMax;
+        _timeToLive = timeToLive < TimeToLiveMax ? timeToLive : TimeToLiveMax;
         (_history, _renewed, _renewAt) = (history, (sentAt, now - sentAt), sentAt + Interval);
     }
 
@@ -75,10 +75,10 @@ internal sealed class LeaseRenewalScheduler
     public bool IsLost { get; private set; }
 
     /// <summary>How long the client relies on the lease after a successful renewal was sent.</summary>
-    public TimeSpan TrustedTime => _counted * TrustedShare;
+    public TimeSpan TrustedTime => _timeToLive * TrustedShare;
 
     /// <summary>The minimum time between notifying the holder of the loss and the store ending the lease.</summary>
-    public TimeSpan Margin => _counted - TrustedTime;
+    public TimeSpan Margin => _timeToLive - TrustedTime;
 
     /// <summary>How long a renewal may take before another one is sent concurrently. Either of them may keep the lease alive.</summary>
     public TimeSpan RenewalTimeout => Interval / 2;
@@ -92,7 +92,7 @@ internal sealed class LeaseRenewalScheduler
     /// <summary>When <see cref="Tick"/> next has work to do, or null if it has none until the next input.</summary>
     public TimeSpan? NextDeadline => IsLost ? _revokeAt : Min(_renewAt, _renewed.SentAt + TrustedTime);
 
-    private TimeSpan Interval => _counted / 3;
+    private TimeSpan Interval => _timeToLive / 3;
 
     public LeaseSteps Tick(TimeSpan now)
     {
@@ -145,13 +145,13 @@ internal sealed class LeaseRenewalScheduler
     /// <summary>Records that the holder is done with the lease, which is then reported as lost and revoked.</summary>
     public void Release(TimeSpan now)
     {
-        if (_owedUntil is null) (_isOver, _revokeAt, _owedUntil) = (true, now, now + _counted + OutageMax);
+        if (_revokeRetriesUntil is null) (_isOver, _revokeAt, _revokeRetriesUntil) = (true, now, now + _timeToLive + OutageMax);
     }
 
     /// <summary>Records that a revocation has ended without a reply from the store, and schedules a retry unless the retry period is over.</summary>
     public void OnRevocationFailed(TimeSpan now)
     {
-        if (now < _owedUntil) _revokeAt = now + (RetryPauseMax * (1 << Math.Min(_revocations++, RevocationDoublingsMax)));
+        if (now < _revokeRetriesUntil) _revokeAt = now + (RetryPauseMax * (1 << Math.Min(_revocations++, RevocationDoublingsMax)));
     }
 
     private static TimeSpan Min(TimeSpan left, TimeSpan right) => left < right ? left : right;

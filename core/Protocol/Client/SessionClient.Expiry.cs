@@ -18,7 +18,7 @@ public sealed partial class SessionClient
         if (IsOrphan(rejected))
         {
             _orphans.Remove(rejected);
-            Settle(rejected);
+            RequeueOrCompleteUnknown(rejected);
             Advance();
             return;
         }
@@ -35,7 +35,7 @@ public sealed partial class SessionClient
         foreach (Operation operation in attempted)
         {
             if (operation.Attempt != 0) _orphans.Add(operation);
-            else Settle(operation);
+            else RequeueOrCompleteUnknown(operation);
         }
 
         Advance();
@@ -45,7 +45,7 @@ public sealed partial class SessionClient
     /// Resolves an operation whose session has expired and that has no attempt in flight. If none of its attempts can have been applied, it is queued for a new
     /// session. Otherwise it completes with an unknown outcome.
     /// </summary>
-    private void Settle(Operation operation)
+    private void RequeueOrCompleteUnknown(Operation operation)
     {
         if (operation.MayBeApplied)
         {

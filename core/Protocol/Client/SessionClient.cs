@@ -283,7 +283,7 @@ public sealed partial class SessionClient
             return;
         }
 
-        _registration.NextStep = _now + Longer(_options.RetryInterval, _unusedSessions);
+        _registration.NextStep = _now + DoubledInterval(_options.RetryInterval, _unusedSessions);
         Wake(_registration.NextStep);
     }
 
@@ -292,7 +292,7 @@ public sealed partial class SessionClient
         ulong attempt = NewAttempt();
         _registration.Attempt = attempt;
         _registration.Attempts++;
-        _registration.NextStep = _now + Longer(_options.AttemptTimeout, _registration.Attempts);
+        _registration.NextStep = _now + DoubledInterval(_options.AttemptTimeout, _registration.Attempts);
         Wake(_registration.NextStep);
         _port.Send(attempt, EntryKind.RegisterSession, ReadOnlyMemory<byte>.Empty, _now);
     }
@@ -343,7 +343,7 @@ public sealed partial class SessionClient
         _byAttempt.Add(attempt, operation);
         operation.Attempt = attempt;
         operation.Attempts++;
-        operation.NextStep = _now + Longer(_options.AttemptTimeout, operation.Attempts);
+        operation.NextStep = _now + DoubledInterval(_options.AttemptTimeout, operation.Attempts);
         Wake(operation.NextStep);
         CommandBuffer command = operation.IsBufferSent ? CommandBuffer.Copy(operation.Command.Span) : operation.Command;
         operation.IsBufferSent = true;
@@ -364,8 +364,8 @@ public sealed partial class SessionClient
         // An operation that lacks memory, disk space or quota must not block the window, because renewals and deletions can still succeed.
         bool waitsForCapacity =
             RejectionCodec.CauseIn(status, reply) is RejectionCause.MemoryInUse or RejectionCause.RateQuota or RejectionCause.QuotaUndecided;
-        bool isInTheWay = (waitsForCapacity || status == CommandStatus.StorageFull) && (long)(_bySequence.Next - operation.Sequence) > _options.WindowMax / 2;
-        operation.IsDeferred = status == CommandStatus.Overloaded && waitsForCapacity && !isInTheWay;
+        bool blocksWindow = (waitsForCapacity || status == CommandStatus.StorageFull) && (long)(_bySequence.Next - operation.Sequence) > _options.WindowMax / 2;
+        operation.IsDeferred = status == CommandStatus.Overloaded && waitsForCapacity && !blocksWindow;
         operation.LastRejection = status == CommandStatus.NoLeader || operation.IsDeferred ? reply.ToArray() : null;
         switch (status)
         {
@@ -382,7 +382,7 @@ public sealed partial class SessionClient
                 operation.Unknowns++;
                 RetryLater(operation);
                 break;
-            case CommandStatus.Overloaded or CommandStatus.StorageFull when isInTheWay && operation.MayBeApplied:
+            case CommandStatus.Overloaded or CommandStatus.StorageFull when blocksWindow && operation.MayBeApplied:
                 GiveUp(operation);
                 break;
             case CommandStatus.NoLeader:
@@ -419,7 +419,7 @@ public sealed partial class SessionClient
         if (IsOrphan(operation))
         {
             _orphans.Remove(operation);
-            Settle(operation);
+            RequeueOrCompleteUnknown(operation);
             Advance();
             return;
         }
@@ -479,14 +479,14 @@ public sealed partial class SessionClient
     private TimeSpan Backoff(int attempts, int unknowns)
     {
         TimeSpan longer = _options.RetryInterval * (1L << Math.Clamp(unknowns - 1, 0, 30));
-        return Max(Longer(_options.RetryInterval, attempts), Min(longer, Longer(_options.AttemptTimeout, unknowns)));
+        return Max(DoubledInterval(_options.RetryInterval, attempts), Min(longer, DoubledInterval(_options.AttemptTimeout, unknowns)));
     }
 
     /// <summary>
     /// Returns an interval that doubles with each attempt, at most <see cref="BackoffDoublingsMax"/> times. An attempt that times out is usually still in the
     /// leader's queue. A client that retried at a constant rate could keep filling a slow log faster than its entries are committed.
     /// </summary>
-    private static TimeSpan Longer(TimeSpan first, int attempts) => new(checked(first.Ticks * (1 << Math.Clamp(attempts - 1, 0, BackoffDoublingsMax))));
+    private static TimeSpan DoubledInterval(TimeSpan first, int attempts) => new(checked(first.Ticks * (1 << Math.Clamp(attempts - 1, 0, BackoffDoublingsMax))));
 
     private ulong NewAttempt()
     {

@@ -25,7 +25,7 @@ internal static class CommandBatch
     public const int OverheadBytes = sizeof(int);
 
     /// <summary>The first byte of a service's entry.</summary>
-    private const byte Envelope = 0x0C;
+    private const byte ServiceEntryTag = 0x0C;
 
     /// <summary>The length of the call's JSON is a variable-length number, padded to this size so that the commands begin at a fixed offset.</summary>
     private const int LengthBytes = 5;
@@ -55,7 +55,7 @@ internal static class CommandBatch
     {
         var buffer = new CommandBuffer(checked((int)(1 + prefix.Length + HeaderBytes + SizeOf(commands))));
         Span<byte> rest = buffer.Span;
-        rest[0] = Envelope;
+        rest[0] = ServiceEntryTag;
         prefix.CopyTo(rest[1..]);
         rest = rest[(prefix.Length + 1)..];
         WriteHeader(rest, rest.Length);

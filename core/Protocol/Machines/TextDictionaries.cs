@@ -11,7 +11,7 @@ namespace DEngine.Protocol.Services;
 /// </summary>
 internal sealed class TextDictionaries
 {
-    private const string Kept = "The constructor's dynamic dependencies keep these members.";
+    private const string TrimmingJustification = "The constructor's dynamic dependencies keep these members.";
 
     private readonly object _empty;
     private readonly MethodInfo _withComparers;
@@ -22,8 +22,8 @@ internal sealed class TextDictionaries
     [DynamicDependency("WithComparers", typeof(ImmutableSortedDictionary<,>))]
     [DynamicDependency("ToBuilder", typeof(ImmutableSortedDictionary<,>))]
     [DynamicDependency("ToImmutable", typeof(ImmutableSortedDictionary<,>.Builder))]
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Kept)]
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Kept)]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = TrimmingJustification)]
+    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = TrimmingJustification)]
     public TextDictionaries(Type type)
     {
         _empty = type.GetField("Empty")!.GetValue(null)!;

@@ -38,7 +38,7 @@ public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Or
     public static OrderRequest Read(ref BodyReader body)
     {
         OrderRequest read = new(body.UInt64(), body.UInt64(), MemberOrder.Read(ref body));
-        if (body.Remaining != CallerMark.Size) return read with { IsChecked = body.LastMark() };
+        if (body.Remaining != CallerMark.Size) return read with { IsChecked = body.OptionalLastFlag() };
         ReadOnlySpan<byte> mark = body.Rest();
         body.Require(CallerMark.IsIn(mark));
         return read with { IsChecked = true, Caller = CallerMark.Take(ref mark) };

@@ -39,10 +39,10 @@ public readonly record struct ReadIndexRequest(ulong Id, ReadConsistency Consist
     public void Write(ref BodyWriter body)
     {
         body.UInt64(Id).Byte((byte)Consistency);
-        if (Endorsement is { } word) body.Byte(EndorsementTag).UInt16(Messages.Endorsement.Bytes).Int64(word.Term).Identity(word.Directory);
+        if (Endorsement is { } endorsement) body.Byte(EndorsementTag).UInt16(Messages.Endorsement.Bytes).Int64(endorsement.Term).Identity(endorsement.Directory);
     }
 
-    public string Describe() => Endorsement is { } word ? $"{Consistency}, endorses term {word.Term}" : $"{Consistency}";
+    public string Describe() => Endorsement is { } endorsement ? $"{Consistency}, endorses term {endorsement.Term}" : $"{Consistency}";
 }
 
 /// <summary>The response to a <see cref="ReadIndexRequest"/>.</summary>

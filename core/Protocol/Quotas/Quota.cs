@@ -61,7 +61,7 @@ internal sealed record Quota(QuotaKind Kind, string Name)
     }
 
     /// <summary>Returns this quota with its unset limits taken from an earlier quota.</summary>
-    public Quota Over(Quota? earlier) => this with
+    public Quota WithUnsetLimitsFrom(Quota? earlier) => this with
     {
         RequestsPerSecond = RequestsPerSecond ?? earlier?.RequestsPerSecond,
         Leases = Leases ?? earlier?.Leases,

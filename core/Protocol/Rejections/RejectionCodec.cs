@@ -20,9 +20,9 @@ internal static class RejectionCodec
     // These values are sent on the wire, and must never change.
     private const byte NodeTag = 1, MachineTag = 2, SubjectTag = 3, AmountTag = 4, LimitTag = 5;
 
-    private static ReadOnlySpan<byte> MemoryWord => "memory"u8;
+    private static ReadOnlySpan<byte> LegacyMemoryCause => "memory"u8;
 
-    private static ReadOnlySpan<byte> DeletionWord => "deletion"u8;
+    private static ReadOnlySpan<byte> LegacyDeletionCause => "deletion"u8;
 
     public static byte[] Encode(this Rejection rejection)
     {
@@ -55,9 +55,9 @@ internal static class RejectionCodec
     public static RejectionCause CauseIn(CommandStatus status, ReadOnlySpan<byte> reply) => status switch
     {
         _ when IsStated(status, reply) => (RejectionCause)reply[1],
-        CommandStatus.Overloaded when reply.SequenceEqual(MemoryWord) => RejectionCause.MemoryInUse,
-        CommandStatus.StorageFull when reply.SequenceEqual(MemoryWord) => RejectionCause.MemoryBudget,
-        CommandStatus.StorageFull when reply.SequenceEqual(DeletionWord) => RejectionCause.LargeDeletion,
+        CommandStatus.Overloaded when reply.SequenceEqual(LegacyMemoryCause) => RejectionCause.MemoryInUse,
+        CommandStatus.StorageFull when reply.SequenceEqual(LegacyMemoryCause) => RejectionCause.MemoryBudget,
+        CommandStatus.StorageFull when reply.SequenceEqual(LegacyDeletionCause) => RejectionCause.LargeDeletion,
         _ => RejectionCause.Unstated,
     };
 
@@ -69,11 +69,11 @@ internal static class RejectionCodec
         !IsStated(status, reply) ? reply : (RejectionCause)reply[1] switch
     {
         RejectionCause.MemoryInUse or RejectionCause.MemoryBudget or RejectionCause.HeapFull or RejectionCause.EventBound or RejectionCause.FedMachineFull =>
-            MemoryWord,
-        RejectionCause.LargeDeletion => DeletionWord,
+            LegacyMemoryCause,
+        RejectionCause.LargeDeletion => LegacyDeletionCause,
 
         // The text "memory" makes an earlier release's session back off after "overloaded", and keeps it from blaming the disk after "storage full".
-        >= RejectionCause.LeaseShare and <= RejectionCause.QuotaUndecided => MemoryWord,
+        >= RejectionCause.LeaseShare and <= RejectionCause.QuotaUndecided => LegacyMemoryCause,
         _ => default,
     };
 

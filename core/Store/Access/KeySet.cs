@@ -43,9 +43,9 @@ internal sealed class KeySet
             if (at < 0) return false;
             if (_intervals[at].End.Length == 0) return true;
             int found = keys.IndexOf(_intervals[at].End);
-            int behind = found < 0 ? ~found : found;
-            Invariant.Holds(behind > next, "an interval ends after every key that it contains", behind, next);
-            next = behind;
+            int afterInterval = found < 0 ? ~found : found;
+            Invariant.Holds(afterInterval > next, "an interval ends after every key that it contains", afterInterval, next);
+            next = afterInterval;
         }
 
         return true;

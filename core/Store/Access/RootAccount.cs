@@ -15,14 +15,14 @@ internal static class RootAccount
     /// The commands that turn authentication on in any state. An existing root user keeps its password. A new one has no password, so it can authenticate only
     /// with a certificate.
     /// </summary>
-    public static IReadOnlyList<AccessCommand> Requiring { get; } = [new(AccessAction.AddUser, AccessFields.Root), GrantRoot, new(AccessAction.Enable)];
+    public static IReadOnlyList<AccessCommand> EnablingCommands { get; } = [new(AccessAction.AddUser, AccessFields.Root), GrantRoot, new(AccessAction.Enable)];
 
     /// <summary>Returns the commands that give the root user a password and the root role in any state.</summary>
-    public static IReadOnlyList<AccessCommand> Resetting(PasswordHash password) =>
+    public static IReadOnlyList<AccessCommand> PasswordResetCommands(PasswordHash password) =>
         [new(AccessAction.AddUser, AccessFields.Root), new(AccessAction.ChangePassword, AccessFields.Root) { Password = password }, GrantRoot];
 
     /// <summary>Returns the payload of an entry in which a node proposes such a command itself, without a session.</summary>
-    public static ReadOnlyMemory<byte> PayloadOf(AccessCommand command) => CallerMark.Trusted.Before(command.Encode().Span).Fill(0, 0, 0);
+    public static ReadOnlyMemory<byte> PayloadOf(AccessCommand command) => CallerMark.Trusted.PrependTo(command.Encode().Span).Fill(0, 0, 0);
 
     /// <summary>Returns true if the root user exists and has the root role, so that one more entry could turn authentication on.</summary>
     public static bool IsIn(AccessState state) => state.FindUser(AccessFields.Root)?.Has(AccessFields.Root) == true;
@@ -31,7 +31,7 @@ internal static class RootAccount
     /// Returns true if the state lacks the entry that enabled authentication: the node remembers that authentication is required, but it is off in this state,
     /// and no later entry has turned it off.
     /// </summary>
-    public static bool IsMissing(in AuthRequirement rule, AccessState state, AcceptedLosses losses) =>
+    public static bool LacksEnablingEntry(in AuthRequirement rule, AccessState state, AcceptedLosses losses) =>
         rule.IsRequired && !state.IsEnabled && (state.Revision <= rule.At.Index || rule.IsDiscardedBy(losses));
 
     public static bool IsPresumed(AccessState state) => state.EnabledAt == long.MaxValue;
@@ -42,8 +42,8 @@ internal static class RootAccount
     /// </summary>
     public static AccessState Presume(AccessState state)
     {
-        long index = long.MaxValue - Requiring.Count;
-        foreach (AccessCommand command in Requiring) state = state.After(command, ++index, out _);
+        long index = long.MaxValue - EnablingCommands.Count;
+        foreach (AccessCommand command in EnablingCommands) state = state.After(command, ++index, out _);
         return state;
     }
 }

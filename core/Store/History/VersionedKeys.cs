@@ -159,7 +159,7 @@ internal sealed class VersionedKeys
         TreeValidator.Validate(Deleted.Current, Deleted.Count, _fill);
         foreach (Row row in TreeReader.Range(Live.Current, KeyRange.All))
         {
-            Meet(row);
+            CountVersion(row);
             bytes += BytesOf(row);
         }
 
@@ -169,8 +169,8 @@ internal sealed class VersionedKeys
             Row row = changes[i].Record;
             if (i > unordered && changes[i - unordered - 1].Revision == row.ModifyRevision)
                 Invariant.Holds(changes[i - 1].IsBefore(row.Step, row.KeyBytes), "the changes of a large revision are sorted (V4)", row.ModifyRevision, i);
-            if (row.IsTombstone) Meet(row);
-            if (changes[i].Replaced is { } replaced) Meet(replaced);
+            if (row.IsTombstone) CountVersion(row);
+            if (changes[i].Replaced is { } replaced) CountVersion(replaced);
         }
 
         foreach (Slab slab in Rows.Table.Slabs) versions -= slab.Count - slab.DeadCount;
@@ -179,7 +179,7 @@ internal sealed class VersionedKeys
         Invariant.Holds(bytes == LiveBytes, "the live byte count matches the records", bytes, LiveBytes);
         return TreeValidator.Validate(Live.Current, Live.Count, _fill);
 
-        void Meet(Row row) => (sum, versions) = (sum + new LoadedRow(row, Values.Load(row)).ComputeDigest(), versions + 1);
+        void CountVersion(Row row) => (sum, versions) = (sum + new LoadedRow(row, Values.Load(row)).ComputeDigest(), versions + 1);
     }
 
     /// <returns>The row in the slot, or the default row, whose address is 0, if the key is not in the tree.</returns>

@@ -19,7 +19,7 @@ internal sealed class QuotaTracker(KeyValueTree live)
     {
         Quota? old = Table.Find(change.Kind, change.Name);
         if (old is null && (!change.HasLimit || Table.Count >= Quota.CountMax)) return false;
-        Table = change.HasLimit ? Table.With(change.Over(old)) : Table.Without(old!);
+        Table = change.HasLimit ? Table.With(change.WithUnsetLimitsFrom(old)) : Table.Without(old!);
         _isCounting |= change.Kind == QuotaKind.Prefix;
         return true;
     }

@@ -11,7 +11,7 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
     /// </summary>
     private const int RecentChangesMax = 512;
 
-    public IEnumerable<Row> Records(bool descending) => IsPresent ? TreeReader.Range(root.Tree, keys, descending) : Merged(descending);
+    public IEnumerable<Row> Records(bool descending) => IsNewestState ? TreeReader.Range(root.Tree, keys, descending) : Merged(descending);
 
     /// <summary>
     /// Counts the keys by adding up the sizes of the tree's leaves, and then undoing the changes since the revision. If there are many such changes, it
@@ -22,7 +22,7 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
         if (keys.IsSingleKey) return Records(descending: false).Count();
         if (Counts?.Find(keys, LastChange) is { } known) return known;
         (ChangeList changes, long count) = (root.Changes, TreeReader.Count(root.Tree, keys));
-        int first = IsPresent ? changes.Count : changes.PositionOf(revision);
+        int first = IsNewestState ? changes.Count : changes.PositionOf(revision);
         if (changes.Count - first > Math.Max(count, root.Limits.Of(StepLimit.RecentChanges, RecentChangesMax))) return Records(descending: false).LongCount();
         for (int position = first; position < changes.Count; position++)
         {
@@ -44,7 +44,7 @@ internal sealed class PastRange(PublishedRoot root, KeyRange keys, long revision
     /// </summary>
     private long LastChange => Math.Min(revision, root.StoreRevision);
 
-    private bool IsPresent => revision > root.StoreRevision || (revision == root.StoreRevision && beforeStep == RangeQuery.WholeRevision);
+    private bool IsNewestState => revision > root.StoreRevision || (revision == root.StoreRevision && beforeStep == RangeQuery.WholeRevision);
 
     private static int Compare(Row left, Row right) => left.KeyBytes.SequenceCompareTo(right.KeyBytes);
 

@@ -6,13 +6,13 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// </summary>
 internal sealed class RecentCounts
 {
-    private readonly Rest?[] _rests = new Rest?[64];
+    private readonly Rest?[] _counts = new Rest?[64];
     private int _next;
 
     /// <returns>The number of keys, or null if it is not cached.</returns>
     public long? Find(in KeyRange keys, long revision)
     {
-        foreach (Rest? rest in _rests)
+        foreach (Rest? rest in _counts)
         {
             if (rest?.Revision == revision && rest.Keys.Start.Span.SequenceEqual(keys.Start.Span) && rest.Keys.End.Span.SequenceEqual(keys.End.Span))
                 return rest.Count;
@@ -24,7 +24,7 @@ internal sealed class RecentCounts
     /// <param name="keys">The key range, which is copied.</param>
     /// <param name="revision">The revision of the state.</param>
     /// <param name="count">The number of keys in the range.</param>
-    public void Keep(in KeyRange keys, long revision, long count) => _rests[_next = (_next + 1) % _rests.Length] = new Rest(keys.Copy(), revision, count);
+    public void Keep(in KeyRange keys, long revision, long count) => _counts[_next = (_next + 1) % _counts.Length] = new Rest(keys.Copy(), revision, count);
 
     private sealed record Rest(KeyRange Keys, long Revision, long Count);
 }

@@ -13,13 +13,13 @@ internal sealed class RecentEvents
     private const int EventBytesMax = 2 * SlabValues.LargeBytesMin;
 
     /// <summary>The slots, which are allocated for the first event.</summary>
-    private Made?[]? _made;
+    private Made?[]? _cached;
 
     /// <summary>Returns a batch that contains only this change.</summary>
     /// <exception cref="IOException">A value cannot be read.</exception>
     public WatchBatch BatchOf(in Change change, bool withPrevious, IValueReader values)
     {
-        ref Made? slot = ref (_made ??= new Made?[Slots])[(change.Address + (withPrevious ? Slots / 2 : 0)) % Slots];
+        ref Made? slot = ref (_cached ??= new Made?[Slots])[(change.Address + (withPrevious ? Slots / 2 : 0)) % Slots];
         if (slot is { } known && known.Address == change.Address && known.WithPrevious == withPrevious) return known.Batch;
         (Row record, Row? replaced) = (change.Record, withPrevious ? change.Replaced : null);
         KeyValueEntry? previous = replaced is { } old ? LoadedRow.ToEntry(old, values.Load(old)) : null;

@@ -8,7 +8,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 internal static class Column
 {
     /// <summary>An array is trimmed only if its unused part exceeds its length divided by this number.</summary>
-    private const int UnusedShare = 16;
+    private const int UnusedDivisor = 16;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static void Reserve<T>(ref T[] array, int length)
@@ -18,7 +18,7 @@ internal static class Column
 
     public static void Trim<T>(ref T[] array, int length)
     {
-        if (array.Length - length > array.Length / UnusedShare) Resize(ref array, length);
+        if (array.Length - length > array.Length / UnusedDivisor) Resize(ref array, length);
     }
 
     private static void Resize<T>(ref T[] array, int length)

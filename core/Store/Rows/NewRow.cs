@@ -11,7 +11,7 @@ internal ref struct NewRow
     /// <summary>
     /// The array may also contain extra bytes up to the value's length divided by this number: enough for the condition and the other branch of a transaction.
     /// </summary>
-    private const int SlackShare = 16;
+    private const int SlackDivisor = 16;
 
     public ReadOnlySpan<byte> Key;
 
@@ -58,5 +58,5 @@ internal ref struct NewRow
             ? Source.Slice(start, Value.Length)
             : default;
 
-    private readonly bool HasLittleSlack(byte[] array) => array.Length - Value.Length <= Key.Length + SlackBytesMax + (Value.Length / SlackShare);
+    private readonly bool HasLittleSlack(byte[] array) => array.Length - Value.Length <= Key.Length + SlackBytesMax + (Value.Length / SlackDivisor);
 }

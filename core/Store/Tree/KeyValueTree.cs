@@ -58,7 +58,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
         LeafNode leaf = TreeReader.LeafFor(Root, key, out BranchNode? parent);
         int found = leaf.Find(key, rows.Table);
         if (found >= 0 && MayOverwrite(leaf)) return new TreeSlot(leaf, found);
-        if ((found >= 0 || leaf.Count < fill.CountMax) && OwnAlone(leaf, parent, key) is { } owned) return new TreeSlot(owned, found);
+        if ((found >= 0 || leaf.Count < fill.CountMax) && OwnLeafWithoutPath(leaf, parent, key) is { } owned) return new TreeSlot(owned, found);
         leaf = OwnLeafFor(key);
         return new TreeSlot(leaf, leaf.Find(key, rows.Table));
     }
@@ -99,7 +99,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
     }
 
     /// <summary>Gives the writer ownership of a key's leaf without copying the path to it. Returns null if that is not possible.</summary>
-    private LeafNode? OwnAlone(LeafNode leaf, BranchNode? parent, ReadOnlySpan<byte> key)
+    private LeafNode? OwnLeafWithoutPath(LeafNode leaf, BranchNode? parent, ReadOnlySpan<byte> key)
     {
         if (leaf.Stamp == _stamp) return leaf;
         if (parent is null || (parent.Stamp != _stamp && !MayOverwrite(parent))) return null;
@@ -142,7 +142,7 @@ internal class KeyValueTree<TSteps>(NodeFill fill, RowStore rows)
         if (found < 0) return 0;
 
         long removed = leaf[found];
-        if (leaf.Count > fill.CountMin && OwnAlone(leaf, parent, key) is { } owned) owned.RemoveAt(found);
+        if (leaf.Count > fill.CountMin && OwnLeafWithoutPath(leaf, parent, key) is { } owned) owned.RemoveAt(found);
         else (leaf = OwnLeafToShrink(key)).RemoveAt(leaf.Find(key, rows.Table));
         Count--;
         return removed;

@@ -27,7 +27,7 @@ internal sealed class ViewBudget
     /// Measuring scans the slab tables, so it waits until the writer has replaced more than the memory limit divided by this number, or until the review
     /// interval has elapsed.
     /// </summary>
-    private const int ReviewShare = 16;
+    private const int ReviewDivisor = 16;
 
     private static readonly TimeSpan ReviewInterval = TimeSpan.FromSeconds(1);
 
@@ -55,7 +55,7 @@ internal sealed class ViewBudget
 
         // A restore resets the count, which must also trigger a review.
         long retiredBytes = newest.Churn.RetiredSlabBytes + newest.Churn.RetiredNodeBytes;
-        if (Math.Abs(retiredBytes - _review.RetiredBytes) <= limits.MemoryBytes / ReviewShare && now - _review.At < ReviewInterval) return;
+        if (Math.Abs(retiredBytes - _review.RetiredBytes) <= limits.MemoryBytes / ReviewDivisor && now - _review.At < ReviewInterval) return;
         (_review, RetainedBytes) = ((now, retiredBytes), 0);
 
         // A slab belongs to every state from its creation until its cleaning. So each view adds only what the next newer view lacks.

@@ -23,7 +23,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// <summary>The number of passes that a node may take to drop the entries that exceed its log size limit.</summary>
     private const int ExcessPassesMax = 3;
 
-    private readonly Seen?[] _seen = new Seen?[plan.NodeCount];
+    private readonly Seen?[] _observations = new Seen?[plan.NodeCount];
 
     /// <summary>The indexes of the entries that a node was allowed to drop before they were archived.</summary>
     private readonly HashSet<long> _forfeited = [];
@@ -33,10 +33,10 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// The index ranges that leaders skipped before starting a new archive history, because the entry after the listed log files was allowed to be dropped.
     /// </summary>
     private readonly List<(long FirstIndex, long LastIndex)> _skipped = [];
-    private List<RestorableRange> _present = [];
+    private List<RestorableRange> _restorableNow = [];
 
     /// <summary>The restore points that the archive would have if nothing were ever deleted.</summary>
-    private List<RestorableRange> _ever = [];
+    private List<RestorableRange> _everRestorable = [];
     private long _lastLogged;
     private long _lastForfeited;
 
@@ -44,7 +44,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// Entries up to and including this index need not be archived. Either a leader found no file of its branch at that point, or the entry outlived the
     /// retention period before its log file was written.
     /// </summary>
-    private long _owedAfter;
+    private long _archivingRequiredAfter;
 
     /// <summary>
     /// Records the entries that a restarted node may lack. At startup, a node may find a corrupted log, or a snapshot that the log does not reach, and it then
@@ -62,7 +62,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         // The checker must know what the current pass has committed before the job is checked.
         Node running = node.Node!;
         world.Checker.Check(node.Position, running);
-        Seen seen = SeenOf(node);
+        Seen seen = ObservationsOf(node);
         if (job is ArchiveJob.Survey) seen.HasFoundBranch = archive.Files.Any(file => file.History.IsOf(running.Raft.Membership.History));
         if (job is ArchiveJob.Survey) seen.LastListed = _lastLogged;
 
@@ -79,30 +79,30 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     /// <summary>Records that a job's result has reached the node incarnation that submitted it.</summary>
     public void OnJobResult(SimulatedNode node, ArchiveJob job)
     {
-        Seen seen = SeenOf(node);
+        Seen seen = ObservationsOf(node);
         if (job is ArchiveJob.Survey { Failure: null }) seen.LastListing = (job.Begun.Term, seen.LastListed);
     }
 
     /// <summary>Checks the archive after a job has written or deleted files.</summary>
     public void OnChanged()
     {
-        (List<RestorableRange> before, _present, _ever) = (_present, RestorableRange.In(archive), RestorableRange.In(archive.Copy!));
+        (List<RestorableRange> before, _restorableNow, _everRestorable) = (_restorableNow, RestorableRange.In(archive), RestorableRange.In(archive.Copy!));
         _lastLogged = archive.Files.Where(static file => file.Kind != ArchiveFileKind.Full).Select(static file => file.Last.Index).Append(_lastLogged).Max();
-        if (_ever.Find(stretch => !world.Branches.Contains(stretch.Last.Position)) is { FirstIndex: > 0 } wrong)
+        if (_everRestorable.Find(range => !world.Branches.Contains(range.Last.Position)) is { FirstIndex: > 0 } wrong)
             throw new ViolationException($"ARC the archive has {wrong.Last.Position}, which is not committed");
-        if (LastIndexOn(world.States, _present) < LastIndexOn(world.States, before) && world.Divergence.WrongCount == 0)
+        if (LastIndexOn(world.States, _restorableNow) < LastIndexOn(world.States, before) && world.Divergence.WrongCount == 0)
             throw new ViolationException($"ARC revision {LastIndexOn(world.States, before)} was the last that could be restored, but it has been deleted");
-        foreach (RestorableRange stretch in before) CheckDeletion(stretch);
+        foreach (RestorableRange range in before) CheckDeletion(range);
     }
 
     /// <summary>Records the node's state before a pass. Call it before each pass of a node that uses the archive.</summary>
     public void BeforePass(SimulatedNode node)
     {
-        SeenOf(node).PassAt = node.Now;
+        ObservationsOf(node).PassAt = node.Now;
         RaftNode raft = node.Node!.Raft;
-        SeenOf(node).BaseIndex = raft.Log.Base.Index;
+        ObservationsOf(node).BaseIndex = raft.Log.Base.Index;
         if (raft.IsRoomShort || raft.DropDue > raft.Log.Base.Index) Forfeit(raft.Log.LastIndex);
-        if (!SeenOf(node).HasFoundBranch && raft.IsLeader && node.Node.Archive!.RestorableIndex == 0) _owedAfter = Math.Max(_owedAfter, raft.Log.LastIndex);
+        if (!ObservationsOf(node).HasFoundBranch && raft.IsLeader && node.Node.Archive!.RestorableIndex == 0) _archivingRequiredAfter = Math.Max(_archivingRequiredAfter, raft.Log.LastIndex);
     }
 
     /// <summary>
@@ -117,7 +117,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
 
     public void AfterPass(SimulatedNode node)
     {
-        (Node running, Seen seen) = (node.Node!, SeenOf(node));
+        (Node running, Seen seen) = (node.Node!, ObservationsOf(node));
         RaftNode raft = running.Raft;
         long bytesBeforeDrop = raft.Log.Bytes;
         for (long index = seen.BaseIndex + 1; index <= raft.Log.Base.Index; index++) bytesBeforeDrop += node.Branch.EntryAt(index).Size;
@@ -145,11 +145,11 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     public void CheckHoles()
     {
         (long reach, ArchiveHistory reached) = (0, default);
-        foreach (RestorableRange stretch in _ever.Where(stretch => stretch.LastIndexOn(world.States, world.Branches) > 0)
-            .OrderBy(static stretch => stretch.FirstIndex))
+        foreach (RestorableRange range in _everRestorable.Where(range => range.LastIndexOn(world.States, world.Branches) > 0)
+            .OrderBy(static range => range.FirstIndex))
         {
             long missing = reach + 1;
-            bool isHole = reach > 0 && missing > _owedAfter && stretch.FirstIndex > missing;
+            bool isHole = reach > 0 && missing > _archivingRequiredAfter && range.FirstIndex > missing;
 
             // A full backup may lie within the range of entries that no log file contains.
             long unlogged = missing;
@@ -162,25 +162,25 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             if (isHole && !isSkipped && !_forfeited.Contains(unlogged)
                 && !gaps.Any(gap => _forfeited.Any(index => index >= gap.FirstIndex && index <= missing)))
                 throw new ViolationException(
-                    $"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, although no node had a reason to drop them");
+                    $"ARC revisions {missing} to {range.FirstIndex - 1} were never archived, although no node had a reason to drop them");
             bool hasLaterRun = archive.Copy.Files.Any(file => file.Kind == ArchiveFileKind.Run && file.History == reached && file.FirstIndex > missing);
-            bool isNewHistory = stretch.History != reached && (stretch.History.Root, stretch.History.Branch) == (reached.Root, reached.Branch);
-            bool hasOpeningGap = archive.Copy.Files.Any(file => file.Kind == ArchiveFileKind.Gap && file.History == stretch.History);
+            bool isNewHistory = range.History != reached && (range.History.Root, range.History.Branch) == (reached.Root, reached.Branch);
+            bool hasOpeningGap = archive.Copy.Files.Any(file => file.Kind == ArchiveFileKind.Gap && file.History == range.History);
             if (isHole && gaps.Length == 0 && (hasLaterRun || (isNewHistory && !hasOpeningGap)))
-                throw new ViolationException($"ARC revisions {missing} to {stretch.FirstIndex - 1} were never archived, and no gap records that");
+                throw new ViolationException($"ARC revisions {missing} to {range.FirstIndex - 1} were never archived, and no gap records that");
             if (isHole) world.Contents.Add(Quantity.ArchiveGaps);
-            if (stretch.LastIndexOn(world.States, world.Branches) is var last && last > reach) (reach, reached) = (last, stretch.History);
+            if (range.LastIndexOn(world.States, world.Branches) is var last && last > reach) (reach, reached) = (last, range.History);
         }
     }
 
     /// <summary>Returns the last revision of the cluster's current branch that the archive can restore now, or 0 if there is none.</summary>
-    public long LastRestorableIndex() => LastIndexOn(world.States, _present);
+    public long LastRestorableIndex() => LastIndexOn(world.States, _restorableNow);
 
     private bool HasRunWith(long index, ArchiveHistory history) =>
         archive.Copy!.Files.Any(file => file.Kind == ArchiveFileKind.Run && file.History == history && file.FirstIndex <= index && index <= file.Last.Index);
 
-    private long LastIndexOn(CommittedStates branch, List<RestorableRange> stretches) =>
-        stretches.Select(stretch => stretch.LastIndexOn(branch, world.Branches)).Append(0).Max();
+    private long LastIndexOn(CommittedStates branch, List<RestorableRange> ranges) =>
+        ranges.Select(range => range.LastIndexOn(branch, world.Branches)).Append(0).Max();
 
     /// <summary>
     /// Checks that any restore points deleted from a restorable range had expired. A point covers all the time until the next point of its history, so that
@@ -189,14 +189,14 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     private void CheckDeletion(RestorableRange before)
     {
         long lost = before.Last.Index;
-        while (lost >= before.FirstIndex && _present.Find(kept => kept.History == before.History && kept.Contains(lost)) is { FirstIndex: > 0 } kept)
+        while (lost >= before.FirstIndex && _restorableNow.Find(kept => kept.History == before.History && kept.Contains(lost)) is { FirstIndex: > 0 } kept)
             lost = kept.FirstIndex - 1;
         if (lost < before.FirstIndex) return;
         world.Contents.Add(Quantity.ExpiredBackups);
 
-        RestorableRange next = _present.Where(kept => kept.History == before.History && kept.FirstIndex > lost)
+        RestorableRange next = _restorableNow.Where(kept => kept.History == before.History && kept.FirstIndex > lost)
             .OrderBy(static kept => kept.FirstIndex).FirstOrDefault();
-        if (lost == before.Last.Index) _owedAfter = Math.Max(_owedAfter, next.FirstIndex);
+        if (lost == before.Last.Index) _archivingRequiredAfter = Math.Max(_archivingRequiredAfter, next.FirstIndex);
 
         // Elapsed time is never ahead of the fastest sound clock.
         TimeSpan stamp = (next.FirstIndex > 0
@@ -218,9 +218,9 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     private void CheckClaim(SimulatedNode node, ArchiveManager manager, Seen seen)
     {
         (long claimed, long applied, CommittedStates branch) = (manager.RestorableIndex, node.Node!.AppliedIndex, node.Branch);
-        if (claimed > 0 && !_ever.Exists(stretch => stretch.Contains(claimed) && (claimed > applied || stretch.LastIndexOn(branch, world.Branches) >= claimed)))
+        if (claimed > 0 && !_everRestorable.Exists(range => range.Contains(claimed) && (claimed > applied || range.LastIndexOn(branch, world.Branches) >= claimed)))
             throw new ViolationException($"ARC {node.Id} reports that revision {claimed} can be restored, but the archive has never been able to restore it");
-        long oldest = LastIndexOn(branch, _ever) + 1;
+        long oldest = LastIndexOn(branch, _everRestorable) + 1;
 
         // Entries that only record elapsed time do not count as writes.
         while (oldest > 1 && oldest <= applied && branch.EntryAt(oldest).Kind == EntryKind.Noop
@@ -237,8 +237,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         }
     }
 
-    private Seen SeenOf(SimulatedNode node) =>
-        _seen[node.Position] is { } seen && seen.IncarnationNumber == node.IncarnationNumber ? seen : _seen[node.Position] = new Seen(node.IncarnationNumber);
+    private Seen ObservationsOf(SimulatedNode node) =>
+        _observations[node.Position] is { } seen && seen.IncarnationNumber == node.IncarnationNumber ? seen : _observations[node.Position] = new Seen(node.IncarnationNumber);
 
     /// <summary>What the checker has observed about one incarnation of a node.</summary>
     private sealed record Seen(int IncarnationNumber)

@@ -46,11 +46,11 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         }
 
         // A node with an incorrect state may have been the leader, and there is no guarantee for what it wrote.
-        if (!IsWritten || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return "";
+        if (!IsArchivingEnabled || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return "";
         archive.Checker.CheckHoles();
-        Within("the last point", CheckLastPointAsOperator);
+        CheckWithContext("the last point", CheckLastPointAsOperator);
         archive.Files.RemoveCorruptedFiles();
-        Within("the last point", CheckLastCommands);
+        CheckWithContext("the last point", CheckLastCommands);
         return "";
     }
 
@@ -60,17 +60,17 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         archive.Files.RemoveCorruptedFiles();
         var listed = ArchiveCatalog.Read(archive.Files);
         var ever = ArchiveCatalog.Read(archive.Files.Copy!);
-        foreach (ArchiveSpan span in ever.Spans) Within($"the span from {span.First.Position}", () => CheckSpan(archive.Files.Copy!, span));
-        foreach (ArchiveSpan span in listed.Spans) Within($"a time of the span from {span.First.Position}", () => CheckTimes(listed, span));
+        foreach (ArchiveSpan span in ever.Spans) CheckWithContext($"the span from {span.First.Position}", () => CheckSpan(archive.Files.Copy!, span));
+        foreach (ArchiveSpan span in listed.Spans) CheckWithContext($"a time of the span from {span.First.Position}", () => CheckTimes(listed, span));
         if (listed.Spans.Count == 0) return;
         ArchiveSpan chosen = listed.Spans[(int)_random.Next(listed.Spans.Count)];
         CheckRestore(listed, chosen);
-        Within($"the span from {chosen.First.Position} with corrupted files", () => CheckCorruptedReads(chosen));
+        CheckWithContext($"the span from {chosen.First.Position} with corrupted files", () => CheckCorruptedReads(chosen));
     }
 
-    private bool IsWritten => world.Checker.CommittedMembership?.Level >= FeatureLevel.Fourth;
+    private bool IsArchivingEnabled => world.Checker.CommittedMembership?.Level >= FeatureLevel.Fourth;
 
-    private static void Within(string what, Action check)
+    private static void CheckWithContext(string what, Action check)
     {
         try
         {
@@ -105,7 +105,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         for (long index = 1; index <= branch.LastIndex; index++)
         {
             Entry entry = branch.EntryAt(index);
-            (date, time) = (RecordedDate.In(entry) ?? date, entry.Stamp.Time > time ? entry.Stamp.Time : time);
+            (date, time) = (RecordedDate.FromEntry(entry) ?? date, entry.Stamp.Time > time ? entry.Stamp.Time : time);
             dates[index] = date?.DateMsAt(time) ?? 0;
         }
 
@@ -128,7 +128,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
 
     private string? DescribeLag()
     {
-        if (!IsWritten) return null;
+        if (!IsArchivingEnabled) return null;
         if (world.LeaderOr(-1) is not (>= 0 and var leader)) return "no node leads and writes the archive";
         if (world.Nodes[leader].Node!.DoubtIndex > 0) return null;
         long last = archive.Checker.LastRestorableIndex();
@@ -282,7 +282,7 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         if (world.Machine is { MayHalt: true }) return;
         long index = _random.Between(span.First.Index, span.Last.Index);
         bool lacksCode = world.Machine is not null && _random.Chance(0.5);
-        Within($"revision {index}{(lacksCode ? " without the application's code" : "")}", () =>
+        CheckWithContext($"revision {index}{(lacksCode ? " without the application's code" : "")}", () =>
         {
             FoundPoint found = new PointFinder(archive.Files, catalog).Find(new RestorePoint { Revision = index, History = span.History.Folder });
             var store = new OnceOnlyStore(Tool, plan.TreeFill);

@@ -50,7 +50,7 @@ internal sealed class SimulatedArchive
 
     private double Faults => _world.IsSettled ? 0 : _plan.Archive.Faults;
 
-    private ServiceState Present =>
+    private ServiceState CurrentState =>
         _streams.Of(Concern.Archive, 1, _world.Queue.Now.Ticks / (Timeout * StateDurationTimeouts).Ticks) is var random && random.Chance(Faults)
         ? (ServiceState)random.Between((long)ServiceState.Slow, (long)ServiceState.Full)
         : ServiceState.Healthy;
@@ -66,7 +66,7 @@ internal sealed class SimulatedArchive
     {
         SimulatedArchiveTask task = _tasks[number];
         DeterministicRandom random = _streams.Of(Concern.Archive, 3, number);
-        if (Present == ServiceState.Unreachable) task.Fail("The archive is away.");
+        if (CurrentState == ServiceState.Unreachable) task.Fail("The archive is away.");
         else Do(task, ref random);
         if (random.Chance(Faults / 3)) task.Fail("The answer was lost.");
         if (QuantityOf(task.Job) is { } quantity) _world.Contents.Add(quantity);
@@ -101,7 +101,7 @@ internal sealed class SimulatedArchive
     private void Do(SimulatedArchiveTask task, ref DeterministicRandom random)
     {
         DeterministicRandom misses = random;
-        Files.IsFull = Present == ServiceState.Full;
+        Files.IsFull = CurrentState == ServiceState.Full;
         Files.DeletionsMax = random.Chance(Faults) ? (int)random.Next(8) : int.MaxValue;
         if (task.Job is ArchiveJob.Survey) Files.Unlisted = [.. Files.Files.Where(file => !task.FilesAtStart.Contains(file) && misses.Chance(0.5))];
         if (task.Job is ArchiveJob.Merge && random.Chance(Faults)) Garble(random);
@@ -126,7 +126,7 @@ internal sealed class SimulatedArchive
     }
 
     private TimeSpan DrawDelay(ref DeterministicRandom random) =>
-        random.Between(new TimeSpan(1), random.Chance(Faults / 6) ? Timeout * DelayTimeoutsMax : Present == ServiceState.Slow ? Timeout * 2 : Timeout / 20);
+        random.Between(new TimeSpan(1), random.Chance(Faults / 6) ? Timeout * DelayTimeoutsMax : CurrentState == ServiceState.Slow ? Timeout * 2 : Timeout / 20);
 
     private sealed class Port(SimulatedArchive archive, SimulatedNode node, ResourceLeakChecker holdings) : IArchivePort
     {

@@ -57,7 +57,7 @@ public sealed class HistoryRecorder
     /// </summary>
     public void Ok(long process, TimeSpan now, HistoryValue read = default)
     {
-        HistoryEvent invoke = Opened(process, HistoryEventType.Ok);
+        HistoryEvent invoke = GetOpenInvocation(process, HistoryEventType.Ok);
         Add(invoke with
         {
             Type = HistoryEventType.Ok,
@@ -70,17 +70,17 @@ public sealed class HistoryRecorder
     /// Records that the process's open operation definitely did not take effect and never will, such as a compare-and-set whose comparison failed.
     /// </summary>
     public void Fail(long process, TimeSpan now) =>
-        Add(Opened(process, HistoryEventType.Fail) with { Type = HistoryEventType.Fail, TimeNanoseconds = Nanoseconds(now) });
+        Add(GetOpenInvocation(process, HistoryEventType.Fail) with { Type = HistoryEventType.Fail, TimeNanoseconds = Nanoseconds(now) });
 
     /// <summary>Records that the outcome of the process's open operation is unknown. The process may then invoke another operation.</summary>
     public void Info(long process, TimeSpan now) =>
-        Add(Opened(process, HistoryEventType.Info) with { Type = HistoryEventType.Info, TimeNanoseconds = Nanoseconds(now) });
+        Add(GetOpenInvocation(process, HistoryEventType.Info) with { Type = HistoryEventType.Info, TimeNanoseconds = Nanoseconds(now) });
 
     /// <summary>Returns the history that has been recorded so far, to be checked or written. Recording can continue afterward.</summary>
     public History ToHistory() => History.From(_events);
 
     /// <summary>Returns the invocation event of a process's open operation.</summary>
-    internal HistoryEvent InvokeOf(long process) => Opened(process, HistoryEventType.Ok);
+    internal HistoryEvent InvokeOf(long process) => GetOpenInvocation(process, HistoryEventType.Ok);
 
     /// <summary>
     /// Completes the open operation, and rewrites it as a read of <paramref name="found"/> or, if <paramref name="hasDeleted"/> is true, as a compare-and-set
@@ -88,7 +88,7 @@ public sealed class HistoryRecorder
     /// </summary>
     internal void OkHavingFound(long process, TimeSpan now, HistoryValue found, bool hasDeleted)
     {
-        HistoryEvent invoke = Opened(process, HistoryEventType.Ok);
+        HistoryEvent invoke = GetOpenInvocation(process, HistoryEventType.Ok);
         _events[_events.FindLastIndex(happened => happened.Process == process)] = _open[process] =
             invoke with { Function = hasDeleted ? HistoryFunction.Cas : HistoryFunction.Read, Value = hasDeleted ? found : default, NewValue = default };
         Ok(process, now, found);
@@ -99,7 +99,7 @@ public sealed class HistoryRecorder
     internal string? TryAdd(in HistoryEvent happened)
     {
         HistoryEvent whole = happened;
-        string? reason = happened.Type == HistoryEventType.Invoke ? AgainstInvoke(happened) : AgainstCompletion(happened, out whole);
+        string? reason = happened.Type == HistoryEventType.Invoke ? ValidateInvocation(happened) : ValidateCompletion(happened, out whole);
         if (reason is null && _lastTimes.TryGetValue(happened.Process, out long last) && happened.TimeNanoseconds < last)
             reason = $"time of process {happened.Process} goes back from {last} to {happened.TimeNanoseconds}";
         if (reason is not null)
@@ -114,7 +114,7 @@ public sealed class HistoryRecorder
         return null;
     }
 
-    private string? AgainstInvoke(in HistoryEvent invoke)
+    private string? ValidateInvocation(in HistoryEvent invoke)
     {
         if (_open.TryGetValue(invoke.Process, out HistoryEvent open))
         {
@@ -130,7 +130,7 @@ public sealed class HistoryRecorder
     }
 
     // A completion need not repeat the values of its invocation. `whole` includes them, so that every stored event is self-contained.
-    private string? AgainstCompletion(in HistoryEvent completion, out HistoryEvent whole)
+    private string? ValidateCompletion(in HistoryEvent completion, out HistoryEvent whole)
     {
         whole = completion;
         string type = HistoryNames.Of(completion.Type);
@@ -155,7 +155,7 @@ public sealed class HistoryRecorder
         return null;
     }
 
-    private HistoryEvent Opened(long process, HistoryEventType type) =>
+    private HistoryEvent GetOpenInvocation(long process, HistoryEventType type) =>
         _open.TryGetValue(process, out HistoryEvent open)
             ? open
             : throw new InvalidOperationException($"{HistoryNames.Of(type)} of process {process}, which has no open operation");

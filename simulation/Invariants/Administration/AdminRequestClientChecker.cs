@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Invariants.Administration;
 internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions options)
 {
     private readonly List<PendingOrder> _adminRequests = [];
-    private readonly List<Asked> _asked = [];
+    private readonly List<Asked> _sentRequests = [];
 
     public bool HasAdminRequests => _adminRequests.Count > 0;
 
@@ -27,7 +27,7 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
 
     public void OnSent(NodeId target, OrderRequest request, TimeSpan now)
     {
-        if (_asked.Exists(asked => asked.Request.Id == request.Id))
+        if (_sentRequests.Exists(asked => asked.Request.Id == request.Id))
         {
             if (request.Token != 0) throw Violation(request, "resends a request that has a token");
             return;
@@ -36,13 +36,13 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
         PendingOrder? adminRequest = _adminRequests.Find(given => given.RequestId == request.Id);
         if (adminRequest is null && !IsOwnJoin(request.Order)) throw Violation(request, "sends a request message without a pending admin request");
         if (now >= adminRequest?.Deadline) throw Violation(request, "sends a request after the deadline");
-        if (adminRequest is null) _asked.RemoveAll(asked => asked.AdminRequest is null);
-        _asked.Add(new Asked(adminRequest, target, request));
+        if (adminRequest is null) _sentRequests.RemoveAll(asked => asked.AdminRequest is null);
+        _sentRequests.Add(new Asked(adminRequest, target, request));
     }
 
     public void OnResponse(NodeId from, OrderResponse response, List<NodeEvent> reported)
     {
-        if (_asked.Find(asked => asked.Request.Id == response.Id && asked.Target == from && asked.Response is null) is not { } open) return;
+        if (_sentRequests.Find(asked => asked.Request.Id == response.Id && asked.Target == from && asked.Response is null) is not { } open) return;
         OrderAnswer adminResponse = response.Answer;
         open.Response = adminResponse;
 
@@ -72,9 +72,9 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
         if (!result.Answer.IsFinal && now < adminRequest.Deadline)
             throw new ViolationException($"OPR {raft.Id} gives up {adminRequest.Request} before its deadline");
         if (!result.Answer.IsFinal && !adminRequest.MayHaveActed
-            && _asked.Find(asked => asked.AdminRequest == adminRequest && asked.MayHaveActed) is { } unsure)
+            && _sentRequests.Find(asked => asked.AdminRequest == adminRequest && asked.MayHaveActed) is { } unsure)
             throw Violation(unsure.Request, "forgets that a leader may have acted");
-        _asked.RemoveAll(asked => asked.AdminRequest == adminRequest);
+        _sentRequests.RemoveAll(asked => asked.AdminRequest == adminRequest);
         _adminRequests.Remove(adminRequest);
     }
 

@@ -55,11 +55,11 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
     public void OnRequest(in OrderRequest request, List<NodeEvent> reported, TimeSpan now)
     {
         if (_response is not { } response) throw new ViolationException($"OPR {raft.Id} does not respond to {request.Order}");
-        if (FindWrong(request, response, reported, now) is { } wrong)
+        if (FindResponseError(request, response, reported, now) is { } wrong)
             throw new ViolationException($"OPR {raft.Id} responds to {request.Order} with {response.Answer}, {wrong}; the members were {_members}");
     }
 
-    private string? FindWrong(in OrderRequest request, in OrderResponse response, List<NodeEvent> reported, TimeSpan now)
+    private string? FindResponseError(in OrderRequest request, in OrderResponse response, List<NodeEvent> reported, TimeSpan now)
     {
         (MemberOrder adminRequest, OrderAnswer adminResponse) = (request.Order, response.Answer);
         bool hasActed = !ReferenceEquals(raft.Membership, _members) || raft.TransferTarget != _transferTarget;
@@ -110,16 +110,16 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
         if (_probe.Target != (isOfOther && adminResponse.Status == OrderStatus.NotHeard ? adminRequest.Node : NodeId.None))
             return $"and probes {_probe.Target}";
         if (!_probe.Target.IsNone) served.ProbeId = _probe.Id;
-        return IsTrue(adminRequest, adminResponse, served, now) ? null : "which is incorrect";
+        return IsResponseCorrect(adminRequest, adminResponse, served, now) ? null : "which is incorrect";
     }
 
-    private bool IsTrue(MemberOrder adminRequest, OrderAnswer adminResponse, Served served, TimeSpan now)
+    private bool IsResponseCorrect(MemberOrder adminRequest, OrderAnswer adminResponse, Served served, TimeSpan now)
     {
         NodeId node = adminResponse.Node;
         bool IsThere(NodeId voter) => IsInContact(voter, served) && ChangeChecker.IsAlive(raft, options, voter, now);
         return (adminResponse.Status, adminRequest.Kind) switch
         {
-            (OrderStatus.Begun, _) => IsBegun(adminRequest, served),
+            (OrderStatus.Begun, _) => IsStartedActionCorrect(adminRequest, served),
             (OrderStatus.Done, OrderKind.Transfer) => adminRequest.Node == raft.Id,
             (OrderStatus.Done, OrderKind.StepDown) => adminRequest.Node != raft.Id,
             (OrderStatus.Done, OrderKind.Change) =>
@@ -158,7 +158,7 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
     /// Returns true if the action that the leader started is correct for the request. Leadership goes only to a voter that has responded since the request
     /// arrived, and a change must leave a majority of such voters.
     /// </summary>
-    private bool IsBegun(MemberOrder adminRequest, Served served)
+    private bool IsStartedActionCorrect(MemberOrder adminRequest, Served served)
     {
         NodeId target = raft.TransferTarget;
         if (!target.IsNone && !IsInContact(target, served)) return false;

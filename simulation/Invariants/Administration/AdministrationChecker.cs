@@ -37,7 +37,7 @@ internal sealed class AdministrationChecker(
     private readonly RouteChecker? _routes = routes is null ? null : new RouteChecker(node.Raft, options, routes);
     private TimeSpan _now = startedAt;
     private int _eventsBefore;
-    private bool _isPlain;
+    private bool _isRoutineFrame;
 
     public ChangeChecker Changes { get; } = new(node.Raft, options);
 
@@ -45,10 +45,10 @@ internal sealed class AdministrationChecker(
     {
         MessageKind kind = FrameFormat.KindOf(frame);
         (_now, _eventsBefore) = (now, _raft.Effects.Events.Count);
-        _routes?.NoteMembers();
-        _isPlain = kind is not (MessageKind.OrderRequest or MessageKind.OrderResponse or MessageKind.JoinProbe or MessageKind.PreVoteRequest
+        _routes?.RecordMembershipChange();
+        _isRoutineFrame = kind is not (MessageKind.OrderRequest or MessageKind.OrderResponse or MessageKind.JoinProbe or MessageKind.PreVoteRequest
             or MessageKind.IdentityNotice) && _membershipStatus.IsFamiliar(from, sender);
-        if (_isPlain) return;
+        if (_isRoutineFrame) return;
         _membershipStatus.BeforeFrame(from, sender);
         if (kind == MessageKind.OrderRequest) _server.BeforeRequest();
         if (kind is MessageKind.OrderRequest or MessageKind.OrderResponse) _routes?.OnAdminRequest();
@@ -56,7 +56,7 @@ internal sealed class AdministrationChecker(
 
     public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame)
     {
-        if (_isPlain) return;
+        if (_isRoutineFrame) return;
         var received = new ReceivedFrame(from, frame, sender, _membershipStatus.IsAdmitted(from, sender));
         List<NodeEvent> reported = _raft.Effects.Events[_eventsBefore..];
         _membershipStatus.OnFrame(received, reported);
@@ -88,7 +88,7 @@ internal sealed class AdministrationChecker(
     public void BeforePass(TimeSpan now)
     {
         _now = now;
-        _routes?.NoteMembers();
+        _routes?.RecordMembershipChange();
         if (_client.HasAdminRequests) _routes?.OnAdminRequest();
         _promotions.BeforePass(now);
     }

@@ -55,9 +55,9 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         Membership after = raft.Membership;
         bool isTrue = obstacle is not null ? status == obstacle : status switch
         {
-            MembershipStatus.Proposed => !isFarBehind && IsMajority(voters, Alive) && changes.All(change => IsMade(change, before, after))
+            MembershipStatus.Proposed => !isFarBehind && IsMajority(voters, Alive) && changes.All(change => IsChangeApplied(change, before, after))
                 && raft.HoldsLeaseAt(now) == (raft.IsAlone || (hadLease && before.Voters.SequenceEqual(voters))),
-            MembershipStatus.Unchanged => changes.All(change => IsMade(change, before, before)),
+            MembershipStatus.Unchanged => changes.All(change => IsChangeApplied(change, before, before)),
             MembershipStatus.NotMember => changes.Any(change => change.Target != MembershipTarget.Learner && !before.IsMember(change.Node)),
             MembershipStatus.NotCaughtUp => lags,
             MembershipStatus.NoVoterLeft => voters.Length == 0 || IsMajority(voters, before.IsWitness),
@@ -106,7 +106,7 @@ internal sealed class ChangeChecker(RaftNode raft, RaftOptions options)
         Expect("its state after a rejected change", (raft.Log.LastIndex, raft.TransferTarget), before);
     }
 
-    private static bool IsMade(in MembershipChange change, Membership before, Membership after)
+    private static bool IsChangeApplied(in MembershipChange change, Membership before, Membership after)
     {
         if (after.Find(change.Node) is not { Role: not MembershipRole.Leaving } member) return change.Target == MembershipTarget.Removed;
         return change.Target == (member.IsVoter ? MembershipTarget.Voter : MembershipTarget.Learner) && member.Address == (change.Address ?? member.Address)

@@ -20,7 +20,7 @@ namespace DEngine.Simulation.Invariants.Administration;
 internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options)
 {
     private readonly HashSet<(NodeId Peer, Incarnation Life)> _incarnations = [];
-    private readonly PendingObligations<NodeId> _owed = new();
+    private readonly PendingObligations<NodeId> _peersToNotify = new();
     private Before _before;
     private LogPosition _excludedAt;
 
@@ -69,11 +69,11 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
             throw new ViolationException($"TOLD {raft.Id} wrongly reports that {received.From} runs on a stale copy of its directory");
 
         bool isRejected = isOther || (received is { IsValid: true, Kind: MessageKind.PreVoteRequest } && raft.ProtectsLeader());
-        if ((_before.IsOlder && !isNotice) || (isRejected && IsNoMember(received))) _owed.Add(received.From);
+        if ((_before.IsOlder && !isNotice) || (isRejected && IsNoMember(received))) _peersToNotify.Add(received.From);
         if (isReplaced || (_before.IsNew && !isNotice && !_before.WasReplaced)) CheckProgressReset(received, isRead: received.IsValid && !isOther);
     }
 
-    public void OnNoticeSent(NodeId target) => _owed.Remove(target);
+    public void OnNoticeSent(NodeId target) => _peersToNotify.Remove(target);
 
     public void OnEvent(NodeEvent happened)
     {
@@ -83,7 +83,7 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
 
     public void OnPass(TimeSpan now)
     {
-        if (_owed.FindOverdue(now, Bounds.ForTimeout(options)) is { } peer)
+        if (_peersToNotify.FindOverdue(now, Bounds.ForTimeout(options)) is { } peer)
             throw new ViolationException($"IDN {raft.Id} does not notify {peer} that its directory is not the member's");
         if (raft.Membership.IsWitness(raft.Id) && !raft.IsWitness) throw new ViolationException($"WIT {raft.Id} is a witness, but does not run as one");
         if (_excludedAt <= raft.Log.Last && IsExcluded && raft.Membership.IsMember(raft.Id))
@@ -118,7 +118,7 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
     /// </summary>
     private void CheckProgressReset(in ReceivedFrame received, bool isRead)
     {
-        if (_before.Peer is not { } peer || !raft.IsLeader || (isRead && received.IsOfFollower && received.Kind != MessageKind.HeartbeatResponse)) return;
+        if (_before.Peer is not { } peer || !raft.IsLeader || (isRead && received.IsFollowerResponse && received.Kind != MessageKind.HeartbeatResponse)) return;
         if (peer.Match > 0 || (!isRead && peer.ForkedInRound < raft.Round))
         {
             throw new ViolationException(

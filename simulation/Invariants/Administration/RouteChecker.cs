@@ -16,7 +16,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     private readonly Dictionary<NodeId, TimeSpan> _usedAt = [];
     private readonly HashSet<NodeId> _used = [];
     private readonly bool _mayJoin = raft.Listed.Find(raft.Id) is { IsVoter: false };
-    private Membership _noted = raft.Membership;
+    private Membership _lastRecordedMembership = raft.Membership;
     private Membership _members = raft.Membership;
     private IReadOnlyList<PeerRoute>? _routes;
     private int _peerChanges;
@@ -37,20 +37,20 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     /// </summary>
     public void AfterAdminRequest(MemberOrder adminRequest)
     {
-        bool hasJoined = !ReferenceEquals(_noted, raft.Membership) && adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id;
+        bool hasJoined = !ReferenceEquals(_lastRecordedMembership, raft.Membership) && adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id;
         if (hasJoined && RouteTo(adminRequest.Node)?.Addresses[0] != raft.Membership.FindOrDefault(adminRequest.Node).Address)
             throw Violation(adminRequest.Node, "has not tried the address that it assigns to");
     }
 
-    public void NoteMembers()
+    public void RecordMembershipChange()
     {
-        if (ReferenceEquals(_noted, raft.Membership)) return;
-        foreach (ref readonly Member member in _noted.Members)
+        if (ReferenceEquals(_lastRecordedMembership, raft.Membership)) return;
+        foreach (ref readonly Member member in _lastRecordedMembership.Members)
         {
             if (!raft.Membership.IsMember(member.Id)) _used.Add(member.Id);
         }
 
-        _noted = raft.Membership;
+        _lastRecordedMembership = raft.Membership;
     }
 
     public void OnSent(NodeId target)
@@ -62,7 +62,7 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
 
     public void OnPass(TimeSpan now)
     {
-        NoteMembers();
+        RecordMembershipChange();
         if (_mayJoin && !raft.Leader.IsNone) _used.Add(raft.Leader);
         if (_hasAdminRequest) _adminRequestAt = now;
         if (_hasAdminRequest || _used.Count > 0) _nonMembersUntil = now + _nonMemberTime;

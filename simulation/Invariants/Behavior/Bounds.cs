@@ -15,5 +15,5 @@ internal static class Bounds
     public static TimeSpan ForTimeout(RaftOptions options) => options.ElectionTimeoutMax * 4;
 
     /// <summary>Returns the duration below which a silence or a wait is no reason to give up on a quorum or a disk.</summary>
-    public static TimeSpan TooShort(RaftOptions options) => options.ElectionTimeoutMin;
+    public static TimeSpan MinWaitBeforeGivingUp(RaftOptions options) => options.ElectionTimeoutMin;
 }

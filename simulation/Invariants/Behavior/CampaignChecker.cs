@@ -36,21 +36,21 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         raft is { IsMember: true, IsRecovering: false, IsWitness: false, Membership.IsInitial: false } && raft.Membership.IsVoter(raft.Id);
 
     /// <summary>Returns true if the node is the leader, or has heard from a leader within the minimum election timeout.</summary>
-    public bool MustProtect(in RoleState roleState, TimeSpan now) => roleState.Role == Role.Leader || now - _leaderContactAt < options.ElectionTimeoutMin;
+    public bool MustProtectLeader(in RoleState roleState, TimeSpan now) => roleState.Role == Role.Leader || now - _leaderContactAt < options.ElectionTimeoutMin;
 
     /// <summary>
-    /// Returns true if the node may believe that it has to protect a leader. Unlike <see cref="MustProtect"/>, this also counts its first startup and invalid
+    /// Returns true if the node may believe that it has to protect a leader. Unlike <see cref="MustProtectLeader"/>, this also counts its first startup and invalid
     /// frames.
     /// </summary>
-    public bool MayProtect(in RoleState roleState, TimeSpan now) =>
+    public bool MayProtectLeader(in RoleState roleState, TimeSpan now) =>
         roleState.Role == Role.Leader || now - _possibleLeaderContactAt < options.ElectionTimeoutMin;
 
     public void OnFrame(in ReceivedFrame received, in RoleState before, TimeSpan now)
     {
-        if (received.IsOfLeader && received.Term >= before.Term) OnLeaderContact(received, before, now);
+        if (received.IsLeaderMessage && received.Term >= before.Term) OnLeaderContact(received, before, now);
         else if (received.Kind == MessageKind.PreVoteResponse) OnPreVote(received, before);
         else if (received.Kind == MessageKind.VoteRequest) _mayWaitSince = now;
-        else if (received.Kind == MessageKind.PreVoteRequest && !_hasYielded && !MustProtect(before, now)) (_mayWaitSince, _hasYielded) = (now, true);
+        else if (received.Kind == MessageKind.PreVoteRequest && !_hasYielded && !MustProtectLeader(before, now)) (_mayWaitSince, _hasYielded) = (now, true);
         if (raft.Term == before.Term) return;
         if (raft.Role == Role.Candidate) OnElection(isInvited: received.Kind == MessageKind.TimeoutNow && received.Term == before.Term);
         else if (!JustifiesTerm(received, before, now))
@@ -76,7 +76,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
         if (raft.NextDeadline - now > bound) throw WaitViolation($"waits {(raft.NextDeadline - now).TotalMilliseconds} ms for a leader");
         if (raft.Leader.IsNone) return;
         bool followsOnly = raft.LacksData || raft.Membership.IsWitness(raft.Id) || raft.Membership.WasRemoved(raft.Id);
-        _mustTimeOut &= followsOnly || (IsFitVoter && !disk.HasWaited(Bounds.TooShort(options), now));
+        _mustTimeOut &= followsOnly || (IsFitVoter && !disk.HasWaited(Bounds.MinWaitBeforeGivingUp(options), now));
         if (_mustTimeOut && now - _mayWaitSince > bound)
             throw WaitViolation($"has not heard from {raft.Leader} for {(now - _mayWaitSince).TotalMilliseconds} ms, but still considers it the leader");
     }
@@ -112,7 +112,7 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
     {
         MessageKind.PreVoteRequest => false,
         MessageKind.PreVoteResponse => !received.As<PreVoteResponse>().Granted,
-        MessageKind.VoteRequest => received.As<VoteRequest>().LeadershipTransfer || !MustProtect(before, now),
+        MessageKind.VoteRequest => received.As<VoteRequest>().LeadershipTransfer || !MustProtectLeader(before, now),
         _ => true,
     };
 

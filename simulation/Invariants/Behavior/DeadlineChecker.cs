@@ -17,12 +17,12 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
     private readonly TimeSpan _bound = (options.ForwardTimeout * 4) + Bounds.ForTimeout(options.Raft);
 
     /// <summary>Whether writers have outrun a save or a compaction, and must wait for it.</summary>
-    private bool HoldsPutsBack => node.IsOutgrown || node.Memory.IsBursting || node.IsBlockedByHistory;
+    private bool IsThrottlingWrites => node.IsOutgrown || node.Memory.IsBursting || node.IsBlockedByHistory;
 
     public void OnWrite(ulong token, int bytes, TimeSpan now) => _open.Add(new Open(token, now)
     {
         LedTerm = _raft.IsLeader ? _raft.Term : null,
-        HasCapacity = _raft.IsLeader && !HoldsPutsBack && node.PendingWrites < options.PendingWritesMax
+        HasCapacity = _raft.IsLeader && !IsThrottlingWrites && node.PendingWrites < options.PendingWritesMax
             && (node.PendingWrites == 0 || node.PendingWriteBytes + bytes <= options.PendingWriteBytesMax),
     });
 
@@ -39,7 +39,7 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
         if (at == _open.Count) return;
 
         // On a single node, a write may wait for its values, and memory can run short in the meantime.
-        bool hasLostCapacity = _open[at].LedTerm is not null && HoldsPutsBack;
+        bool hasLostCapacity = _open[at].LedTerm is not null && IsThrottlingWrites;
         if (isOverloaded && _open[at].HasCapacity && !hasLostCapacity)
             throw new ViolationException($"WAIT {node.Id} reports that it is overloaded, but has capacity for request {token}");
         _open.RemoveAt(at);

@@ -35,12 +35,12 @@ internal sealed class LeadershipChecker(RaftNode raft, RaftOptions options, Disk
     public void OnPass(in RoleState before, TimeSpan now)
     {
         if (before.Role != Role.Leader) return;
-        bool hasDiskTrouble = raft.IsStorageFull || raft.Resources.IsStateCorrupted || disk.HasWaited(Bounds.TooShort(options), now);
+        bool hasDiskTrouble = raft.IsStorageFull || raft.Resources.IsStateCorrupted || disk.HasWaited(Bounds.MinWaitBeforeGivingUp(options), now);
         if (!raft.IsLeader)
         {
             bool isVoter = raft.IsMember && raft.Membership.IsVoter(raft.Id);
             bool isStalled = _waiting.Term == raft.Term && _waiting.Index > raft.CommitIndex && now - _waiting.Since >= options.ElectionTimeoutMax * 2;
-            if (isVoter && !hasDiskTrouble && !isStalled && HasQuorumContact(now - Bounds.TooShort(options), surely: true))
+            if (isVoter && !hasDiskTrouble && !isStalled && HasQuorumContact(now - Bounds.MinWaitBeforeGivingUp(options), surely: true))
                 throw TermViolation("steps down, although a quorum responds to it, its disk works and it commits");
             return;
         }

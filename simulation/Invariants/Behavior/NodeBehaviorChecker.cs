@@ -200,7 +200,7 @@ internal sealed class NodeBehaviorChecker
     {
         _reports.OnEvent(happened);
         _preference.OnEvent(happened, _now);
-        if (happened is JoinFailed { Answer.IsFinal: false } && _campaigns.MustProtect(_roleState, _now))
+        if (happened is JoinFailed { Answer.IsFinal: false } && _campaigns.MustProtectLeader(_roleState, _now))
             throw new ViolationException($"TOLD {_raft.Id} reports {happened}, although it hears from a leader and has not been rejected");
         if (happened is RoleChange) Requests.OnDisruption();
     }

@@ -46,7 +46,7 @@ internal sealed class PeerViews(RaftNode raft)
         bool isSameIncarnation = peer.Incarnation.IsNone || peer.Incarnation == received.Sender.Incarnation;
         peer.IsDoubtful |= !isKnown || !isSameIncarnation || received.Kind == MessageKind.RecoveryNotice;
         if (received.IsValid) peer.Incarnation = received.Sender.Incarnation;
-        if (!received.IsOfFollower || received.Term != raft.Term) return;
+        if (!received.IsFollowerResponse || received.Term != raft.Term) return;
         if (received.Kind == MessageKind.AppendAccepted) OnAccepted(peer, received.As<AppendAccepted>());
 
         // A leader on a stale copy of its directory can receive responses for rounds that it has forgotten.

@@ -7,39 +7,39 @@ namespace DEngine.Simulation.Invariants.Behavior;
 internal sealed class PendingObligations<T>
     where T : struct, IEquatable<T>
 {
-    private readonly List<(T Owed, TimeSpan? Since)> _debts = [];
+    private readonly List<(T Owed, TimeSpan? Since)> _pending = [];
 
-    public void Add(T owed)
+    public void Add(T action)
     {
-        if (IndexOf(owed) < 0) _debts.Add((owed, null));
+        if (IndexOf(action) < 0) _pending.Add((action, null));
     }
 
-    public void Remove(T owed)
+    public void Remove(T action)
     {
-        if (IndexOf(owed) is >= 0 and var at) _debts.RemoveAt(at);
+        if (IndexOf(action) is >= 0 and var at) _pending.RemoveAt(at);
     }
 
-    public void Clear() => _debts.Clear();
+    public void Clear() => _pending.Clear();
 
     /// <summary>Looks for an overdue action. Call it after each pass that could have taken the actions.</summary>
     /// <returns>An action that has been pending for longer than the bound, or null if there is none.</returns>
     public T? FindOverdue(TimeSpan now, TimeSpan bound)
     {
-        for (int i = 0; i < _debts.Count; i++)
+        for (int i = 0; i < _pending.Count; i++)
         {
-            (T owed, TimeSpan? since) = _debts[i];
-            if (now - since > bound) return owed;
-            _debts[i] = (owed, since ?? now);
+            (T action, TimeSpan? since) = _pending[i];
+            if (now - since > bound) return action;
+            _pending[i] = (action, since ?? now);
         }
 
         return null;
     }
 
-    private int IndexOf(T owed)
+    private int IndexOf(T action)
     {
-        for (int i = 0; i < _debts.Count; i++)
+        for (int i = 0; i < _pending.Count; i++)
         {
-            if (_debts[i].Owed.Equals(owed)) return i;
+            if (_pending[i].Owed.Equals(action)) return i;
         }
 
         return -1;

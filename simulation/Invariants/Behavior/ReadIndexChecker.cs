@@ -33,7 +33,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     private readonly Dictionary<(NodeId Follower, ulong Id), Arrival> _requests = [];
 
     /// <summary>This node's requests to a leader, each with the number of arrivals before it was sent.</summary>
-    private readonly Dictionary<(NodeId Leader, ulong Id), long> _asked = [];
+    private readonly Dictionary<(NodeId Leader, ulong Id), long> _sentRequests = [];
 
     /// <summary>The rounds of this node as the leader, each with the number of arrivals before its first frame was sent.</summary>
     private readonly Dictionary<long, long> _rounds = [];
@@ -53,7 +53,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     private long _confirmed;
 
     /// <summary>The number of arrivals when this node was last seen to be the leader.</summary>
-    private long _led;
+    private long _arrivalsWhenLastLeader;
 
     /// <summary>Records the arrival of a client's read.</summary>
     public void OnRead(ulong token, bool mayUseLease)
@@ -71,13 +71,13 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
         {
             ReadIndexRequest request = received.As<ReadIndexRequest>();
             _requests.TryAdd((received.From, request.Id), Arrive(mayUseLease: request.Consistency != ReadConsistency.Linearizable));
-            if (request.Endorsement is { } word && IsQuorum(received.From, word)) _endorsed = (received.From, request.Id);
+            if (request.Endorsement is { } endorsement && IsQuorum(received.From, endorsement)) _endorsed = (received.From, request.Id);
         }
         else if (received.Kind == MessageKind.ReadIndexResponse)
         {
             OnResponse(received.From, received.As<ReadIndexResponse>());
         }
-        else if (_confirmed < _arrivals && received.IsOfFollower && received.Term == _raft.Term
+        else if (_confirmed < _arrivals && received.IsFollowerResponse && received.Term == _raft.Term
             && _rounds.TryGetValue(Math.Abs(received.Round), out long before))
         {
             _respondedRounds[received.From] = Math.Max(_respondedRounds.GetValueOrDefault(received.From), before);
@@ -98,8 +98,8 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
                 break;
             case MessageKind.ReadIndexRequest:
                 ReadIndexRequest question = ReceivedFrame.Read<ReadIndexRequest>(frame);
-                _asked.TryAdd((target, question.Id), _arrivals);
-                if (question.Endorsement is { } word) CheckEndorsement(target, word);
+                _sentRequests.TryAdd((target, question.Id), _arrivals);
+                if (question.Endorsement is { } endorsement) CheckEndorsement(target, endorsement);
                 break;
             case MessageKind.ReadIndexResponse when ReceivedFrame.Read<ReadIndexResponse>(frame) is { Index: >= 0 } response:
                 string what = $"gives {target} a read index";
@@ -138,7 +138,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     {
         if (_raft.IsLeader)
         {
-            _led = _arrivals;
+            _arrivalsWhenLastLeader = _arrivals;
             Confirm(_members);
             if (!ReferenceEquals(_members, _raft.Membership)) Confirm(_raft.Membership);
         }
@@ -164,21 +164,21 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
 
     private void OnResponse(NodeId from, in ReadIndexResponse response)
     {
-        if (!_asked.TryGetValue((from, response.Id), out long before)) return;
+        if (!_sentRequests.TryGetValue((from, response.Id), out long before)) return;
         foreach (OwnRead read in _reads)
         {
             if (read.Arrival.Number <= before) read.GivenIndex = Math.Max(read.GivenIndex, response.Index);
         }
     }
 
-    private bool IsQuorum(NodeId follower, Endorsement word) => word.Term == _raft.Term && Majorities.Agree(
-        _raft.Membership, member => member.Id == node.Id || (member.Id == follower && (member.Identity.IsNone || member.Identity == word.Directory)));
+    private bool IsQuorum(NodeId follower, Endorsement endorsement) => endorsement.Term == _raft.Term && Majorities.Agree(
+        _raft.Membership, member => member.Id == node.Id || (member.Id == follower && (member.Identity.IsNone || member.Identity == endorsement.Directory)));
 
-    private void CheckEndorsement(NodeId leader, Endorsement word)
+    private void CheckEndorsement(NodeId leader, Endorsement endorsement)
     {
         if (!_takeEndorsements.Contains(leader)) throw Violation($"endorses {leader}, whose release drops such a request");
         if (!_raft.Counts) throw Violation($"endorses {leader}, although it may have forgotten a vote");
-        if (word != new Endorsement(_raft.Term, _raft.Identity)) throw Violation($"endorses {leader} with {word}, which is not its own term and identity");
+        if (endorsement != new Endorsement(_raft.Term, _raft.Identity)) throw Violation($"endorses {leader} with {endorsement}, which is not its own term and identity");
     }
 
     private void Confirm(Membership members)
@@ -191,7 +191,7 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     private bool IsConfirmedHere(in Arrival arrival)
     {
         Observe();
-        return arrival.Number <= (arrival.MayUseLease ? _led : _confirmed);
+        return arrival.Number <= (arrival.MayUseLease ? _arrivalsWhenLastLeader : _confirmed);
     }
 
     private void CheckIndex(string what, long index, in Arrival arrival)

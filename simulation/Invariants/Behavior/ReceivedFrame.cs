@@ -24,9 +24,9 @@ internal readonly record struct ReceivedFrame(NodeId From, byte[] Frame, Directo
     public long Term =>
         Frame.Length < FrameFormat.OverheadBytes + sizeof(long) ? 0 : BinaryPrimitives.ReadInt64LittleEndian(Frame.AsSpan(FrameFormat.OverheadBytes));
 
-    public bool IsOfLeader => Kind is MessageKind.AppendRequest or MessageKind.Heartbeat or MessageKind.SnapshotChunk;
+    public bool IsLeaderMessage => Kind is MessageKind.AppendRequest or MessageKind.Heartbeat or MessageKind.SnapshotChunk;
 
-    public bool IsOfFollower =>
+    public bool IsFollowerResponse =>
         Kind is MessageKind.AppendAccepted or MessageKind.AppendRejected or MessageKind.HeartbeatResponse or MessageKind.SnapshotProgress;
 
     /// <summary>The leader's round that a follower's response echoes, or 0 for other frames.</summary>

@@ -77,7 +77,7 @@ internal sealed class SuccessorChecker(Node node, RaftOptions options, PeerViews
     {
         NodeId id = peer.Progress.Id;
         if (HasReportedHalt(id)) return "has reported a halt";
-        if (_fullDisks.TryGetValue(id, out (long Term, TimeSpan At) full) && full.Term == _raft.Term && now - full.At < Bounds.TooShort(options))
+        if (_fullDisks.TryGetValue(id, out (long Term, TimeSpan At) full) && full.Term == _raft.Term && now - full.At < Bounds.MinWaitBeforeGivingUp(options))
             return "has reported a full disk";
         if (now - peer.LastContactAt > LongTime) return "has long been silent";
         return _logEnd.Term == _raft.Term && peer.Progress.Match < _logEnd.OlderIndex ? $"has long lacked entry {_logEnd.OlderIndex}" : null;
@@ -87,7 +87,7 @@ internal sealed class SuccessorChecker(Node node, RaftOptions options, PeerViews
     {
         NodeId id = peer.Progress.Id;
         bool mayLead = _raft.Membership.Find(id) is { IsVoter: true, IsWitness: false } && !peer.IsDoubtful && !IsRecent(_excludedAt, id, now);
-        bool isCurrent = peer.Acknowledged == _raft.Log.LastIndex && now - peer.RespondedAt < Bounds.TooShort(options) / 2 && isConnected(id);
+        bool isCurrent = peer.Acknowledged == _raft.Log.LastIndex && now - peer.RespondedAt < Bounds.MinWaitBeforeGivingUp(options) / 2 && isConnected(id);
         bool mayBeFull = _fullDisks.TryGetValue(id, out (long Term, TimeSpan At) full) && now - full.At < LongTime;
 
         // A follower that is sent a snapshot although its log is complete has a corrupted state.

@@ -22,7 +22,7 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
         bool isPreVote = received.Kind == MessageKind.PreVoteRequest;
         (LogPosition last, NodeIdentity voter, bool isInvited) = Read(received);
         bool isRepeated = !isPreVote && received.Term == before.Term && before.VotedFor == received.From;
-        bool mayProtect = !isInvited && !isRepeated && campaigns.MayProtect(before, now);
+        bool mayProtect = !isInvited && !isRepeated && campaigns.MayProtectLeader(before, now);
         if (reported is null)
         {
             if (!received.IsValid || mayProtect) return;
@@ -33,7 +33,7 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
             throw new ViolationException($"TOLD {raft.Id} reports {reported} for a {received.Kind} of {received.From} for term {received.Term}");
         if (reported.Refusal is not { } rejection)
         {
-            bool disturbs = isPreVote ? before.Role == Role.Leader : !isInvited && !isRepeated && campaigns.MustProtect(before, now);
+            bool disturbs = isPreVote ? before.Role == Role.Leader : !isInvited && !isRepeated && campaigns.MustProtectLeader(before, now);
             if (disturbs || received.Term < before.Term || last < raft.Log.Last || !raft.Counts)
                 throw new ViolationException(
                     $"TERM {raft.Id} grants the {received.Kind} of {received.From} for term {received.Term}, which cannot win or disturbs a leader");

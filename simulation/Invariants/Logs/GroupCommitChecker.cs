@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Invariants.Logs;
 /// <param name="countWaiting">Returns the number of batches that are not completely written.</param>
 internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> countWaiting)
 {
-    private Sum _asked;
+    private Sum _submitted;
     private Sum _written;
     private bool _hasSkipped;
     private bool _isSyncing;
@@ -27,7 +27,7 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
     private TimeSpan? _syncingSince;
     private int _unsyncedEntries;
 
-    public void OnSubmitted(PersistBatch batch) => _asked = _asked.With(batch);
+    public void OnSubmitted(PersistBatch batch) => _submitted = _submitted.With(batch);
 
     public void BeginStep(TimeSpan now) => (_now, _groupBytes, _waitingAtWrite) = (now, 0, 0);
 
@@ -65,9 +65,9 @@ internal sealed class GroupCommitChecker(NodeId node, DiskPlan plan, Func<int> c
         }
 
         if (work.Waiting > 0) return;
-        bool isAll = _hasSkipped ? (_asked.Vote, _asked.Recovery) == (_written.Vote, _written.Recovery) : _asked == _written;
-        if (!isAll) throw new ViolationException($"DUR {node} has completed batches that ask for {_asked}, but has written {_written}");
-        (_asked, _written, _hasSkipped) = (default, default, false);
+        bool isAll = _hasSkipped ? (_submitted.Vote, _submitted.Recovery) == (_written.Vote, _written.Recovery) : _submitted == _written;
+        if (!isAll) throw new ViolationException($"DUR {node} has completed batches that ask for {_submitted}, but has written {_written}");
+        (_submitted, _written, _hasSkipped) = (default, default, false);
     }
 
     private readonly record struct Sum(HardState? Vote, RecoveryReason? Recovery, long Committed, long Drop, long Cuts, long RestartsAfter, int Entries)

@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Invariants.Logs;
 /// <param name="isInMemory">Whether entries are acknowledged before they are synced.</param>
 internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isRecovering, bool isInMemory)
 {
-    private VoteCopy _due = started;
+    private VoteCopy _expected = started;
     private bool _isRecovering = isRecovering;
     private bool _isInMemory = isInMemory;
     private (long Reach, long Committed)? _covered;
@@ -27,16 +27,16 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
         bool beginsRecovery = write.Recovery is not (null or RecoveryReason.None);
         bool replacesEnd = write.Fills.Count == 0 && (write.EntryCount > 0 || write.TruncateFrom is not null);
         if (write.Recovery is not null) _isRecovering = beginsRecovery;
-        _due = _due with
+        _expected = _expected with
         {
-            Vote = write.HardState ?? _due.Vote,
-            Standing = beginsRecovery || replacesEnd ? VoteCopy.Incomplete : _due.Standing,
-            Committed = Math.Max(beginsRecovery ? 0 : _due.Committed, write.Committed),
+            Vote = write.HardState ?? _expected.Vote,
+            Standing = beginsRecovery || replacesEnd ? VoteCopy.Incomplete : _expected.Standing,
+            Committed = Math.Max(beginsRecovery ? 0 : _expected.Committed, write.Committed),
         };
     }
 
     /// <param name="end">The address after the last record, or null if it is unknown.</param>
-    public void OnSyncBegun(long? end) => (_covered, _segmentSyncs) = (end is { } reach ? (reach, _due.Committed) : null, 0);
+    public void OnSyncBegun(long? end) => (_covered, _segmentSyncs) = (end is { } reach ? (reach, _expected.Committed) : null, 0);
 
     public void OnSegmentSynced() => _segmentSyncs++;
 
@@ -58,7 +58,7 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
     public void OnSynced(VoteCopy stored, long? end)
     {
         byte intact = _isInMemory ? VoteCopy.IntactInMemory : VoteCopy.Intact;
-        VoteCopy due = _due with { Reach = end ?? stored.Reach, Standing = _isRecovering ? _due.Standing : intact };
+        VoteCopy due = _expected with { Reach = end ?? stored.Reach, Standing = _isRecovering ? _expected.Standing : intact };
         if (stored != due) throw new ViolationException($"COPY {node} has synced its log, but the vote copy contains {stored}; it should contain {due}");
     }
 }

@@ -53,12 +53,12 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
 
         foreach (MembershipChange change in proposed.Changes)
         {
-            if (FindWrong(change, proposed) is { } wrong) throw new ViolationException($"OPR {leader.Id} makes {change.Node} {change.Target}, {wrong}");
+            if (FindChangeError(change, proposed) is { } wrong) throw new ViolationException($"OPR {leader.Id} makes {change.Node} {change.Target}, {wrong}");
             _firstAddedAt.TryAdd(change.Node, world.Queue.Now);
         }
     }
 
-    private string? FindWrong(in MembershipChange change, ChangeProposed proposed)
+    private string? FindChangeError(in MembershipChange change, ChangeProposed proposed)
     {
         int position = (int)change.Node.Value - 1;
         MemberAttributes wanted = world.Addresses.OwnEntryOf(position) is { IsVoter: false } own ? own.Attributes : MemberAttributes.Promotable;
@@ -87,11 +87,11 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
         if (result.MayHaveActed && result.Answer.Status != OrderStatus.Done) _uncertain.Add(given.AdminRequest);
         if (!result.Answer.IsFinal) return;
         Membership[] meanwhile = [.. world.Checker.CommittedMemberships.Skip(given.CommittedBefore - 1)];
-        if (!meanwhile.Any(members => IsTrue(given, result.Answer, members)))
+        if (!meanwhile.Any(members => IsResponseCorrect(given, result.Answer, members)))
             throw new ViolationException($"{prefix} {result.Answer.Node}; the members were {string.Join<Membership>(", ", meanwhile)}");
     }
 
-    private bool IsTrue(Given given, in OrderAnswer response, Membership members) => (response.Status, given.AdminRequest) switch
+    private bool IsResponseCorrect(Given given, in OrderAnswer response, Membership members) => (response.Status, given.AdminRequest) switch
     {
         (OrderStatus.Done, { Kind: OrderKind.Join } join) => members.Find(join.Node) is { } member && member.Address == (join.Address ?? member.Address),
         (OrderStatus.Done, { Kind: OrderKind.Change } change) =>

@@ -73,7 +73,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
     /// <summary>
     /// Returns a description of the failure if authentication should be enabled again but is not, or an empty string. Call it after the faults have ended.
     /// </summary>
-    public string FindOpen() =>
+    public string FindDisabledAuthentication() =>
         !world.States.Access.IsEnabled && !WasAuthenticationDisabled && world.LeaderOr(
             -1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft.AuthRequirement.IsRequired
             ? "AUTH the leader knows that authentication was enabled, but its log leaves it disabled"

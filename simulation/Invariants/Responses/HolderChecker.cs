@@ -17,9 +17,9 @@ internal sealed class HolderChecker(SimulatedWorld world)
     {
         world.Contents.Add(Quantity.KeptLocks);
         var believer = new AssumedHolder(holder, key, timeToLive, lease);
-        if (IsPromised(timeToLive) && !IsDeposed(believer))
+        if (AreGuaranteesInEffect(timeToLive) && !IsDeposed(believer))
         {
-            foreach (AssumedHolder other in _assumedHolders.Where(other => IsPromised(other.TimeToLive) && !IsDeposed(other)))
+            foreach (AssumedHolder other in _assumedHolders.Where(other => AreGuaranteesInEffect(other.TimeToLive) && !IsDeposed(other)))
                 throw new ViolationException($"LOCK {holder} and {other.Holder} believe that they hold the lock at the same time");
             if (fencing <= _fencing) throw new ViolationException($"LOCK {holder} gets the fencing number {fencing} after {_fencing}");
             _fencing = fencing;
@@ -35,7 +35,7 @@ internal sealed class HolderChecker(SimulatedWorld world)
     {
         foreach (AssumedHolder believer in _assumedHolders)
         {
-            if (HasKey(believer) || !IsPromised(believer.TimeToLive)) continue;
+            if (HasKey(believer) || !AreGuaranteesInEffect(believer.TimeToLive)) continue;
             if (!HasLease(believer))
                 throw new ViolationException($"LOCK {believer.Holder} believes that it holds the lock, but its key {believer.Key} is gone");
             believer.DeposedAt ??= world.Queue.Now;
@@ -51,7 +51,7 @@ internal sealed class HolderChecker(SimulatedWorld world)
 
     private bool HasLease(AssumedHolder believer) => world.States.At(world.States.LastIndex).Store.Leases.ContainsKey(believer.Lease);
 
-    private bool IsPromised(TimeSpan timeToLive)
+    private bool AreGuaranteesInEffect(TimeSpan timeToLive)
     {
         SimulatedClock[] clocks = [.. world.Nodes.ToArray().Select(node => node.Clock)];
         double aheadMs = (Math.Max(0, clocks.Max(clock => clock.RateMax) - 1) * timeToLive.TotalMilliseconds)

@@ -14,14 +14,14 @@ internal sealed class KeyLeaseChecker(SimulatedWorld world)
     private readonly Dictionary<(long Id, long Granted), TimeSpan> _renewedAt = [], _expiredAt = [];
     private (int Client, ModelLease Lease)? _holder;
     private long _fencing;
-    private long _looked;
+    private long _checkedIndex;
 
     /// <summary>Checks the leases that newly committed entries have expired. Call it whenever entries may have been committed.</summary>
     public void Observe()
     {
-        while (_looked < world.States.LastIndex)
+        while (_checkedIndex < world.States.LastIndex)
         {
-            foreach (ModelLease lease in world.States.At(++_looked).Store.Expired) OnExpired(lease);
+            foreach (ModelLease lease in world.States.At(++_checkedIndex).Store.Expired) OnExpired(lease);
         }
     }
 
@@ -45,8 +45,8 @@ internal sealed class KeyLeaseChecker(SimulatedWorld world)
     /// </summary>
     public void OnLocked(int client, ModelLease lease, long fencing)
     {
-        if (world.Branches.HasForked || !IsPromised(lease, world.Queue.Now)) return;
-        if (_holder is { } holder && holder.Client != client && IsPromised(holder.Lease, world.Queue.Now))
+        if (world.Branches.HasForked || !IsGuaranteedAlive(lease, world.Queue.Now)) return;
+        if (_holder is { } holder && holder.Client != client && IsGuaranteedAlive(holder.Lease, world.Queue.Now))
             throw new ViolationException($"LOCK client {client} gets the lock while client {holder.Client} holds it");
         if (fencing <= _fencing) throw new ViolationException($"LOCK client {client} gets the fencing number {fencing} after {_fencing}");
         (_holder, _fencing) = ((client, lease), fencing);
@@ -61,12 +61,12 @@ internal sealed class KeyLeaseChecker(SimulatedWorld world)
 
     private void Check(ModelLease lease)
     {
-        if (world.Branches.HasForked || !_expiredAt.TryGetValue((lease.Id, lease.Granted), out TimeSpan at) || !IsPromised(lease, at)) return;
+        if (world.Branches.HasForked || !_expiredAt.TryGetValue((lease.Id, lease.Granted), out TimeSpan at) || !IsGuaranteedAlive(lease, at)) return;
         TimeSpan lived = at - _renewedAt[(lease.Id, lease.Granted)];
         throw new ViolationException($"TTL lease {lease.Id} of {lease.TimeToLiveMs} ms ends {lived.TotalMilliseconds:F3} ms after a renewal was sent");
     }
 
-    private bool IsPromised(ModelLease lease, TimeSpan at)
+    private bool IsGuaranteedAlive(ModelLease lease, TimeSpan at)
     {
         if (!_renewedAt.TryGetValue((lease.Id, lease.Granted), out TimeSpan sentAt)) return false;
         SimulatedClock[] clocks = [.. world.Nodes.ToArray().Select(node => node.Clock)];

@@ -40,9 +40,9 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
     {
         long index = context.Index;
         Reached?.Invoke(PassPoint.Apply);
-        if (WorkloadCommand.TryRead(command, out WorkloadCommand own)) Note(index, own.Text);
-        else if (KeyValueCommand.TryRead(command, out KeyValueCommand parsed) && parsed.Operation == KeyValueOperation.Put) Note(index, parsed.Value);
-        else if (StoreCommand.TryRead(command) is StoreCommand.Transact && !Core.DiskSpace.RevisionMarker.IsIn(command)) Note(index, command);
+        if (WorkloadCommand.TryRead(command, out WorkloadCommand own)) RecordApplied(index, own.Text);
+        else if (KeyValueCommand.TryRead(command, out KeyValueCommand parsed) && parsed.Operation == KeyValueOperation.Put) RecordApplied(index, parsed.Value);
+        else if (StoreCommand.TryRead(command) is StoreCommand.Transact && !Core.DiskSpace.RevisionMarker.IsIn(command)) RecordApplied(index, command);
         Inner.Apply(context, command, reply);
         if (!_willDiverge) return;
         _willDiverge = false;
@@ -86,7 +86,7 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
 
     public ulong ComputeDigest() => Inner.ComputeDigest();
 
-    private void Note(long index, ReadOnlySpan<byte> value)
+    private void RecordApplied(long index, ReadOnlySpan<byte> value)
     {
         if (!_applied.Add(Fingerprint(value))) throw new ViolationException($"XO {node} applied a write a second time, at index {index}");
     }

@@ -59,7 +59,7 @@ internal static class QuotaChecker
         _ = CallerMark.Take(ref command);
         (long keys, long bytes) = KeyValueCommand.TryRead(command, out KeyValueCommand simple)
             ? simple.Operation == KeyValueOperation.Delete ? (0, 0) : (1, simple.Key.Length + simple.Value.Length)
-            : StoreCommand.TryRead(command) is StoreCommand.Transact transact ? MostOf(transact.Transaction) : (0, 0);
+            : StoreCommand.TryRead(command) is StoreCommand.Transact transact ? MaxGrowthOf(transact.Transaction) : (0, 0);
         long leases = StoreCommand.TryRead(command) is StoreCommand.Grant ? 1 : 0;
         if (keys + leases == 0) throw new ViolationException($"QUOTA a command that adds nothing is rejected with {rejection.Cause}");
         (string resource, long most) = rejection.Cause switch
@@ -74,10 +74,10 @@ internal static class QuotaChecker
         if (!isTrue) throw new ViolationException($"QUOTA a command that adds at most {most} {resource} gets {rejection}, which no committed state justifies");
     }
 
-    private static (long Keys, long Bytes) MostOf(TxnOperation operation)
+    private static (long Keys, long Bytes) MaxGrowthOf(TxnOperation operation)
     {
         if (operation is not Txn transaction) return operation is PutOperation put ? (1, put.Key.Length + put.Value.Length) : (0, 0);
-        (long Keys, long Bytes)[][] branches = [[.. transaction.Success.Select(MostOf)], [.. transaction.Failure.Select(MostOf)]];
+        (long Keys, long Bytes)[][] branches = [[.. transaction.Success.Select(MaxGrowthOf)], [.. transaction.Failure.Select(MaxGrowthOf)]];
         return (branches.Max(branch => branch.Sum(step => step.Keys)), branches.Max(branch => branch.Sum(step => step.Bytes)));
     }
 }

@@ -25,7 +25,7 @@ internal sealed class TimelineChecker
     {
         if (entry.Stamp.Time > _time) _time = entry.Stamp.Time;
         long? reachedMs = _date?.DateMsAt(_time);
-        _date = RecordedDate.In(entry) ?? _date;
+        _date = RecordedDate.FromEntry(entry) ?? _date;
         if (_date?.DateMsAt(_time) is { } dateMs) _entries.Add(new Dated(entry.Index, revision, reachedMs ?? dateMs, dateMs));
     }
 

@@ -19,7 +19,7 @@ internal sealed class WatchChecker(string clientName, WatchRequest asked)
     private const int MissesMax = 1;
 
     private readonly WatchRequest _asked = asked;
-    private WatchRequest _rest = asked;
+    private WatchRequest _resumeRequest = asked;
     private WatchCursor _cursor = new(asked, MissesMax);
 
     /// <summary>The first revision that has not been delivered.</summary>
@@ -29,7 +29,7 @@ internal sealed class WatchChecker(string clientName, WatchRequest asked)
     public int Events { get; private set; }
 
     /// <summary>Resumes the watch as if on another node, using what the watcher knows from its last batch.</summary>
-    public void Resume() => _cursor = new WatchCursor(_rest, MissesMax);
+    public void Resume() => _cursor = new WatchCursor(_resumeRequest, MissesMax);
 
     public void AskForProgress(CommittedStates states, PublishedRoot root)
     {
@@ -70,7 +70,7 @@ internal sealed class WatchChecker(string clientName, WatchRequest asked)
             || batch.Events.Any(change => change.Entry.Revision != batch.Revision || change.Type == KeyEventType.Put == (change.Entry.Version == 0)))
             throw Violation(
                 $"gets [{string.Join(", ", shown.AsEnumerable())}] as revision {batch.Revision}; the model has [{string.Join(", ", expected.AsEnumerable())}]");
-        (_next, _rest) = (batch.Revision + 1, _rest.After(batch));
+        (_next, _resumeRequest) = (batch.Revision + 1, _resumeRequest.After(batch));
         Events += shown.Length;
     }
 

@@ -40,11 +40,11 @@ internal sealed class FallbackCheckpointChecker(NodeId node, SimulatedDisk disk,
     }
 
     /// <summary>Checks the deletions of a snapshot step that has just ended.</summary>
-    /// <param name="owesOlder">Whether the step completed a checkpoint on a node that has free space and is configured to keep several checkpoints.</param>
-    public void OnStep(bool owesOlder)
+    /// <param name="mustKeepOlder">Whether the step completed a checkpoint on a node that has free space and is configured to keep several checkpoints.</param>
+    public void OnStep(bool mustKeepOlder)
     {
         if (_deletedPages.Count > 0) CheckDeletedPages();
-        if (owesOlder && _hasDeletedFallback) CheckDeletedSnapshots();
+        if (mustKeepOlder && _hasDeletedFallback) CheckDeletedSnapshots();
         _deletedPages.Clear();
         _deletedSnapshots.Clear();
         _hasDeletedFallback = false;

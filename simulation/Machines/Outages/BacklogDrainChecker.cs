@@ -15,22 +15,22 @@ internal static class BacklogDrainChecker
     public static string FindBacklog(SimulatedWorld world, TimeSpan timeout)
     {
         if (world.Machine!.Own.CreatePartner is null) return "";
-        RelayService.Tally[]? owed = null;
+        RelayService.Tally[]? initialTallies = null;
         long missing = long.MaxValue;
         bool HasMoved()
         {
             if (world.LeaderOr(-1) is not (>= 0 and var leader) || RelayHost.PairOf(world.Nodes[leader]) is not { } pair) return false;
             RelayService.Tally[] now = Array.ConvertAll(pair, RelayHost.TallyOf);
-            owed ??= now;
+            initialTallies ??= now;
             long before = missing;
-            missing = Math.Min(missing, Math.Max(0, owed[0].Sent - now[1].Taken) + Math.Max(0, owed[1].Sent - now[0].Taken));
+            missing = Math.Min(missing, Math.Max(0, initialTallies[0].Sent - now[1].Taken) + Math.Max(0, initialTallies[1].Sent - now[0].Taken));
             return missing < before;
         }
 
         while (missing > 0)
         {
             if (!world.RunUntil(world.Queue.Now + timeout, HasMoved))
-                return $"LIVE two services do not drain their backlog (U14): [{string.Join<RelayService.Tally>(", ", owed ?? [])}]: {Phases.Describe(world)}";
+                return $"LIVE two services do not drain their backlog (U14): [{string.Join<RelayService.Tally>(", ", initialTallies ?? [])}]: {Phases.Describe(world)}";
         }
 
         return "";

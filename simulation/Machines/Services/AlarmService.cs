@@ -31,7 +31,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         PieceBytes = forms.JsonPieceBytes(200);
         AddCommand<SetAlarm, long>((count, set, context) => Set(count, set.Alarm, set.Trouble, context)).Expose();
         AddCommand<Cancel, bool>((count, cancel, context) => (count + 1, context.CancelTimer(cancel.Key)));
-        AddCommand<Note, long>(Leave).Expose();
+        AddCommand<Note, long>(HandleNote).Expose();
         AddCommand<Ask, long>((count, ask, context) => (Call(count, ask, ask.Trouble, context), count)).Expose();
         AddCommand<Several, int>(DoAll).Expose();
         AddTimer<Alarm>(Ring);
@@ -212,7 +212,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
         return (count + 1, count);
     }
 
-    private (long, long) Leave(long count, Note note, ApplyContext context)
+    private (long, long) HandleNote(long count, Note note, ApplyContext context)
     {
         context.Emit(new Noted(note.Token, context.NextRandom(1_000_000)));
         ThrowIfRequested(Trouble.None, count);

@@ -27,7 +27,7 @@ internal static class Deadlines
         if (aim == DeadlineAim.None) return TimeSpan.Zero;
         string[] words = WordsOf(Encoding.UTF8.GetString(json));
         TimeSpan offset = Millisecond * (aim - DeadlineAim.At);
-        return Of(service, now)
+        return ListDeadlines(service, now)
             .Where(deadline => deadline.Left >= -offset && deadline.Left <= skipMax - offset)
             .OrderByDescending(deadline => WordsOf($"{deadline.Key} {Encoding.UTF8.GetString(deadline.Json)}").Intersect(words, StringComparer.Ordinal).Count())
             .ThenBy(deadline => deadline.Left)
@@ -40,7 +40,7 @@ internal static class Deadlines
     /// <summary>
     /// Lists the pending deadlines with the time left until each. A timer or call that is based on elapsed time is due one millisecond after its deadline.
     /// </summary>
-    private static IEnumerable<(TimeSpan Left, string Key, byte[] Json)> Of(ServiceCore service, ServiceTime now)
+    private static IEnumerable<(TimeSpan Left, string Key, byte[] Json)> ListDeadlines(ServiceCore service, ServiceTime now)
     {
         foreach (PendingTimer timer in service.Applied.Timers.InOrderAt(now).Take(CandidatesMax))
             yield return (timer.IsDated ? timer.LeftAt(now) : timer.LeftAt(now) - Millisecond, timer.Key, timer.Json);

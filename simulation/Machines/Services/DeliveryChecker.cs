@@ -24,7 +24,7 @@ internal sealed class DeliveryChecker
     {
         if (given.Name != handler.Event || !history.Has(given))
             throw new ViolationException($"OWN the handler {handler} gets {given.Name} {given.Position}, which is not a committed event of its type (U11)");
-        if (history.LastOwed(handler, below: given.Position.Number) is { } earlier && !_handled.Contains((handler, earlier.Position)))
+        if (history.LastEventFor(handler, below: given.Position.Number) is { } earlier && !_handled.Contains((handler, earlier.Position)))
             throw new ViolationException($"OWN the handler {handler} gets event {given.Position}, but has not handled event {earlier.Position} (U11)");
     }
 
@@ -32,5 +32,5 @@ internal sealed class DeliveryChecker
 
     /// <summary>Returns a handler that has not handled all of its events, or null if there is none.</summary>
     public HandlerId? FindBehind(EventHistory history) =>
-        history.Handlers.FirstOrDefault(handler => history.LastOwed(handler) is { } last && !_handled.Contains((handler, last.Position)));
+        history.Handlers.FirstOrDefault(handler => history.LastEventFor(handler) is { } last && !_handled.Contains((handler, last.Position)));
 }

@@ -34,7 +34,7 @@ internal sealed class EventHistory
         && (known.Index, known.DateMs, known.Name) == (stored.Index, stored.DateMs, stored.Name) && known.Json.Span.SequenceEqual(stored.Json.Span);
 
     /// <summary>Returns the last event numbered below <paramref name="below"/> that a handler must receive, or null if there is none.</summary>
-    public StoredEvent? LastOwed(HandlerId handler, long below = long.MaxValue)
+    public StoredEvent? LastEventFor(HandlerId handler, long below = long.MaxValue)
     {
         int first = _handlers.Find(known => known.Id == handler).EventsBefore;
         for (int i = (int)Math.Min(below - 1, _events.Count) - 1; i >= first; i--)

@@ -41,7 +41,7 @@ internal sealed class SimulatedCaller
     private int _queuesTenure;
 
     /// <summary>An outcome that is in the log, and will be proposed once more.</summary>
-    private ServiceCommand.EndCall? _copy;
+    private ServiceCommand.EndCall? _duplicateOutcome;
 
     public SimulatedCaller(SimulatedWorld world, RunPlan plan, SimulatedNode node, ServiceCore service, HostTenure? tenure, DeterministicRandom random)
     {
@@ -79,9 +79,9 @@ internal sealed class SimulatedCaller
     {
         if (_tenure is { IsActive: false }) _attempts.ForEach(Cancel);
         _attempts.RemoveAll(Advance);
-        if (_copy is { } copy && ShouldInject(RepeatChance / 10))
+        if (_duplicateOutcome is { } copy && ShouldInject(RepeatChance / 10))
         {
-            _copy = null;
+            _duplicateOutcome = null;
             _node.Submit(_node.OwnReplica!, copy);
         }
 
@@ -95,7 +95,7 @@ internal sealed class SimulatedCaller
         if (_checker.Term != _node.Node.Raft.Term || _queuesTenure != (_tenure?.Count ?? 0)) BeginTenure();
         foreach (CallType type in Types)
         {
-            while (type.Queue!.NextOffer(Now) is { } rejected) Offer(type, rejected);
+            while (type.Queue!.NextOffer(Now) is { } rejected) ProposeAgain(type, rejected);
             while (_world.Machine!.MayRunTimersAndCalls && type.Queue.Next(Now) is { } tried) Begin(type, tried);
             if (HasSlotForRetry(type.Queue)) _checker.OnFreeSlot(type.Name, Now, _limits.Of(StepLimit.DownFailures, DownFailures), NeedsRetry);
         }
@@ -163,7 +163,7 @@ internal sealed class SimulatedCaller
         if (attempt.Arrives && _random.Chance(0.7)) Ask(attempt);
     }
 
-    private void Offer(CallType type, TriedCall rejected)
+    private void ProposeAgain(CallType type, TriedCall rejected)
     {
         var offer = new Attempt(type, type.Queue!, _checker, rejected);
         _attempts.Add(offer);
@@ -218,7 +218,7 @@ internal sealed class SimulatedCaller
         if (!queue.IsPending(tried))
         {
             queue.OnEnded(tried);
-            if (ShouldInject(RepeatChance)) _copy = tried.Outcome;
+            if (ShouldInject(RepeatChance)) _duplicateOutcome = tried.Outcome;
             return true;
         }
 

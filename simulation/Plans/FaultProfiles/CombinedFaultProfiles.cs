@@ -45,7 +45,7 @@ internal static class CombinedFaultProfiles
 
     private static RunPlan Everything(RunPlan plan, ref DeterministicRandom random)
     {
-        FaultPlan faults = plan.Faults.Quieter(ref random).With(FaultKind.Forge, 0);
+        FaultPlan faults = plan.Faults.WithFewerFaultKinds(ref random).With(FaultKind.Forge, 0);
         foreach (FaultKind kind in (FaultKind[])[FaultKind.Membership, FaultKind.Damage, FaultKind.Stop, FaultKind.DiskFull, FaultKind.DiskHang])
             faults = faults.With(kind, 10);
         int nodes = plan.Spares > 0 ? plan.NodeCount : random.Chance(0.3) ? 7 : 5;

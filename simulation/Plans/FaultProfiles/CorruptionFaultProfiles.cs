@@ -14,7 +14,7 @@ internal static class CorruptionFaultProfiles
     public static RunPlan LeaveGaps(RunPlan plan, long scale, ref DeterministicRandom random)
     {
         if (plan.NodeCount < 3) return plan;
-        FaultPlan faults = plan.Faults.Quieter(ref random)
+        FaultPlan faults = plan.Faults.WithFewerFaultKinds(ref random)
             .With(FaultKind.BitRot, (int)random.Between(15, 30))
             .With(FaultKind.Crash, (int)random.Between(1, 5))
             .With(FaultKind.Isolate, (int)random.Between(10, 20)) with

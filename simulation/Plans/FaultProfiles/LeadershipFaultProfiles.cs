@@ -16,14 +16,14 @@ internal static class LeadershipFaultProfiles
         Node = plan.Node with { Raft = plan.Node.Raft with { AppendEntriesMax = 1, InflightMessagesMax = (int)random.Between(1, 3) } },
         Network = plan.Network with { Loss = 0.3 * random.NextDouble(), DelayMax = TimeSpan.FromMilliseconds(scale * random.Between(1, 4)) },
         Disk = plan.Disk with { LatencyMax = plan.Disk.LatencyMax * (random.Chance(0.3) ? 10 : 1) },
-        Faults = MaybeSparing(plan.Faults.Quieter(ref random), ref random).With(Moment.FirstCommit, 0.8 * random.NextDouble()) with
+        Faults = MaybeSparing(plan.Faults.WithFewerFaultKinds(ref random), ref random).With(Moment.FirstCommit, 0.8 * random.NextDouble()) with
         {
             MishapOfNewLeader = 0.5 + (0.5 * random.NextDouble()),
             DurationMax = plan.Node.Raft.ElectionTimeoutMax * random.Between(1, 4),
         },
     };
 
-    private static FaultPlan MaybeSparing(FaultPlan faults, ref DeterministicRandom random) => random.Chance(0.4) ? faults.Sparing() : faults;
+    private static FaultPlan MaybeSparing(FaultPlan faults, ref DeterministicRandom random) => random.Chance(0.4) ? faults.WithoutProcessTermination() : faults;
 
     /// <summary>Uses five nodes, so that one minority can hold entries that another minority truncates, and both can provide a leader again.</summary>
     private static RunPlan AmongFive(RunPlan plan) => plan.NodeCount == 5 ? plan : plan with { NodeCount = 5, Aftermath = new Aftermath[5] };
@@ -42,7 +42,7 @@ internal static class LeadershipFaultProfiles
             Raft = plan.Node.Raft with { ElectionTimeoutMax = plan.Node.Raft.ElectionTimeoutMin * 2.2 },
         },
         Network = plan.Network with { DelayMax = TimeSpan.FromMilliseconds(scale) * 0.5, Loss = 0, Late = 0 },
-        Faults = plan.Faults.Quieter(ref random).With(FaultKind.Isolate, 30).With(FaultKind.Stall, 30) with
+        Faults = plan.Faults.WithFewerFaultKinds(ref random).With(FaultKind.Isolate, 30).With(FaultKind.Stall, 30) with
         {
             Interval = plan.Node.Raft.ElectionTimeoutMax * random.Between(2, 4),
             LeaderBias = 0.9,
@@ -57,7 +57,7 @@ internal static class LeadershipFaultProfiles
     /// </summary>
     public static RunPlan MovingLeaders(RunPlan plan, ref DeterministicRandom random) => (random.Chance(0.5) ? plan : Fast(plan, ref random)) with
     {
-        Faults = plan.Faults.Quieter(ref random)
+        Faults = plan.Faults.WithFewerFaultKinds(ref random)
             .With(FaultKind.Transfer, 30).With(FaultKind.Echo, 10).With(Moment.HandOver, 0.1 + (0.5 * random.NextDouble())) with
         {
             Interval = plan.Node.Raft.ElectionTimeoutMax * (0.3 + random.NextDouble()),
@@ -108,7 +108,7 @@ internal static class LeadershipFaultProfiles
             Disk = plan.Disk with { LatencyMax = timeout * 0.01, Stall = 0 },
             Clocks = new ClockPlan { Drift = random.Chance(0.8) ? RaftOptions.ClockDriftMax : 0, IsBounded = true, IsAtBounds = true },
             TimeoutsOfFirst = random.Chance(0.3) ? (int)random.Between(2, 6) : 1,
-            Faults = plan.Faults.Nothing()
+            Faults = plan.Faults.WithoutFaults()
                 .With(FaultKind.OneLink, 30).With(FaultKind.Isolate, 8).With(FaultKind.PartialMesh, 5).With(FaultKind.Crash, (int)random.Between(5, 40))
                 .With(FaultKind.Transfer, moves ? 25 : 0).With(FaultKind.Pause, 8).With(FaultKind.Stall, 4).With(FaultKind.Echo, 5)
                 .With(Moment.Campaign, random.Chance(0.5) ? 0.4 * random.NextDouble() : 0)

@@ -32,7 +32,7 @@ internal static class LoadFaultProfiles
             KeepsOrder = false,
             Harried = MessageKind.ReadIndexRequest + (byte)random.Next(4),
         },
-        Faults = plan.Faults.Quieter(ref random),
+        Faults = plan.Faults.WithFewerFaultKinds(ref random),
     };
 
     /// <summary>
@@ -52,7 +52,7 @@ internal static class LoadFaultProfiles
         },
         Network = plan.Network with { Harried = random.Chance(0.7) ? MessageKind.ReadIndexRequest + (byte)random.Next(4) : plan.Network.Harried },
         Disk = plan.Disk with { LatencyMin = TimeSpan.FromMilliseconds(scale) * 0.5, LatencyMax = TimeSpan.FromMilliseconds(scale) * random.Between(1, 4) },
-        Faults = plan.Faults.Quieter(ref random)
+        Faults = plan.Faults.WithFewerFaultKinds(ref random)
             .With(FaultKind.Crash, 10).With(FaultKind.PowerLoss, 25).With(FaultKind.CrashAtDisk, 15).With(FaultKind.Echo, 15)
             .With(Moment.Start, 0.3 + (0.6 * random.NextDouble())) with
         {
@@ -87,7 +87,7 @@ internal static class LoadFaultProfiles
             },
             Disk = plan.Disk with { LatencyMin = latency, LatencyMax = latency, Stall = 0 },
             Clocks = plan.Clocks with { Drift = 0 },
-            Faults = plan.Faults.Quieter(ref random).With(FaultKind.PowerLossOfAll, 5),
+            Faults = plan.Faults.WithFewerFaultKinds(ref random).With(FaultKind.PowerLossOfAll, 5),
         };
     }
 }

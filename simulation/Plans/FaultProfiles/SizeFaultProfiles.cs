@@ -11,9 +11,9 @@ internal static class SizeFaultProfiles
         if (!plan.Profile.IsNone) return plan;
         return random.Next(100) switch
         {
-            < 6 => ManyKeys(Quick(plan), ref random),
+            < 6 => ManyKeys(WithFastLinksAndDisks(plan), ref random),
             < 8 => plan with { SafetyPhase = plan.SafetyPhase * 10, Workload = plan.Workload with { OperationsMax = 500 } },
-            < 14 => LongValues(Quick(plan)),
+            < 14 => LongValues(WithFastLinksAndDisks(plan)),
             _ => plan,
         };
     }
@@ -55,7 +55,7 @@ internal static class SizeFaultProfiles
     };
 
     /// <summary>Makes links and disks fast enough for a large amount of data.</summary>
-    private static RunPlan Quick(RunPlan plan) => plan with
+    private static RunPlan WithFastLinksAndDisks(RunPlan plan) => plan with
     {
         Network = plan.Network with { DelayMin = TimeSpan.FromMicroseconds(50), DelayMax = TimeSpan.FromMilliseconds(1), BytesPerSecond = 0, Loss = 0 },
         Disk = plan.Disk with { LatencyMin = TimeSpan.FromMicroseconds(20), LatencyMax = TimeSpan.FromMilliseconds(1) },

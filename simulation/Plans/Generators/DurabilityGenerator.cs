@@ -13,7 +13,7 @@ internal static class DurabilityGenerator
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.MachineFiles, -1);
         bool hasMeter = plan.Machine == Meter.Faults || plan.Machine == Meter.Releases;
-        bool canBeDurable = plan.Machine is null ? CanCount(plan) : hasMeter || plan.Machine == Ledger.Own;
+        bool canBeDurable = plan.Machine is null ? CanHaveCounterIncrements(plan) : hasMeter || plan.Machine == Ledger.Own;
 
         // As in production, a durable state machine needs a store with pages at every startup, and a log that is synced before it is acknowledged.
         if (!canBeDurable || plan.Pages.PageBytes == 0 || plan.Disk.Flush is not null || !random.Chance(Share)) return plan;
@@ -42,6 +42,6 @@ internal static class DurabilityGenerator
     /// Returns whether the workload has or can be given counter increments, which a state machine's commands replace. Runs that focus on a memory budget, many
     /// keys or long values have no increments, and keep their workload.
     /// </summary>
-    private static bool CanCount(RunPlan plan) =>
+    private static bool CanHaveCounterIncrements(RunPlan plan) =>
         plan.Workload.CounterCount > 0 || plan is { Node.Memory: null, Workload: { Ebbs: false, ValueLengthMax: < 1 << 20 } };
 }

@@ -39,7 +39,7 @@ internal static class EchoGenerator
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
         return plan with
         {
-            Faults = plan.Faults.Quieter(ref random).Sparing()
+            Faults = plan.Faults.WithFewerFaultKinds(ref random).WithoutProcessTermination()
                 .With(FaultKind.Partition, (int)random.Between(10, 30))
                 .With(FaultKind.Transfer, (int)random.Between(5, 20))
                 .With(Moment.FirstCommit, 0.3 * random.NextDouble()) with

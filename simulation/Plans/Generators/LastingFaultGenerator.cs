@@ -136,7 +136,7 @@ internal static class LastingFaultGenerator
     {
         DeterministicRandom random = new RandomStreams(seed).Of(Concern.Hardship);
         (RunPlan plan, var real) = (GenerateCluster(seed, ref random), new NodeOptions());
-        TimeSpan commandTimeMax = SlowdownTraffic.Of(seed).Promise.CommandTime;
+        TimeSpan commandTimeMax = SlowdownTraffic.Of(seed).DocumentedLimits.CommandTime;
         return plan with
         {
             LastingFault = LastingFault.SlowCommands,

@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Plans.Generators;
 internal static class MembershipGenerator
 {
     /// <summary>The fraction of one-node and two-node runs that get spare nodes, so that the cluster can grow.</summary>
-    private const double Growing = 0.6;
+    private const double GrowingShare = 0.6;
 
     /// <summary>
     /// The fraction of the remaining runs that get membership changes although none were selected at first. It applies only to runs that lose little by the
@@ -15,13 +15,13 @@ internal static class MembershipGenerator
     private const double ExtraShare = 0.6;
 
     /// <summary>The fraction of runs with spare nodes in which the spares join by themselves.</summary>
-    private const double Joining = 0.5;
+    private const double SelfJoiningShare = 0.5;
 
     public static RunPlan Generate(RunPlan plan)
     {
         plan = GenerateChanges(plan);
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Joining, -1);
-        if (plan.Spares == 0 || !plan.Profile.Picks(Feature.Witnesses, Joining, ref random)) return plan;
+        if (plan.Spares == 0 || !plan.Profile.Picks(Feature.Witnesses, SelfJoiningShare, ref random)) return plan;
         TimeSpan stale = plan.Node.Raft.ElectionTimeoutMax * (random.Chance(0.5) ? random.Between(3, 20) : 1000);
         return plan with { HasAddresses = true, Node = plan.Node with { Raft = plan.Node.Raft with { StaleLearnerTimeout = stale } } };
     }
@@ -33,16 +33,16 @@ internal static class MembershipGenerator
         plan = plan with { IsForming = random.Chance(0.25) };
         bool changes = plan.Profile.Picks(Feature.MemberChanges, 0.3, ref random);
         bool wipes = random.Chance(changes ? 0.6 : 0.1);
-        if (plan.NodeCount < 3) return more.Chance(Growing) ? Harder(Grow(plan, ref more), ref more) : plan;
+        if (plan.NodeCount < 3) return more.Chance(GrowingShare) ? WithHarderChanges(Grow(plan, ref more), ref more) : plan;
         if (plan.Faults.SparesProcesses) return plan;
         if (changes || wipes)
         {
             plan = Change(plan, changes, wipes, ref random);
-            return changes && more.Chance(0.7) ? Harder(plan, ref more) : plan;
+            return changes && more.Chance(0.7) ? WithHarderChanges(plan, ref more) : plan;
         }
 
         bool losesLittle = plan.Disk.Flush is null && plan.Faults.WeightOf(FaultKind.BitRot) == 0 && plan.Aftermath.All(left => left == Aftermath.Whole);
-        return losesLittle && more.Chance(ExtraShare) ? Harder(Change(plan, changes: true, wipes: false, ref more), ref more) : plan;
+        return losesLittle && more.Chance(ExtraShare) ? WithHarderChanges(Change(plan, changes: true, wipes: false, ref more), ref more) : plan;
     }
 
     private static RunPlan Change(RunPlan plan, bool changes, bool wipes, ref DeterministicRandom random)
@@ -76,7 +76,7 @@ internal static class MembershipGenerator
     /// Makes membership changes harder. They are requested from new leaders before those can have committed anything, and faults are injected while a change is
     /// in only one log. There may be so few voters that the one that does not know about the change is needed.
     /// </summary>
-    private static RunPlan Harder(RunPlan plan, ref DeterministicRandom random) => plan with
+    private static RunPlan WithHarderChanges(RunPlan plan, ref DeterministicRandom random) => plan with
     {
         Faults = plan.Faults
             .With(Moment.Elected, random.Chance(0.7) ? random.NextDouble() : 0)

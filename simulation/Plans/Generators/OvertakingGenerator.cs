@@ -17,7 +17,7 @@ internal static class OvertakingGenerator
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Overtaking);
         if (plan.NodeCount < 3 || !plan.Profile.Picks(Feature.Transfers, Share, ref random)) return plan;
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
-        FaultPlan faults = plan.Faults.Quieter(ref random)
+        FaultPlan faults = plan.Faults.WithFewerFaultKinds(ref random)
             .With(FaultKind.Isolate, (int)random.Between(10, 30))
             .With(FaultKind.DiskHang, (int)random.Between(5, 15))
             .With(FaultKind.Slow, (int)random.Between(1, 15)) with

@@ -21,14 +21,14 @@ internal static class PersistenceGenerator
         if (random.Chance(0.7)) faults = faults.With(FaultKind.PowerLossOfAll, 0);
         if (random.Chance(0.4)) faults = faults with { DurationMax = plan.Node.Raft.ElectionTimeoutMin * (0.1 + random.NextDouble()), QuickRestarts = 0.6 };
         plan = plan with { Faults = faults };
-        return plan.NodeCount >= 3 && random.Chance(0.25) ? Overwritten(plan, scale, ref random) : plan;
+        return plan.NodeCount >= 3 && random.Chance(0.25) ? WithOverwrittenEntries(plan, scale, ref random) : plan;
     }
 
     /// <summary>
     /// Sets up this scenario: an isolated node reconnects with entries that it has synced in the meantime, acknowledges the entries that replace them, and
     /// loses power before the replacements are synced.
     /// </summary>
-    private static RunPlan Overwritten(RunPlan plan, long scale, ref DeterministicRandom random)
+    private static RunPlan WithOverwrittenEntries(RunPlan plan, long scale, ref DeterministicRandom random)
     {
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
         return plan with
@@ -39,7 +39,7 @@ internal static class PersistenceGenerator
                 ClientCount = 8,
                 ThinkTimeMax = TimeSpan.FromMilliseconds(scale * random.Between(1, 4)),
             },
-            Faults = plan.Faults.Quieter(ref random)
+            Faults = plan.Faults.WithFewerFaultKinds(ref random)
                 .With(FaultKind.Isolate, (int)random.Between(10, 30))
                 .With(Moment.Conflict, 0.3 + (0.7 * random.NextDouble())) with
             {

@@ -14,7 +14,7 @@ internal sealed class EffectChecker
     private readonly SimulatedWorld _world;
     private readonly ScenarioTally _tally;
     private readonly List<(int Line, Func<bool> HasHappened, string Reason)> _awaited = [];
-    private readonly List<OngoingFault> _hindrances = [];
+    private readonly List<OngoingFault> _ongoingFaults = [];
 
     public EffectChecker(Scenario scenario, SimulatedWorld world, ScenarioTally tally)
     {
@@ -36,13 +36,13 @@ internal sealed class EffectChecker
     /// <exception cref="UnmetException">The step has no effect.</exception>
     public void Perform(int line, Step step)
     {
-        Reject(line, Obstacles.To(step, _world));
+        Reject(line, Obstacles.FindForStep(step, _world));
         AwaitEffect(line, step);
-        _hindrances.RemoveAll(hindrance => hindrance.TryEnd());
+        _ongoingFaults.RemoveAll(hindrance => hindrance.TryEnd());
         if (OngoingFault.Of(step, _world) is { } begun)
         {
-            _hindrances.Add(begun);
-            Await(line, () => begun.HasHindered, begun.Reason);
+            _ongoingFaults.Add(begun);
+            Await(line, () => begun.HasHadEffect, begun.Reason);
         }
 
         long lastFrame = _tally.LastFrame;
@@ -59,7 +59,7 @@ internal sealed class EffectChecker
     }
 
     /// <summary>Ends the tracking of all ongoing faults, so that what 'finish' leaves broken does not count as the effect of an earlier line.</summary>
-    public void OnFinish() => _hindrances.ForEach(hindrance => hindrance.End());
+    public void OnFinish() => _ongoingFaults.ForEach(hindrance => hindrance.End());
 
     /// <summary>Fails the run if a reason is given why the line has no effect, unless the line is allowed to have none.</summary>
     public void Reject(int line, string? reason)
@@ -98,7 +98,7 @@ internal sealed class EffectChecker
         switch (step)
         {
             case RuleStep rule:
-                Await(line, () => _world.Network.Rules.WasMet(rule), "no frame matched the rule");
+                Await(line, () => _world.Network.Rules.WasApplied(rule), "no frame matched the rule");
                 break;
             case ReleaseStep release:
                 AwaitArrival(line, [.. _world.Network.Rules.HeldFor(release).Select(held => held.Id)]);

@@ -11,30 +11,30 @@ namespace DEngine.Simulation.Scenarios.Effects;
 /// </summary>
 internal static class Obstacles
 {
-    public static string? To(Step step, SimulatedWorld world) => step switch
+    public static string? FindForStep(Step step, SimulatedWorld world) => step switch
     {
         CutStep { Links.Count: 0 } or ClogStep { Links.Count: 0 } => "it names no link",
         HealStep when AreAllLinksOpen(world) => "no link is cut or clogged; rules end with 'pass'",
         PassStep pass when !pass.Links.Any(world.Network.Rules.HasRuleFor) => "these links have no rule; cuts end with 'heal'",
-        ReleaseStep release => ToRelease(world.Network.Rules.HeldFor(release), world),
+        ReleaseStep release => FindForRelease(world.Network.Rules.HeldFor(release), world),
         WireStep wire when world.Clients[wire.Client].Native?.Wire is not { State: WireState.Open } => $"c{wire.Client} has no open connection",
         RestartClientStep restart when world.Clients[restart.Client].Native is not null => "a native client cannot restart; 'reset' breaks its connection",
         RestartClientStep restart when world.Clients[restart.Client].Latest is null => $"c{restart.Client} has nothing to forget",
         BackupStep backup => world.Backups.FindObstacle(world.Nodes[backup.Node], backup.IsOfDirectory),
         RestoreStep when world.Backups.Count == 0 => "there is no backup",
-        NodeStep ofNode => ToMachine(ofNode, world.Nodes[ofNode.Node], world.Queue.Now) ?? ToProcess(ofNode, world.Nodes[ofNode.Node], world),
+        NodeStep ofNode => FindForMachine(ofNode, world.Nodes[ofNode.Node], world.Queue.Now) ?? FindForProcess(ofNode, world.Nodes[ofNode.Node], world),
         _ => null,
     };
 
-    public static string? ToCampaign(SimulatedNode node) => IfDown(node) ?? ToElection(node);
+    public static string? FindForCampaign(SimulatedNode node) => IfDown(node) ?? FindForElection(node);
 
-    public static string? ToElection(SimulatedNode node) => node.IsLeader ? $"{node.Id} is already the leader" : null;
+    public static string? FindForElection(SimulatedNode node) => node.IsLeader ? $"{node.Id} is already the leader" : null;
 
-    private static string? ToRelease(List<FrameRules.Held> frames, SimulatedWorld world) => frames.Count == 0
+    private static string? FindForRelease(List<FrameRules.Held> frames, SimulatedWorld world) => frames.Count == 0
         ? "no such frame is held"
         : frames.Select(held => IfCut(held.Link.From, held.Link.To, world)).FirstOrDefault(reason => reason is not null);
 
-    private static string? ToMachine(NodeStep step, SimulatedNode node, TimeSpan now) => step switch
+    private static string? FindForMachine(NodeStep step, SimulatedNode node, TimeSpan now) => step switch
     {
         ClockJumpStep { By.Ticks: 0 } => "the clock jump is zero",
         ClockRateStep { Duration.Ticks: 0 } or DiskFullStep { Duration.Ticks: 0 } => "its duration is zero",
@@ -52,7 +52,7 @@ internal static class Obstacles
         _ => null,
     };
 
-    private static string? ToProcess(NodeStep step, SimulatedNode node, SimulatedWorld world) => step switch
+    private static string? FindForProcess(NodeStep step, SimulatedNode node, SimulatedWorld world) => step switch
     {
         not (StopStep or CrashInPassStep or PauseStep or ResumeStep or SlowStep or ProposeStep or ReadStormStep or ThreadReadStep or WrongEffectStep
             or ForgeStep or SendStep or AcceptLossStep or SaveSnapshotStep or MembershipStep

@@ -15,7 +15,7 @@ internal sealed class OngoingFault(Func<long> count, Func<bool> lasts, string re
 
     public string Reason => reason;
 
-    public bool HasHindered => (_after ?? count()) > _before;
+    public bool HasHadEffect => (_after ?? count()) > _before;
 
     /// <summary>Creates a tracker for a step, or returns null if the step is not an ongoing fault.</summary>
     public static OngoingFault? Of(Step step, SimulatedWorld world)

@@ -26,7 +26,7 @@ internal sealed class ConditionParser(RunPlan plan)
 
     private Condition ReadOne(Words words)
     {
-        if (words.Peek.Contains('>', StringComparison.Ordinal)) return ReadOfLinks(words);
+        if (words.Peek.Contains('>', StringComparison.Ordinal)) return ReadLinksCondition(words);
         string first = words.Next("a condition");
         if (first == "nobody" && words.Skip("leads")) return new LeaderCondition("nobody leads", LeaderCondition.Nobody);
         if (first == "somebody" && words.Skip("leads")) return new LeaderCondition("somebody leads", LeaderCondition.Somebody);
@@ -36,15 +36,15 @@ internal sealed class ConditionParser(RunPlan plan)
             return new LeadersCondition($"new leaders {bound}", bound);
         }
 
-        if (first == "run" && words.Skip("has")) return ReadOfRun(words);
-        if (Words.IsClient(first)) return ReadOfClient(words, first, words.Client(plan, first));
-        if (first != "all") return ReadOfNode(words, words.Node(plan, first))(words.Node(plan, first));
-        Func<int, Condition> ofNode = ReadOfNode(words, 0);
+        if (first == "run" && words.Skip("has")) return ReadRunCondition(words);
+        if (Words.IsClient(first)) return ReadClientCondition(words, first, words.Client(plan, first));
+        if (first != "all") return ReadNodeCondition(words, words.Node(plan, first))(words.Node(plan, first));
+        Func<int, Condition> ofNode = ReadNodeCondition(words, 0);
         List<Condition> parts = [.. Enumerable.Range(0, plan.NodeCount).Select(ofNode)];
         return new AllCondition($"all{parts[0].Text[2..]}", parts);
     }
 
-    private static Condition ReadOfRun(Words words)
+    private static Condition ReadRunCondition(Words words)
     {
         // Released scenario files may count what retired settings did. A condition without parts always holds.
         string name = words.Peek;
@@ -54,7 +54,7 @@ internal sealed class ConditionParser(RunPlan plan)
         return new ContentsCondition($"run has {quantity} {bound}", quantity, bound);
     }
 
-    private SentCondition ReadOfLinks(Words words)
+    private SentCondition ReadLinksCondition(Words words)
     {
         List<Link> links = words.Links(plan);
         words.Expect("sent");
@@ -63,7 +63,7 @@ internal sealed class ConditionParser(RunPlan plan)
         return new SentCondition($"{StepWriter.WriteLinks(links)} sent {kind} {bound}", links, kind, bound);
     }
 
-    private static Condition ReadOfClient(Words words, string name, int client)
+    private static Condition ReadClientCondition(Words words, string name, int client)
     {
         string word = words.Next("the outcome of the client's operation");
         if (word == "done") return new DoneCondition($"{name} done", client);
@@ -74,7 +74,7 @@ internal sealed class ConditionParser(RunPlan plan)
     }
 
     /// <summary>Parses a node condition, and returns a function that creates the condition for any node.</summary>
-    private Func<int, Condition> ReadOfNode(Words words, int example)
+    private Func<int, Condition> ReadNodeCondition(Words words, int example)
     {
         string word = words.Next($"a condition for n{example + 1}");
         switch (word)

@@ -17,8 +17,8 @@ internal static class ScenarioWriter
         IEnumerable<string> lines = remarks.Select(remark => $"# {remark}")
             .Concat(Head(plan))
             .Concat(presets.Where(p => p.Terms.Count > 0 || p.HardState != default).Select(WritePreset))
-            .Concat(Waiting(plan, script).Select(waiting => waiting.Line))
-            .Concat(Timed(plan, script).Select(timed => timed.Line));
+            .Concat(TriggeredFaultLines(plan, script).Select(waiting => waiting.Line))
+            .Concat(TimedStepLines(plan, script).Select(timed => timed.Line));
         return string.Join('\n', lines.Append(Finish(plan))) + "\n";
     }
 
@@ -34,7 +34,7 @@ internal static class ScenarioWriter
     /// Returns the lines for the faults that are triggered by a frame or a new leader, in a fixed order. The position of such a line in the scenario does not
     /// matter.
     /// </summary>
-    public static IEnumerable<(FrameName? Frame, CrashNewLeaderStep? Leader, string Line)> Waiting(RunPlan plan, RunScript script)
+    public static IEnumerable<(FrameName? Frame, CrashNewLeaderStep? Leader, string Line)> TriggeredFaultLines(RunPlan plan, RunScript script)
     {
         foreach ((FrameName frame, FrameFate fate) in script.Fates.OrderBy(f => (f.Key.Term, f.Key.From, f.Key.To, f.Key.Kind, f.Key.Ordinal)))
             yield return (frame, null, StepWriter.Write(frame, fate, plan.NodeCount));
@@ -42,7 +42,7 @@ internal static class ScenarioWriter
     }
 
     /// <summary>Returns the lines for the steps, in order. An operation's number is written only if it is not the next number of its client.</summary>
-    public static IEnumerable<(TimeSpan At, string Line)> Timed(RunPlan plan, RunScript script)
+    public static IEnumerable<(TimeSpan At, string Line)> TimedStepLines(RunPlan plan, RunScript script)
     {
         var numbers = new Dictionary<int, long>();
         foreach ((TimeSpan at, Step step) in script.Steps)

@@ -47,7 +47,7 @@ internal sealed class StepParser(RunPlan plan)
         ["rollback"] = words => ReadRollback(words, plan),
         ["misplace"] = words => ReadMisplaced(words, isSwap: false),
         ["swap"] = words => ReadMisplaced(words, isSwap: true),
-        ["estrange"] = ReadEstranged,
+        ["estrange"] = ReadForeignDirectory,
         ["backup"] = words => new BackupStep(words.Node(plan), words.Skip("directory")),
         ["restore"] = words => new RestoreStep(words.Node(plan), words.Skip("formed"), words.For()),
         ["cut"] = words => new CutStep(ReadCut(words), words.For()),
@@ -85,7 +85,7 @@ internal sealed class StepParser(RunPlan plan)
         return isSwap ? new SwapStep(node, other, words.For()) : new MisplaceStep(node, other, words.For());
     }
 
-    private ForeignDirectoryStep ReadEstranged(Words words)
+    private ForeignDirectoryStep ReadForeignDirectory(Words words)
     {
         int node = words.Node(plan);
         int entries = words.Times();

@@ -17,31 +17,31 @@ internal static class StepWriter
     /// <param name="nodes">The number of nodes, if it is known. Sets of links are then named by their shape.</param>
     public static string Write(Step step, int nodes = 0) => step switch
     {
-        CrashStep crash => $"crash n{crash.Node + 1}{Suffix(crash.Unsynced)}{For(crash.Down)}",
-        CrashInPassStep crash => $"crash n{crash.Node + 1} before effect {crash.Effects}{For(crash.Down)}",
-        CrashNewLeaderStep crash => $"crash n{crash.Node + 1} leading term {crash.Term} before effect {crash.Effects}{For(crash.Down)}",
-        StopStep stop => $"stop n{stop.Node + 1}{For(stop.Down)}",
+        CrashStep crash => $"crash n{crash.Node + 1}{Suffix(crash.Unsynced)}{DurationClause(crash.Down)}",
+        CrashInPassStep crash => $"crash n{crash.Node + 1} before effect {crash.Effects}{DurationClause(crash.Down)}",
+        CrashNewLeaderStep crash => $"crash n{crash.Node + 1} leading term {crash.Term} before effect {crash.Effects}{DurationClause(crash.Down)}",
+        StopStep stop => $"stop n{stop.Node + 1}{DurationClause(stop.Down)}",
         RestartStep restart => $"restart n{restart.Node + 1}",
         RestartClientStep restart => $"restart c{restart.Client}",
         SendStep send => FrameText.Write(send),
         NamedDamageStep corruption => WriteCorruption(corruption),
-        DiskResumeStep resume => $"disk n{resume.Node + 1} resumes{In(resume.Part)}",
-        DiskAdvanceStep advance => $"disk n{advance.Node + 1} advances{In(advance.Part)}",
+        DiskResumeStep resume => $"disk n{resume.Node + 1} resumes{DiskPartClause(resume.Part)}",
+        DiskAdvanceStep advance => $"disk n{advance.Node + 1} advances{DiskPartClause(advance.Part)}",
         DiskFaultStep fault => WriteDiskFault(fault),
-        DiskHangStep hang => $"disk n{hang.Node + 1} hangs{In(hang.Part)}{For(hang.Duration)}",
-        DiskFullStep full => $"disk n{full.Node + 1} full but {full.FreeBytes}{For(full.Duration)}",
+        DiskHangStep hang => $"disk n{hang.Node + 1} hangs{DiskPartClause(hang.Part)}{DurationClause(hang.Duration)}",
+        DiskFullStep full => $"disk n{full.Node + 1} full but {full.FreeBytes}{DurationClause(full.Duration)}",
         DamageStep corruption => $"disk n{corruption.Node + 1} damages {corruption.Role?.ToString() ?? "First"} back {corruption.Back} with {corruption.Kind}",
         MisdirectStep write => $"disk n{write.Node + 1} misdirects by {write.Sectors}",
         BadSectorStep { Bytes: 0 } sector => $"disk n{sector.Node + 1} cannot read value {sector.Value}",
         BadSectorStep sector => $"disk n{sector.Node + 1} cannot read value {sector.Value} over {sector.Bytes}",
         BitRotStep { Bytes: 0 } bitRot => $"disk n{bitRot.Node + 1} damages {(bitRot.IsInValue ? "value" : "at")} {bitRot.Where}",
         BitRotStep bitRot => $"disk n{bitRot.Node + 1} damages {(bitRot.IsInValue ? "value" : "at")} {bitRot.Where} over {bitRot.Bytes}",
-        PartLossStep loss => $"disk n{loss.Node + 1} {WriteLoss(loss)}{For(loss.Down)}",
-        PauseStep pause => $"pause n{pause.Node + 1}{For(pause.Duration)}",
+        PartLossStep loss => $"disk n{loss.Node + 1} {WriteLoss(loss)}{DurationClause(loss.Down)}",
+        PauseStep pause => $"pause n{pause.Node + 1}{DurationClause(pause.Duration)}",
         ResumeStep resume => $"resume n{resume.Node + 1}",
-        SlowStep slow => $"slow n{slow.Node + 1} x{slow.Factor}{For(slow.Duration)}",
+        SlowStep slow => $"slow n{slow.Node + 1} x{slow.Factor}{DurationClause(slow.Duration)}",
         ClockJumpStep jump => $"clock n{jump.Node + 1} jumps {Times.Write(jump.By)}",
-        ClockRateStep rate => string.Create(CultureInfo.InvariantCulture, $"clock n{rate.Node + 1} rate {rate.Rate:R}{For(rate.Duration)}"),
+        ClockRateStep rate => string.Create(CultureInfo.InvariantCulture, $"clock n{rate.Node + 1} rate {rate.Rate:R}{DurationClause(rate.Duration)}"),
         TransferStep transfer => $"transfer n{transfer.Node + 1}{(transfer.Target < 0 ? "" : $" to n{transfer.Target + 1}")}",
         ProposeStep propose => $"propose n{propose.Node + 1} x{propose.Count}",
         SaveSnapshotStep save => $"snapshot n{save.Node + 1}",
@@ -50,23 +50,23 @@ internal static class StepWriter
         SuspectStep suspect => $"suspect n{suspect.Node + 1}",
         UpgradeStep upgrade => $"upgrade n{upgrade.Node + 1}",
         WrongEffectStep wrong => $"corrupt n{wrong.Node + 1}",
-        CutStep cut => $"{LinkShapes.Write(cut.Links, nodes)}{For(cut.Duration)}",
-        ClogStep clog => $"clog {WriteLinks(clog.Links)}{For(clog.Duration)}",
+        CutStep cut => $"{LinkShapes.Write(cut.Links, nodes)}{DurationClause(cut.Duration)}",
+        ClogStep clog => $"clog {WriteLinks(clog.Links)}{DurationClause(clog.Duration)}",
         EchoStep echo => $"echo n{echo.Node + 1} {echo.Count} from {echo.Back} back{(echo.Kind is { } kind ? $" {kind}" : "")}",
         HealStep => "heal",
         WireStep wire => $"{(wire.IsReset ? "reset" : "hang")} c{wire.Client}",
         MembershipStep members =>
             $"members n{members.Node + 1}{string.Concat(members.Changes.Select(c => $" n{c.Node + 1} {c.Target.ToString().ToLowerInvariant()}"))}",
-        AdminRequestStep adminRequest => $"order n{adminRequest.Node + 1} {WriteAdminRequest(adminRequest)}{For(adminRequest.Timeout)}",
-        ReplaceStep replace => $"replace n{replace.Node + 1}{For(replace.Timeout)}",
-        WipeStep wipe => $"wipe n{wipe.Node + 1}{For(wipe.Down)}",
+        AdminRequestStep adminRequest => $"order n{adminRequest.Node + 1} {WriteAdminRequest(adminRequest)}{DurationClause(adminRequest.Timeout)}",
+        ReplaceStep replace => $"replace n{replace.Node + 1}{DurationClause(replace.Timeout)}",
+        WipeStep wipe => $"wipe n{wipe.Node + 1}{DurationClause(wipe.Down)}",
         ImageStep image => $"image n{image.Node + 1}",
-        RollbackStep rollback => $"rollback n{rollback.Node + 1}{(rollback.IsPartial ? " but identity" : "")}{For(rollback.Down)}",
-        MisplaceStep misplace => $"misplace n{misplace.Node + 1} from n{misplace.From + 1}{For(misplace.Down)}",
-        SwapStep swap => $"swap n{swap.Node + 1} n{swap.Other + 1}{For(swap.Down)}",
+        RollbackStep rollback => $"rollback n{rollback.Node + 1}{(rollback.IsPartial ? " but identity" : "")}{DurationClause(rollback.Down)}",
+        MisplaceStep misplace => $"misplace n{misplace.Node + 1} from n{misplace.From + 1}{DurationClause(misplace.Down)}",
+        SwapStep swap => $"swap n{swap.Node + 1} n{swap.Other + 1}{DurationClause(swap.Down)}",
         BackupStep backup => $"backup n{backup.Node + 1}{(backup.IsOfDirectory ? " directory" : "")}",
-        RestoreStep restore => $"restore n{restore.Node + 1}{(restore.IsFormed ? " formed" : "")}{For(restore.Down)}",
-        ForeignDirectoryStep estrange => $"estrange n{estrange.Node + 1} x{estrange.Entries} term {estrange.Term}{For(estrange.Down)}",
+        RestoreStep restore => $"restore n{restore.Node + 1}{(restore.IsFormed ? " formed" : "")}{DurationClause(restore.Down)}",
+        ForeignDirectoryStep estrange => $"estrange n{estrange.Node + 1} x{estrange.Entries} term {estrange.Term}{DurationClause(estrange.Down)}",
         RuleStep rule => $"{rule.Action.ToString().ToLowerInvariant()} {WriteLinks(rule.Links)}{(rule.Kind is { } kind ? $" {kind}" : "")}",
         PassStep pass => $"pass {WriteLinks(pass.Links)}",
         ReleaseStep release => WriteRelease(release),
@@ -81,7 +81,7 @@ internal static class StepWriter
     {
         string kind = frame.Kind is { } named ? $" {named}" : "";
         string term = frame.Term > 0 ? $" of term {frame.Term}" : "";
-        string name = $"{End(frame.From, nodes)}>{End(frame.To, nodes)}{kind}{term} #{frame.Ordinal}";
+        string name = $"{EndpointName(frame.From, nodes)}>{EndpointName(frame.To, nodes)}{kind}{term} #{frame.Ordinal}";
         return fate.Kind switch
         {
             FateKind.Lost => $"lose {name}",
@@ -127,7 +127,7 @@ internal static class StepWriter
         };
         string operation = fault.Operation?.ToString().ToLowerInvariant() ?? "change";
         string dropped = fault.IsDropped ? " losing what was not synced" : "";
-        return $"disk n{fault.Node + 1} {what} {operation} {fault.Count}{dropped}{For(fault.Down)}";
+        return $"disk n{fault.Node + 1} {what} {operation} {fault.Count}{dropped}{DurationClause(fault.Down)}";
     }
 
     private static string WriteCorruption(NamedDamageStep corruption)
@@ -180,7 +180,7 @@ internal static class StepWriter
         if (step.FromFollower) text.Append(" from follower");
         if (step.ThroughNode) text.Append(" through node");
         if (step.Via is { } via) text.Append(CultureInfo.InvariantCulture, $" via n{via + 1}");
-        if (step.Timeout is { } timeout) text.Append(For(timeout));
+        if (step.Timeout is { } timeout) text.Append(DurationClause(timeout));
         return text.ToString();
     }
 
@@ -204,16 +204,16 @@ internal static class StepWriter
         return words.Count == 0 ? "nothing" : string.Join(' ', words);
     }
 
-    private static string End(int position, int nodes) => position < nodes ? $"n{position + 1}" : $"c{position - nodes}";
+    private static string EndpointName(int position, int nodes) => position < nodes ? $"n{position + 1}" : $"c{position - nodes}";
 
-    private static string In(DiskPart part) => part switch
+    private static string DiskPartClause(DiskPart part) => part switch
     {
         DiskPart.Log => " in log",
         DiskPart.Snapshots => " in snapshots",
         _ => "",
     };
 
-    private static string For(TimeSpan duration) => duration >= Lasting.Forever ? "" : $" for {Times.Write(duration)}";
+    private static string DurationClause(TimeSpan duration) => duration >= Lasting.Forever ? "" : $" for {Times.Write(duration)}";
 
     private static string Suffix(Unsynced unsynced) => unsynced switch
     {

@@ -46,7 +46,7 @@ internal sealed class LaterBegin(Attempts attempts)
         foreach (Decision decision in candidate.Decisions)
         {
             if (decision.Framed is { } framed) kept.Add(new Decision { Framed = (framed.Frame with { Term = ranks.Of(framed.Frame.Term) }, framed.Fate) });
-            else if (decision.Waiting is { } waiting) kept.Add(decision with { Waiting = waiting with { Term = ranks.Of(waiting.Term) } });
+            else if (decision.NewLeaderCrash is { } waiting) kept.Add(decision with { NewLeaderCrash = waiting with { Term = ranks.Of(waiting.Term) } });
             else if (decision.Timed is { } timed && timed.At >= at) kept.Add(decision with { Timed = timed with { At = timed.At - earlier } });
         }
 

@@ -13,17 +13,17 @@ internal sealed class Naming(Attempts attempts)
     public void Run()
     {
         if (!Best.Decisions.Any(d => d.IsOperation)) return;
-        if (!attempts.TryCheaperUnderAnySeed(Values(Operations(Clients(Best)))))
+        if (!attempts.TryCheaperUnderAnySeed(RenameValues(RenumberOperations(RenumberClients(Best)))))
         {
-            attempts.TryCheaperUnderAnySeed(Clients(Best));
-            attempts.TryCheaperUnderAnySeed(Operations(Best));
-            attempts.TryCheaper(Values(Best));
+            attempts.TryCheaperUnderAnySeed(RenumberClients(Best));
+            attempts.TryCheaperUnderAnySeed(RenumberOperations(Best));
+            attempts.TryCheaper(RenameValues(Best));
         }
 
         NameNodes();
     }
 
-    private static Candidate Clients(Candidate candidate)
+    private static Candidate RenumberClients(Candidate candidate)
     {
         int nodes = candidate.Plan.NodeCount;
         List<int> clients = [.. candidate.Decisions.SelectMany(ClientsOf).Distinct().Order()];
@@ -45,17 +45,17 @@ internal sealed class Naming(Attempts attempts)
         }
     }
 
-    private static Candidate Operations(Candidate candidate)
+    private static Candidate RenumberOperations(Candidate candidate)
     {
         var numbers = new Dictionary<int, long>();
-        return Each(candidate, operation => operation with { Number = numbers[operation.Client] = numbers.GetValueOrDefault(operation.Client) + 1 });
+        return MapOperations(candidate, operation => operation with { Number = numbers[operation.Client] = numbers.GetValueOrDefault(operation.Client) + 1 });
     }
 
     /// <summary>Renames values to consecutive numbers from 1. Each value is written only once in a run. An appended value keeps its terminator.</summary>
-    private static Candidate Values(Candidate candidate)
+    private static Candidate RenameValues(Candidate candidate)
     {
         var names = new Dictionary<string, string>();
-        return Each(candidate, operation => operation with
+        return MapOperations(candidate, operation => operation with
         {
             Value = operation.Function == ClientFunction.Add ? operation.Value : Named(operation.Value),
             Expected = operation.Expected is { } expected ? Named(expected) : null,
@@ -85,6 +85,6 @@ internal sealed class Naming(Attempts attempts)
         }
     }
 
-    private static Candidate Each(Candidate candidate, Func<OperationStep, OperationStep> change) => candidate.Map(d =>
+    private static Candidate MapOperations(Candidate candidate, Func<OperationStep, OperationStep> change) => candidate.Map(d =>
         d is { Timed: { Step: OperationStep operation } timed } ? d with { Timed = timed with { Step = change(operation) } } : d);
 }

@@ -40,19 +40,19 @@ internal sealed class NodeRemoval
 
     private Preset? Keep(Preset preset)
     {
-        if (Moved(preset.Node) is not { } node) return null;
-        int? vote = preset.HardState.VotedFor.IsNone ? null : Moved((int)preset.HardState.VotedFor.Value - 1);
+        if (NewPositionOf(preset.Node) is not { } node) return null;
+        int? vote = preset.HardState.VotedFor.IsNone ? null : NewPositionOf((int)preset.HardState.VotedFor.Value - 1);
         NodeId votedFor = vote is { } position ? new NodeId((uint)position + 1) : NodeId.None;
         return new Preset(node, preset.Terms, new HardState(preset.HardState.Term, votedFor));
     }
 
     private Decision? Keep(Decision decision)
     {
-        if (decision.Waiting is { } waiting) return Moved(waiting.Node) is { } leader ? decision with { Waiting = waiting with { Node = leader } } : null;
+        if (decision.NewLeaderCrash is { } waiting) return NewPositionOf(waiting.Node) is { } leader ? decision with { NewLeaderCrash = waiting with { Node = leader } } : null;
         if (decision.Framed is { } framed)
         {
             FrameName name = framed.Frame;
-            return Moved(name.From) is { } from && Moved(name.To) is { } to
+            return NewPositionOf(name.From) is { } from && NewPositionOf(name.To) is { } to
                 ? new Decision { Framed = (name with { From = from, To = to }, framed.Fate) }
                 : null;
         }
@@ -66,45 +66,45 @@ internal sealed class NodeRemoval
         switch (step)
         {
             case TransferStep { Target: >= 0 } transfer:
-                return Moved(transfer.Node) is { } leader && Moved(transfer.Target) is { } target ? new TransferStep(leader, target) : null;
+                return NewPositionOf(transfer.Node) is { } leader && NewPositionOf(transfer.Target) is { } target ? new TransferStep(leader, target) : null;
             case MembershipStep members:
-                List<MemberChange> changes = [.. members.Changes.Where(c => Moved(c.Node) is not null).Select(c => c with { Node = Moved(c.Node)!.Value })];
-                return Moved(members.Node) is { } whom && changes.Count > 0 ? new MembershipStep(whom, changes) : null;
+                List<MemberChange> changes = [.. members.Changes.Where(c => NewPositionOf(c.Node) is not null).Select(c => c with { Node = NewPositionOf(c.Node)!.Value })];
+                return NewPositionOf(members.Node) is { } whom && changes.Count > 0 ? new MembershipStep(whom, changes) : null;
             case AdminRequestStep adminRequest:
-                return Moved(adminRequest.Node) is { } given && adminRequest.Changes.All(c => Moved(c.Node) is not null)
-                    ? adminRequest with { Node = given, Changes = [.. adminRequest.Changes.Select(c => c with { Node = Moved(c.Node)!.Value })] }
+                return NewPositionOf(adminRequest.Node) is { } given && adminRequest.Changes.All(c => NewPositionOf(c.Node) is not null)
+                    ? adminRequest with { Node = given, Changes = [.. adminRequest.Changes.Select(c => c with { Node = NewPositionOf(c.Node)!.Value })] }
                     : null;
             case MisplaceStep misplace:
-                return Moved(misplace.Node) is { } place && Moved(misplace.From) is { } source ? misplace with { Node = place, From = source } : null;
+                return NewPositionOf(misplace.Node) is { } place && NewPositionOf(misplace.From) is { } source ? misplace with { Node = place, From = source } : null;
             case SwapStep swap:
-                return Moved(swap.Node) is { } one && Moved(swap.Other) is { } other ? swap with { Node = one, Other = other } : null;
+                return NewPositionOf(swap.Node) is { } one && NewPositionOf(swap.Other) is { } other ? swap with { Node = one, Other = other } : null;
             case NodeStep ofNode:
-                return Moved(ofNode.Node) is { } node ? ofNode with { Node = node } : null;
+                return NewPositionOf(ofNode.Node) is { } node ? ofNode with { Node = node } : null;
             case OperationStep { Via: { } via } operation:
-                return Moved(via) is { } asked ? operation with { Via = asked } : null;
+                return NewPositionOf(via) is { } asked ? operation with { Via = asked } : null;
             case CutStep cut:
-                return Rest(cut.Links) is { Count: > 0 } severed ? cut with { Links = severed } : null;
+                return RemainingLinks(cut.Links) is { Count: > 0 } severed ? cut with { Links = severed } : null;
             case ClogStep clog:
-                return Rest(clog.Links) is { Count: > 0 } held ? clog with { Links = held } : null;
+                return RemainingLinks(clog.Links) is { Count: > 0 } held ? clog with { Links = held } : null;
             default:
                 return step;
         }
     }
 
     /// <summary>Returns the new position of a node or client, or null if the node was removed.</summary>
-    private int? Moved(int position)
+    private int? NewPositionOf(int position)
     {
         if (position >= _before) return position - _before + _kept.Length;
         int at = Array.IndexOf(_kept, position);
         return at < 0 ? null : at;
     }
 
-    private List<Link> Rest(IReadOnlyList<Link> links)
+    private List<Link> RemainingLinks(IReadOnlyList<Link> links)
     {
         var rest = new List<Link>();
         foreach (Link link in links)
         {
-            if (Moved(link.From) is { } from && Moved(link.To) is { } to) rest.Add(new Link(from, to));
+            if (NewPositionOf(link.From) is { } from && NewPositionOf(link.To) is { } to) rest.Add(new Link(from, to));
         }
 
         return rest;

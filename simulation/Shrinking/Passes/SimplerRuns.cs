@@ -17,7 +17,7 @@ internal sealed class SimplerRuns(Attempts attempts)
     private const long EventsPerSearchMax = 1_500_000;
 
     private const int SeedsPerStep = 40;
-    private const int Enough = 40;
+    private const int FewEnoughDecisions = 40;
 
     private long _eventsMax;
 
@@ -59,7 +59,7 @@ internal sealed class SimplerRuns(Attempts attempts)
             isQuieter = false;
             foreach (RunPlan quieter in QuieterPlans.Of(plan))
             {
-                if (attempts.Best.Decisions.Count <= Enough || IsOver) return;
+                if (attempts.Best.Decisions.Count <= FewEnoughDecisions || IsOver) return;
                 if (!TrySeeds(quieter)) continue;
                 plan = quieter;
                 isQuieter = true;

@@ -47,7 +47,7 @@ internal static class TimeScale
     private static Decision Of(Decision decision, double factor)
     {
         if (decision.Framed is { } framed) return new Decision { Framed = (framed.Frame, framed.Fate with { Extra = framed.Fate.Extra * factor }) };
-        if (decision.Waiting is { } waiting) return decision with { Waiting = waiting with { Down = Of(waiting.Down, factor) } };
+        if (decision.NewLeaderCrash is { } waiting) return decision with { NewLeaderCrash = waiting with { Down = Of(waiting.Down, factor) } };
         TimedStep timed = decision.Timed!.Value;
         Step step = timed.Step switch
         {

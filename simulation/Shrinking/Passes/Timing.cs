@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Shrinking.Passes;
 internal sealed class Timing(Attempts attempts)
 {
     private static readonly double[] Units = [100, 10, 1, 0.1];
-    private static readonly TimeSpan EndsOn = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan EndTimeUnit = TimeSpan.FromMilliseconds(10);
 
     private Candidate Best => attempts.Best;
 
@@ -51,8 +51,8 @@ internal sealed class Timing(Attempts attempts)
     /// <summary>Returns the best candidate with its end time rounded up. Use it only if the end time does not affect the failure.</summary>
     public Candidate WithRoundEnd()
     {
-        long ends = (Best.Plan.SafetyPhase.Ticks / EndsOn.Ticks) + 1;
-        return Best with { Plan = Best.Plan with { SafetyPhase = EndsOn * ends } };
+        long ends = (Best.Plan.SafetyPhase.Ticks / EndTimeUnit.Ticks) + 1;
+        return Best with { Plan = Best.Plan with { SafetyPhase = EndTimeUnit * ends } };
     }
 
     /// <summary>

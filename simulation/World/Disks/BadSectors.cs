@@ -14,7 +14,7 @@ internal sealed class BadSectors
     /// <summary>Removes all bad sectors, when the node gets a different disk.</summary>
     public void Clear() => _places.Clear();
 
-    public bool AreIn(string file, long offset = 0, long length = int.MaxValue) => _places.Exists(place => Overlaps(place, file, offset, length));
+    public bool AnyInRange(string file, long offset = 0, long length = int.MaxValue) => _places.Exists(place => Overlaps(place, file, offset, length));
 
     /// <summary>Applies a disk operation to the bad sectors. A write clears those that it overlaps, and a create or delete clears all of the file's.</summary>
     /// <returns>True if the operation is a read that touches a bad sector, and so must fail.</returns>
@@ -22,7 +22,7 @@ internal sealed class BadSectors
     {
         if (operation.Kind is DiskOperationKind.Create or DiskOperationKind.Delete) _ = _places.RemoveAll(place => place.File == operation.File);
         if (operation.Kind == DiskOperationKind.Write) _ = _places.RemoveAll(place => Overlaps(place, operation.File, operation.Offset, operation.Length));
-        return operation.Kind == DiskOperationKind.Read && AreIn(operation.File, operation.Offset, operation.Length);
+        return operation.Kind == DiskOperationKind.Read && AnyInRange(operation.File, operation.Offset, operation.Length);
     }
 
     private static bool Overlaps((string File, long Offset, long Length) place, string file, long offset, long length) =>

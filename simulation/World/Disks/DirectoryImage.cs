@@ -14,7 +14,7 @@ namespace DEngine.Simulation.World.Disks;
 internal sealed record DirectoryImage(SimulatedDisk Disk, long Operations, DurableShadow Shadow, DirectoryTruth Truth)
 {
     /// <summary>The pages that had been corrupted by then. They are corrupted again wherever the image is restored.</summary>
-    public IReadOnlyList<long> HitPages { get; init; } = [];
+    public IReadOnlyList<long> CorruptedPages { get; init; } = [];
 
     /// <summary>The files of a durable state machine, or null if there is none.</summary>
     public MachineDisk? MachineDisk { get; init; }

@@ -14,7 +14,7 @@ namespace DEngine.Simulation.World.Disks;
 internal sealed class DiskFaults : IDiskFaults
 {
     private readonly List<Armed> _armed = [];
-    private readonly List<Extent> _settled = [];
+    private readonly List<Extent> _confirmed = [];
     private readonly List<Extent> _last = [];
     private readonly List<Extent> _group = [];
     private Extent? _copy;
@@ -50,10 +50,10 @@ internal sealed class DiskFaults : IDiskFaults
     public LogFileChecker? Files { get; set; }
 
     /// <inheritdoc cref="Files"/>
-    public PowerCutChecker? Cuts { get; set; }
+    public PowerCutChecker? PowerCuts { get; set; }
 
     /// <inheritdoc cref="Files"/>
-    public FallbackCheckpointChecker? Spares { get; set; }
+    public FallbackCheckpointChecker? FallbackChecker { get; set; }
 
     /// <summary>Whether a write has been rejected for lack of space since the last call of <see cref="TakeWriteRejection"/>.</summary>
     public bool HasRejected => _hasRejected;
@@ -110,15 +110,15 @@ internal sealed class DiskFaults : IDiskFaults
         DiskFault fault = Strike(operation);
         if (fault.Kind != DiskFaultKind.Full) Syncs?.Before(operation);
         Reads.Before(operation);
-        Cuts?.Before(operation);
-        if (fault.Kind != DiskFaultKind.Full) Spares?.Before(operation);
+        PowerCuts?.Before(operation);
+        if (fault.Kind != DiskFaultKind.Full) FallbackChecker?.Before(operation);
         Files?.Before(operation, isRejected: fault.Kind == DiskFaultKind.Full);
         return fault;
     }
 
     private DiskFault Strike(in DiskOperation operation)
     {
-        Note(operation);
+        RecordWrittenExtent(operation);
         Misdirected?.Before(operation);
         if (_failingReads is var (failing, suffix) && operation.Kind == DiskOperationKind.Read && operation.File.EndsWith(suffix, StringComparison.Ordinal))
         {
@@ -159,7 +159,7 @@ internal sealed class DiskFaults : IDiskFaults
     /// Records where bytes are written. For the copy of the term and vote, only synced writes are recorded. That file is rewritten with every group to record
     /// how far the log extends, so it would otherwise make up most of the targets for corruption.
     /// </summary>
-    private void Note(in DiskOperation operation)
+    private void RecordWrittenExtent(in DiskOperation operation)
     {
         bool isCopy = operation.File == HardStateFile.Name;
         switch (operation.Kind)
@@ -186,7 +186,7 @@ internal sealed class DiskFaults : IDiskFaults
     public void EndGroup()
     {
         if (_group.Count == 0) return;
-        _settled.AddRange(_last);
+        _confirmed.AddRange(_last);
         _last.Clear();
         _last.AddRange(_group);
         _group.Clear();
@@ -200,7 +200,7 @@ internal sealed class DiskFaults : IDiskFaults
     public (string File, long Offset)? Locate(SimulatedDisk disk, long where)
     {
         long total = 0;
-        foreach (Extent extent in _settled) total += disk.Exists(extent.File) ? extent.Length : 0;
+        foreach (Extent extent in _confirmed) total += disk.Exists(extent.File) ? extent.Length : 0;
         string[] snapshots =
             [.. disk.Shown().Where(name => name.EndsWith(".snap", StringComparison.Ordinal) || name.EndsWith(".page", StringComparison.Ordinal))];
         foreach (string snapshot in snapshots) total += disk.Peek(snapshot).Length;
@@ -213,10 +213,10 @@ internal sealed class DiskFaults : IDiskFaults
             pick -= length;
         }
 
-        foreach (Extent extent in _settled)
+        foreach (Extent extent in _confirmed)
         {
             if (!disk.Exists(extent.File)) continue;
-            if (pick < extent.Length) return IsWitnessed(extent.File, extent.Offset + pick) ? (extent.File, extent.Offset + pick) : null;
+            if (pick < extent.Length) return IsConfirmed(extent.File, extent.Offset + pick) ? (extent.File, extent.Offset + pick) : null;
             pick -= extent.Length;
         }
 
@@ -227,11 +227,11 @@ internal sealed class DiskFaults : IDiskFaults
     public int CountConfirmed(string file, long offset, int count)
     {
         int witnessed = 1;
-        while (witnessed < count && IsWitnessed(file, offset + witnessed)) witnessed++;
+        while (witnessed < count && IsConfirmed(file, offset + witnessed)) witnessed++;
         return witnessed;
     }
 
-    private bool IsWitnessed(string file, long offset) => !Covers(_last, file, offset) && !Covers(_group, file, offset);
+    private bool IsConfirmed(string file, long offset) => !Covers(_last, file, offset) && !Covers(_group, file, offset);
 
     private static bool Covers(List<Extent> extents, string file, long offset) => extents.Exists(extent => extent.Holds(file, offset));
 

@@ -35,7 +35,7 @@ internal sealed class MisdirectedWrite(SimulatedDisk disk, MisdirectStep step, i
     public bool IsDue() => _written is not null && disk.Exists(File!) && Read(_written.Length).AsSpan().SequenceEqual(_written)
         && TargetedCorruption.ReadDurable(disk, repairBytesMax) is var durable
         && durable.Log.Exists(place => place.File == File && place.Offset + place.Length == _offset + _written.Length
-            && place.Address + place.Length <= durable.WitnessedBefore);
+            && place.Address + place.Length <= durable.KnownSyncedBefore);
 
     /// <summary>Makes reads return what is really on the device. The differences are applied as flipped bits, so that the oracle knows about them.</summary>
     public void Show()

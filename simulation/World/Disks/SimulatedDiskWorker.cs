@@ -90,7 +90,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
     public bool IsFinished { get; private set; }
 
     /// <summary>Whether there was enough disk space for the record that marks the graceful shutdown.</summary>
-    public bool HasNotedEnd { get; private set; }
+    public bool HasRecordedShutdown { get; private set; }
 
     /// <summary>Begins a graceful shutdown. Nothing more may be submitted.</summary>
     public void BeginStop()
@@ -152,7 +152,7 @@ internal sealed class SimulatedDiskWorker(SimulatedWorld world, RunPlan plan, Si
         _log.Groups.BeginStep(world.Queue.Now);
         if (_work!.IsOver)
         {
-            HasNotedEnd = _work.Finish();
+            HasRecordedShutdown = _work.Finish();
             IsFinished = true;
             return default;
         }

@@ -23,7 +23,7 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
     private string? _unsyncedName;
     private string? _writtenByScrub;
     private bool _isScrubbing;
-    private bool _isCopyOwed;
+    private bool _voteCopyNeedsSync;
 
     /// <summary>
     /// Checks a disk operation. It is not called for an operation that gets an injected disk-full error, because nothing depends on a rejected operation.
@@ -38,7 +38,7 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
                 break;
             case DiskOperationKind.Sync:
                 _unsynced.Remove(file);
-                _isCopyOwed &= file != CopyOfVote;
+                _voteCopyNeedsSync &= file != CopyOfVote;
                 if (_writtenByScrub == file) _writtenByScrub = null;
                 break;
             case DiskOperationKind.Rename:
@@ -75,11 +75,11 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
     }
 
     /// <summary>Records that a new term or vote was written to the log.</summary>
-    public void OnVoteWritten() => _isCopyOwed = true;
+    public void OnVoteWritten() => _voteCopyNeedsSync = true;
 
     public void OnLogSynced()
     {
-        if (_isCopyOwed) throw Violation("has synced a new term or vote in its log, but not in the vote copy (D4)");
+        if (_voteCopyNeedsSync) throw Violation("has synced a new term or vote in its log, but not in the vote copy (D4)");
     }
 
     /// <summary>Checks the state after the log was shut down gracefully, and the disk rejected nothing.</summary>

@@ -17,9 +17,9 @@ internal static class TargetedCorruption
         DiskTruth durable = ReadDurable(disk, repairBytesMax);
         var truth = new DiskTruth(disk, repairBytesMax);
         IEnumerable<DiskRegion> meant = step.Role is { } role
-            ? truth.Places.Where(place => place.Role == role)
+            ? truth.Regions.Where(place => place.Role == role)
             : truth.Log.Where((place, at) => place.Role != RegionRole.Header && truth.Log[at - 1].Role == RegionRole.Header);
-        DiskRegion[] places = [.. meant.Where(place => place.Length > 0 && (place.Address + place.Length <= durable.WitnessedBefore || IsNoTear(place)))];
+        DiskRegion[] places = [.. meant.Where(place => place.Length > 0 && (place.Address + place.Length <= durable.KnownSyncedBefore || IsNoTear(place)))];
         return places.Length == 0 ? null : places[^(1 + (step.Back % places.Length))];
 
         // A sector is written atomically, so one wrong bit within a sector is recognizable as corruption even at the very end of the log.

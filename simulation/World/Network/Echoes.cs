@@ -12,7 +12,7 @@ internal sealed class Echoes
     public const int FramesKept = 128;
 
     /// <summary>The number of frames that are kept for each kind.</summary>
-    public const int OfKindKept = 64;
+    public const int FramesKeptPerKind = 64;
 
     private readonly Queue<Sent> _sent = new(FramesKept);
     private readonly Queue<Sent>?[] _byKind = new Queue<Sent>?[(int)MessageKind.ClientCommand];
@@ -22,7 +22,7 @@ internal sealed class Echoes
         var sent = new Sent(name, frame);
         Add(_sent, sent, FramesKept);
         if (name.Kind is not { } kind) return;
-        Add(_byKind[(int)kind] ??= new Queue<Sent>(OfKindKept), sent, OfKindKept);
+        Add(_byKind[(int)kind] ??= new Queue<Sent>(FramesKeptPerKind), sent, FramesKeptPerKind);
     }
 
     /// <summary>Returns the frames to redeliver, in the order in which they were sent.</summary>

@@ -21,7 +21,7 @@ internal sealed class FrameRules(EventQueue queue)
     public bool HasRuleFor(Link link) => _rules.Exists(rule => rule.Link == link);
 
     /// <summary>Returns whether the rule has been applied to any frame.</summary>
-    public bool WasMet(RuleStep rule) => _met.Contains(rule);
+    public bool WasApplied(RuleStep rule) => _met.Contains(rule);
 
     public void Clear()
     {

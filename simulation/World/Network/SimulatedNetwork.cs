@@ -23,7 +23,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
     private readonly Dictionary<long, long> _ordinals = [];
     private readonly List<CutState> _cuts = [];
     private readonly Echoes[] _echoes = [.. Enumerable.Range(0, plan.NodeCount).Select(_ => new Echoes())];
-    private readonly Dictionary<(int From, MessageKind Kind), ulong> _questions = [];
+    private readonly Dictionary<(int From, MessageKind Kind), ulong> _lastRequestIds = [];
     private long _frames;
     private bool _settled;
 
@@ -46,7 +46,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
         FrameName name = NameOf(from, to, frame);
         long id = ++_frames;
         if (name.Kind is MessageKind.ReadIndexRequest or MessageKind.ForwardedCommand or MessageKind.OrderRequest)
-            _questions[(from, name.Kind.Value)] = BinaryPrimitives.ReadUInt64LittleEndian(frame[FrameFormat.OverheadBytes..]);
+            _lastRequestIds[(from, name.Kind.Value)] = BinaryPrimitives.ReadUInt64LittleEndian(frame[FrameFormat.OverheadBytes..]);
         bool isCut = link.Cuts > 0;
         if (isCut) link.Lost++;
         FrameFate fate = isCut ? new FrameFate(FateKind.Lost) : FateOf(name);
@@ -117,7 +117,7 @@ internal sealed class SimulatedNetwork(RunPlan plan, EventQueue queue, INemesis 
     }
 
     /// <summary>Returns the id of the last request of a kind that a node has sent, or null if it has sent none.</summary>
-    public ulong? LastRequestId(int from, MessageKind kind) => _questions.TryGetValue((from, kind), out ulong id) ? id : null;
+    public ulong? LastRequestId(int from, MessageKind kind) => _lastRequestIds.TryGetValue((from, kind), out ulong id) ? id : null;
 
     /// <summary>Returns whether the link is currently cut.</summary>
     public bool IsCut(int from, int to) => _links[from, to].Cuts > 0;

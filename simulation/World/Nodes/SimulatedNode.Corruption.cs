@@ -104,13 +104,13 @@ internal sealed partial class SimulatedNode
         IsIncomplete || IsBroken || Faults.Misdirected is not null || (IsCorrupted && CreateStartupChecker().Corruption != PastCorruption.None) || HasLostValue;
 
     /// <summary>Whether a page is so corrupted that one of its values can be recovered only from a peer.</summary>
-    public bool HasLostValue => _hitPages.Count > 0 && (Node is null ? HasCorruptedPage : Pages?.HasLostValue() == true);
+    public bool HasLostValue => _corruptedPages.Count > 0 && (Node is null ? HasCorruptedPage : Pages?.HasLostValue() == true);
 
     /// <summary>Whether any page is corrupted beyond repair, including a page that only a checkpoint refers to.</summary>
-    public bool HasCorruptedPage => _hitPages.Any(IsBeyondRepair);
+    public bool HasCorruptedPage => _corruptedPages.Any(IsBeyondRepair);
 
     /// <summary>Whether the node may encounter corruption. From the node's point of view, a failed read is corruption too.</summary>
-    public bool MayEncounterCorruption => _hitPages.Count > 0 || Faults.HasFailedRead;
+    public bool MayEncounterCorruption => _corruptedPages.Count > 0 || Faults.HasFailedRead;
 
     /// <summary>Whether the node's next startup may recover less than <see cref="Durable"/> contains.</summary>
     public bool MayHaveLostMore =>
@@ -121,7 +121,7 @@ internal sealed partial class SimulatedNode
     public StartupChecker CreateStartupChecker() => new(Id, ReadTruth(Disk), _truth.Corruption);
 
     private bool IsBeyondRepair(long page) => Disk.Shown().Contains(PageName.Of(page))
-        && (Faults.Sectors.AreIn(PageName.Of(page)) || Disk.FlipsOf(PageName.Of(page)).Values.Sum(bits => BitOperations.PopCount(bits)) > 1);
+        && (Faults.Sectors.AnyInRange(PageName.Of(page)) || Disk.FlipsOf(PageName.Of(page)).Values.Sum(bits => BitOperations.PopCount(bits)) > 1);
 
     private void ShowMisdirectedWrite()
     {
@@ -135,7 +135,7 @@ internal sealed partial class SimulatedNode
     private void OnCorrupted(string file)
     {
         _truth = _truth with { IsCorrupted = true };
-        if (PageName.TryParse(file, out long page)) _hitPages.Add(page);
+        if (PageName.TryParse(file, out long page)) _corruptedPages.Add(page);
         _world.Contents.Add(Quantity.Damages);
         Home.CorruptedSnapshots.OnCorrupting(Id, file, Disk.Peek(file));
         _hasNewCorruption = true;
@@ -173,8 +173,8 @@ internal sealed partial class SimulatedNode
                 new WriteAheadLog(copy, LogOptions()), new PagedSnapshots(new SnapshotFiles(copy), pages.Files, pages.Store),
                 MachineOver(new OnceOnlyStore(Id, _plan.TreeFill, pages)), _plan.Node.Sessions);
             found.Restore?.Dispose();
-            startupChecker.OnStarted(found, Durable.Settled, ReadTruth(copy));
-            Home.Recoveries.CheckClaim(Position, Id, found, _mayLackUnsynced, startupChecker.MayClaimCorruption(Durable.Settled), startupChecker.Corruption);
+            startupChecker.OnStarted(found, Durable.StableEntries, ReadTruth(copy));
+            Home.Recoveries.CheckClaim(Position, Id, found, _mayLackUnsynced, startupChecker.MayClaimCorruption(Durable.StableEntries), startupChecker.Corruption);
             string corruption = found.Storage.Damage;
             int repairs = found.Storage.Repairs + (isRepaired ? 1 : 0);
             if (repairs > 0) corruption = $"{repairs} regions to repair; {corruption}";

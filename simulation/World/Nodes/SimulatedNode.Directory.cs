@@ -14,7 +14,7 @@ internal sealed partial class SimulatedNode
     private const string Cluster = "simulated";
 
     private DirectoryTruth _truth;
-    private readonly Dictionary<NodeIdentity, long> _left = [];
+    private readonly Dictionary<NodeIdentity, long> _operationCountsOfReplacedDirectories = [];
     private DirectoryImage? _image;
     private DurableShadow? _misplaced;
     private int _generatedCount;
@@ -49,7 +49,7 @@ internal sealed partial class SimulatedNode
     public bool HasForeignDirectory => _truth.Home != _world;
 
     /// <summary>Whether the data directory has ever been replaced by a different directory or a stale copy.</summary>
-    public bool HasChangedDirectory => _left.Count > 0;
+    public bool HasChangedDirectory => _operationCountsOfReplacedDirectories.Count > 0;
 
     /// <summary>Whether an operator has given up the log in the node's data directory, so that the node may be abandoned.</summary>
     public bool IsGivenUp => _truth.IsGivenUp;
@@ -79,7 +79,7 @@ internal sealed partial class SimulatedNode
     /// <summary>Returns a copy of the data directory as it is now.</summary>
     public DirectoryImage Copy() => new(Disk.Copy(), Disk.OperationCount, _misplaced ?? Durable.Copy(), _truth)
     {
-        HitPages = [.. _hitPages],
+        CorruptedPages = [.. _corruptedPages],
         MachineDisk = Durability?.Disk.Copy(),
     };
 
@@ -97,7 +97,7 @@ internal sealed partial class SimulatedNode
             return true;
         }
 
-        long last = image.Truth.Identity == Identity ? Disk.OperationCount : _left.GetValueOrDefault(image.Truth.Identity);
+        long last = image.Truth.Identity == Identity ? Disk.OperationCount : _operationCountsOfReplacedDirectories.GetValueOrDefault(image.Truth.Identity);
         Put(image with { Truth = image.Truth with { IsStaleCopy = image.Truth.IsStaleCopy || image.Operations != last } });
         return true;
     }
@@ -113,12 +113,12 @@ internal sealed partial class SimulatedNode
             return;
         }
 
-        _left[Identity] = Disk.OperationCount;
+        _operationCountsOfReplacedDirectories[Identity] = Disk.OperationCount;
         Disk.ReplaceWith(directory.Disk);
         Durability?.Disk = directory.MachineDisk?.Copy() ?? new();
         Faults.Sectors.Clear();
         _truth = directory.Truth;
-        _hitPages.UnionWith(directory.HitPages);
+        _corruptedPages.UnionWith(directory.CorruptedPages);
         _misplaced = _truth.Owner == Position ? null : directory.Shadow;
 
         // The log may have been in use during another boot of the machine.
@@ -141,7 +141,7 @@ internal sealed partial class SimulatedNode
     /// <summary>Treats the directory as new. It has no log, so the next startup generates a new identity (Z8).</summary>
     private void BecomeNew(SimulatedWorld home)
     {
-        _left[Identity] = Disk.OperationCount;
+        _operationCountsOfReplacedDirectories[Identity] = Disk.OperationCount;
         _misplaced = null;
         _truth = new DirectoryTruth
         {

@@ -40,8 +40,8 @@ internal sealed partial class SimulatedNode
 
     private void WatchSaves(bool hasLostSnapshot)
     {
-        Faults.Cuts = new PowerCutChecker(Id, Disk, _hitPages, () => Node?.Raft.Snapshot.Last.Index ?? 0, _supersededSnapshots);
-        Faults.Spares = new FallbackCheckpointChecker(Id, Disk, PageOptions.DeadBytesMin) { KeepsAll = hasLostSnapshot };
+        Faults.PowerCuts = new PowerCutChecker(Id, Disk, _corruptedPages, () => Node?.Raft.Snapshot.Last.Index ?? 0, _supersededSnapshots);
+        Faults.FallbackChecker = new FallbackCheckpointChecker(Id, Disk, PageOptions.DeadBytesMin) { KeepsAll = hasLostSnapshot };
         _retainedLog = new RetainedLogChecker(
             Running.Raft, _plan.Node.Snapshots.RetainedEntries,
             () => IsWitness || !IsDiskHealthy || Faults.Struck.Any(step => step is DiskFaultStep { Fault: DiskFaultKind.Full }));
@@ -53,7 +53,7 @@ internal sealed partial class SimulatedNode
     /// </summary>
     private void OnSnapshotRequest(SnapshotRequest request)
     {
-        if (request is SnapshotRequest.Store || Running.Raft is not { IsRecovering: true, Counts: false, Leader.IsNone: true }) Faults.Spares?.KeepsAll = false;
+        if (request is SnapshotRequest.Store || Running.Raft is not { IsRecovering: true, Counts: false, Leader.IsNone: true }) Faults.FallbackChecker?.KeepsAll = false;
     }
 
     private void CheckDiskStep()

@@ -30,7 +30,7 @@ internal sealed partial class SimulatedNode
 
     /// <summary>The tokens of the application's submitted commands that the node has not responded to yet.</summary>
     private readonly HashSet<ulong> _pendingHostTokens = [];
-    private ulong _lastOfHost = NoClientToken;
+    private ulong _lastHostToken = NoClientToken;
 
     /// <summary>The operations of the embedding application, or null while the process is down.</summary>
     private HostOperations? _operations;
@@ -90,9 +90,9 @@ internal sealed partial class SimulatedNode
         ReadOnlyMemory<byte> payload = command.Encode(service.Prefix).Fill(0, 0, 0);
         if (sender is not null) Running.Machines!.Feeds.Mark(payload, sender);
         _behavior!.Begin(Now);
-        _pendingHostTokens.Add(++_lastOfHost);
-        Running.SubmitCommand(_lastOfHost, EntryKind.Command, payload, Now);
-        return _lastOfHost;
+        _pendingHostTokens.Add(++_lastHostToken);
+        Running.SubmitCommand(_lastHostToken, EntryKind.Command, payload, Now);
+        return _lastHostToken;
     }
 
     /// <summary>The embedding application sends a command through the node's own session.</summary>

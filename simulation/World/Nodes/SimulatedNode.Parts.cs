@@ -91,7 +91,7 @@ internal sealed partial class SimulatedNode
     /// Whether the copy of the term and vote is all that is left of the log. Without that copy, the directory counts as new, whatever else it contains. This is
     /// false for a node that no longer starts.
     /// </summary>
-    public bool IsCopyAllOfLog => !IsBroken && _truth.Owner == Position && WriteAheadLog.IsIn(Disk) && !Disk.Shown().Any(IsSegment);
+    public bool HasOnlyVoteCopyLeft => !IsBroken && _truth.Owner == Position && WriteAheadLog.IsIn(Disk) && !Disk.Shown().Any(IsSegment);
 
     /// <summary>Records that the last file of the log has been lost.</summary>
     public void OnLogLost()

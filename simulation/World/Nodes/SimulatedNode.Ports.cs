@@ -101,8 +101,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (Running.Raft.Leader != leader && Running.Raft.Leader == _world.IdOf(from)
             && sent.Sender.Incarnation is { } incarnation && incarnation.IsFromOtherCluster != HasForeignDirectory)
             throw new ViolationException($"IDN {Id} follows {_world.IdOf(from)}, a leader of another history");
-        _world.Contents.OnTaken(Running, _plan.Node, compared, confirmed);
-        _world.Directories.OnTaken(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
+        _world.Contents.OnFrameProcessed(Running, _plan.Node, compared, confirmed);
+        _world.Directories.OnFrameProcessed(Position, Running, before.Term, from, (MessageKind)sent.Bytes[FrameFormat.HeaderBytes], reason);
         _administration.AfterFrame(_world.IdOf(from), sent.Sender.Stamp, sent.Bytes);
 
         // Like a forged frame, a frame that is rejected because of an outdated release does not require the node to do anything.
@@ -254,8 +254,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         SnapshotResult? result = _snapshots.FinishStep();
         Faults.Reads.EndStep(Id, result, _plan.Disk.PortionBytes);
         CheckDiskStep();
-        Faults.Cuts!.Check();
-        Faults.Spares!.OnStep(owesOlder: result is SnapshotResult.Saved { IsCheckpoint: true } && IsDiskHealthy && _plan.Disk.SnapshotsRetained > 1);
+        Faults.PowerCuts!.Check();
+        Faults.FallbackChecker!.OnStep(mustKeepOlder: result is SnapshotResult.Saved { IsCheckpoint: true } && IsDiskHealthy && _plan.Disk.SnapshotsRetained > 1);
         if (result is null && pages.Except(Pages?.Store.Volume.Pages ?? []).Any(page => page.LiveCount > 0)) OnCleaning();
         if (result is SnapshotResult.ForStore done) _world.Contents.OnStoreJob(done.Job);
         if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);
@@ -374,7 +374,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         if (request is SnapshotRequest.Save save) Home.Levels.OnSaving(Id, save.Capture);
         if (request is SnapshotRequest.Build && Running.IsStoreReleased) _world.Contents.Add(Quantity.ReleasedStores);
         if (request is SnapshotRequest.Store store) Resources.OnLent(store.Bytes);
-        if (request is SnapshotRequest.Read read) _world.Limits.OnChunkAsked(Running, Position, read.Length, Now);
+        if (request is SnapshotRequest.Read read) _world.Limits.OnChunkRequested(Running, Position, read.Length, Now);
         OnSnapshotRequest(request);
         _snapshots.Submit(request);
     }

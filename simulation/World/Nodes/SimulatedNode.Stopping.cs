@@ -28,7 +28,7 @@ internal sealed partial class SimulatedNode : IStopView
     public bool HasLeftLoop { get; private set; }
 
     /// <summary>Whether the process has shut down gracefully, and nothing has been written to the log since. A failed startup may have written to it.</summary>
-    private bool IsAsStopped => _logBytesAtStop is { } bytes && CountLogBytes() <= bytes;
+    private bool IsLogUnchangedSinceCleanStop => _logBytesAtStop is { } bytes && CountLogBytes() <= bytes;
 
     bool IStopView.IsIdle => !_world.HasPendingRequest(Position, IncarnationNumber);
 
@@ -87,7 +87,7 @@ internal sealed partial class SimulatedNode : IStopView
         if (_plan.Clocks.IsBounded && !_isStopDelayed && Now - _stopBegan > longest)
             throw new ViolationException($"STOP {Id} has taken {(Now - _stopBegan).TotalMilliseconds} ms to stop; {longest.TotalMilliseconds} are allowed");
 
-        bool isCleanStop = !Running.IsStorageFull && _worker.HasNotedEnd;
+        bool isCleanStop = !Running.IsStorageFull && _worker.HasRecordedShutdown;
         if (!Running.IsStorageFull && Durable.IsWriting)
             throw new ViolationException($"STOP {Id} had free space, but has not written everything that was submitted");
         if (isCleanStop) _world.Contents.Add(Quantity.StopNotes);

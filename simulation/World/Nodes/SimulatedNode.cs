@@ -72,7 +72,7 @@ internal sealed partial class SimulatedNode
     private bool _mayBeTorn;
     private bool _mayHaveDropped;
     private readonly MachineNote _machineNote = new();
-    private readonly HashSet<long> _hitPages = [];
+    private readonly HashSet<long> _corruptedPages = [];
 
     public SimulatedNode(SimulatedWorld world, RunPlan plan, int position)
     {
@@ -212,17 +212,17 @@ internal sealed partial class SimulatedNode
         (_wasLogCorrupted, _readsReported, Faults.FailedReads) = (false, 0, 0);
         bool hasPages = _plan.Pages.PageBytes > 0 && Release.Level >= FeatureLevel.Third
             && !_streams.Of(Concern.Pages, Position, IncarnationNumber).Chance(_plan.Pages.InMemory);
-        _hitPages.IntersectWith(PageCopies.In(Disk).Concat(new NamedPages(Disk).All));
+        _corruptedPages.IntersectWith(PageCopies.In(Disk).Concat(new NamedPages(Disk).All));
 
         // Use pages if any are corrupted. A store without pages reads every value at startup, and the oracle models only what a store with pages reads.
-        hasPages |= _hitPages.Count > 0;
-        Pages = hasPages ? new SimulatedPages(Id, Disk, PageOptions, _hitPages) { Sectors = Faults.Sectors } : null;
+        hasPages |= _corruptedPages.Count > 0;
+        Pages = hasPages ? new SimulatedPages(Id, Disk, PageOptions, _corruptedPages) { Sectors = Faults.Sectors } : null;
         _store = new OnceOnlyStore(Id, _plan.TreeFill, Pages);
         _behavior = null;
         Faults.Syncs = new SyncChecker(Id, _plan.Disk.PortionBytes);
-        (Faults.Files, Faults.Cuts, Faults.Spares, _retainedLog) = (null, null, null, null);
+        (Faults.Files, Faults.PowerCuts, Faults.FallbackChecker, _retainedLog) = (null, null, null, null);
         _resume = new ResumeChecker(Id, Disk);
-        bool wasAsStopped = IsAsStopped;
+        bool wasAsStopped = IsLogUnchangedSinceCleanStop;
         DirectoryLife incarnation = BeginOwnIncarnation();
         StartupChecker? startupChecker = IsCorrupted || _mayLackUnsynced || _mayBeTorn || Durable.IsMarkedRecovering ? CreateStartupChecker() : null;
         _truth = _truth with { Corruption = startupChecker?.Corruption ?? default };
@@ -241,8 +241,8 @@ internal sealed partial class SimulatedNode
         if (part is not null && !Disk.Exists(part)) throw new ViolationException($"SNAP {Id} throws {part} away, so its transfer has to start over");
         DirectoryIdentity.OnLogOpened(Disk);
         OnOpened(log, files);
-        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, startupChecker?.MayClaimCorruption(Durable.Settled) ?? false, _truth.Corruption);
-        startupChecker?.OnStarted(recovery, Durable.Settled, ReadTruth(Disk));
+        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, startupChecker?.MayClaimCorruption(Durable.StableEntries) ?? false, _truth.Corruption);
+        startupChecker?.OnStarted(recovery, Durable.StableEntries, ReadTruth(Disk));
         CheckStartup(recovery, wasAsStopped);
         _truth = _truth with { Corruption = default };
         _world.Contents.Add(Quantity.Starts);
@@ -275,7 +275,7 @@ internal sealed partial class SimulatedNode
         if (Node.Archive is not null) _world.Archive!.Checker.OnStarted(this);
         var reads = new ReadIndexChecker(Node, () => Home.States.Last, IsStillCommitted);
         _behavior = new NodeBehaviorChecker(
-            Node, start.Options, this, reads, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.CorruptedSnapshots.WasHit(last), Now);
+            Node, start.Options, this, reads, last => _world.HasForged(Id, MessageKind.SnapshotChunk) || _world.CorruptedSnapshots.WasCorrupted(last), Now);
         _lateness = new LatenessChecker(Node, start.Options.Raft);
         _administration = new AdministrationChecker(
             Node, _plan.OptionsOf(Position).Raft, _world.Addresses.RoutesOf(Position), Now, () => _tenure is { HasStopped: false });
@@ -334,7 +334,7 @@ internal sealed partial class SimulatedNode
             Unsynced.Kept => PowerLossPolicy.KeepEverything,
             _ => PowerLossPolicy.Shuffle,
         });
-        _mayLackUnsynced |= _hasLostPower && !IsAsStopped;
+        _mayLackUnsynced |= _hasLostPower && !IsLogUnchangedSinceCleanStop;
         _mayHaveDropped |= _mayLackUnsynced && unsynced != Unsynced.Kept;
     }
 

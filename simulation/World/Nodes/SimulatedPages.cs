@@ -14,7 +14,7 @@ internal sealed class SimulatedPages : IPageReads
     private readonly NodeId _node;
     private readonly SimulatedDisk _disk;
     private readonly DiskPageReads _reads;
-    private readonly HashSet<long> _hit;
+    private readonly HashSet<long> _corruptedPages;
     private bool _isFaultless;
 
     /// <param name="node">The node to name in messages.</param>
@@ -23,7 +23,7 @@ internal sealed class SimulatedPages : IPageReads
     /// <param name="hit">The pages that a fault has affected, which the node may fail to read.</param>
     public SimulatedPages(NodeId node, SimulatedDisk disk, PageOptions options, HashSet<long> hit)
     {
-        (_node, _disk, _reads, _hit) = (node, disk, new DiskPageReads(disk), hit);
+        (_node, _disk, _reads, _corruptedPages) = (node, disk, new DiskPageReads(disk), hit);
         Copies = new PageCopies(disk);
         Files = new PageFiles(disk, this, options) { OnHeld = Copies.Copy };
         Store = new PagedStore(Files);
@@ -47,13 +47,13 @@ internal sealed class SimulatedPages : IPageReads
     public bool HasStarted { get; set; }
 
     /// <summary>Whether a fault has affected the most recently read page.</summary>
-    public bool WasLastReadHit { get; private set; }
+    public bool WasLastReadPageCorrupted { get; private set; }
 
     public int Read(long page, long offset, Span<byte> bytes)
     {
-        WasLastReadHit = _hit.Contains(page);
+        WasLastReadPageCorrupted = _corruptedPages.Contains(page);
         if (IsOnLoop) throw new ViolationException($"PAGE {_node} reads a page on its loop");
-        if (HasStarted && !_hit.Contains(page) && !_disk.Shown().Contains(PageName.Of(page)))
+        if (HasStarted && !_corruptedPages.Contains(page) && !_disk.Shown().Contains(PageName.Of(page)))
             throw new ViolationException($"PAGE {_node} has deleted page {page}, but a reader needs it");
         return _isFaultless ? Copies.Read(page, offset, bytes) : _reads.Read(page, offset, bytes);
     }
@@ -104,7 +104,7 @@ internal sealed class SimulatedPages : IPageReads
     }
 
     /// <summary>Returns whether a live value has more than one flipped bit, is in a bad sector, or is in a file that is gone.</summary>
-    public bool HasLostValue() => _hit.Count > 0 && Store.Volume.Pages.Any(page => _hit.Contains(page.Number) && WrongBitsIn(page) > 1);
+    public bool HasLostValue() => _corruptedPages.Count > 0 && Store.Volume.Pages.Any(page => _corruptedPages.Contains(page.Number) && WrongBitsIn(page) > 1);
 
     /// <returns>The name of a page of the state in which live data is corrupted, or an empty string if there is none.</returns>
     public string FindCorruptedPage() => Store.Volume.Pages.FirstOrDefault(page => WrongBitsIn(page) > 0) is { } corrupted ? PageName.Of(corrupted.Number) : "";
@@ -129,7 +129,7 @@ internal sealed class SimulatedPages : IPageReads
     {
         string name = PageName.Of(page.Number);
         if (!_disk.Shown().Contains(name)) return int.MaxValue;
-        if (!Sectors.IsEmpty && StoredIn(page).Any(value => Sectors.AreIn(name, value.Offset - sizeof(uint), value.Length + sizeof(uint)))) return int.MaxValue;
+        if (!Sectors.IsEmpty && StoredIn(page).Any(value => Sectors.AnyInRange(name, value.Offset - sizeof(uint), value.Length + sizeof(uint)))) return int.MaxValue;
         IReadOnlyDictionary<long, byte> flips = _disk.FlipsOf(name);
         int Count(long from, long length) =>
             flips.Where(flip => flip.Key >= from && flip.Key < from + length).Sum(flip => System.Numerics.BitOperations.PopCount(flip.Value));

@@ -54,7 +54,7 @@ internal sealed record ArchiveRun(ArchivePoint Previous, RaftLog Entries)
     public static ArchivePoint After(in ArchivePoint previous, in Entry entry)
     {
         TimeSpan time = entry.Stamp.Time > previous.Time ? entry.Stamp.Time : previous.Time;
-        RecordedDate date = RecordedDate.In(entry) ?? RecordedDate.Of(previous.DateMs, previous.Time)!.Value;
+        RecordedDate date = RecordedDate.FromEntry(entry) ?? RecordedDate.Of(previous.DateMs, previous.Time)!.Value;
         return new ArchivePoint(entry.Position, time, date.DateMsAt(time), Digest: 0);
     }
 

@@ -100,7 +100,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
 
         // A wrong clock makes the date step back, and a stale copy of a disk makes the term step back. If date and term disagree, only the operator knows which
         // of these happened.
-        FoundPoint found = Only(
+        FoundPoint found = SingleOrThrow(
             [.. lasts.Where(span => span == last
                 || ((span.History.Root, span.History.Branch) == (last.History.Root, last.History.Branch) && span.Last.DateMs > last.Last.DateMs))
                 .Select(static span => new FoundPoint(span, span.Last.Index))],
@@ -114,7 +114,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
             $"The archive cannot restore the cluster's latest state. {lack} The nearest restore point is at {Show(last.Last.Date)}: {found}", found.Exactly);
     }
 
-    private static FoundPoint Only(List<FoundPoint> found, string ambiguity) => found is [var only] ? only : throw new RestorePointException(
+    private static FoundPoint SingleOrThrow(List<FoundPoint> found, string ambiguity) => found is [var only] ? only : throw new RestorePointException(
         $"{ambiguity}. Choose one: {string.Join(", or ", found.Take(ChoicesShownMax))}{(found.Count > ChoicesShownMax ? ", or another" : "")}. "
             + "'dengine backup list' shows the lineages.");
 
@@ -122,8 +122,8 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
     {
         List<FoundPoint> found = [.. spans.Where(span => span.Contains(revision)).Select(span => new FoundPoint(span, revision))];
         return found.Count > 0
-            ? Only(found, $"Revision {revision} exists in several lineages")
-            : throw Absent(spans, $"revision {revision}", revision, static point => point.Index);
+            ? SingleOrThrow(found, $"Revision {revision} exists in several lineages")
+            : throw PointNotFoundError(spans, $"revision {revision}", revision, static point => point.Index);
     }
 
     /// <summary>
@@ -144,9 +144,9 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
             found.AddRange(crossings.Where(crossing => countsSteps || !crossing.IsStep).Select(static crossing => crossing.Point));
         }
 
-        if (found.Count == 0) throw Absent(spans, $"the state at {Show(at)}", atMs, static point => point.DateMs);
+        if (found.Count == 0) throw PointNotFoundError(spans, $"the state at {Show(at)}", atMs, static point => point.DateMs);
         bool isOneHistory = found.TrueForAll(point => point.Span.History == found[0].Span.History);
-        return Only(found, isOneHistory
+        return SingleOrThrow(found, isOneHistory
             ? $"The cluster's clock moved backward, so it passed {Show(at)} more than once"
             : $"The time {Show(at)} exists in several lineages");
     }
@@ -165,7 +165,7 @@ internal sealed class PointFinder(IArchive archive, ArchiveCatalog catalog)
         }
     }
 
-    private RestorePointException Absent(IReadOnlyList<ArchiveSpan> spans, string what, long wanted, Func<ArchivePoint, long> measure)
+    private RestorePointException PointNotFoundError(IReadOnlyList<ArchiveSpan> spans, string what, long wanted, Func<ArchivePoint, long> measure)
     {
         (ArchiveSpan span, ArchivePoint point) = spans.SelectMany(static span => new[] { (span, span.First), (span, span.Last) })
             .MinBy(end => Int128.Abs((Int128)measure(end.Item2) - wanted));

@@ -50,7 +50,7 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
     private void ReadPages()
     {
         _keys = new SurvivingKeys(new DiskPageReads(disk), _manifest, lost);
-        foreach (LoadedRow record in _keys.TakeUnleased()) Give(record);
+        foreach (LoadedRow record in _keys.TakeUnleased()) PassToRestore(record);
     }
 
     /// <summary>Reads the items that a checkpoint has in addition to its pages: the store's header, its leases and its quotas.</summary>
@@ -62,7 +62,7 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
             if (kind == StoreItem.Header) ReadHeader(fields);
             else if (kind is StoreItem.Lease or StoreItem.OwnedLease) ReadLease(fields, kind);
             else if (kind == StoreItem.LeaseKey && _keys is not null) ReadLeaseKey(_keys, fields.Bytes().ToArray());
-            else if (kind == StoreItem.Quota) Give(kind, Quota.Read(fields).Write);
+            else if (kind == StoreItem.Quota) PassToRestore(kind, Quota.Read(fields).Write);
             else throw new InvalidDataException($"A snapshot file contains an unsupported item of kind {kind}: it was written by a different release.");
         }
     }
@@ -71,10 +71,10 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
     {
         long revision = lost.HistoryFrom = fields.Number();
         _ = fields.Number();
-        Give(StoreItem.Header, item => item.Numbers(revision, revision, fields.Number(), fields.Number(), fields.Number(), fields.Number()));
+        PassToRestore(StoreItem.Header, item => item.Numbers(revision, revision, fields.Number(), fields.Number(), fields.Number(), fields.Number()));
     }
 
-    private void ReadLease(FieldReader fields, StoreItem kind) => Give(kind, item =>
+    private void ReadLease(FieldReader fields, StoreItem kind) => PassToRestore(kind, item =>
     {
         item.Numbers(_lease = fields.Number(), fields.Number(), fields.Number()).Byte(fields.Byte());
         if (kind == StoreItem.OwnedLease) item.Bytes(fields.Bytes().Span);
@@ -83,8 +83,8 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
     private void ReadLeaseKey(SurvivingKeys keys, byte[] key)
     {
         if (keys.TakeLeased(key, _lease) is not { } record) return;
-        Give(record);
-        Give(StoreItem.LeaseKey, item => item.Bytes(key));
+        PassToRestore(record);
+        PassToRestore(StoreItem.LeaseKey, item => item.Bytes(key));
     }
 
     private void ReadDigest(SnapshotDigest digest)
@@ -94,9 +94,9 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
         restore.Read(SnapshotSection.Digest, _piece.WrittenSpan);
     }
 
-    private void Give(LoadedRow loaded) => Give(StoreItem.Base, item => StoreCapture.WriteVersion(item, StoreItem.Base, loaded.Row, loaded.Value.Span));
+    private void PassToRestore(LoadedRow loaded) => PassToRestore(StoreItem.Base, item => StoreCapture.WriteVersion(item, StoreItem.Base, loaded.Row, loaded.Value.Span));
 
-    private void Give(StoreItem kind, Action<FieldWriter> write)
+    private void PassToRestore(StoreItem kind, Action<FieldWriter> write)
     {
         _piece.ResetWrittenCount();
         _piece.Write(StoreCapture.Mark);

@@ -20,9 +20,9 @@ internal sealed class CommitFile : IDisposable
     private const string NewName = "faster-log.commit.new";
     private const string TemporaryName = "faster-log.commit.again";
     private const int PageBytes = 4096;
-    private const int Turns = 2;
+    private const int Locations = 2;
     private const int Copies = 2;
-    private const int FileBytes = (((Turns * Copies) - 1) * PageBytes) + FasterCommit.Bytes;
+    private const int FileBytes = (((Locations * Copies) - 1) * PageBytes) + FasterCommit.Bytes;
 
     private readonly IDiskFile _file;
     private readonly byte[] _sector = new byte[FasterCommit.Bytes];
@@ -54,7 +54,7 @@ internal sealed class CommitFile : IDisposable
         try
         {
             // Write to both locations, so that at most one is ever without a commit: the one that was being written during a crash.
-            file.Put(first, turn: (first.Sequence + 1) % Turns);
+            file.Put(first, turn: (first.Sequence + 1) % Locations);
             file.Write(first);
             disk.Rename(NewName, Name);
             disk.SyncDirectory();
@@ -75,7 +75,7 @@ internal sealed class CommitFile : IDisposable
         FasterCommit? newest = null;
         uint unreadable = file.Length < FileBytes ? uint.MaxValue : 0;
         Span<byte> sector = stackalloc byte[FasterCommit.Bytes];
-        for (int place = 0; place < Turns * Copies && unreadable != uint.MaxValue; place++)
+        for (int place = 0; place < Locations * Copies && unreadable != uint.MaxValue; place++)
         {
             FasterCommit? commit = file.Read(place * PageBytes, sector) < sector.Length ? null : FasterCommit.Read(sector);
             if (commit is null) unreadable |= 1u << place;
@@ -83,7 +83,7 @@ internal sealed class CommitFile : IDisposable
         }
 
         // The two copies of a commit are Turns positions apart.
-        if (newest is not null && (unreadable & unreadable >> Turns) == 0) return new CommitFile(file, newest, unreadable);
+        if (newest is not null && (unreadable & unreadable >> Locations) == 0) return new CommitFile(file, newest, unreadable);
         file.Dispose();
         throw FasterLogErrors.Commit(Name);
     }
@@ -95,7 +95,7 @@ internal sealed class CommitFile : IDisposable
     public void Renew(IDisk disk, FasterCommit found)
     {
         disk.Delete(NewName);
-        for (int turn = _unreadable == 0 ? 1 : 0; turn < Turns; turn++)
+        for (int turn = _unreadable == 0 ? 1 : 0; turn < Locations; turn++)
         {
             found = found with { Sequence = found.Sequence + 1 };
             WriteCopiesSeparately(found);
@@ -112,12 +112,12 @@ internal sealed class CommitFile : IDisposable
     /// </summary>
     private void WriteCopiesSeparately(FasterCommit commit)
     {
-        int turn = (int)(commit.Sequence % Turns);
-        int first = (int)(_unreadable >> (Turns + turn) & 1);
+        int turn = (int)(commit.Sequence % Locations);
+        int first = (int)(_unreadable >> (Locations + turn) & 1);
         commit.Write(_sector);
         foreach (int copy in (ReadOnlySpan<int>)[first, 1 - first])
         {
-            _file.Write(((copy * Turns) + turn) * PageBytes, _sector);
+            _file.Write(((copy * Locations) + turn) * PageBytes, _sector);
             _file.Sync();
         }
 
@@ -128,7 +128,7 @@ internal sealed class CommitFile : IDisposable
     /// <exception cref="IOException">The device failed, so it is unknown which commit will be found.</exception>
     public void Write(FasterCommit commit)
     {
-        Put(commit, commit.Sequence % Turns);
+        Put(commit, commit.Sequence % Locations);
         _file.Sync();
         Newest = commit;
     }
@@ -138,6 +138,6 @@ internal sealed class CommitFile : IDisposable
     private void Put(FasterCommit commit, long turn)
     {
         commit.Write(_sector);
-        for (int copy = 0; copy < Copies; copy++) _file.Write(((copy * Turns) + turn) * PageBytes, _sector);
+        for (int copy = 0; copy < Copies; copy++) _file.Write(((copy * Locations) + turn) * PageBytes, _sector);
     }
 }

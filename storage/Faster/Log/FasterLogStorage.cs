@@ -178,12 +178,12 @@ public sealed partial class FasterLogStorage : ILogStorage
         if (batch.Recovery is { } reason) _recovery = reason;
         if (batch.TruncateFrom is { } from)
         {
-            bool isNews = from <= _extent.Last;
+            bool removesEntries = from <= _extent.Last;
             _extent.Truncate(from);
             _dropped.Cut(batch.RestartsAfter);
             TruncateLocations(from);
             // If an entry replaces the suffix, that entry's own record implies the truncation.
-            if (isNews && batch.EntryCount == 0) Enqueue(log, new FasterRecord(FasterRecordKind.Truncate, default, 0, from, 0), default);
+            if (removesEntries && batch.EntryCount == 0) Enqueue(log, new FasterRecord(FasterRecordKind.Truncate, default, 0, from, 0), default);
         }
         foreach (ref readonly Entry entry in batch.Entries) Enqueue(log, entry);
     }

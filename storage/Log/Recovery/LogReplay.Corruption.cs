@@ -148,7 +148,7 @@ internal sealed partial class LogReplay
     }
 
     /// <summary>Records the current end of the log in the headers that are being rebuilt now.</summary>
-    private void DateGuesses()
+    private void SetEndAddressInRebuiltHeaders()
     {
         for (int i = 0; i < _lostHeaders.Count; i++) _lostHeaders[i] = _lostHeaders[i] with { GuessedAt = End.Packed };
         for (int i = 0; i < _segments.Count; i++)
@@ -264,7 +264,7 @@ internal sealed partial class LogReplay
     /// after that address can declare the corruption resolved. If the log's end has been lost since, that address is beyond the current end. New records would
     /// then count as older than the corruption, and the log would never be complete again.
     /// </summary>
-    private void MarkAgain()
+    private void RewriteOutdatedLossMarks()
     {
         if (!IsCorrupted) return;
         foreach ((LostRegion place, LogAddress end) in _marked)
@@ -311,7 +311,7 @@ internal sealed partial class LogReplay
     }
 
     /// <summary>Drops the entries that the snapshot covers if there is a gap among them, so that they do not count as missing.</summary>
-    private void Cover()
+    private void DropEntriesCoveredBySnapshot()
     {
         if (!_entries.ContinuesFrom(Snapshot, _extent.First)) return;
         CoveredBefore = Snapshot.Index + 1;
@@ -334,7 +334,7 @@ internal sealed partial class LogReplay
     private void OnIncarnation(LogIncarnation incarnation, LogAddress at)
     {
         if (incarnation.Recovery == RecoveryReason.None) _entries.EndFill();
-        if (incarnation.Recovery == RecoveryReason.Damaged) _entries.KeepEmptied();
+        if (incarnation.Recovery == RecoveryReason.Damaged) _entries.SetAsideEmptiedEntries();
         if (IsCorrupted && incarnation.Recovery == RecoveryReason.Damaged && !AfterLastGap.IsEmpty)
         {
             // The node began that incarnation knowing the entries after the gap. The first entry from a leader replaces them, and until then peers may fill the

@@ -111,16 +111,16 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
         bool isEndUncertain = End.Packed < reach.Packed || (IsReachUncertain && TornBytes > 0);
         if (isEndUncertain && !IsTailLost) LoseTail(End);
-        MarkAgain();
-        DateGuesses();
+        RewriteOutdatedLossMarks();
+        SetEndAddressInRebuiltHeaders();
 
         // Missing first segments are an error unless a drop record says that they are not needed. That record may be among the unreadable data, which this
         // startup found, or an earlier one that ended before it rewrote the record. Corruption that the node has fully recovered from does not explain
         // missing segments, because the startup that found it rewrote the drop record first.
-        bool isNoteLost = IsCorrupted || Incarnation.Recovery == RecoveryReason.Damaged;
-        if (sequences[first] > FirstNeeded && !isNoteLost) throw LogErrors.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
+        bool mayLackDropRecord = IsCorrupted || Incarnation.Recovery == RecoveryReason.Damaged;
+        if (sequences[first] > FirstNeeded && !mayLackDropRecord) throw LogErrors.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
         if (!IsCorrupted) return;
-        Cover();
+        DropEntriesCoveredBySnapshot();
         KeepEntriesBeforeGap();
     }
 
@@ -168,7 +168,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
 
     private void Apply(in RecordHeader record, ReadOnlySpan<byte> payload, string name, LogAddress address)
     {
-        _entries.IsSeen = address.Packed >= _corruptedAt;
+        _entries.WriterKnewAllCorruption = address.Packed >= _corruptedAt;
         Chain = record.Checksum;
         SyncedThrough = LogAddress.Unpack(record.SyncedThrough);
         if (record.Stamp.Level.IsNewer) throw new IOException(record.Stamp.Level.Refusal("The log"));
@@ -200,7 +200,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
             case RecordKind.Truncate:
                 Truncate(record.Index);
                 Supersede(record.Index);
-                _dropped.Cut(restartsBehind: record.Term);
+                _dropped.Cut(restartsAfter: record.Term);
                 break;
             case RecordKind.HardState:
                 HardState = new HardState(record.Term, new NodeId((uint)record.Index));
@@ -257,7 +257,7 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
     {
         // This entry was restored from a peer. If the node had no entry before the gap, the restored entries begin right after its snapshot. Any readable
         // entries before them are dropped, because they may be ones that a leader had replaced (Y5).
-        if (!_entries.ContinuesFills(entry.Index) && _entries.IsSeen && Entries.IsEmpty)
+        if (!_entries.ContinuesFills(entry.Index) && _entries.WriterKnewAllCorruption && Entries.IsEmpty)
         {
             _entries.Drop(entry.Index);
             _extent.Drop(entry.Index);

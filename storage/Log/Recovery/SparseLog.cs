@@ -20,7 +20,7 @@ internal sealed class SparseLog
     private readonly List<Entry[]> _aside = [];
 
     /// <summary>The entries that the log had when it was emptied. They are kept until another entry is added.</summary>
-    private List<Entry[]>? _emptiedOf;
+    private List<Entry[]>? _entriesBeforeEmptying;
 
     /// <summary>The entries from this index to <see cref="_last"/> are what the log had at this point of the replay.</summary>
     private long _from = 1;
@@ -32,14 +32,14 @@ internal sealed class SparseLog
     /// Whether the node that wrote the next record already knew of all the corruption that this replay has found. If so, it saw the same entries as the replay
     /// does. Otherwise, records that are unreadable now may have changed its log.
     /// </summary>
-    public bool IsSeen
+    public bool WriterKnewAllCorruption
     {
         get;
         set
         {
             // Insert the pending fills before the value changes. Whether a fill follows the entry before it depends on what the node knew when it wrote the
             // fill, and not on corruption that a later startup found (Y5).
-            if (value != field) Settle();
+            if (value != field) InsertPendingFills();
             field = value;
         }
     } = true;
@@ -47,7 +47,7 @@ internal sealed class SparseLog
     /// <summary>Adds an entry, which replaces any entry at its index and all later ones.</summary>
     public void Add(in Entry entry)
     {
-        _emptiedOf = null;
+        _entriesBeforeEmptying = null;
         EndFillBefore(entry.Index);
         RemoveFrom(entry.Index);
         _termsBefore.Add(IsCertain(entry.Index - 1) && _entries.Count > 0 ? _entries[^1].Term : Unknown);
@@ -61,7 +61,7 @@ internal sealed class SparseLog
     /// <summary>Restores an entry that was lost. Several such entries arrive in index order.</summary>
     public void Fill(in Entry entry)
     {
-        if (!ContinuesFills(entry.Index)) Settle();
+        if (!ContinuesFills(entry.Index)) InsertPendingFills();
         _fills.Add(entry);
     }
 
@@ -77,7 +77,7 @@ internal sealed class SparseLog
     {
         EndFillBefore(from);
         if (setsAside) SetAside(Find(from));
-        else if (from == 1) _emptiedOf = PiecesFrom(0);
+        else if (from == 1) _entriesBeforeEmptying = PiecesFrom(0);
         RemoveFrom(from);
         _isEndKnown = IsCertain(from - 1);
         _isFilled = false;
@@ -88,7 +88,7 @@ internal sealed class SparseLog
     /// <summary>Records an unreadable region, which may have changed any earlier entry.</summary>
     public void OnUnreadableRegion()
     {
-        Settle();
+        InsertPendingFills();
         MarkAllUncertain();
         _isEndKnown = false;
     }
@@ -96,9 +96,9 @@ internal sealed class SparseLog
     /// <summary>Records the end of the recovery. If a gap has been filled, the entries after the gap follow the fill.</summary>
     public void EndFill()
     {
-        Settle();
+        InsertPendingFills();
         int next = Find(_last + 1);
-        if (_isFilled && IsSeen && next > 0 && next < _entries.Count)
+        if (_isFilled && WriterKnewAllCorruption && next > 0 && next < _entries.Count)
         {
             if (_termsBefore[next] == Unknown) _termsBefore[next] = _entries[next - 1].Term;
             while (next < _entries.Count && Follows(next)) _last = _entries[next++].Index;
@@ -111,15 +111,15 @@ internal sealed class SparseLog
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public void BeginIncarnation(long first)
     {
-        Settle();
-        if (IsSeen) (_from, _last) = (first, first + CountContiguous(first) - 1);
+        InsertPendingFills();
+        if (WriterKnewAllCorruption) (_from, _last) = (first, first + CountContiguous(first) - 1);
         else MarkAllUncertain();
     }
 
     /// <summary>Drops the entries before an index, because a snapshot covers them.</summary>
     public void Drop(long before)
     {
-        Settle();
+        InsertPendingFills();
         int dropped = Find(before);
         _entries.RemoveRange(0, dropped);
         _termsBefore.RemoveRange(0, dropped);
@@ -132,7 +132,7 @@ internal sealed class SparseLog
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public bool ContinuesFrom(LogPosition snapshot, long first)
     {
-        Settle();
+        InsertPendingFills();
         int at = Find(snapshot.Index);
         if (snapshot.Index == 0 || at == _entries.Count || CountContiguous(first) > at) return false;
         Entry next = _entries[at];
@@ -144,7 +144,7 @@ internal sealed class SparseLog
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public void SetAsideAfterGap(long first)
     {
-        Settle();
+        InsertPendingFills();
         int sound = CountContiguous(first);
         SetAside(sound);
         RemoveAt(sound);
@@ -154,10 +154,10 @@ internal sealed class SparseLog
     /// Called when a recovery from corruption begins. If the log has just been emptied, its snapshot was lost, so its entries are set aside for other nodes
     /// that may need them.
     /// </summary>
-    public void KeepEmptied()
+    public void SetAsideEmptiedEntries()
     {
-        _aside.AddRange(_emptiedOf ?? []);
-        _emptiedOf = null;
+        _aside.AddRange(_entriesBeforeEmptying ?? []);
+        _entriesBeforeEmptying = null;
     }
 
     /// <summary>Forgets the entries that were set aside, because the log is complete again.</summary>
@@ -174,7 +174,7 @@ internal sealed class SparseLog
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public ReadOnlySpan<Entry> BeforeFirstGap(long first)
     {
-        Settle();
+        InsertPendingFills();
         return CollectionsMarshal.AsSpan(_entries)[..CountContiguous(first)];
     }
 
@@ -184,7 +184,7 @@ internal sealed class SparseLog
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public ReadOnlySpan<Entry> AfterLastGap(long first)
     {
-        Settle();
+        InsertPendingFills();
         return !_isEndKnown || CountContiguous(first) == _entries.Count ? [] : CollectionsMarshal.AsSpan(_entries)[StartOfPiece(_entries.Count - 1)..];
     }
 
@@ -192,7 +192,7 @@ internal sealed class SparseLog
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public bool IsComplete(long first)
     {
-        Settle();
+        InsertPendingFills();
         return _isEndKnown && CountContiguous(first) == _entries.Count;
     }
 
@@ -202,7 +202,7 @@ internal sealed class SparseLog
     /// <param name="first">The index at which the log begins, whether or not that entry is present.</param>
     public List<Entry[]> PiecesAfterGap(long first)
     {
-        Settle();
+        InsertPendingFills();
         return [.. _aside, .. PiecesFrom(CountContiguous(first))];
     }
 
@@ -225,12 +225,12 @@ internal sealed class SparseLog
     /// <summary>Ends a fill if a record is written after the gap, which shows that the gap has been filled.</summary>
     private void EndFillBefore(long index)
     {
-        Settle();
+        InsertPendingFills();
         if (_isFilled && index > _last + 1) EndFill();
     }
 
     /// <summary>Inserts all pending fills in one step, because a long log may follow them.</summary>
-    private void Settle()
+    private void InsertPendingFills()
     {
         if (_fills.Count == 0) return;
         long first = _fills[0].Index;
@@ -274,7 +274,7 @@ internal sealed class SparseLog
     }
 
     /// <summary>Whether the entry at this index is the one that the log had when the next record was written.</summary>
-    private bool IsCertain(long index) => IsSeen || IsInLog(index);
+    private bool IsCertain(long index) => WriterKnewAllCorruption || IsInLog(index);
 
     private bool IsInLog(long index) => index >= _from && index <= _last;
 

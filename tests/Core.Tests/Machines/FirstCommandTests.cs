@@ -26,14 +26,14 @@ public sealed class FirstCommandTests
         node.Follow(leader: 2, term: 1);
         node.Append(ScriptedNode.Voters(3).With(FeatureLevel.Newest));
         node.Commit();
-        node.Settle();
+        node.PumpAndPersist();
         node.Elect();
         for (uint member = 2; member <= 3; member++) Announce(member, starts: 1, set);
         for (int round = 0; round < 3; round++) node.Acknowledge(2, 3);
         Assert.Null(RejectionOfCommand());
 
         Announce(3, starts: 2, restarted);
-        node.Settle();
+        node.PumpAndPersist();
         Assert.Equal(cause, RejectionOfCommand()?.Cause.ToString());
 
         void Announce(uint member, uint starts, StateMachineSet program) => node.Node.SubmitCommand(

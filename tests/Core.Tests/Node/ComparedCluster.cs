@@ -127,7 +127,7 @@ internal sealed class ComparedCluster
         public int Confirmations { get; private set; }
 
         /// <summary>Flips a bit of a value in this node's memory.</summary>
-        public void Turn(string key) => StoreMemory.FlipBit(_store, Encoding.UTF8.GetBytes(key));
+        public void FlipBitInValue(string key) => StoreMemory.FlipBit(_store, Encoding.UTF8.GetBytes(key));
 
         public void Do(Action<Node> act)
         {

@@ -44,7 +44,7 @@ public sealed class DigestComparisonTests
         var cluster = new ComparedCluster(nodes);
         cluster.Put("k", "1");
         ComparedCluster.Member wrong = cluster.Followers[0];
-        wrong.Turn("k");
+        wrong.FlipBitInValue("k");
         cluster.Put("k", "2");
         cluster.Run(LongEnough);
         (NodeId node, StateDivergedException reason) = Assert.Single(cluster.Stopped);
@@ -84,7 +84,7 @@ public sealed class DigestComparisonTests
     private static void AssertLeaderStops(ComparedCluster cluster)
     {
         ComparedCluster.Member wrong = cluster.Leader;
-        wrong.Turn("k");
+        wrong.FlipBitInValue("k");
         cluster.Put("k", "2");
         cluster.RunUntil(() => wrong.HasStopped);
         cluster.RunUntil(() => cluster.Leader is not null);
@@ -117,7 +117,7 @@ public sealed class DigestComparisonTests
     {
         var cluster = new ComparedCluster(2);
         cluster.Put("k", "1");
-        cluster.Followers[0].Turn("k");
+        cluster.Followers[0].FlipBitInValue("k");
         cluster.Put("k", "2");
         cluster.Run(LongEnough);
         Assert.Empty(cluster.Stopped);
@@ -144,7 +144,7 @@ public sealed class DigestComparisonTests
         ComparedCluster.Member downNode = cluster.Followers[0];
         ComparedCluster.Member wrong = cluster.Followers[1];
         cluster.CutOff(downNode);
-        wrong.Turn("k");
+        wrong.FlipBitInValue("k");
         cluster.Put("k", "2");
         cluster.Run(LongEnough);
         ComparedCluster.Member leader = cluster.Leader;
@@ -168,7 +168,7 @@ public sealed class DigestComparisonTests
         var cluster = new ComparedCluster(3);
         cluster.Put("k", "1");
         ComparedCluster.Member late = cluster.Followers[0];
-        late.Turn("k");
+        late.FlipBitInValue("k");
         cluster.CutOff(late);
         for (int i = 0; i < 3000; i++) cluster.Put($"k{i % 7}", $"{i}");
         Assert.Equal(0, cluster.Leader.Node.DoubtIndex);
@@ -187,7 +187,7 @@ public sealed class DigestComparisonTests
         cluster.Put("k", "1");
         ComparedCluster.Member leader = cluster.Leader;
         ComparedCluster.Member wrong = cluster.Followers[1];
-        wrong.Turn("k");
+        wrong.FlipBitInValue("k");
         bool isFound = false;
         cluster.Loses = (from, to) => from == leader.Node.Id && to == wrong.Node.Id && (isFound |= IsFoundToDiffer(leader, wrong));
         cluster.Put("k", "2");

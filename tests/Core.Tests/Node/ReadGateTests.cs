@@ -60,23 +60,23 @@ public sealed class ReadGateTests
         // The read is confirmed, and its response is in flight. Then the third node commits "new", and the next append carries that commit index.
         reader.Node.SubmitRead(8, ReadConsistency.Linearizable);
         reader.Pass();
-        Carry(reader, leader);
+        DeliverFrames(reader, leader);
         leader.Pass();
-        Carry(leader, third);
+        DeliverFrames(leader, third);
         third.Pass();
-        Carry(third, leader);
+        DeliverFrames(third, leader);
         leader.Pass();
         leader.Put("new");
         leader.Pass();
-        Carry(leader, third);
+        DeliverFrames(leader, third);
         third.Pass();
-        Carry(third, leader);
+        DeliverFrames(third, leader);
         bool hasLooked = false;
         leader.WhileApplying = () =>
         {
             if (hasLooked) return;
             hasLooked = true;
-            Carry(leader, reader);
+            DeliverFrames(leader, reader);
             reader.Pass();
             Assert.Equal((8UL, ReadStatus.Ready, "new"), reader.Reads[^1]);
             Assert.False(leader.Admits(ReadConsistency.Lease) && leader.Value() == "old");
@@ -96,9 +96,9 @@ public sealed class ReadGateTests
         Box third = _boxes.First(box => box != leader);
         for (int i = 0; i < 3 * Box.ApplyEntriesMax; i++) leader.Put($"{i}");
         leader.Pass();
-        Carry(leader, third);
+        DeliverFrames(leader, third);
         third.Pass();
-        Carry(third, leader);
+        DeliverFrames(third, leader);
         leader.Pass();
         Assert.True(leader.Node.AppliedIndex < leader.Node.Raft.CommitIndex);
         Assert.False(leader.Admits(ReadConsistency.Lease));
@@ -151,13 +151,13 @@ public sealed class ReadGateTests
                 foreach (Box box in _boxes) box.Pass();
                 foreach (Box from in _boxes)
                 {
-                    foreach (Box to in _boxes) Carry(from, to);
+                    foreach (Box to in _boxes) DeliverFrames(from, to);
                 }
             }
         }
     }
 
-    private void Carry(Box from, Box to)
+    private void DeliverFrames(Box from, Box to)
     {
         for (int i = from.Sent.Count; i > 0; i--)
         {

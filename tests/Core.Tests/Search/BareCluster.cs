@@ -31,7 +31,7 @@ internal sealed class BareCluster
     private readonly MessageDecoder _decoder = new();
     private readonly LossBudget _losses;
     private readonly CommitRule _commits = new();
-    private List<string>? _story;
+    private List<string>? _trace;
     private ulong _directories;
     private int _proposals;
     private int _inputs;
@@ -52,7 +52,7 @@ internal sealed class BareCluster
             Do(all with { Kind = StepKind.Exchange, Choice = 15 });
         }
 
-        _story = story;
+        _trace = story;
     }
 
     public SearchPlan Plan { get; }
@@ -60,7 +60,7 @@ internal sealed class BareCluster
     public RaftProperties Properties { get; } = new();
 
     /// <summary>The content of every snapshot, so that its chunks need carry none.</summary>
-    public Dictionary<SnapshotId, Image> Images { get; } = [];
+    public Dictionary<SnapshotId, Image> SnapshotContents { get; } = [];
 
     public int Starts { get; set; }
 
@@ -78,8 +78,8 @@ internal sealed class BareCluster
     public void Post(BareNode from, NodeId to, ReadOnlySpan<byte> frame)
     {
         if (_mail.Count == MailMax) _mail.RemoveAt(0);
-        var office = new MessageRouter(this, from, to);
-        Assert.Equal(DecodeError.None, _decoder.DecodePeerMessage(frame.ToArray(), ref office));
+        var router = new MessageRouter(this, from, to);
+        Assert.Equal(DecodeError.None, _decoder.DecodePeerMessage(frame.ToArray(), ref router));
     }
 
     /// <returns>Whether anything has happened.</returns>
@@ -106,8 +106,8 @@ internal sealed class BareCluster
     /// <summary>Ends all stalls permanently. The trace ends here too, because the rest is long and has no choices.</summary>
     public void Heal()
     {
-        _story?.Add("all faults end");
-        (Steps, _story) = (Healed, null);
+        _trace?.Add("all faults end");
+        (Steps, _trace) = (Healed, null);
     }
 
     /// <summary>Advances every clock by one heartbeat interval, and lets all disks and links work until the cluster is quiet.</summary>
@@ -148,51 +148,51 @@ internal sealed class BareCluster
             case StepKind.Drop:
                 int passed = 0;
                 if (_mail.RemoveAll(parcel => parcel.From == step.Peer && parcel.To == step.Node && passed++ >= step.Choice % 3) is > 0 and var lost)
-                    _story?.Add($"{raft.Id} loses the last {lost} messages from {IdOf(step.Peer)}");
+                    _trace?.Add($"{raft.Id} loses the last {lost} messages from {IdOf(step.Peer)}");
                 return false;
             case StepKind.TimeOut:
                 TimeOut(step, node);
                 return true;
             case StepKind.Propose when raft.Propose(EntryKind.Command, BitConverter.GetBytes(++_proposals), node.Now, out LogPosition position):
-                _story?.Add($"{raft.Id} proposes {position}");
+                _trace?.Add($"{raft.Id} proposes {position}");
                 return true;
             case StepKind.Read when raft.IsLeader:
-                _story?.Add($"{raft.Id} is asked for a read");
+                _trace?.Add($"{raft.Id} is asked for a read");
                 if (Plan.HasOneClock && raft.TryLeaseRead(node.Now, out long index)) RaftProperties.OnRead(raft, index, Properties.Committed.Index);
                 return raft.RequestRead(new ReadBatch(null, raft.Id, (ulong)Properties.Committed.Index), TimeSpan.MaxValue, node.Now);
             case StepKind.Read when !raft.Leader.IsNone:
-                _story?.Add($"{raft.Id} asks {raft.Leader} for a read");
+                _trace?.Add($"{raft.Id} asks {raft.Leader} for a read");
                 node.AskForRead(Properties.Committed.Index);
                 return true;
             case StepKind.FinishWrite when node.CanFinishWrite:
                 FinishWrite(node);
                 return true;
             case StepKind.BeginSnapshot when node.BeginSnapshot():
-                _story?.Add($"{raft.Id} begins a snapshot");
+                _trace?.Add($"{raft.Id} begins a snapshot");
                 return true;
             case StepKind.FinishSnapshotJob when node.CanFinishJob:
                 FinishSnapshotJob(node);
                 return true;
             case StepKind.Crash:
-            case StepKind.LoseTail or StepKind.Wipe when _losses.MayHit(step.Node, Recovering):
+            case StepKind.LoseTail or StepKind.Wipe when _losses.MayLoseData(step.Node, Recovering):
                 Restart(step, node);
                 return true;
             case StepKind.ChangeMembers when raft.IsLeader:
                 return ChangeMembers(step, node);
             case StepKind.Transfer when raft.TransferLeadership(IdOf(step.Peer), node.Now):
-                _story?.Add($"{raft.Id} hands over to {IdOf(step.Peer)}");
+                _trace?.Add($"{raft.Id} hands over to {IdOf(step.Peer)}");
                 return true;
             case StepKind.StallDisk:
-                _story?.Add($"{raft.Id} has a stalled disk for {StallSteps(step)} steps");
+                _trace?.Add($"{raft.Id} has a stalled disk for {StallSteps(step)} steps");
                 node.StallDisk(StallSteps(step));
                 return true;
             case StepKind.StallSnapshots:
-                _story?.Add($"{raft.Id} has a stalled snapshot thread for {StallSteps(step)} steps");
+                _trace?.Add($"{raft.Id} has a stalled snapshot thread for {StallSteps(step)} steps");
                 node.StallJobs(StallSteps(step));
                 return true;
             case StepKind.Wait:
                 TimeSpan wait = Plan.Options.ElectionTimeoutMin * (step.Choice + 1) / 20;
-                _story?.Add($"{wait.TotalMilliseconds} ms pass");
+                _trace?.Add($"{wait.TotalMilliseconds} ms pass");
                 foreach (BareNode any in _nodes) any.Now += wait;
                 return true;
             default:
@@ -215,14 +215,14 @@ internal sealed class BareCluster
 
         foreach (BareNode any in _nodes) Properties.CheckLeader(any.Raft);
         ReadProperties.Check(this);
-        NoteRareStates(_nodes[node].Raft);
+        RecordRareStates(_nodes[node].Raft);
         if (_disksCheckedAt == Properties.Committed) return;
         _disksCheckedAt = Properties.Committed;
         if (endsPass) DiskProperties.CheckMembers(_nodes[node]);
         DiskProperties.CheckElectable(_nodes, Properties.Committed);
     }
 
-    private void NoteRareStates(RaftNode raft)
+    private void RecordRareStates(RaftNode raft)
     {
         if (!raft.IsLeader) return;
         if (raft.ReliesOnWitness) Reached |= RareStates.WitnessReliedOn;
@@ -235,7 +235,7 @@ internal sealed class BareCluster
     private void Deliver(InFlightMessage parcel)
     {
         (BareNode node, NodeId from) = (_nodes[parcel.To], IdOf(parcel.From));
-        _story?.Add($"{node.Raft.Id} gets from {from}: {$"{parcel.Message}".Split(", SentIn")[0]} }}");
+        _trace?.Add($"{node.Raft.Id} gets from {from}: {$"{parcel.Message}".Split(", SentIn")[0]} }}");
         if (!node.Raft.Admits(from, parcel.Sender, _nodes[parcel.From].Raft.Incarnation, parcel.Kind, node.Now)) return;
         if (parcel.Message is ReadIndexRequest read) node.OnReadRequest(from, read);
         else if (parcel.Message is not FillAnswer fill) RaftInput.Dispatch(node.Raft, from, parcel.Message, parcel.Entries, new byte[parcel.Bytes], node.Now);
@@ -244,14 +244,14 @@ internal sealed class BareCluster
 
     private void FinishWrite(BareNode node)
     {
-        _story?.Add($"{node.Raft.Id} finishes a write");
+        _trace?.Add($"{node.Raft.Id} finishes a write");
         _disksCheckedAt = null;
         node.FinishWrite();
     }
 
     private void FinishSnapshotJob(BareNode node)
     {
-        _story?.Add($"{node.Raft.Id} {node.NextJob}");
+        _trace?.Add($"{node.Raft.Id} {node.NextJob}");
         _disksCheckedAt = null;
         node.FinishSnapshotJob();
     }
@@ -313,13 +313,13 @@ internal sealed class BareCluster
             else if (step.Has(other) && !node.Raft.IsLeader && !_nodes[other].Raft.IsLeader) _nodes[other].Now += Plan.Options.ElectionTimeoutMin;
         }
 
-        _story?.Add($"{node.Raft.Id} times out as {node.Raft.Role}");
+        _trace?.Add($"{node.Raft.Id} times out as {node.Raft.Role}");
         node.Raft.Tick(node.Now);
     }
 
     private void Restart(Step step, BareNode node)
     {
-        _story?.Add($"{node.Raft.Id} restarts after: {step.Kind} {step.Choice % 4}");
+        _trace?.Add($"{node.Raft.Id} restarts after: {step.Kind} {step.Choice % 4}");
         _disksCheckedAt = null;
         if (step.Kind == StepKind.Crash) node.CutPower(entries: step.Choice % 4);
         else _commits.BeforeLoss(node);
@@ -344,9 +344,9 @@ internal sealed class BareCluster
             voters = target == MembershipTarget.Voter ? voters | (1 << other) : voters & ~(1 << other);
         }
 
-        if (!_losses.Bears(voters, Recovering) || node.Raft.ChangeMembership([.. changes], node.Now) != MembershipStatus.Proposed) return false;
+        if (!_losses.KeepsMajority(voters, Recovering) || node.Raft.ChangeMembership([.. changes], node.Now) != MembershipStatus.Proposed) return false;
         _losses.OnVoters(voters);
-        _story?.Add($"{node.Raft.Id} changes the members to {node.Raft.Membership}");
+        _trace?.Add($"{node.Raft.Id} changes the members to {node.Raft.Membership}");
         return true;
     }
 

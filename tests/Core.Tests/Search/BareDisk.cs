@@ -34,7 +34,7 @@ internal sealed class BareDisk(NodeIdentity identity)
     public bool HasLostData { get; set; }
 
     /// <summary>The last committed entry that this disk held when it lost a log tail. The node must hold it again before its recovery ends.</summary>
-    public LogPosition Owed { get; private set; }
+    public LogPosition EntryToRegain { get; private set; }
 
     public Image? Snapshot => Snapshots.Count == 0 ? null : Snapshots.Count == 1 ? Snapshots[0] : Snapshots.MaxBy(image => image.Id.Last.Index);
 
@@ -79,7 +79,7 @@ internal sealed class BareDisk(NodeIdentity identity)
     /// </summary>
     public void LoseTail(int entries, LogPosition committed)
     {
-        (HasLostData, Owed) = (true, Holds(committed) ? committed : Owed);
+        (HasLostData, EntryToRegain) = (true, Holds(committed) ? committed : EntryToRegain);
         for (; entries > 0 && Entries is [.., { Kind: not EntryKind.Membership }]; entries--) Entries.RemoveAt(Entries.Count - 1);
         (Recovery, Committed) = (RecoveryReason.UnsyncedLost, Math.Min(Committed, Entries is [.., var last] ? last.Index : 0));
     }

@@ -104,7 +104,7 @@ internal sealed class BareNode : INetwork
     {
         if (_applied.Index <= Raft.Snapshot.Last.Index) return false;
         var image = new Image(new SnapshotId(_applied, SnapshotBytes, Raft.Id.Value), _digest, _time, Raft.MembershipAt(_applied.Index), Raft.LacksData);
-        _cluster.Images[image.Id] = image;
+        _cluster.SnapshotContents[image.Id] = image;
         _jobs.Enqueue(($"writes its snapshot of {_applied}", () => Save(image)));
         return true;
     }
@@ -157,14 +157,14 @@ internal sealed class BareNode : INetwork
         switch (request)
         {
             case SnapshotRequest.Read read:
-                if (!read.InMemory.IsEmpty) _cluster.Images[read.Snapshot] = WitnessImage.Decode(read.Snapshot, read.InMemory.Span);
+                if (!read.InMemory.IsEmpty) _cluster.SnapshotContents[read.Snapshot] = WitnessImage.Decode(read.Snapshot, read.InMemory.Span);
                 _jobs.Enqueue(($"reads its snapshot for {read.Peer}", () => Read(read)));
                 break;
             case SnapshotRequest.Store store:
                 _jobs.Enqueue(($"stores a part of the snapshot of {store.Snapshot.Last}", () => Store(store)));
                 break;
             case SnapshotRequest.Remove remove:
-                _jobs.Enqueue(("removes a snapshot", () => Disk.Snapshots.Remove(_cluster.Images[remove.Snapshot])));
+                _jobs.Enqueue(("removes a snapshot", () => Disk.Snapshots.Remove(_cluster.SnapshotContents[remove.Snapshot])));
                 break;
         }
     }
@@ -196,7 +196,7 @@ internal sealed class BareNode : INetwork
         Raft.OnSnapshotStored(store.Snapshot, _incoming.Bytes, Now);
         if (_incoming.Bytes < store.Snapshot.Bytes) return;
 
-        Image image = _cluster.Images[store.Snapshot];
+        Image image = _cluster.SnapshotContents[store.Snapshot];
         _incoming = default;
         if (_cluster.Steps < BareCluster.Healed) StallJobs(_cluster.Plan.InstallSteps);
         Disk.Snapshots.Add(image);

@@ -13,9 +13,9 @@ internal sealed class LossBudget(int founders)
 
     /// <param name="node">The zero-based node index.</param>
     /// <param name="recovering">The nodes that have not recovered their lost tails yet.</param>
-    public bool MayHit(int node, int recovering) => _voterSets.TrueForAll(voters => Bears(voters, recovering | (1 << node)));
+    public bool MayLoseData(int node, int recovering) => _voterSets.TrueForAll(voters => KeepsMajority(voters, recovering | (1 << node)));
 
-    public bool Bears(int voters, int recovering) => BitOperations.PopCount((uint)(voters & (_wiped | recovering))) * 2 < BitOperations.PopCount((uint)voters);
+    public bool KeepsMajority(int voters, int recovering) => BitOperations.PopCount((uint)(voters & (_wiped | recovering))) * 2 < BitOperations.PopCount((uint)voters);
 
     public void OnWiped(int node) => _wiped |= 1 << node;
 

@@ -49,7 +49,7 @@ internal static class RaftSearch
     /// <summary>Removes ever shorter ranges of steps and simplifies the rest, as long as the run fails in the same way.</summary>
     private static List<Step> Shrink(SearchPlan plan, List<Step> steps, string kind)
     {
-        bool Takes(List<Step> tried)
+        bool KeepIfStillFailing(List<Step> tried)
         {
             if (Replay(plan, tried) is not { } failure || KindOf(failure) != kind) return false;
             steps = tried;
@@ -62,12 +62,12 @@ internal static class RaftSearch
             for (int length = 32; length > 0; length /= 2)
             {
                 for (int first = steps.Count - length; first >= 0; first = Math.Min(first - 1, steps.Count - length))
-                    Takes([.. steps[..first], .. steps[(first + length)..]]);
+                    KeepIfStillFailing([.. steps[..first], .. steps[(first + length)..]]);
             }
 
             for (int i = 0; i < steps.Count; i++)
             {
-                while (steps[i].Choice > 0 && Takes([.. steps[..i], steps[i] with { Choice = steps[i].Choice - 1 }, .. steps[(i + 1)..]])) continue;
+                while (steps[i].Choice > 0 && KeepIfStillFailing([.. steps[..i], steps[i] with { Choice = steps[i].Choice - 1 }, .. steps[(i + 1)..]])) continue;
             }
         }
 

@@ -23,16 +23,16 @@ public sealed class AllocationTests
     private const int KeptByAPut = 40;
 
     /// <summary>A record (96), and the copy of its key and value (40).</summary>
-    private const int GivenByAGet = 136;
+    private const int ReturnedRecordBytes = 136;
 
     /// <summary>The bytes that record which rows were replaced in leaves that readers can see. One such allocation serves up to eight puts of a run.</summary>
-    private const int Noted = 160;
+    private const int ReplacedRowRecordBytes = 160;
 
     /// <summary>A published root and its views of the two trees.</summary>
-    private const int Published = 240 + (2 * 64);
+    private const int PublishedRootBytes = 240 + (2 * 64);
 
     /// <summary>One leaf and two branches copied, and a published root.</summary>
-    private const int CopiedByARunOfOne = 464 + (2 * 712) + Published;
+    private const int CopiedByARunOfOne = 464 + (2 * 712) + PublishedRootBytes;
 
     private readonly Applier _applier = new(new KeyValueStore(), new SessionOptions());
     private readonly KeyValueStore _store = new();
@@ -60,7 +60,7 @@ public sealed class AllocationTests
                 given += records.Count;
             }
         });
-        Assert.InRange(allocated, 0, GivenByAGet * given);
+        Assert.InRange(allocated, 0, ReturnedRecordBytes * given);
     }
 
     [Fact]
@@ -68,14 +68,14 @@ public sealed class AllocationTests
     {
         Fill();
         PutAll(publish: false);
-        Assert.InRange(AllocatedBy(() => PutAll(publish: false)), 0, (KeptByAPut + (Noted / 8)) * Rounds);
+        Assert.InRange(AllocatedBy(() => PutAll(publish: false)), 0, (KeptByAPut + (ReplacedRowRecordBytes / 8)) * Rounds);
     }
 
     [Fact]
     public void A_put_to_a_key_that_exists_copies_no_node()
     {
         Fill();
-        Assert.InRange(AllocatedBy(() => PutAll(publish: true)), 0, (KeptByAPut + Noted + Published) * Rounds);
+        Assert.InRange(AllocatedBy(() => PutAll(publish: true)), 0, (KeptByAPut + ReplacedRowRecordBytes + PublishedRootBytes) * Rounds);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class AllocationTests
             least = Math.Min(least, AllocatedOnce(() => ApplyAll(entries.AsSpan((Rounds * run) + 64, Rounds))));
         }
 
-        Assert.InRange(least, 0, (KeptByAPut + (Noted / 8)) * Rounds + 2 * CopiedByARunOfOne);
+        Assert.InRange(least, 0, (KeptByAPut + (ReplacedRowRecordBytes / 8)) * Rounds + 2 * CopiedByARunOfOne);
     }
 
     [Fact]

@@ -75,7 +75,7 @@ public sealed class DigestTests
         }
 
         Assert.Equal(one.Applier.Digest, other.Applier.Digest);
-        Turn(store, "k");
+        FlipBitInValue(store, "k");
         one.Send(0, 0, Put("k", "2"));
         other.Send(0, 0, Put("k", "2"));
         Assert.NotEqual(one.Applier.Digest, other.Applier.Digest);
@@ -120,7 +120,7 @@ public sealed class DigestTests
         var driver = new ApplierDriver(store);
         for (int i = 0; i < 50; i++) driver.Send(0, 0, Put($"k{i}", "value"));
         driver.Applier.Publish();
-        Turn(store, "k33");
+        FlipBitInValue(store, "k33");
         StateDivergedException found = Assert.Throws<StateDivergedException>(() => Pieces(store));
         Assert.Contains("memory", found.Message, StringComparison.Ordinal);
     }
@@ -180,7 +180,7 @@ public sealed class DigestTests
     }
 
     /// <summary>Flips a bit in a record, as faulty memory would.</summary>
-    private static void Turn(KeyValueStore store, string key) => StoreMemory.FlipBit(store, System.Text.Encoding.UTF8.GetBytes(key));
+    private static void FlipBitInValue(KeyValueStore store, string key) => StoreMemory.FlipBit(store, System.Text.Encoding.UTF8.GetBytes(key));
 
     private static List<byte[]> Pieces(KeyValueStore store)
     {

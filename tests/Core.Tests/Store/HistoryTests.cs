@@ -79,7 +79,7 @@ public sealed class HistoryTests
         _store.Do(Put("last", ""));
         _store.Apply(new StoreCommand.Compact(_store.Index));
         Assert.InRange(_store.Root.Changes.Count, 2, 20_000 - StoreEngine.DroppedChangesMax + 1);
-        _store.Pass(0);
+        _store.AdvanceTime(0);
         Assert.Equal((1, 0), (_store.Root.Changes.Count, ((IStore)_store.Store).Engine.Keys.Deleted.Count));
     }
 

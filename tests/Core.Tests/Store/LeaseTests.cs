@@ -11,13 +11,13 @@ public sealed class LeaseTests
     public void Time_between_two_leaders_does_not_count_and_a_new_leader_does_not_restart_the_TTL()
     {
         _store.Do(Put("a", "", new() { TimeToLive = TimeSpan.FromSeconds(5) }));
-        _store.Pass(2);
+        _store.AdvanceTime(2);
         _store.Term++;
-        _store.Pass(600);
+        _store.AdvanceTime(600);
         _store.Reload();
-        _store.Pass(2.9);
+        _store.AdvanceTime(2.9);
         Assert.Equal("a", _store.Keys());
-        _store.Pass(0.2);
+        _store.AdvanceTime(0.2);
         Assert.Equal("", _store.Keys());
     }
 
@@ -25,7 +25,7 @@ public sealed class LeaseTests
     public void A_leader_that_was_frozen_does_not_immediately_expire_leases()
     {
         _store.Do(Put("a", "", new() { TimeToLive = TimeSpan.FromSeconds(10) }));
-        _store.Pass(3600);
+        _store.AdvanceTime(3600);
         Assert.Equal("a", _store.Keys());
     }
 
@@ -36,7 +36,7 @@ public sealed class LeaseTests
         _store.Do(Put("a", "", new() { Lease = lease }));
         _store.Time += TimeSpan.FromSeconds(2);
         Assert.Equal([1000, 0], _store.Apply(new StoreCommand.Renew([lease, 5])).Numbers);
-        _store.Pass(0.9);
+        _store.AdvanceTime(0.9);
         Assert.Equal("a", _store.Keys());
     }
 

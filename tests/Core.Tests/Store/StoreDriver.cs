@@ -50,7 +50,7 @@ internal sealed class StoreDriver
     }
 
     /// <summary>Advances time under the leader of <see cref="Term"/>, which then removes whatever has expired.</summary>
-    public void Pass(double seconds, long quota = 0)
+    public void AdvanceTime(double seconds, long quota = 0)
     {
         Time += TimeSpan.FromSeconds(seconds);
         Apply(new StoreCommand.Maintain(0, quota));

@@ -41,7 +41,7 @@ public sealed class TransactionTests
     {
         long old = _store.Do(Put("a", "1")).Index;
         _store.Apply(new StoreCommand.Compact(_store.Do(Put("a", "2")).Index));
-        _store.Pass(0, quota: 100);
+        _store.AdvanceTime(0, quota: 100);
         ulong digest = _store.Store.StateDigest;
         (TxnOperation Last, StoreStatus Status)[] rejected =
         [

@@ -29,7 +29,7 @@ public sealed class WatchCostTests
     public void A_watch_does_not_pay_for_the_other_keys_of_a_large_lease() => AssertFlat(keys =>
     {
         StoreDriver store = Filled(keys, lease: 7);
-        store.Pass(seconds: 2);
+        store.AdvanceTime(seconds: 2);
         return (store, store.Index);
     });
 
@@ -89,7 +89,7 @@ public sealed class WatchCostTests
             for (int lease = 0; lease < 4; lease++) store.Apply(new StoreCommand.Grant((10 * round) + lease, 1000 + lease));
             for (int i = 0; i < 1200; i++) store.Do(Put(Key(), "", new PutOptions { Lease = i % 2 == 0 ? 0 : (10 * round) + Math.Min(random.Next(20), 3) }));
             if (round % 2 == 0) store.Do(Put("k/00700/", ""), Delete(KeyRange.From("k/00900")), Put("k/", ""), Delete(KeyRange.Between("k/00000", "k/00600")));
-            store.Pass(seconds: 2);
+            store.AdvanceTime(seconds: 2);
             if (round == 3) store.Reload();
         }
 

@@ -26,7 +26,7 @@ public sealed class OlderClientTests
         Assert.Equal("Applied", await responses.NextAsync());
         connection.TrySendCommand(2, EntryKind.Command, put.Fill(0, 0, 0).Span);
         Assert.Equal("Malformed", await responses.NextAsync());
-        connection.TrySendCommand(3, EntryKind.Command, CallerMark.Trusted.Before(put.Span).Fill(0, 0, 0).Span);
+        connection.TrySendCommand(3, EntryKind.Command, CallerMark.Trusted.PrependTo(put.Span).Fill(0, 0, 0).Span);
         Assert.Equal("Malformed", await responses.NextAsync());
         connection.TrySendGet(4, ReadConsistency.Eventual, "own/k"u8);
         Assert.Equal("NoStore 0", await responses.NextAsync());

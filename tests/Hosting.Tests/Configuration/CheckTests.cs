@@ -9,22 +9,22 @@ public sealed class CheckTests : IDisposable
 
     public void Dispose() => _place.Dispose();
 
-    private DEngineOptions Good() => new()
+    private DEngineOptions ValidOptions() => new()
     {
         Cluster =
         {
             NodeId = 1,
             ListenAddress = "127.0.0.1:9081",
             InitialCluster = [new ClusterMember { Id = 1, Address = "127.0.0.1:9081" }],
-            DbRootDir = _place.In("db"),
-            LogDir = _place.In("logs"),
+            DbRootDir = _place.PathOf("db"),
+            LogDir = _place.PathOf("logs"),
         },
     };
 
     [Fact]
     public void Valid_options_built_in_code_pass_the_check()
     {
-        DEngineOptions options = Good();
+        DEngineOptions options = ValidOptions();
         ConfigurationResult result = ConfigurationLoader.Check(options);
         Assert.Empty(result.Mistakes);
         Assert.Same(options, result.Options);
@@ -33,7 +33,7 @@ public sealed class CheckTests : IDisposable
     [Fact]
     public void Options_built_in_code_are_validated_like_a_file()
     {
-        DEngineOptions options = Good();
+        DEngineOptions options = ValidOptions();
         options.Cluster.NodeId = 7;
         options.Cluster.InitialCluster = [.. options.Cluster.InitialCluster, new ClusterMember { Id = 1, Address = "x" }];
         options.Cluster.ClusterId = "no spaces please";
@@ -69,7 +69,7 @@ public sealed class CheckTests : IDisposable
     [InlineData("127.0.0.1:0", "127.0.0.1:0 127.0.0.1:9082", "Cluster.ListenAddress Cluster.InitialCluster[0].Address")]
     public void Port_0_is_for_a_cluster_of_one(string listening, string members, string mistaken)
     {
-        DEngineOptions options = Good();
+        DEngineOptions options = ValidOptions();
         options.Cluster.ListenAddress = listening;
         options.Cluster.InitialCluster = [.. members.Split(' ').Select((address, i) => new ClusterMember { Id = (uint)i + 1, Address = address })];
         Assert.Equal(mistaken, string.Join(' ', ConfigurationLoader.Check(options).Mistakes.Select(m => m.Field)));
@@ -78,7 +78,7 @@ public sealed class CheckTests : IDisposable
     [Fact]
     public void New_options_lack_only_the_node_id_the_listen_address_and_the_members()
     {
-        IEnumerable<string> fields = ConfigurationLoader.Check(new DEngineOptions { Cluster = { DbRootDir = _place.In("db"), LogDir = _place.In("logs") } })
+        IEnumerable<string> fields = ConfigurationLoader.Check(new DEngineOptions { Cluster = { DbRootDir = _place.PathOf("db"), LogDir = _place.PathOf("logs") } })
             .Mistakes.Select(m => m.Field);
         Assert.Equal(["Cluster.NodeId", "Cluster.ListenAddress", "Cluster.InitialCluster"], fields);
     }

@@ -12,11 +12,11 @@ internal sealed class ConfigurationDirectory : IDisposable
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 
-    public string In(string name) => Path.Combine(Root, name);
+    public string PathOf(string name) => Path.Combine(Root, name);
 
     public string Write(string name, string text)
     {
-        string path = In(name);
+        string path = PathOf(name);
         _ = Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.WriteAllText(path, text);
         return path;
@@ -28,8 +28,8 @@ internal sealed class ConfigurationDirectory : IDisposable
         node_id = 1
         listen_address = "127.0.0.1:9081"
         initial_cluster = [{"{"} id = 1, address = "127.0.0.1:9081" {"}"}, {"{"} id = 2, address = "127.0.0.1:9082" {"}"}]
-        db_root_dir = "{In("db")}"
-        log_dir = "{In("logs")}"
+        db_root_dir = "{PathOf("db")}"
+        log_dir = "{PathOf("logs")}"
         {rest}
         """;
 

@@ -157,8 +157,8 @@ public sealed class ConfigurationErrorTests : IDisposable
     public void A_directory_that_is_a_file_or_lies_in_one_is_a_mistake()
     {
         string file = _place.Write("taken", "");
-        string text = _place.Cluster().Replace(_place.In("db"), file, StringComparison.Ordinal)
-            .Replace(_place.In("logs"), file + "/logs", StringComparison.Ordinal);
+        string text = _place.Cluster().Replace(_place.PathOf("db"), file, StringComparison.Ordinal)
+            .Replace(_place.PathOf("logs"), file + "/logs", StringComparison.Ordinal);
         IReadOnlyList<ConfigurationMistake> errors = _place.Load(text).Mistakes;
         Assert.Equal([("cluster.db_root_dir", 5), ("cluster.log_dir", 6)], errors.Select(m => (m.Field, m.Line ?? 0)));
         Assert.Equal($"\"{file}\", a file", errors[0].Found);
@@ -189,17 +189,17 @@ public sealed class ConfigurationErrorTests : IDisposable
     [Fact]
     public void An_application_needs_no_directory_for_text_logs()
     {
-        File.WriteAllText(_place.In("logs"), "a file in the way");
-        File.WriteAllText(_place.In("node.toml"), WithDirectories("""
+        File.WriteAllText(_place.PathOf("logs"), "a file in the way");
+        File.WriteAllText(_place.PathOf("node.toml"), WithDirectories("""
             [cluster]
             node_id = 1
             listen_address = "127.0.0.1:9081"
             initial_cluster = [{ id = 1, address = "127.0.0.1:9081" }]
             """));
-        ConfigurationResult loaded = DEngine.Engine.NodeOpener.Load(_place.In("node.toml"));
+        ConfigurationResult loaded = DEngine.Engine.NodeOpener.Load(_place.PathOf("node.toml"));
         Assert.Empty(loaded.Mistakes);
         Assert.Empty(ConfigurationLoader.Check(loaded.Options!).Mistakes);
     }
 
-    private string WithDirectories(string cluster) => $"{cluster}\ndb_root_dir = '{_place.In("db")}'\nlog_dir = '{_place.In("logs")}'";
+    private string WithDirectories(string cluster) => $"{cluster}\ndb_root_dir = '{_place.PathOf("db")}'\nlog_dir = '{_place.PathOf("logs")}'";
 }

@@ -51,7 +51,7 @@ public sealed class LayeredMembersTests : IDisposable
         using ServiceProvider provider = new ServiceCollection().AddDEngine(new ConfigurationBuilder().AddConfiguration(files.Build()).Build())
             .Configure<DEngineOptions>(options =>
             {
-                (options.Cluster.NodeId, options.Cluster.ListenAddress, options.Cluster.DbRootDir) = (1, "127.0.0.1:9", _place.In("db"));
+                (options.Cluster.NodeId, options.Cluster.ListenAddress, options.Cluster.DbRootDir) = (1, "127.0.0.1:9", _place.PathOf("db"));
                 later?.Invoke(options);
             }).BuildServiceProvider();
         using var loggers = new RecordingLoggers();

@@ -22,8 +22,8 @@ public sealed class LoadingTests : IDisposable
                 { id = 2, address = "10.0.0.2:9082", role = "Learner", status = 0 },
                 { id = 3, address = "10.0.0.3:9083", role = 3, status = "read_only" },
             ]
-            db_root_dir = "{{_place.In("data")}}"
-            log_dir = "{{_place.In("text")}}"
+            db_root_dir = "{{_place.PathOf("data")}}"
+            log_dir = "{{_place.PathOf("text")}}"
             cluster_id = "blue-1"
             [raft]
             learner_catchup_threshold = 1
@@ -81,7 +81,7 @@ public sealed class LoadingTests : IDisposable
 
         Assert.Equal((uint.MaxValue, "[::1]:9081", "node-1.example.org:9081", "blue-1"),
             (o.Cluster.NodeId, o.Cluster.ListenAddress, o.Cluster.AdvertiseAddress, o.Cluster.ClusterId));
-        Assert.Equal((_place.In("data"), _place.In("text")), (o.Cluster.DbRootDir, o.Cluster.LogDir));
+        Assert.Equal((_place.PathOf("data"), _place.PathOf("text")), (o.Cluster.DbRootDir, o.Cluster.LogDir));
         Assert.Equal(
             [
                 (uint.MaxValue, MemberRole.Voter, MemberStatus.Active),
@@ -137,8 +137,8 @@ public sealed class LoadingTests : IDisposable
                 { id = 2, address = "0.0.0.0:9082", role = 1, status = 2 },  # Follower
                 { id = 3, address = "0.0.0.0:9083", role = 3, status = 0 },  # Self: Learner
             ]
-            db_root_dir = "{{_place.In("db")}}"
-            log_dir = "{{_place.In("logs")}}"
+            db_root_dir = "{{_place.PathOf("db")}}"
+            log_dir = "{{_place.PathOf("logs")}}"
 
             [raft.read_consistency]
             default_policy = "LeaseRead"
@@ -166,8 +166,8 @@ public sealed class LoadingTests : IDisposable
             [cluster]
             node_id = 1
             listen_address = "127.0.0.1:9081"
-            db_root_dir = "{_place.In("db")}"
-            log_dir = "{_place.In("logs")}"
+            db_root_dir = "{_place.PathOf("db")}"
+            log_dir = "{_place.PathOf("logs")}"
             [[cluster.initial_cluster]]
             id = 1
             address = "127.0.0.1:9081"
@@ -183,9 +183,9 @@ public sealed class LoadingTests : IDisposable
     {
         string file = _place.Write("config/n1.toml", _place.Cluster());
         Assert.NotNull(ConfigurationDirectory.LoadPath(file).Options);
-        Assert.NotNull(ConfigurationDirectory.LoadPath(_place.In("config/n1")).Options);
-        Assert.NotNull(ConfigurationDirectory.LoadPath(_place.In("config")).Options);
-        Assert.NotNull(ConfigurationDirectory.LoadPath(_place.In("config/")).Options);
+        Assert.NotNull(ConfigurationDirectory.LoadPath(_place.PathOf("config/n1")).Options);
+        Assert.NotNull(ConfigurationDirectory.LoadPath(_place.PathOf("config")).Options);
+        Assert.NotNull(ConfigurationDirectory.LoadPath(_place.PathOf("config/")).Options);
     }
 
     [Fact]
@@ -193,15 +193,15 @@ public sealed class LoadingTests : IDisposable
     {
         _ = _place.Write("config/n2.toml", "");
         _ = _place.Write("config/n1.toml", "");
-        Assert.Equal(["config: found 2 .toml files, allowed: one of them: config/n1.toml, config/n2.toml"], Shown("config"));
+        Assert.Equal(["config: found 2 .toml files, allowed: one of them: config/n1.toml, config/n2.toml"], MistakesOf("config"));
     }
 
     [Fact]
     public void A_directory_without_a_file_is_a_mistake()
     {
-        _ = Directory.CreateDirectory(_place.In("empty"));
+        _ = Directory.CreateDirectory(_place.PathOf("empty"));
         Assert.Equal(["empty: found a directory without a .toml file, allowed: "
-            + "the path of a file, with or without its .toml extension, or of a directory that contains exactly one .toml file"], Shown("empty"));
+            + "the path of a file, with or without its .toml extension, or of a directory that contains exactly one .toml file"], MistakesOf("empty"));
     }
 
     [Fact]
@@ -211,7 +211,7 @@ public sealed class LoadingTests : IDisposable
         Assert.Equal(
             ["config/n4: found no such file, allowed: the path of a file, with or without its .toml extension, "
                 + "or of a directory that contains exactly one .toml file; files in the same directory: config/n1.toml"],
-            Shown("config/n4"));
+            MistakesOf("config/n4"));
         _ = Assert.Single(ConfigurationDirectory.LoadPath("").Mistakes);
         _ = Assert.Single(ConfigurationDirectory.LoadPath("no/such/place").Mistakes);
     }
@@ -227,13 +227,13 @@ public sealed class LoadingTests : IDisposable
     [Fact]
     public void Directories_are_created_empty_and_their_paths_are_made_absolute()
     {
-        string relative = Path.GetRelativePath(Environment.CurrentDirectory, _place.In("deep/er"));
-        DEngineOptions o = _place.Options(_place.Cluster().Replace(_place.In("logs"), relative, StringComparison.Ordinal));
-        Assert.Equal(_place.In("deep/er"), o.Cluster.LogDir);
+        string relative = Path.GetRelativePath(Environment.CurrentDirectory, _place.PathOf("deep/er"));
+        DEngineOptions o = _place.Options(_place.Cluster().Replace(_place.PathOf("logs"), relative, StringComparison.Ordinal));
+        Assert.Equal(_place.PathOf("deep/er"), o.Cluster.LogDir);
         Assert.Empty(Directory.EnumerateFileSystemEntries(o.Cluster.LogDir));
         Assert.Empty(Directory.EnumerateFileSystemEntries(o.Cluster.DbRootDir));
     }
 
-    private string[] Shown(string path) =>
-        [.. ConfigurationDirectory.LoadPath(_place.In(path)).Mistakes.Select(m => m.ToString().Replace(_place.Root + "/", "", StringComparison.Ordinal))];
+    private string[] MistakesOf(string path) =>
+        [.. ConfigurationDirectory.LoadPath(_place.PathOf(path)).Mistakes.Select(m => m.ToString().Replace(_place.Root + "/", "", StringComparison.Ordinal))];
 }

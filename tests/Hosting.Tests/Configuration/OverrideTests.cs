@@ -59,8 +59,8 @@ public sealed class OverrideTests : IDisposable
             ["DENGINE__CLUSTER__NODE_ID"] = "1",
             ["DENGINE__CLUSTER__LISTEN_ADDRESS"] = "127.0.0.1:9081",
             ["DENGINE__CLUSTER__INITIAL_CLUSTER"] = "[{ id = 1, address = \"127.0.0.1:9081\" }]",
-            ["DENGINE__CLUSTER__DB_ROOT_DIR"] = _place.In("db"),
-            ["DENGINE__CLUSTER__LOG_DIR"] = _place.In("logs"),
+            ["DENGINE__CLUSTER__DB_ROOT_DIR"] = _place.PathOf("db"),
+            ["DENGINE__CLUSTER__LOG_DIR"] = _place.PathOf("logs"),
             ["DENGINE__RAFT__PERSISTENCE__FLUSH_POLICY"] = "Immediate",
         });
         Assert.Empty(result.Mistakes);
@@ -127,7 +127,7 @@ public sealed class OverrideTests : IDisposable
     public void Mistakes_in_the_environment_are_reported_in_addition_to_a_missing_file()
     {
         ConfigurationResult result = ConfigurationLoader.Load(
-            _place.In("none"), new Dictionary<string, string> { ["DENGINE__CLUSTER__NODE_ID"] = "x" }, []);
+            _place.PathOf("none"), new Dictionary<string, string> { ["DENGINE__CLUSTER__NODE_ID"] = "x" }, []);
         Assert.Equal(["", "cluster.node_id"], result.Mistakes.Select(m => m.Field));
     }
 }

@@ -26,7 +26,7 @@ public sealed class PathTests : IDisposable
     public void A_path_that_starts_with_the_home_directory_is_expanded(string directory)
     {
         ConfigurationResult result = Load(directory);
-        Assert.Equal((_place.In("data"), _place.In("data")), (result.Options?.Cluster.DbRootDir, result.Options?.Cluster.LogDir));
+        Assert.Equal((_place.PathOf("data"), _place.PathOf("data")), (result.Options?.Cluster.DbRootDir, result.Options?.Cluster.LogDir));
         Assert.Empty(result.Notices);
     }
 
@@ -47,14 +47,14 @@ public sealed class PathTests : IDisposable
         string directory = $"${_variable}/data";
         File.WriteAllText(Path.Combine(Directory.CreateDirectory($"{directory}/{owner}").FullName, "identity"), "");
         ConfigurationResult result = Load(directory);
-        Assert.Equal(isKept ? Path.GetFullPath(directory) : _place.In("data"), result.Options?.Cluster.DbRootDir);
+        Assert.Equal(isKept ? Path.GetFullPath(directory) : _place.PathOf("data"), result.Options?.Cluster.DbRootDir);
         Assert.Equal(
             isKept, result.Notices.Any(notice => notice.Contains($"already has files in {Path.GetFullPath($"{directory}/1")}", StringComparison.Ordinal)));
     }
 
     [Fact]
     public void A_variable_in_the_middle_of_a_path_is_taken_literally_and_gets_a_notice() =>
-        Assert.Contains("only a variable at the start", Load(_place.In("$USER")).Notices[0], StringComparison.Ordinal);
+        Assert.Contains("only a variable at the start", Load(_place.PathOf("$USER")).Notices[0], StringComparison.Ordinal);
 
     [Fact]
     public void The_path_of_the_file_is_expanded_too()

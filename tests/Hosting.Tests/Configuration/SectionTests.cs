@@ -67,10 +67,10 @@ public sealed class SectionTests : IDisposable
     [InlineData(false)]
     public void A_variable_overrides_the_file_in_either_spelling(bool hasHost)
     {
-        Set("CLUSTER__NODE_ID", "2");
-        Set("CLUSTER__INITIAL_CLUSTER__1__ADDRESS", "b:2");
-        Set("Election__ElectionTimeoutMaxMs", "4000");
-        Set("RAFT__PERSISTENCE__FLUSH_POLICY", "Immediate");
+        SetVariable("CLUSTER__NODE_ID", "2");
+        SetVariable("CLUSTER__INITIAL_CLUSTER__1__ADDRESS", "b:2");
+        SetVariable("Election__ElectionTimeoutMaxMs", "4000");
+        SetVariable("RAFT__PERSISTENCE__FLUSH_POLICY", "Immediate");
         DEngineOptions options = Read(
             """{ "Raft": { "Election": { "ElectionTimeoutMax": 3000 } }, "Persistence:FlushPolicy:Batch:Threshold": 5 }""", hasHost: hasHost);
         Assert.Equal((2u, 4000), (options.Cluster.NodeId, options.Election.ElectionTimeoutMaxMs));
@@ -81,15 +81,15 @@ public sealed class SectionTests : IDisposable
     [Fact]
     public void A_variable_with_all_members_replaces_those_of_the_file()
     {
-        Set("CLUSTER__INITIAL_CLUSTER", """[{ id = 1, address = "a:1" }]""");
+        SetVariable("CLUSTER__INITIAL_CLUSTER", """[{ id = 1, address = "a:1" }]""");
         Assert.Equal("a:1", Assert.Single(Read("{}").Cluster.InitialCluster).Address);
     }
 
     [Fact]
     public void Every_mistake_is_listed_as_it_was_spelled()
     {
-        Set("CLUSTER__DB_ROT_DIR", "x");
-        Set("RAFT__ELECTION__ELECTION_TIMEOUT_MAX", "900");
+        SetVariable("CLUSTER__DB_ROT_DIR", "x");
+        SetVariable("RAFT__ELECTION__ELECTION_TIMEOUT_MAX", "900");
         Assert.Equal(
             [
                 "DENGINE__CLUSTER__DB_ROT_DIR: found an unknown name, allowed: the nearest known name is DENGINE__CLUSTER__DB_ROOT_DIR",
@@ -134,7 +134,7 @@ public sealed class SectionTests : IDisposable
     public void A_missing_section_is_reported_by_its_required_keys()
     {
         using ServiceProvider provider = new ServiceCollection().AddDEngine(new ConfigurationBuilder().Build().GetSection("DEngine"))
-            .Configure<DEngineOptions>(options => options.Cluster.DbRootDir = _place.In("db")).BuildServiceProvider();
+            .Configure<DEngineOptions>(options => options.Cluster.DbRootDir = _place.PathOf("db")).BuildServiceProvider();
         Assert.Equal(
             [
                 "DEngine:Cluster:NodeId: found nothing, allowed: 1 to 4294967295",
@@ -144,7 +144,7 @@ public sealed class SectionTests : IDisposable
             Assert.Throws<OptionsValidationException>(() => provider.GetRequiredService<IOptions<DEngineOptions>>().Value).Failures);
     }
 
-    private void Set(string name, string value)
+    private void SetVariable(string name, string value)
     {
         _variables.Add($"{(name.Any(char.IsLower) ? _section : _section.ToUpperInvariant())}__{name}");
         Environment.SetEnvironmentVariable(_variables[^1], value);
@@ -155,7 +155,7 @@ public sealed class SectionTests : IDisposable
     {
         string good = $$"""
             { "Cluster": {
-                "NodeId": 1, "ListenAddress": "127.0.0.1:9081", "DbRootDir": {{JsonSerializer.Serialize(_place.In("db"))}},
+                "NodeId": 1, "ListenAddress": "127.0.0.1:9081", "DbRootDir": {{JsonSerializer.Serialize(_place.PathOf("db"))}},
                 "InitialCluster": [{ "Id": 1, "Address": "127.0.0.1:9081" }, { "Id": 2, "Address": "127.0.0.1:9082" }] } }
             """;
         ConfigurationBuilder builder = new();

@@ -19,8 +19,8 @@ public sealed class SyntaxTests : IDisposable
     [InlineData("cluster_id = 'blue' # caf\uFFFD", "blue")]
     public void A_file_from_Windows_reads_like_any_other(string line, string expected)
     {
-        File.WriteAllText(_place.In("n1.toml"), _place.Cluster(line).ReplaceLineEndings("\r\n"), new UTF8Encoding(encoderShouldEmitUTF8Identifier: true));
-        ConfigurationResult result = ConfigurationDirectory.LoadPath(_place.In("n1.toml"));
+        File.WriteAllText(_place.PathOf("n1.toml"), _place.Cluster(line).ReplaceLineEndings("\r\n"), new UTF8Encoding(encoderShouldEmitUTF8Identifier: true));
+        ConfigurationResult result = ConfigurationDirectory.LoadPath(_place.PathOf("n1.toml"));
         Assert.Empty(result.Mistakes);
         Assert.Equal(expected, result.Options!.Cluster.ClusterId);
     }
@@ -45,7 +45,7 @@ public sealed class SyntaxTests : IDisposable
     public void One_syntax_error_gives_one_mistake_on_its_line(string from, string to, int line)
     {
         ConfigurationMistake error = Assert.Single(_place.Load(_place.Cluster().Replace(from, to, StringComparison.Ordinal)).Mistakes);
-        Assert.Equal((_place.In("n1.toml"), line, "syntax"), (error.Source, error.Line, error.Field));
+        Assert.Equal((_place.PathOf("n1.toml"), line, "syntax"), (error.Source, error.Line, error.Field));
     }
 
     [Fact]
@@ -56,10 +56,10 @@ public sealed class SyntaxTests : IDisposable
     [Fact]
     public void A_file_in_another_encoding_is_named_as_such()
     {
-        File.WriteAllText(_place.In("n1.toml"), _place.Cluster("# café"), Encoding.Latin1);
+        File.WriteAllText(_place.PathOf("n1.toml"), _place.Cluster("# café"), Encoding.Latin1);
         Assert.Equal(
             ["n1.toml:7: syntax: found the byte 0xE9, which is not valid UTF-8 (column 6), allowed: UTF-8 text"],
-            _place.Errors(ConfigurationDirectory.LoadPath(_place.In("n1.toml"))));
+            _place.Errors(ConfigurationDirectory.LoadPath(_place.PathOf("n1.toml"))));
     }
 
     [Theory]
@@ -70,12 +70,12 @@ public sealed class SyntaxTests : IDisposable
     public void A_file_in_UTF_16_is_read_unless_it_is_truncated(bool isBigEndian, bool hasMark)
     {
         var encoding = new UnicodeEncoding(isBigEndian, hasMark);
-        File.WriteAllText(_place.In("n1.toml"), _place.Cluster("[tls]\nserver_certificate_path = 'café'").ReplaceLineEndings("\r\n"), encoding);
-        Assert.Equal("café", ConfigurationDirectory.LoadPath(_place.In("n1.toml")).Options?.Tls.ServerCertificatePath);
+        File.WriteAllText(_place.PathOf("n1.toml"), _place.Cluster("[tls]\nserver_certificate_path = 'café'").ReplaceLineEndings("\r\n"), encoding);
+        Assert.Equal("café", ConfigurationDirectory.LoadPath(_place.PathOf("n1.toml")).Options?.Tls.ServerCertificatePath);
 
-        File.AppendAllText(_place.In("n1.toml"), "\n");
+        File.AppendAllText(_place.PathOf("n1.toml"), "\n");
         Assert.Contains("a UTF-16 file that is truncated",
-            Assert.Single(_place.Errors(ConfigurationDirectory.LoadPath(_place.In("n1.toml")))), StringComparison.Ordinal);
+            Assert.Single(_place.Errors(ConfigurationDirectory.LoadPath(_place.PathOf("n1.toml")))), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -12,8 +12,8 @@ public sealed class ProjectItemsTests
     public async Task A_project_includes_its_own_files_and_none_that_a_node_writes()
     {
         using var place = new ConfigurationDirectory();
-        await RunNodeAsync(place.In("db"), 1, options => options.Backup.To = Directory.CreateDirectory(place.In("archive")).FullName);
-        await RunNodeAsync(place.In("wwwroot/data"), 20,
+        await RunNodeAsync(place.PathOf("db"), 1, options => options.Backup.To = Directory.CreateDirectory(place.PathOf("archive")).FullName);
+        await RunNodeAsync(place.PathOf("wwwroot/data"), 20,
             options => (options.Storage.Log, options.Storage.StateMachine) = (LogStorageKind.Faster, StateMachineKind.Faster));
         string[] own =
             ["db/1/Seed.cs", "db/Context.cs", "db/schema.sql", "db/snapshot-tests.json", "db/wal-notes.log", "keys/identity", "v2/Identity/User.cs"];

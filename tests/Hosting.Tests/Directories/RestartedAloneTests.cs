@@ -13,7 +13,7 @@ public sealed class RestartedAloneTests
         EmbeddedEngine leader = await cluster.LeaderAsync();
         for (int i = 0; i < 20; i++) await leader.Client.PutAsync("k", $"{i}");
         int last = (int)cluster.Running.First(engine => !engine.IsLeader).NodeId;
-        await Waiting.UntilAsync(async () => await ShownAsync(cluster.Engines[last - 1]!) == "19");
+        await Waiting.UntilAsync(async () => await ReadEventualAsync(cluster.Engines[last - 1]!) == "19");
         for (int node = 1; node <= 3; node++)
         {
             if (node != last) await cluster.StopNodeAsync(node);
@@ -21,7 +21,7 @@ public sealed class RestartedAloneTests
 
         await cluster.StopNodeAsync(last);
         EmbeddedEngine alone = await cluster.StartNodeAsync(last);
-        Assert.Equal("19", await ShownAsync(alone));
+        Assert.Equal("19", await ReadEventualAsync(alone));
         using var backup = new MemoryStream();
         Assert.True(await alone.WriteSnapshotAsync(backup, ReadConsistency.Eventual) >= 20);
     }
@@ -37,5 +37,5 @@ public sealed class RestartedAloneTests
         Assert.Equal(0, backup.Length);
     }
 
-    private static async Task<string?> ShownAsync(EmbeddedEngine engine) => (await engine.Client.GetAsync("k", ReadConsistency.Eventual))?.ValueText;
+    private static async Task<string?> ReadEventualAsync(EmbeddedEngine engine) => (await engine.Client.GetAsync("k", ReadConsistency.Eventual))?.ValueText;
 }

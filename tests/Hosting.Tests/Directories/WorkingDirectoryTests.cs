@@ -29,7 +29,7 @@ public sealed class WorkingDirectoryTests : IDisposable
     [InlineData(false)]
     public async Task A_store_under_the_content_root_is_logged_at_every_startup_that_uses_another_store(bool usesFile)
     {
-        await CreateStoreAsync(_place.In(_relative));
+        await CreateStoreAsync(_place.PathOf(_relative));
         string file = _place.Write("n1.toml", $$"""
             [cluster]
             node_id = 1
@@ -47,7 +47,7 @@ public sealed class WorkingDirectoryTests : IDisposable
             await host.StartAsync();
             await host.StopAsync();
 
-            string own = Path.Combine(_relative, "1"), expected = $"{action} in {Path.GetFullPath(own)}, although this node also has data in {_place.In(own)}.";
+            string own = Path.Combine(_relative, "1"), expected = $"{action} in {Path.GetFullPath(own)}, although this node also has data in {_place.PathOf(own)}.";
             Assert.Contains(loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains(expected, StringComparison.Ordinal));
         }
     }
@@ -55,10 +55,10 @@ public sealed class WorkingDirectoryTests : IDisposable
     [Fact]
     public void A_new_store_gets_a_warning_unless_the_working_directory_belongs_to_the_application()
     {
-        string app = _place.In("app"), root = Path.GetPathRoot(app)!;
+        string app = _place.PathOf("app"), root = Path.GetPathRoot(app)!;
         Assert.Contains(Advice, Assert.Single(LogOf(new(root, app, contentRoot: root))), StringComparison.Ordinal);
         Assert.Contains(Advice, Assert.Single(LogOf(new(root, program: null, contentRoot: null))), StringComparison.Ordinal);
-        Assert.Contains(Advice, Assert.Single(LogOf(new(_place.In("other"), app, contentRoot: null))), StringComparison.Ordinal);
+        Assert.Contains(Advice, Assert.Single(LogOf(new(_place.PathOf("other"), app, contentRoot: null))), StringComparison.Ordinal);
         Assert.Contains(Advice, Assert.Single(LogOf(new(_place.Root, app, contentRoot: app))), StringComparison.Ordinal);
 
         string underDotnetRun = Assert.Single(LogOf(new(app, Path.Combine(app, "bin", "Debug"), contentRoot: app + Path.DirectorySeparatorChar)));
@@ -69,20 +69,20 @@ public sealed class WorkingDirectoryTests : IDisposable
     [Fact]
     public async Task A_store_is_not_mistaken_for_another_through_a_symbolic_link()
     {
-        await CreateStoreAsync(Path.Combine(_place.In("app"), _relative));
-        if (!OperatingSystem.IsWindows()) Directory.CreateSymbolicLink(_place.In("current"), _place.In("app"));
-        Assert.Empty(LogOf(new(_place.In("app"), _place.In("current"), contentRoot: null)));
+        await CreateStoreAsync(Path.Combine(_place.PathOf("app"), _relative));
+        if (!OperatingSystem.IsWindows()) Directory.CreateSymbolicLink(_place.PathOf("current"), _place.PathOf("app"));
+        Assert.Empty(LogOf(new(_place.PathOf("app"), _place.PathOf("current"), contentRoot: null)));
     }
 
     [Fact]
     public void Other_relative_paths_are_resolved_in_the_warning()
     {
         DEngineOptions options = Options();
-        (options.Cluster.DbRootDir, options.Backup.To, options.Auth.AuditLogPath) = (_place.In("db"), "archive", _place.In("audit.log"));
+        (options.Cluster.DbRootDir, options.Backup.To, options.Auth.AuditLogPath) = (_place.PathOf("db"), "archive", _place.PathOf("audit.log"));
         (options.Tls.EnableTls, options.Tls.ServerCertificatePath) = (true, "node.pem");
         Assert.Contains(
-            $": backup.to is {_place.In("archive")}, tls.server_certificate_path is {_place.In("node.pem")}. ",
-            Assert.Single(LogOf(new(_place.Root, _place.In("app"), contentRoot: _place.In("app")), options)),
+            $": backup.to is {_place.PathOf("archive")}, tls.server_certificate_path is {_place.PathOf("node.pem")}. ",
+            Assert.Single(LogOf(new(_place.Root, _place.PathOf("app"), contentRoot: _place.PathOf("app")), options)),
             StringComparison.Ordinal);
         Assert.Empty(LogOf(new(_place.Root, _place.Root, contentRoot: _place.Root), options));
     }

@@ -93,7 +93,7 @@ public sealed class ConfiguredHostTests
     public async Task A_mistake_in_a_file_fails_the_startup_and_names_its_line()
     {
         using var place = new Configuration.ConfigurationDirectory();
-        string file = place.In("n1.toml");
+        string file = place.PathOf("n1.toml");
         await File.WriteAllTextAsync(file, "[cluster]\nnode_id = 0\n");
         using IHost host = HostWith(services => services.AddDEngine(file));
         ConfigurationException errors = await Assert.ThrowsAsync<ConfigurationException>(() => host.StartAsync());

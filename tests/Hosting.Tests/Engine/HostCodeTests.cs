@@ -114,15 +114,15 @@ public sealed partial class HostCodeTests
 
     private sealed class SlowToRaise : ReplicatedService<int>
     {
-        private readonly ManualResetEventSlim _goOn;
+        private readonly ManualResetEventSlim _resume;
 
         public SlowToRaise(int version, ManualResetEventSlim resume)
             : base(0, version)
         {
-            _goOn = resume;
+            _resume = resume;
             AddCommand<Sell, int>((sold, _, _) => (sold + 1, sold + 1));
         }
 
-        protected override int OnVersionRaised(int state, int previousVersion, ApplyContext context) => _goOn.Wait(EngineCluster.WaitLimit) ? state : 0;
+        protected override int OnVersionRaised(int state, int previousVersion, ApplyContext context) => _resume.Wait(EngineCluster.WaitLimit) ? state : 0;
     }
 }

@@ -134,11 +134,11 @@ public sealed class RecoveryStageTests
         long committed = leader.Metrics.CommitIndex;
         EmbeddedEngine behind = await StartNodeAsync(cluster, node, new Ballast(onApply: () => isFast.Wait(100)));
 
-        const string Fed = @"applied the log up to entry \d+ of (\d+)";
-        string reason = await UntilReasonAsync(behind, Fed);
+        const string ProgressPattern = @"applied the log up to entry \d+ of (\d+)";
+        string reason = await UntilReasonAsync(behind, ProgressPattern);
 
         isFast.Set();
-        Assert.InRange(long.Parse(Regex.Match(reason, Fed).Groups[1].Value, provider: null), committed, long.MaxValue);
+        Assert.InRange(long.Parse(Regex.Match(reason, ProgressPattern).Groups[1].Value, provider: null), committed, long.MaxValue);
     }
 
     [Fact]

@@ -124,8 +124,8 @@ public sealed class RemoteHostTests : IDisposable
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         ConcurrentQueue<string> seen = [];
         using var listener = new MeterListener();
-        listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) => Note(instrument, tags.ToArray().ToDictionary(), null));
-        listener.SetMeasurementEventCallback<int>((instrument, value, tags, _) => Note(instrument, tags.ToArray().ToDictionary(), value));
+        listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) => RecordMeasurement(instrument, tags.ToArray().ToDictionary(), null));
+        listener.SetMeasurementEventCallback<int>((instrument, value, tags, _) => RecordMeasurement(instrument, tags.ToArray().ToDictionary(), value));
         await using DEngineClient client = cluster.Connect("app");
         listener.InstrumentPublished = (instrument, own) =>
         {
@@ -145,7 +145,7 @@ public sealed class RemoteHostTests : IDisposable
         ],
             seen.Order(StringComparer.Ordinal));
 
-        void Note(Instrument instrument, Dictionary<string, object?> tags, int? value)
+        void RecordMeasurement(Instrument instrument, Dictionary<string, object?> tags, int? value)
         {
             if (Equals(tags["dengine.cluster"], cluster.EndpointOf(1)))
                 seen.Enqueue($"{instrument.Name} {value}{tags.GetValueOrDefault("db.operation.name")} {tags.GetValueOrDefault("error.type")}".TrimEnd());

@@ -11,15 +11,15 @@ public sealed class SharedMemoryMarkerTests
         string memory = Directory.CreateTempSubdirectory("dengine-test-").FullName;
         try
         {
-            var note = new SharedMemoryMarker(memory, new NodeIdentity(7));
-            note.Remove();
-            Assert.False(note.IsThere);
-            note.Write();
-            note.Write();
+            var marker = new SharedMemoryMarker(memory, new NodeIdentity(7));
+            marker.Remove();
+            Assert.False(marker.IsThere);
+            marker.Write();
+            marker.Write();
             Assert.True(new SharedMemoryMarker(memory, new NodeIdentity(7)).IsThere);
             Assert.False(new SharedMemoryMarker(memory, new NodeIdentity(8)).IsThere);
-            note.Remove();
-            Assert.False(note.IsThere);
+            marker.Remove();
+            Assert.False(marker.IsThere);
         }
         finally
         {
@@ -30,9 +30,9 @@ public sealed class SharedMemoryMarkerTests
     [Fact]
     public void A_machine_without_a_shared_memory_directory_keeps_no_marker()
     {
-        var note = new SharedMemoryMarker("/nowhere/at/all", new NodeIdentity(7));
-        note.Write();
-        note.Remove();
-        Assert.False(note.IsThere);
+        var marker = new SharedMemoryMarker("/nowhere/at/all", new NodeIdentity(7));
+        marker.Write();
+        marker.Remove();
+        Assert.False(marker.IsThere);
     }
 }

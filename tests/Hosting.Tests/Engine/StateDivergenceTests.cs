@@ -13,8 +13,8 @@ public sealed class StateDivergenceTests
         await cluster.Any.Client.PutAsync("k", "1");
         EmbeddedEngine leader = await cluster.LeaderAsync();
         EmbeddedEngine wrong = cluster.Running.First(engine => engine != leader);
-        await TurnAsync(wrong, "k");
-        await DropAsync(leader, "k");
+        await FlipBitAsync(wrong, "k");
+        await OverwriteAndCompactAsync(leader, "k");
         await wrong.Completion.WaitAsync(EngineCluster.WaitLimit);
         StateDivergedException reason = Assert.IsType<StateDivergedException>(await NodeWatch.TakeAsync(cluster.Fatal));
         Assert.StartsWith($"The state of node {wrong.NodeId} has diverged from the majority", reason.Message, StringComparison.Ordinal);
@@ -31,8 +31,8 @@ public sealed class StateDivergenceTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(2);
         await cluster.Any.Client.PutAsync("k", "1");
         EmbeddedEngine leader = await cluster.LeaderAsync();
-        await TurnAsync(cluster.Running.First(engine => engine != leader), "k");
-        await DropAsync(leader, "k");
+        await FlipBitAsync(cluster.Running.First(engine => engine != leader), "k");
+        await OverwriteAndCompactAsync(leader, "k");
         foreach (EmbeddedEngine engine in cluster.Running)
         {
             await Waiting.UntilAsync(() => engine.Metrics.DoubtIndex != 0);
@@ -70,13 +70,13 @@ public sealed class StateDivergenceTests
     }
 
     /// <summary>A value is digested again when it leaves memory, which is when its history is compacted.</summary>
-    private static async Task DropAsync(EmbeddedEngine leader, string key)
+    private static async Task OverwriteAndCompactAsync(EmbeddedEngine leader, string key)
     {
         await leader.Client.PutAsync(key, "2");
         await leader.Client.CompactAsync(await leader.Client.PutAsync("other", ""));
     }
 
-    private static async Task TurnAsync(EmbeddedEngine engine, string key)
+    private static async Task FlipBitAsync(EmbeddedEngine engine, string key)
     {
         await engine.Client.GetAsync(key, ReadConsistency.Linearizable);
         FaultyMemory.FlipBit(engine, key);

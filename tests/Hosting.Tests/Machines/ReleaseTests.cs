@@ -79,7 +79,7 @@ public sealed class ReleaseTests
         await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(100, "damaged"));
         await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStateMachinesAsync()).Single().ComparedIndex > 0);
 
-        EmbeddedEngine careless = await InstallAsync(cluster, 1, () => new Till(version: 0, keepsOldWay: false));
+        EmbeddedEngine careless = await InstallAsync(cluster, 1, () => new Till(version: 0, keepsOldBehavior: false));
         await Assert.ThrowsAsync<StateMachineHaltedException>(() => ReadAsync(careless));
         Assert.Equal(100, (await ReadAsync(await InstallAsync(cluster, 1, () => new Till()))).Refunded);
     }

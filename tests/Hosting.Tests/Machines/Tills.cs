@@ -34,12 +34,12 @@ internal sealed record SetLimit(int Cents) : Command;
 internal sealed record Books(int Refunded, int Limit = 10_000);
 
 /// <summary>Adds a command and a state property, and accepts a refund without a reason.</summary>
-internal sealed class Till(int version = 2, bool keepsOldWay = true) : JsonStateMachine<Books, Command, int>(new(0), version)
+internal sealed class Till(int version = 2, bool keepsOldBehavior = true) : JsonStateMachine<Books, Command, int>(new(0), version)
 {
     protected override (Books, int) Apply(Books books, Command command, ApplyContext context) => command switch
     {
         SetLimit limit => (books with { Limit = limit.Cents }, books.Refunded),
-        Refund refund when (context.Version < 2 && keepsOldWay ? refund.Reason!.Length : refund.Reason?.Length) > 100 => (books, books.Refunded),
+        Refund refund when (context.Version < 2 && keepsOldBehavior ? refund.Reason!.Length : refund.Reason?.Length) > 100 => (books, books.Refunded),
         Refund refund when context.Version >= 2 && refund.Cents > books.Limit => (books, books.Refunded),
         Refund refund => (books with { Refunded = books.Refunded + refund.Cents }, books.Refunded + refund.Cents),
         _ => throw new NotSupportedException(),

@@ -12,7 +12,7 @@ namespace DEngine.Hosting.Tests.Quotas;
 public sealed class QuotaTests
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
-    private static readonly Quota OfApp = new(QuotaKind.User, "app"), OfOwn = new(QuotaKind.Prefix, "own/");
+    private static readonly Quota AppUserQuota = new(QuotaKind.User, "app"), OwnPrefixQuota = new(QuotaKind.Prefix, "own/");
 
     [Fact]
     public async Task A_user_that_leaks_leases_is_rejected_while_others_write_and_its_leases_can_be_revoked()
@@ -42,8 +42,8 @@ public sealed class QuotaTests
     public async Task Concurrent_writes_through_all_nodes_get_exactly_the_quota()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(3);
-        await SetAsync(cluster.Any, OfOwn with { Keys = 50 });
-        await SetAsync(cluster.Any, OfApp with { Leases = 20 });
+        await SetAsync(cluster.Any, OwnPrefixQuota with { Keys = 50 });
+        await SetAsync(cluster.Any, AppUserQuota with { Leases = 20 });
         await using DEngineClient one = cluster.Connect("app", 1), two = cluster.Connect("app", 2), three = cluster.Connect("app", 3);
         DEngineClient[] apps = [one, two, three];
 
@@ -57,13 +57,13 @@ public sealed class QuotaTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(1);
         IKeyValueClient store = cluster.Any.Client;
         await store.PutAsync("own/a", "12345");
-        await SetAsync(cluster.Any, OfOwn with { Bytes = 20 });
+        await SetAsync(cluster.Any, OwnPrefixQuota with { Bytes = 20 });
         await store.CommitAsync(Txn.If(Txn.Absent("own/b")).Then(Txn.Put("own/b", "12345")).Else(Txn.Put("own/c", "12345")));
 
         StorageFullException rejection = await Assert.ThrowsAsync<StorageFullException>(() => store.PutAsync("own/a", "123456").AsTask());
         Assert.Contains("the prefix \"own/\" would exceed its quota of 20 bytes, of which 20 are used", rejection.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<StorageFullException>(() => store.CommitAsync(Txn.If(Txn.Absent("none")).Else(Txn.Put("own/c", ""))).AsTask());
-        await SetAsync(cluster.Any, OfOwn with { Bytes = 10 });
+        await SetAsync(cluster.Any, OwnPrefixQuota with { Bytes = 10 });
         await store.PutAsync("own/a", "54321");
         await store.PutAsync("owner", "elsewhere");
         await store.DeleteAsync("own/a");
@@ -75,7 +75,7 @@ public sealed class QuotaTests
     public async Task A_native_client_backs_off_and_keeps_to_its_rate()
     {
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
-        await SetAsync(cluster.Any, OfApp with { RequestsPerSecond = 40 });
+        await SetAsync(cluster.Any, AppUserQuota with { RequestsPerSecond = 40 });
         await using DEngineClient app = cluster.Connect("app");
         long start = TimeProvider.System.GetTimestamp();
 
@@ -90,7 +90,7 @@ public sealed class QuotaTests
         await using EngineCluster cluster = await SecuredCluster.StartAsync(1);
         string token = await cluster.Any.TokenOfAsync("app");
         long lease = (await cluster.Any.ClientWith(token).GrantLeaseAsync(Hour)).Id;
-        await SetAsync(cluster.Any, OfApp with { RequestsPerSecond = 1 });
+        await SetAsync(cluster.Any, AppUserQuota with { RequestsPerSecond = 1 });
 
         // Each call gets its own client, as each HTTP request does.
         Func<IKeyValueClient, Task>[] calls =
@@ -110,8 +110,8 @@ public sealed class QuotaTests
         using var backup = new MemoryStream();
         await using (EngineCluster before = await SecuredCluster.StartAsync(1, Configure))
         {
-            await SetAsync(before.Any, OfOwn with { Keys = 1 });
-            await SetAsync(before.Any, OfApp with { Leases = 1 });
+            await SetAsync(before.Any, OwnPrefixQuota with { Keys = 1 });
+            await SetAsync(before.Any, AppUserQuota with { Leases = 1 });
             await using DEngineClient app = before.Connect("app");
             await app.GrantLeaseAsync(Hour);
             long written = await app.PutAsync("own/k", new string('v', 1000));
@@ -151,7 +151,7 @@ public sealed class QuotaTests
         await SecuredCluster.SecureAsync(engine);
         await engine.ClientWith(await engine.TokenOfAsync("app")).GrantLeaseAsync(Hour);
 
-        Assert.Equal(ErrorCodes.UpgradeRequired, await SecuredCluster.OutcomeOfAsync(() => SetAsync(engine, OfOwn with { Keys = 1 })));
+        Assert.Equal(ErrorCodes.UpgradeRequired, await SecuredCluster.OutcomeOfAsync(() => SetAsync(engine, OwnPrefixQuota with { Keys = 1 })));
         Assert.Equal([new("", 1)], LeasesByOwner(engine));
     }
 

@@ -6,7 +6,7 @@ namespace DEngine.Hosting.Tests.Releases;
 /// <summary>Restores and starts the single node of a golden set that has a service and an archive.</summary>
 internal static class GoldenNode
 {
-    public static async Task AssertSoundAsync(BackupArchive archive, RestorableSpan span)
+    public static async Task AssertValidAsync(BackupArchive archive, RestorableSpan span)
     {
         ArchiveReport report = await archive.VerifyAsync();
         Assert.Empty(report.Findings);
@@ -46,6 +46,6 @@ internal static class GoldenNode
 
         RestorableSpan grown = Assert.Single(await archive.ListAsync());
         Assert.Equal((released.History, released.FirstRevision), (grown.History, grown.FirstRevision));
-        await AssertSoundAsync(archive, grown);
+        await AssertValidAsync(archive, grown);
     }
 }

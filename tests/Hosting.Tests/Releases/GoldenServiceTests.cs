@@ -23,7 +23,7 @@ public sealed class GoldenServiceTests
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
         golden.MoveTo(cluster, "service", 1);
-        await AssertGoesOnAsync(golden, await GoldenNode.StartAsync(cluster, Services));
+        await AssertResumesAsync(golden, await GoldenNode.StartAsync(cluster, Services));
     }
 
     [Theory]
@@ -33,7 +33,7 @@ public sealed class GoldenServiceTests
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
         using (FileStream backup = File.OpenRead(golden.PathOf("service.snap"))) await GoldenNode.RestoreAsync(backup, cluster);
-        await AssertGoesOnAsync(golden, await GoldenNode.StartAsync(cluster, Services));
+        await AssertResumesAsync(golden, await GoldenNode.StartAsync(cluster, Services));
     }
 
     /// <summary>The command line lacks the service's code, so the restored node applies the archived commands.</summary>
@@ -45,7 +45,7 @@ public sealed class GoldenServiceTests
         await using var cluster = new EngineCluster(1);
         using var archive = new BackupArchive(golden.PathOf("archive"));
         await GoldenNode.RestoreAsync(archive, cluster);
-        await AssertGoesOnAsync(golden, await GoldenNode.StartAsync(cluster, Services));
+        await AssertResumesAsync(golden, await GoldenNode.StartAsync(cluster, Services));
     }
 
     [Theory]
@@ -56,13 +56,13 @@ public sealed class GoldenServiceTests
         await using var cluster = new EngineCluster(1);
         using var archive = new BackupArchive(golden.PathOf("archive"), Services);
         RestorableSpan released = Assert.Single(await archive.ListAsync());
-        await GoldenNode.AssertSoundAsync(archive, released);
+        await GoldenNode.AssertValidAsync(archive, released);
 
         // The golden archive's files get older every day, so retention is turned off to keep them from expiring.
         golden.MoveTo(cluster, "service", 1);
         var backup = new BackupOptions { To = golden.PathOf("archive"), IntervalSecs = 1, KeepDays = 0 };
         EmbeddedEngine updated = await GoldenNode.StartAsync(cluster, Services, backup);
-        await AssertGoesOnAsync(golden, updated);
+        await AssertResumesAsync(golden, updated);
         Shelf shelf = await updated.Service(Library.Name).QueryAsync(new Look());
         await GoldenNode.AssertArchiveGrowsAsync(cluster, archive, released);
 
@@ -73,7 +73,7 @@ public sealed class GoldenServiceTests
         Assert.Equal(shelf.Reminded, restored.Reminded);
     }
 
-    private async Task AssertGoesOnAsync(GoldenSet golden, EmbeddedEngine engine)
+    private async Task AssertResumesAsync(GoldenSet golden, EmbeddedEngine engine)
     {
         Assert.Equal(
             await File.ReadAllLinesAsync(golden.PathOf("service.txt")),

@@ -27,7 +27,7 @@ public sealed class GoldenShopTests
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
         golden.MoveTo(cluster, "shop", 1);
-        await AssertGoesOnAsync(golden, await GoldenNode.StartAsync(cluster, Services));
+        await AssertResumesAsync(golden, await GoldenNode.StartAsync(cluster, Services));
     }
 
     [Theory]
@@ -37,7 +37,7 @@ public sealed class GoldenShopTests
         using var golden = new GoldenSet(name);
         await using var cluster = new EngineCluster(1);
         using (FileStream backup = File.OpenRead(golden.PathOf("shop.snap"))) await GoldenNode.RestoreAsync(backup, cluster);
-        await AssertGoesOnAsync(golden, await GoldenNode.StartAsync(cluster, Services));
+        await AssertResumesAsync(golden, await GoldenNode.StartAsync(cluster, Services));
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class GoldenShopTests
 
         using var archive = new BackupArchive(golden.PathOf("archive")) { EncryptionKeyPath = golden.PathOf("archive.key") };
         await GoldenNode.RestoreAsync(archive, cluster);
-        await AssertGoesOnAsync(golden, await GoldenNode.StartAsync(cluster, Services));
+        await AssertResumesAsync(golden, await GoldenNode.StartAsync(cluster, Services));
     }
 
     [Theory]
@@ -64,12 +64,12 @@ public sealed class GoldenShopTests
         await using var cluster = new EngineCluster(1);
         using var archive = new BackupArchive(golden.PathOf("archive"), Services) { EncryptionKeyPath = golden.PathOf("archive.key") };
         RestorableSpan released = Assert.Single(await archive.ListAsync());
-        await GoldenNode.AssertSoundAsync(archive, released);
+        await GoldenNode.AssertValidAsync(archive, released);
 
         // The golden archive's files get older every day, so retention is turned off to keep them from expiring.
         golden.MoveTo(cluster, "shop", 1);
         var backup = new BackupOptions { To = golden.PathOf("archive"), IntervalSecs = 1, KeepDays = 0, EncryptionKeyPath = archive.EncryptionKeyPath };
-        await AssertGoesOnAsync(golden, await GoldenNode.StartAsync(cluster, Services, backup));
+        await AssertResumesAsync(golden, await GoldenNode.StartAsync(cluster, Services, backup));
         await GoldenNode.AssertArchiveGrowsAsync(cluster, archive, released);
     }
 
@@ -95,7 +95,7 @@ public sealed class GoldenShopTests
         }
     }
 
-    private async Task AssertGoesOnAsync(GoldenSet golden, EmbeddedEngine engine)
+    private async Task AssertResumesAsync(GoldenSet golden, EmbeddedEngine engine)
     {
         var soon = DateTimeOffset.Parse(await File.ReadAllTextAsync(golden.PathOf("shop-soon.txt")), CultureInfo.InvariantCulture);
         Assert.Equal(

@@ -27,7 +27,7 @@ public sealed class LaggingNodeTests
     [InlineData(Trouble.LoopStalls)]
     public async Task A_node_that_falls_behind_sends_its_remote_watches_elsewhere_and_keeps_its_embedded_ones(Trouble trouble)
     {
-        using var isWell = new ManualResetEventSlim(initialState: true);
+        using var isHealthy = new ManualResetEventSlim(initialState: true);
         await using var cluster = new EngineCluster(2, options =>
         {
             EngineCluster.Quick(options);
@@ -39,10 +39,10 @@ public sealed class LaggingNodeTests
         {
             LogStorage = _ => new FaultInjectingLog(() =>
             {
-                if (trouble == Trouble.DiskHangs) isWell.Wait();
-                if (trouble == Trouble.DiskIsFull && !isWell.IsSet) throw new DiskFullException("The test's disk is full.");
+                if (trouble == Trouble.DiskHangs) isHealthy.Wait();
+                if (trouble == Trouble.DiskIsFull && !isHealthy.IsSet) throw new DiskFullException("The test's disk is full.");
             }),
-            StateMachines = { ["counter"] = () => new BlockingMachine(isWell.Wait) },
+            StateMachines = { ["counter"] = () => new BlockingMachine(isHealthy.Wait) },
             OnFatal = cluster.Fatal.Enqueue,
         });
         await lagging.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
@@ -53,7 +53,7 @@ public sealed class LaggingNodeTests
         Task<WatchBatch> ending = OpenWatchTests.NextAsync(remote);
 
         long written;
-        isWell.Reset();
+        isHealthy.Reset();
         try
         {
             // A node applies the entries that it has in memory even if its disk fails. To make it lag, the test writes more than the leader sends
@@ -68,7 +68,7 @@ public sealed class LaggingNodeTests
         }
         finally
         {
-            isWell.Set();
+            isHealthy.Set();
         }
 
         Assert.Equal(written, (await OpenWatchTests.NextAsync(embedded)).Revision);
@@ -80,10 +80,10 @@ public sealed class LaggingNodeTests
     public void A_node_is_behind_when_its_probes_are_rejected_or_get_no_response_for_too_long_and_until_one_succeeds(ReadStatus? response)
     {
         LagProbe probe = ProbeThatGets(() => response);
-        Look(probe, fromSecond: 100, toSecond: 106);
+        CheckEachSecond(probe, fromSecond: 100, toSecond: 106);
         Assert.False(probe.IsBehind);
 
-        Look(probe, fromSecond: 107, toSecond: 108);
+        CheckEachSecond(probe, fromSecond: 107, toSecond: 108);
         Assert.True(probe.HasBeenBehindSince(100 * Second));
         Assert.False(probe.HasBeenBehindSince(107 * Second), "a watch that has just come gets its own patience");
 
@@ -116,7 +116,7 @@ public sealed class LaggingNodeTests
         return PostResult.Accepted;
     });
 
-    private static void Look(LagProbe probe, int fromSecond, int toSecond)
+    private static void CheckEachSecond(LagProbe probe, int fromSecond, int toSecond)
     {
         for (int second = fromSecond; second <= toSecond; second++) probe.Check(second * Second);
     }

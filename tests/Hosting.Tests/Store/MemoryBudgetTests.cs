@@ -157,7 +157,7 @@ public sealed class MemoryBudgetTests
         await using EngineCluster cluster = await EngineCluster.StartAsync(
             1, options => (options.Memory.MaxBytes, options.Storage.StateMachine) = (Small, kind));
 
-        for (int key = 0; key < 200; key++) await UntilTakenAsync(() => cluster.Any.Client.PutAsync($"k{key}", Value).AsTask());
+        for (int key = 0; key < 200; key++) await UntilAcceptedAsync(() => cluster.Any.Client.PutAsync($"k{key}", Value).AsTask());
 
         Assert.Equal(200, (await cluster.Any.GetStatusAsync()).Store.Keys);
     }
@@ -231,13 +231,13 @@ public sealed class MemoryBudgetTests
         int taken = 0;
         StorageFullException full = await Assert.ThrowsAsync<StorageFullException>(async () =>
         {
-            for (; taken < 20_000; taken++) await UntilTakenAsync(() => write(taken));
+            for (; taken < 20_000; taken++) await UntilAcceptedAsync(() => write(taken));
         });
         Assert.Contains("memory budget", full.Message, StringComparison.Ordinal);
         return taken;
     }
 
-    private static Task UntilTakenAsync(Func<Task> write) => EngineCluster.UntilAsync(async () =>
+    private static Task UntilAcceptedAsync(Func<Task> write) => EngineCluster.UntilAsync(async () =>
     {
         try
         {

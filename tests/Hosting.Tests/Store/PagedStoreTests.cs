@@ -82,8 +82,8 @@ public sealed class PagedStoreTests
         string first = PagesOf(cluster, 1)[0], second = PagesOf(cluster, 2)[0];
 
         // Corrupts the first ten values on one node, and the eleventh on the other.
-        Garble(first, position: 0, bytes: 10 * ValueBytes);
-        Garble(second, position: (10 * ValueBytes) + 1000, bytes: 7);
+        Corrupt(first, position: 0, bytes: 10 * ValueBytes);
+        Corrupt(second, position: (10 * ValueBytes) + 1000, bytes: 7);
 
         // A node keeps the pages of its older checkpoint too.
         await EngineCluster.UntilAsync(async () =>
@@ -101,7 +101,7 @@ public sealed class PagedStoreTests
         EmbeddedEngine leader = await cluster.LeaderAsync();
         await FillAsync(leader.Client, round: 0);
 
-        Garble(PagesOf(cluster, (int)leader.NodeId)[0]);
+        Corrupt(PagesOf(cluster, (int)leader.NodeId)[0]);
 
         await Assert.ThrowsAnyAsync<IOException>(() => VerifyAsync(leader.Client, round: 0));
         await cluster.UntilLoggedAsync("pages no longer contain any corrupted values");
@@ -115,7 +115,7 @@ public sealed class PagedStoreTests
             await EngineCluster.StartAsync(1, options => (options.Memory.MaxBytes, options.Storage.ScrubIntervalSecs) = (16 << 20, 1));
         await FillAsync(cluster.Any.Client, round: 0);
 
-        Garble(PagesOf(cluster, 1)[0]);
+        Corrupt(PagesOf(cluster, 1)[0]);
 
         await cluster.UntilLoggedAsync("dengine snapshot restore");
         Assert.Equal(ValueOf(100, 0), (await cluster.Any.Client.GetAsync("k100"))?.ValueText);
@@ -224,7 +224,7 @@ public sealed class PagedStoreTests
         await FillAsync(leader.Client, round: 0);
         (string Path, byte[] Sound)[] pages =
             [.. cluster.Running.Select(node => PagesOf(cluster, (int)node.NodeId)[0]).Select(page => (page, File.ReadAllBytes(page)))];
-        foreach ((string page, _) in pages) Garble(page);
+        foreach ((string page, _) in pages) Corrupt(page);
         Task<TxnResult> comparing = leader.Client.CommitAsync(Txn.If(Txn.Value("k0").Is(ValueOf(0, 0))).Then(Txn.Put("seen", "1"))).AsTask();
         await cluster.UntilLoggedAsync("Reads of that value fail on this node");
 
@@ -240,7 +240,7 @@ public sealed class PagedStoreTests
         await using var cluster = new EngineCluster(1, Small) { RequestTimeout = TimeSpan.FromSeconds(3) };
         IKeyValueClient store = (await cluster.StartNodeAsync(1)).Client;
         await FillAsync(store, round: 0);
-        Garble(PagesOf(cluster, 1)[0]);
+        Corrupt(PagesOf(cluster, 1)[0]);
         await Assert.ThrowsAnyAsync<IOException>(() => store.GetAsync("k0").AsTask());
         await cluster.UntilLoggedAsync("Reads of that value fail on this node");
 
@@ -265,7 +265,7 @@ public sealed class PagedStoreTests
         IKeyValueClient store = (await cluster.StartNodeAsync(1, options => options.Memory.MaxBytes = 0)).Client;
         await store.CommitAsync(Txn.If(Txn.Value("k0").Is(ValueOf(0, 0))).Then(Txn.Put("k0", "new")));
         await cluster.StopNodeAsync(1);
-        Garble(PagesOf(cluster, 1)[0]);
+        Corrupt(PagesOf(cluster, 1)[0]);
 
         Exception rejection = await Record.ExceptionAsync(() => cluster.StartNodeAsync(1)) ?? await NodeWatch.TakeAsync(cluster.Fatal);
 
@@ -318,7 +318,7 @@ public sealed class PagedStoreTests
         for (int key = 0; key < Keys; key++) Assert.Equal(ValueOf(key, round), (await store.GetAsync($"k{key}", ReadConsistency.Linearizable))?.ValueText);
     }
 
-    private static void Garble(string page, int position = 100, int bytes = 7)
+    private static void Corrupt(string page, int position = 100, int bytes = 7)
     {
         using FileStream file = new(page, FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
         file.Position = position;

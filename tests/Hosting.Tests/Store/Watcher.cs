@@ -5,11 +5,11 @@ namespace DEngine.Hosting.Tests.Store;
 /// <summary>A watch that has begun, and is read only when the test asks.</summary>
 internal sealed class Watcher : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _patience = new(EngineCluster.WaitLimit);
+    private readonly CancellationTokenSource _timeout = new(EngineCluster.WaitLimit);
     private readonly IAsyncEnumerator<WatchBatch> _batches;
 
     private Watcher(IKeyValueClient client, KeyRange keys, KeyWatchOptions options) =>
-        _batches = client.WatchAsync(keys, options with { WithProgress = true }, _patience.Token).GetAsyncEnumerator();
+        _batches = client.WatchAsync(keys, options with { WithProgress = true }, _timeout.Token).GetAsyncEnumerator();
 
     /// <summary>The revision of the first progress batch.</summary>
     public long BegunAt { get; private set; }
@@ -48,11 +48,11 @@ internal sealed class Watcher : IAsyncDisposable
         foreach (string expected in batches) Assert.Equal(expected, Describe(await NextChangeAsync()));
     }
 
-    public Task CancelAsync() => _patience.CancelAsync();
+    public Task CancelAsync() => _timeout.CancelAsync();
 
     public async ValueTask DisposeAsync()
     {
         await _batches.DisposeAsync();
-        _patience.Dispose();
+        _timeout.Dispose();
     }
 }

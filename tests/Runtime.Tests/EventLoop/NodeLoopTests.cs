@@ -141,9 +141,9 @@ public sealed class NodeLoopTests
     {
         var alone = new LoopAlone(new MemoryLog());
         await alone.PutAsync("a", "1");
-        Task<OperationOutcome>[] under = [.. Enumerable.Range(0, 1000).Select(i => alone.PutAsync($"key{i}", "value"))];
+        Task<OperationOutcome>[] pending = [.. Enumerable.Range(0, 1000).Select(i => alone.PutAsync($"key{i}", "value"))];
         await alone.DisposeAsync();
-        OperationOutcome[] outcomes = await Task.WhenAll(under).WaitAsync(TestWait.Long);
+        OperationOutcome[] outcomes = await Task.WhenAll(pending).WaitAsync(TestWait.Long);
         Assert.All(outcomes, outcome => Assert.Contains(outcome, new[] { OperationOutcome.Applied, OperationOutcome.Unknown, OperationOutcome.NoLeader }));
         Assert.True(alone.Store.View().Count >= outcomes.Count(outcome => outcome == OperationOutcome.Applied));
     }
@@ -158,16 +158,16 @@ public sealed class NodeLoopTests
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
         disk.CapacityBytes = disk.UsedBytes;
         string value = new('v', 64 << 10);
-        var under = new List<Task<OperationOutcome>>();
+        var pending = new List<Task<OperationOutcome>>();
         for (int i = 0; i < 5; i++)
         {
-            under.Add(alone.PutAsync($"key{i}", value));
+            pending.Add(alone.PutAsync($"key{i}", value));
             await Task.Delay(5);
         }
 
         await TestWait.UntilAsync(() => alone.Loop.CallAsync((node, _) => node.IsStorageFull).Result);
         await alone.DisposeAsync();
-        await Task.WhenAll(under).WaitAsync(TestWait.Long);
+        await Task.WhenAll(pending).WaitAsync(TestWait.Long);
         log.Dispose();
         using var again = new WriteAheadLog(disk.Copy(), options);
         var found = new List<long>();

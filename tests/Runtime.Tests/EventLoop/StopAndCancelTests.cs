@@ -28,7 +28,7 @@ public sealed class StopAndCancelTests
     {
         await using var alone = new LoopAlone(new MemoryLog());
         Assert.Equal(OperationOutcome.Applied, await alone.PutAsync("a", "1"));
-        await PassesAsync(alone);
+        await WaitForPostedWorkAsync(alone);
         Assert.Equal((Role.Leader, new NodeId(1)), (alone.Loop.Counters.Role, alone.Loop.Counters.Leader));
         if (hasFailed)
         {
@@ -50,9 +50,9 @@ public sealed class StopAndCancelTests
         var waiter = new OperationWaiter();
         Task<OperationOutcome> cancelled = alone.PutAsync("b", "2", waiter);
         Task<OperationOutcome> other = alone.PutAsync("c", "3");
-        await PassesAsync(alone);
+        await WaitForPostedWorkAsync(alone);
         alone.Loop.Cancel(waiter);
-        await PassesAsync(alone);
+        await WaitForPostedWorkAsync(alone);
         bool hasResponse = waiter.Outcome.Task.IsCompleted;
         log.Continue();
         Assert.True(hasResponse);
@@ -69,7 +69,7 @@ public sealed class StopAndCancelTests
         log.Hang();
         Task<OperationOutcome> later = alone.PutAsync("b", "2");
         alone.Loop.Cancel(responded);
-        await PassesAsync(alone);
+        await WaitForPostedWorkAsync(alone);
         log.Continue();
         Assert.Equal(OperationOutcome.Applied, await later);
     }
@@ -97,7 +97,7 @@ public sealed class StopAndCancelTests
     }
 
     /// <summary>Waits for the end of the pass that takes everything posted so far.</summary>
-    private static async Task PassesAsync(LoopAlone alone)
+    private static async Task WaitForPostedWorkAsync(LoopAlone alone)
     {
         for (int pass = 0; pass < 3; pass++) await alone.Loop.CallAsync((_, _) => 0).WaitAsync(TestWait.Long);
     }

@@ -49,11 +49,11 @@ public sealed class SubmissionsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Waits_are_rounded_up_to_milliseconds_and_last_an_hour_at_most(bool rests)
+    public void Waits_are_rounded_up_to_milliseconds_and_last_an_hour_at_most(bool pauses)
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         Func<TimeSpan> times = Times(TimeSpan.MaxValue, TimeSpan.FromMilliseconds(1.2), new TimeSpan(1), TimeSpan.Zero, Second);
-        if (rests) _submissions.Pause(times);
+        if (pauses) _submissions.Pause(times);
         else Assert.Empty(_submissions.Take(times, out _));
         Assert.Equal([TimeSpan.FromHours(1), TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(1)], script.Waits);
     }
@@ -61,11 +61,11 @@ public sealed class SubmissionsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_stop_ends_a_wait_and_drops_later_submissions(bool rests)
+    public void A_stop_ends_a_wait_and_drops_later_submissions(bool pauses)
     {
         ScriptedThreads.Script script = ScriptedThreads.Begin();
         script.Meanwhile.Enqueue(_submissions.Stop);
-        if (rests) _submissions.Pause(Times(Second, Second));
+        if (pauses) _submissions.Pause(Times(Second, Second));
         else _submissions.Take(Times(Second, Second), out _);
         _submissions.Submit(1);
         Assert.Empty(_submissions.Take(Times(Second), out bool isStopping));

@@ -31,7 +31,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
         Assert.Equal(Routes.Api(handle, HttpRequestLimits.Of(options), options.ReadConsistency).Keys.Order(), Operations.Http.Keys.Order());
         foreach ((string path, (Need need, string template)) in Operations.Http)
         {
-            await TryAsync(path, need, template, async attempt =>
+            await CheckEachCallerAsync(path, need, template, async attempt =>
             {
                 string request = attempt.Fill(template, key => key);
                 string? token = attempt.Token is null ? null : $"Bearer {attempt.Token}";
@@ -63,7 +63,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
             Operations.Grpc.Keys.Order());
         foreach ((string method, (Need need, string template)) in Operations.Grpc)
         {
-            await TryAsync(method, need, template, async attempt =>
+            await CheckEachCallerAsync(method, need, template, async attempt =>
             {
                 using var call = await node.OpenAsync(method, attempt.Fill(template, JsonCalls.Base64), attempt.Token);
 
@@ -89,7 +89,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
         foreach ((string path, string method) in GatewayPaths.All.Where(route => route.Path.StartsWith("/v3/", StringComparison.Ordinal)))
         {
             (Need need, string template) = Operations.Grpc[method];
-            await TryAsync(path, need, template, async attempt =>
+            await CheckEachCallerAsync(path, need, template, async attempt =>
             {
                 (int status, string line) = await node.SendAsync(path, attempt.Fill(template, JsonCalls.Base64), attempt.Token);
                 if (status == 200) return EtcdOutcome(attempt, 0, line);
@@ -112,7 +112,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
         await using DEngineClient app = Connect("app", SecuredNode.PasswordOf("app")), root = Connect("root", SecuredNode.PasswordOf("root"));
         foreach ((string name, (Need need, Func<IKeyValueClient, string, long, Task> call)) in Operations.Native)
         {
-            await TryAsync(name, need, "$KEY", async attempt =>
+            await CheckEachCallerAsync(name, need, "$KEY", async attempt =>
             {
                 Exception? error = await Record.ExceptionAsync(
                     () => call(attempt.User switch { null => none, Wrong => wrong, "app" => app, _ => root }, attempt.Key, attempt.Lease));
@@ -162,7 +162,7 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
     private DEngineClient Connect(string? user, string? password) =>
         new(new DEngineClientOptions { Endpoints = [node.Address], RequestTimeout = RealCluster.WaitLimit, User = user, Password = password });
 
-    private async Task TryAsync(string operation, Need need, string template, Func<Attempt, Task<string>> ask)
+    private async Task CheckEachCallerAsync(string operation, Need need, string template, Func<Attempt, Task<string>> ask)
     {
         foreach ((string? user, string prefix) in ((string?, string)[])
         [

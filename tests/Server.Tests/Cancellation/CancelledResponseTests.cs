@@ -33,7 +33,7 @@ public sealed class CancelledResponseTests
     [InlineData("Watch/Watch")]
     [InlineData("Watch/Watch", true)]
     public Task A_cancelled_gRPC_call_ends_and_closes_its_view(string method, bool inFragments = false) =>
-        LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp2],
+        DisconnectAtEachPositionAsync([Leaving.ResetsStream, Leaving.BreaksHttp2],
             $"/etcdserverpb.{method}", MessageOf(method, inFragments).ToByteArray(), isGrpc: true);
 
     [Theory]
@@ -42,13 +42,13 @@ public sealed class CancelledResponseTests
     [InlineData("watch")]
     [InlineData("watch", true)]
     public Task A_cancelled_gateway_call_ends_and_closes_its_view(string method, bool inFragments = false) =>
-        LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], $"/v3/{method}",
+        DisconnectAtEachPositionAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], $"/v3/{method}",
             Encoding.UTF8.GetBytes(JsonFormatter.Default.Format(MessageOf(method, inFragments))));
 
     [Theory]
     [InlineData("/scan?prefix=long/")]
     [InlineData("/watch?prefix=long/&from_revision=1&times=true")]
-    public Task A_cancelled_HTTP_request_ends_and_closes_its_view(string path) => LeaveEverywhereAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], path, []);
+    public Task A_cancelled_HTTP_request_ends_and_closes_its_view(string path) => DisconnectAtEachPositionAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], path, []);
 
     /// <summary>Each range is sorted in the response's view, before the first byte is sent.</summary>
     [Fact]
@@ -119,7 +119,7 @@ public sealed class CancelledResponseTests
 
     private static bool HasOpenView(FrontEndCluster cluster) => cluster.Leader.Parts.Store.Service.Store!.Views.HasRevocable;
 
-    private static Task LeaveEverywhereAsync(Leaving[] ways, string path, byte[] body, bool isGrpc = false) =>
+    private static Task DisconnectAtEachPositionAsync(Leaving[] ways, string path, byte[] body, bool isGrpc = false) =>
         FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         string node = cluster.Nodes.Endpoints[0];

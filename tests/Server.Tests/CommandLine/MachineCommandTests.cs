@@ -39,7 +39,7 @@ public sealed class MachineCommandTests
         long entry = listed.RootElement.GetProperty("machines")[0].GetProperty("members")[0].GetProperty("halted_at").GetInt64();
         Assert.Contains($"dengine machine skip notes {entry}", await RunAsync(1, "list"), StringComparison.Ordinal);
         Assert.Equal($"notes continues without entry {entry}", await RunAsync(0, "skip", "notes", $"{entry}"));
-        await UntilWellAsync();
+        await UntilNoneIsHaltedAsync();
         Assert.Equal("ab", await ProposeAsync("b"));
 
         await ProposeAsync("random");
@@ -47,7 +47,7 @@ public sealed class MachineCommandTests
         Assert.Contains("replicas differ", await RunAsync(1, "list"), StringComparison.Ordinal);
         string chosen = cluster[2].StateMachine<Notes>().Local.State;
         Assert.Equal("notes continues with the state of node 2", await RunAsync(0, "adopt", "notes", "2"));
-        await UntilWellAsync();
+        await UntilNoneIsHaltedAsync();
         await ProposeAsync("c");
         foreach (EmbeddedEngine engine in cluster.Running)
             Assert.Equal($"{chosen}c", await engine.StateMachine<Notes>().ReadAsync(ReadConsistency.Linearizable, notes => notes.State));
@@ -63,7 +63,7 @@ public sealed class MachineCommandTests
 
         Task UntilListedAsync(string text) => RealCluster.UntilAsync(async () => (await MachineAsync("list")).Out.Contains(text, StringComparison.Ordinal));
 
-        Task UntilWellAsync() => RealCluster.UntilAsync(async () =>
+        Task UntilNoneIsHaltedAsync() => RealCluster.UntilAsync(async () =>
             cluster.Running.All(engine => engine.Metrics.HaltedStateMachines == 0) && (await MachineAsync("list")).ExitCode == 0);
 
         async Task<string> ProposeAsync(string text) => await cluster[1].StateMachine<Notes>().ProposeAsync(text);

@@ -93,15 +93,15 @@ public sealed class OfflineCommandTests : IAsyncLifetime, IDisposable
         Assert.False(Directory.Exists(logs));
 
         await AssertServesAsync();
-        Assert.Equal("", await NotOfServiceAsync());
+        Assert.Equal("", await FindFilesOfOtherOwnersAsync());
 
         async Task RunAndCheckAsync(params string[] command)
         {
             Session done = await Session.Run(command);
-            Assert.Equal((0, "", ""), (done.ExitCode, done.Error, await NotOfServiceAsync()));
+            Assert.Equal((0, "", ""), (done.ExitCode, done.Error, await FindFilesOfOtherOwnersAsync()));
         }
 
-        async Task<string> NotOfServiceAsync() => (await RunAsync("find", Root, "!", "-uid", Service, "-o", "!", "-gid", Service)).Said;
+        async Task<string> FindFilesOfOtherOwnersAsync() => (await RunAsync("find", Root, "!", "-uid", Service, "-o", "!", "-gid", Service)).Said;
     }
 
     [RootFact]

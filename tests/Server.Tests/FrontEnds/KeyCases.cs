@@ -8,14 +8,14 @@ namespace DEngine.Server.Tests.FrontEnds;
 [Collection(nameof(ThreeNodes))]
 public sealed class KeyCases(ThreeNodes cluster)
 {
-    private readonly string _at = $"{Fresh()}/";
+    private readonly string _prefix = $"{Fresh()}/";
 
     [Theory]
     [Faces]
     public async Task A_key_is_put_replaced_and_deleted_and_every_API_sees_the_same_entry(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
-        string key = $"{_at}grüß ☺&=%+";
+        string key = $"{_prefix}grüß ☺&=%+";
         Assert.Null(await store.GetAsync(key));
         long created = await store.PutAsync(key, "1");
         long replaced = await store.PutAsync(key, "zwölf\n");
@@ -26,7 +26,7 @@ public sealed class KeyCases(ThreeNodes cluster)
             KeyValueEntry?[] entries =
             [
                 await other.GetAsync(key), await other.GetAtAsync(key, replaced),
-                (await other.ScanAsync(_at)).Entries.Single(), (await other.CommitAsync(Do(Get(key)))).Responses[0].Entry,
+                (await other.ScanAsync(_prefix)).Entries.Single(), (await other.CommitAsync(Do(Get(key)))).Responses[0].Entry,
             ];
             Assert.All(entries.Select(entry => Assert.NotNull(entry)), entry => Assert.Equal(
                 (key, "zwölf\n", replaced, created, 2, 0), (entry.KeyText, entry.ValueText, entry.Revision, entry.CreateRevision, entry.Version, entry.Lease)));
@@ -48,9 +48,9 @@ public sealed class KeyCases(ThreeNodes cluster)
             [("", "no", false), (null, "", true), (null, "no", false), ("", "1", true), ("0", "no", false), ("1", "2", true), ("1", "no", false)];
 
         foreach ((string? expected, string value, bool succeeds) in swaps)
-            Assert.Equal(succeeds, (await store.CompareAndSwapAsync(_at, expected, value)).Succeeded);
+            Assert.Equal(succeeds, (await store.CompareAndSwapAsync(_prefix, expected, value)).Succeeded);
 
-        Assert.Equal(("2", 3), await store.GetAsync(_at) is { } entry ? (entry.ValueText, entry.Version) : default);
+        Assert.Equal(("2", 3), await store.GetAsync(_prefix) is { } entry ? (entry.ValueText, entry.Version) : default);
     }
 
     [Theory]
@@ -60,11 +60,11 @@ public sealed class KeyCases(ThreeNodes cluster)
         IKeyValueClient store = cluster.Connect(frontEnd);
         int[] callers = [.. Enumerable.Range(0, 40)];
 
-        ConditionalResult[] swaps = await Task.WhenAll(callers.Select(i => store.PutIfAbsentAsync(_at, $"{i}").AsTask()));
-        long[] revisions = await Task.WhenAll(callers.Select(i => store.PutAsync($"{_at}{i}", $"{i}").AsTask()));
-        KeyValueEntry?[] entries = await Task.WhenAll(callers.Select(i => store.GetAsync($"{_at}{i}").AsTask()));
+        ConditionalResult[] swaps = await Task.WhenAll(callers.Select(i => store.PutIfAbsentAsync(_prefix, $"{i}").AsTask()));
+        long[] revisions = await Task.WhenAll(callers.Select(i => store.PutAsync($"{_prefix}{i}", $"{i}").AsTask()));
+        KeyValueEntry?[] entries = await Task.WhenAll(callers.Select(i => store.GetAsync($"{_prefix}{i}").AsTask()));
 
-        Assert.Equal($"{Assert.Single(callers, i => swaps[i].Succeeded)}", (await store.GetAsync(_at))?.ValueText);
+        Assert.Equal($"{Assert.Single(callers, i => swaps[i].Succeeded)}", (await store.GetAsync(_prefix))?.ValueText);
         Assert.Equal(callers.Select(i => ($"{i}", revisions[i])), entries.Select(entry => (entry!.Value.ValueText, entry.Value.Revision)));
     }
 
@@ -78,10 +78,10 @@ public sealed class KeyCases(ThreeNodes cluster)
             foreach (ReadConsistency? consistency in (ReadConsistency?[])[null, ReadConsistency.Linearizable, ReadConsistency.Lease])
             {
                 string value = Fresh();
-                await writer.PutAsync(_at, value);
-                Assert.All(await Task.WhenAll(stores.SelectMany(store => store.ReadsOf(_at, consistency)).Select(read => read.ReadAsync())),
+                await writer.PutAsync(_prefix, value);
+                Assert.All(await Task.WhenAll(stores.SelectMany(store => store.ReadsOf(_prefix, consistency)).Select(read => read.ReadAsync())),
                     seen => Assert.Equal(value, seen));
-                foreach ((_, Func<Task<string?>> read) in stores.SelectMany(store => store.ReadsOf(_at, ReadConsistency.Eventual)))
+                foreach ((_, Func<Task<string?>> read) in stores.SelectMany(store => store.ReadsOf(_prefix, ReadConsistency.Eventual)))
                     Assert.Equal(value, await read());
             }
         }
@@ -92,12 +92,12 @@ public sealed class KeyCases(ThreeNodes cluster)
     public async Task A_scan_continues_where_the_previous_page_ended(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
-        long written = (await store.CommitAsync(Do(Put($"{_at}c", "3"), Put($"{_at}a", "1"), Put($"{_at}b", "2"), Put($"{_at[..^1]}0", "beside")))).Revision;
+        long written = (await store.CommitAsync(Do(Put($"{_prefix}c", "3"), Put($"{_prefix}a", "1"), Put($"{_prefix}b", "2"), Put($"{_prefix[..^1]}0", "beside")))).Revision;
 
-        ScanPage first = await store.ScanAsync(_at, limit: 2);
-        ScanPage rest = await store.ScanAsync(_at, first.Entries[^1].KeyText, limit: 2);
+        ScanPage first = await store.ScanAsync(_prefix, limit: 2);
+        ScanPage rest = await store.ScanAsync(_prefix, first.Entries[^1].KeyText, limit: 2);
 
-        Assert.Equal(("a=1 b=2", true, "c=3", false), (first.Entries.Show(_at), first.More, rest.Entries.Show(_at), rest.More));
+        Assert.Equal(("a=1 b=2", true, "c=3", false), (first.Entries.Show(_prefix), first.More, rest.Entries.Show(_prefix), rest.More));
         Assert.True(first.Revision >= written);
     }
 
@@ -106,16 +106,16 @@ public sealed class KeyCases(ThreeNodes cluster)
     public async Task A_range_supports_bounds_sorting_filters_a_limit_and_a_count_also_in_a_transaction(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
-        await store.PutAsync($"{_at}c", "0");
-        long b = await store.PutAsync($"{_at}b", "3");
-        long a = await store.PutAsync($"{_at}a", "2");
-        await store.PutAsync($"{_at}c", "1");
-        KeyRange all = KeyRange.Prefix(_at);
+        await store.PutAsync($"{_prefix}c", "0");
+        long b = await store.PutAsync($"{_prefix}b", "3");
+        long a = await store.PutAsync($"{_prefix}a", "2");
+        await store.PutAsync($"{_prefix}c", "1");
+        KeyRange all = KeyRange.Prefix(_prefix);
         (KeyRange Keys, RangeOptions Options, string Expected)[] reads =
         [
             (all, new(), "a=2 b=3 c=1"),
-            (KeyRange.Between($"{_at}b", $"{_at}c"), new(), "b=3"),
-            (KeyRange.Between($"{_at}c", $"{_at}a"), new(), ""),
+            (KeyRange.Between($"{_prefix}b", $"{_prefix}c"), new(), "b=3"),
+            (KeyRange.Between($"{_prefix}c", $"{_prefix}a"), new(), ""),
             (all, new() { Descending = true }, "c=1 b=3 a=2"),
             (all, new() { OrderBy = RangeOrder.Value }, "c=1 a=2 b=3"),
             (all, new() { OrderBy = RangeOrder.Revision }, "b=3 a=2 c=1"),
@@ -137,11 +137,11 @@ public sealed class KeyCases(ThreeNodes cluster)
             Assert.Equal((expected, expected), (Show(page.Entries, page.More, page.Count), Show(got.Entries, got.More, got.Count)));
 
             string Show(IEnumerable<KeyValueEntry> entries, bool more, long? count) =>
-                $"{entries.Show(_at)}{(more ? " and more" : "")}{(options.WithCount || options.CountOnly ? $" of {count}" : "")}";
+                $"{entries.Show(_prefix)}{(more ? " and more" : "")}{(options.WithCount || options.CountOnly ? $" of {count}" : "")}";
         }
 
-        Assert.Equal(2, (await store.DeleteRangeAsync(KeyRange.Between(_at, $"{_at}c"))).Deleted);
-        Assert.Equal("c=1", await store.ShowAsync(_at));
+        Assert.Equal(2, (await store.DeleteRangeAsync(KeyRange.Between(_prefix, $"{_prefix}c"))).Deleted);
+        Assert.Equal("c=1", await store.ShowAsync(_prefix));
     }
 
     [Theory]
@@ -149,24 +149,24 @@ public sealed class KeyCases(ThreeNodes cluster)
     public async Task A_key_is_readable_at_a_past_revision_until_that_revision_is_compacted(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
-        long first = await store.PutAsync(_at, "1"), second = await store.PutAsync(_at, "2"), deleted = (await store.DeleteAsync(_at)).Revision;
-        Assert.Equal(("1", null), ((await store.GetAtAsync(_at, first))?.ValueText, await store.GetAtAsync(_at, deleted)));
+        long first = await store.PutAsync(_prefix, "1"), second = await store.PutAsync(_prefix, "2"), deleted = (await store.DeleteAsync(_prefix)).Revision;
+        Assert.Equal(("1", null), ((await store.GetAtAsync(_prefix, first))?.ValueText, await store.GetAtAsync(_prefix, deleted)));
 
         Assert.Equal(second, await store.CompactAsync(second));
 
-        Assert.Equal("2", (await store.GetAtAsync(_at, second))?.ValueText);
+        Assert.Equal("2", (await store.GetAtAsync(_prefix, second))?.ValueText);
         foreach ((long revision, string code) in ((long, string)[])[(first, ErrorCodes.Compacted), (deleted + 1_000_000, ErrorCodes.FutureRevision)])
         {
             RangeOptions then = new() { Revision = revision };
-            Assert.Equal(code, await store.GetRangeAsync(_at, then).OutcomeAsync());
-            Assert.Equal(code, await store.GetRangeAsync(KeyRange.Prefix(_at), then with { Consistency = ReadConsistency.Eventual }).OutcomeAsync());
-            Assert.Equal(code, await store.CommitAsync(Do(Put(_at, "never"), Get(_at, then))).OutcomeAsync());
+            Assert.Equal(code, await store.GetRangeAsync(_prefix, then).OutcomeAsync());
+            Assert.Equal(code, await store.GetRangeAsync(KeyRange.Prefix(_prefix), then with { Consistency = ReadConsistency.Eventual }).OutcomeAsync());
+            Assert.Equal(code, await store.CommitAsync(Do(Put(_prefix, "never"), Get(_prefix, then))).OutcomeAsync());
             Assert.Equal(code, await store.CompactAsync(revision).OutcomeAsync());
         }
 
-        Assert.Null(await store.GetAsync(_at));
+        Assert.Null(await store.GetAsync(_prefix));
         if (!frontEnd.IsEtcd())
-            Assert.Equal(second, (await Assert.ThrowsAsync<RevisionCompactedException>(() => store.GetAtAsync(_at, first).AsTask())).CompactRevision);
+            Assert.Equal(second, (await Assert.ThrowsAsync<RevisionCompactedException>(() => store.GetAtAsync(_prefix, first).AsTask())).CompactRevision);
     }
 
     [Theory]
@@ -174,25 +174,25 @@ public sealed class KeyCases(ThreeNodes cluster)
     public async Task A_transaction_takes_one_branch_in_one_revision_and_returns_a_response_for_each_operation(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
-        await store.CommitAsync(Do(Put($"{_at}stock", "3"), Put($"{_at}cart", "book")));
-        Txn sale = If(Value($"{_at}stock").Is("3"), Absent($"{_at}order"))
+        await store.CommitAsync(Do(Put($"{_prefix}stock", "3"), Put($"{_prefix}cart", "book")));
+        Txn sale = If(Value($"{_prefix}stock").Is("3"), Absent($"{_prefix}order"))
             .Then(
-                Get($"{_at}stock"),
-                Put($"{_at}stock", "2", new() { WithPrevious = true }),
-                If(Value($"{_at}stock").Is("2")).Else(Put($"{_at}order", "book")),
-                Delete($"{_at}cart", withPrevious: true),
-                Get(KeyRange.Prefix(_at)))
-            .Else(Get($"{_at}stock"));
+                Get($"{_prefix}stock"),
+                Put($"{_prefix}stock", "2", new() { WithPrevious = true }),
+                If(Value($"{_prefix}stock").Is("2")).Else(Put($"{_prefix}order", "book")),
+                Delete($"{_prefix}cart", withPrevious: true),
+                Get(KeyRange.Prefix(_prefix)))
+            .Else(Get($"{_prefix}stock"));
 
         TxnResult sold = await store.CommitAsync(sale), again = await store.CommitAsync(sale);
 
         Assert.True(sold.Succeeded);
         Assert.Equal(["Get stock=3", "Put stock=3", "Txn ", "Delete cart=book", "Get order=book stock=2"],
-            sold.Responses.Select(done => $"{done.Kind} {done.Entries.Show(_at)}"));
+            sold.Responses.Select(done => $"{done.Kind} {done.Entries.Show(_prefix)}"));
         Assert.Equal((false, TxnResponseKind.Put, 1),
             (sold.Responses[2].Nested!.Succeeded, sold.Responses[2].Nested!.Responses.Single().Kind, sold.Responses[3].Deleted));
-        Assert.Equal([sold.Revision, sold.Revision], (await store.ScanAsync(_at)).Entries.Select(entry => entry.Revision));
-        Assert.Equal((false, "stock=2"), (again.Succeeded, again.Responses.Single().Entries.Show(_at)));
+        Assert.Equal([sold.Revision, sold.Revision], (await store.ScanAsync(_prefix)).Entries.Select(entry => entry.Revision));
+        Assert.Equal((false, "stock=2"), (again.Succeeded, again.Responses.Single().Entries.Show(_prefix)));
     }
 
     [Theory]
@@ -200,10 +200,10 @@ public sealed class KeyCases(ThreeNodes cluster)
     public async Task A_condition_compares_each_field_and_holds_for_a_range_if_it_does_for_each_key(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
-        (string key, string absent, KeyRange both) = ($"{_at}a", $"{_at}absent", KeyRange.Prefix(_at));
+        (string key, string absent, KeyRange both) = ($"{_prefix}a", $"{_prefix}absent", KeyRange.Prefix(_prefix));
         long lease = (await store.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
         long created = await store.PutAsync(key, "1"), changed = await store.PutAsync(key, "2", new PutOptions { Lease = lease });
-        await store.PutAsync($"{_at}b", "3");
+        await store.PutAsync($"{_prefix}b", "3");
         (TxnCondition Holds, TxnCondition Fails)[] pairs =
         [
             (Value(key).IsGreaterThan("1"), Value(key).IsLessThan("2")),
@@ -228,15 +228,15 @@ public sealed class KeyCases(ThreeNodes cluster)
         IKeyValueClient store = cluster.Connect(frontEnd);
         (TxnOperation Second, string Code)[] mistakes =
         [
-            (Put(_at, "twice"), ErrorCodes.InvalidRequest),
-            (Delete(KeyRange.Prefix(_at)), ErrorCodes.InvalidRequest),
+            (Put(_prefix, "twice"), ErrorCodes.InvalidRequest),
+            (Delete(KeyRange.Prefix(_prefix)), ErrorCodes.InvalidRequest),
             (Put("", "no key"), ErrorCodes.InvalidRequest),
-            (Put($"{_at}a", "v", new() { Lease = -404 }), ErrorCodes.LeaseNotFound),
-            (Put($"{_at}a", "", new() { KeepValue = true }), ErrorCodes.KeyNotFound),
+            (Put($"{_prefix}a", "v", new() { Lease = -404 }), ErrorCodes.LeaseNotFound),
+            (Put($"{_prefix}a", "", new() { KeepValue = true }), ErrorCodes.KeyNotFound),
         ];
 
-        foreach ((TxnOperation second, string code) in mistakes) Assert.Equal(code, await store.CommitAsync(Do(Put(_at, "first"), second)).OutcomeAsync());
+        foreach ((TxnOperation second, string code) in mistakes) Assert.Equal(code, await store.CommitAsync(Do(Put(_prefix, "first"), second)).OutcomeAsync());
 
-        Assert.Equal("", await store.ShowAsync(_at));
+        Assert.Equal("", await store.ShowAsync(_prefix));
     }
 }

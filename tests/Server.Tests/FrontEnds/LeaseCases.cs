@@ -8,7 +8,7 @@ public sealed class LeaseCases(ThreeNodes cluster)
 {
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
-    private readonly string _at = $"{Fresh()}/";
+    private readonly string _prefix = $"{Fresh()}/";
 
     [Theory]
     [Faces]
@@ -17,13 +17,13 @@ public sealed class LeaseCases(ThreeNodes cluster)
         IKeyValueClient store = cluster.Connect(frontEnd);
         LeaseInfo lease = await store.GrantLeaseAsync(Hour);
         PutOptions held = new() { Lease = lease.Id };
-        foreach (string key in (string[])["b", "a", "leaves"]) await store.PutAsync(_at + key, "1", held);
-        await store.PutAsync($"{_at}leaves", "2");
-        await store.PutAsync($"{_at}b", "2", new PutOptions { KeepLease = true });
+        foreach (string key in (string[])["b", "a", "leaves"]) await store.PutAsync(_prefix + key, "1", held);
+        await store.PutAsync($"{_prefix}leaves", "2");
+        await store.PutAsync($"{_prefix}b", "2", new PutOptions { KeepLease = true });
 
         LeaseInfo shown = (await store.GetLeaseAsync(lease.Id, withKeys: true))!;
-        Assert.Equal([$"{_at}a", $"{_at}b"], shown.Keys.Select(key => Encoding.UTF8.GetString(key.Span)));
-        Assert.Equal((Hour, Hour, lease.Id), (lease.TimeToLive, shown.TimeToLive, (await store.GetAsync($"{_at}b"))?.Lease));
+        Assert.Equal([$"{_prefix}a", $"{_prefix}b"], shown.Keys.Select(key => Encoding.UTF8.GetString(key.Span)));
+        Assert.Equal((Hour, Hour, lease.Id), (lease.TimeToLive, shown.TimeToLive, (await store.GetAsync($"{_prefix}b"))?.Lease));
         if (!frontEnd.IsEtcd()) Assert.Equal((2, 2), (shown.KeyCount, (await store.ListLeasesAsync().SingleAsync(listed => listed.Id == lease.Id)).KeyCount));
         Assert.InRange(shown.Remaining, Hour / 2, Hour);
         Assert.Contains(lease.Id, await store.ListLeasesAsync().Select(listed => listed.Id).ToListAsync());
@@ -31,9 +31,9 @@ public sealed class LeaseCases(ThreeNodes cluster)
 
         Assert.True(await store.RevokeLeaseAsync(lease.Id));
 
-        Assert.Equal("leaves=2", await store.ShowAsync(_at));
+        Assert.Equal("leaves=2", await store.ShowAsync(_prefix));
         Assert.Equal((null, null, false), (await store.GetLeaseAsync(lease.Id), await store.RenewLeaseAsync(lease.Id), await store.RevokeLeaseAsync(lease.Id)));
-        Assert.Equal(ErrorCodes.LeaseNotFound, await store.PutAsync(_at, "late", held).OutcomeAsync());
+        Assert.Equal(ErrorCodes.LeaseNotFound, await store.PutAsync(_prefix, "late", held).OutcomeAsync());
         Assert.DoesNotContain(lease.Id, await store.ListLeasesAsync().Select(listed => listed.Id).ToListAsync());
     }
 
@@ -47,14 +47,14 @@ public sealed class LeaseCases(ThreeNodes cluster)
         Assert.Equal(id, (await store.GrantLeaseAsync(Hour, id)).Id);
         Assert.Equal(ErrorCodes.LeaseExists, await store.GrantLeaseAsync(2 * Hour, id).OutcomeAsync());
         Assert.Equal(Hour, (await store.GetLeaseAsync(id))?.TimeToLive);
-        await store.PutAsync(_at, "v", new PutOptions { Lease = (await store.GrantLeaseAsync(Hour, negative)).Id });
-        Assert.Equal(negative, (await store.GetAsync(_at))?.Lease);
+        await store.PutAsync(_prefix, "v", new PutOptions { Lease = (await store.GrantLeaseAsync(Hour, negative)).Id });
+        Assert.Equal(negative, (await store.GetAsync(_prefix))?.Lease);
     }
 
     [Fact]
     public Task A_lease_that_is_not_renewed_expires_and_its_keys_are_deleted_in_one_revision() => Task.WhenAll(AllFrontEnds.Select(async frontEnd =>
     {
-        (IKeyValueClient store, string at) = (cluster.Connect(frontEnd), $"{_at}{frontEnd}/");
+        (IKeyValueClient store, string at) = (cluster.Connect(frontEnd), $"{_prefix}{frontEnd}/");
         await using Watching watch = await Watching.BeginAsync(store, KeyRange.Prefix(at));
 
         // On a busy machine the lease may expire before it has keys.
@@ -71,12 +71,12 @@ public sealed class LeaseCases(ThreeNodes cluster)
     public async Task A_key_with_a_time_to_live_expires_with_its_own_lease(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
-        await using Watching watch = await Watching.BeginAsync(store, _at);
+        await using Watching watch = await Watching.BeginAsync(store, _prefix);
 
-        long put = await store.PutAsync(_at, "1", TimeSpan.FromMilliseconds(100));
+        long put = await store.PutAsync(_prefix, "1", TimeSpan.FromMilliseconds(100));
 
-        Assert.Equal(((put, "Put =1"), "Delete "), (await watch.NextAsync(_at), (await watch.NextAsync(_at)).Events));
-        long lease = (await store.GetAtAsync(_at, put))!.Value.Lease;
+        Assert.Equal(((put, "Put =1"), "Delete "), (await watch.NextAsync(_prefix), (await watch.NextAsync(_prefix)).Events));
+        long lease = (await store.GetAtAsync(_prefix, put))!.Value.Lease;
         Assert.NotEqual(0, lease);
         Assert.Null(await store.GetLeaseAsync(lease));
     }

@@ -10,14 +10,14 @@ namespace DEngine.Server.Tests.FrontEnds;
 [Collection(nameof(ThreeNodes))]
 public sealed class LimitCases(ThreeNodes cluster)
 {
-    private readonly string _at = $"{Fresh()}/";
+    private readonly string _prefix = $"{Fresh()}/";
 
     [Theory]
     [Faces]
     public async Task The_largest_key_and_value_are_accepted_and_one_byte_more_is_rejected(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
-        byte[] key = System.Text.Encoding.UTF8.GetBytes(_at.PadRight(4096, 'k')), value = RandomNumberGenerator.GetBytes(1536 << 10);
+        byte[] key = System.Text.Encoding.UTF8.GetBytes(_prefix.PadRight(4096, 'k')), value = RandomNumberGenerator.GetBytes(1536 << 10);
         await store.PutAsync(key, value);
         (byte[] longKey, byte[] longValue, byte[] small) = ([.. key, (byte)'k'], [.. value, 0], [1]);
 
@@ -36,7 +36,7 @@ public sealed class LimitCases(ThreeNodes cluster)
         Assert.Equal(ErrorCodes.InvalidRequest, await store.PutAsync("", "v").OutcomeAsync());
         Assert.Equal(ErrorCodes.InvalidRequest, await store.GetAsync("").OutcomeAsync());
 
-        KeyValueEntry entry = Assert.Single((await store.ScanAsync(_at)).Entries);
+        KeyValueEntry entry = Assert.Single((await store.ScanAsync(_prefix)).Entries);
         Assert.True(entry.Version == 1 && entry.Key.Span.SequenceEqual(key) && entry.Value.Span.SequenceEqual(value));
 
         // Two values of this size exceed the request limit of etcd's API.
@@ -48,16 +48,16 @@ public sealed class LimitCases(ThreeNodes cluster)
     public async Task A_transaction_has_at_most_128_conditions_128_operations_and_16_levels(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
-        Txn Puts(int count) => Do(Enumerable.Range(0, count).Select(i => Put($"{_at}{i}", "v")));
-        Txn Conditions(int count) => If(Enumerable.Repeat(Absent(_at), count)).Then(Put($"{_at}compared", "v"));
-        Txn Gets(int count) => Do(Enumerable.Repeat(Get(_at), count));
-        Txn Nested(int depth) => depth == 1 ? Do(Put($"{_at}deep", "v")) : Do(Nested(depth - 1));
+        Txn Puts(int count) => Do(Enumerable.Range(0, count).Select(i => Put($"{_prefix}{i}", "v")));
+        Txn Conditions(int count) => If(Enumerable.Repeat(Absent(_prefix), count)).Then(Put($"{_prefix}compared", "v"));
+        Txn Gets(int count) => Do(Enumerable.Repeat(Get(_prefix), count));
+        Txn Nested(int depth) => depth == 1 ? Do(Put($"{_prefix}deep", "v")) : Do(Nested(depth - 1));
 
         foreach (Txn beyond in (Txn[])[Puts(129), Conditions(129), Gets(129), Nested(17)])
             Assert.Equal(ErrorCodes.InvalidRequest, await store.CommitAsync(beyond).OutcomeAsync());
-        Assert.Equal("", await store.ShowAsync(_at));
+        Assert.Equal("", await store.ShowAsync(_prefix));
         foreach (Txn within in (Txn[])[Puts(128), Conditions(128), Gets(128), Nested(16)]) Assert.True((await store.CommitAsync(within)).Succeeded);
-        Assert.Equal(130, (await store.ScanAsync(_at)).Entries.Count);
+        Assert.Equal(130, (await store.ScanAsync(_prefix)).Entries.Count);
     }
 
     [Theory]
@@ -126,7 +126,7 @@ public sealed class LimitCases(ThreeNodes cluster)
         {
             IKeyValueClient store = small.Connect(frontEnd, small.Leader);
             List<string> written = [];
-            await store.PutAsync(_at, "v");
+            await store.PutAsync(_prefix, "v");
 
             await FloodAsync(async key =>
             {
@@ -137,7 +137,7 @@ public sealed class LimitCases(ThreeNodes cluster)
 
             Assert.Equal(written.Order(StringComparer.Ordinal),
                 await small.Trusted.ScanAllAsync(KeyRange.Prefix($"{frontEnd}/")).Select(entry => entry.KeyText).ToListAsync());
-            await store.PutAsync(_at, "served again");
+            await store.PutAsync(_prefix, "served again");
         }
 
         static Task FloodAsync(Func<string, Task> request) => RealCluster.UntilAsync(async () =>

@@ -5,11 +5,11 @@ namespace DEngine.Server.Tests.FrontEnds;
 /// <summary>An open watch whose start the node has confirmed. A test reads its events as text, one revision at a time.</summary>
 internal sealed class Watching : IAsyncDisposable
 {
-    private readonly CancellationTokenSource _patience = new(RealCluster.WaitLimit);
+    private readonly CancellationTokenSource _timeout = new(RealCluster.WaitLimit);
     private readonly IAsyncEnumerator<WatchBatch> _batches;
 
     private Watching(IKeyValueClient store, KeyRange keys, KeyWatchOptions options) =>
-        _batches = store.WatchAsync(keys, options with { WithProgress = true }, _patience.Token).GetAsyncEnumerator();
+        _batches = store.WatchAsync(keys, options with { WithProgress = true }, _timeout.Token).GetAsyncEnumerator();
 
     public static async Task<Watching> BeginAsync(IKeyValueClient store, KeyRange keys, KeyWatchOptions? options = null)
     {
@@ -43,6 +43,6 @@ internal sealed class Watching : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _batches.DisposeAsync();
-        _patience.Dispose();
+        _timeout.Dispose();
     }
 }

@@ -62,7 +62,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
             LoggerFactory = new RecordingLoggers(),
         };
         _engine = await EmbeddedEngine.StartAsync(options, services);
-        _node.Set(_engine.Parts);
+        _node.SetParts(_engine.Parts);
         _ = await _engine.WaitReadyAsync().WaitAsync(TimeSpan.FromSeconds(60));
         Client = new HttpClient { BaseAddress = new Uri($"http://{address}"), Timeout = TimeSpan.FromSeconds(60) };
     }

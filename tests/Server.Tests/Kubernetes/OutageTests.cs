@@ -22,13 +22,13 @@ public sealed class OutageTests(ControlPlane plane, ITestOutputHelper output) : 
         List<Change> acknowledged = [];
         await using Repeater writer = new(
             async number => acknowledged.Add(Added(await Api.CreateAsync(collection, Objects.For(collection, $"watched-{number}")))));
-        await writer.ProgressAsync(50);
+        await writer.WaitForSuccessesAsync(50);
 
         int leader = await plane.Nodes.LeaderAsync();
         await plane.Nodes[leader].KillAsync();
-        await writer.ProgressAsync(50);
+        await writer.WaitForSuccessesAsync(50);
         await plane.Nodes.StartAsync(leader);
-        await writer.ProgressAsync(50);
+        await writer.WaitForSuccessesAsync(50);
         await writer.StopAsync();
         output.WriteLine($"writes: {writer}");
 
@@ -57,13 +57,13 @@ public sealed class OutageTests(ControlPlane plane, ITestOutputHelper output) : 
         {
             foreach (int node in StoreNodes.All)
             {
-                await writer.ProgressAsync(50);
+                await writer.WaitForSuccessesAsync(50);
                 Assert.Equal(0, await plane.Nodes[node].TerminateAsync());
                 await plane.Nodes.StartAsync(node);
             }
         }
 
-        await writer.ProgressAsync(50);
+        await writer.WaitForSuccessesAsync(50);
         string[] failures = [.. await writer.StopAsync(), .. await reader.StopAsync()];
         output.WriteLine($"writes: {writer}\nreads: {reader}");
         Assert.True(failures.Length == 0, string.Join('\n', failures));

@@ -38,14 +38,14 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
     [Trait("Size", "Long")]
     public async Task Connection_floods_do_not_lock_out_members_or_health_checks_and_leak_no_descriptors()
     {
-        using NodeInspector eyes = new(_cluster);
+        using NodeInspector inspector = new(_cluster);
         Start(1);
         await _cluster.UntilLoggedAsync(1, "listens on");
         await using (await Flood.StartAsync(_cluster.Addresses[0], Connections, number => Kinds[number % Kinds.Length].Opening(number)))
         {
             Start(2);
             Start(3);
-            for (int node = 1; node <= 3; node++) await eyes.ReadyAsync(node);
+            for (int node = 1; node <= 3; node++) await inspector.ReadyAsync(node);
         }
 
         // `make limits` gives each kind its own flood at each node. The regular suite mixes the kinds that have the same checks.
@@ -53,8 +53,8 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         (string Name, Func<int, byte[]> Opening)[] floods = Flood.IsFullSize
             ? [.. Kinds, .. Kinds, .. Kinds]
             : [("mixed", number => alike[number % alike.Length].Opening(number)), Kinds.Single(kind => IsHealthCheck(kind.Name))];
-        for (int turn = 0; turn < floods.Length; turn++) await FloodAsync(eyes, (turn % 3) + 1, floods[turn]);
-        Assert.Null(await eyes.FindDifferenceAsync());
+        for (int turn = 0; turn < floods.Length; turn++) await FloodAsync(inspector, (turn % 3) + 1, floods[turn]);
+        Assert.Null(await inspector.FindDifferenceAsync());
         for (int node = 1; node <= 3; node++) Assert.DoesNotContain("Too many open files", _cluster.LogOf(node), StringComparison.Ordinal);
     }
 
@@ -87,7 +87,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         _cluster.Start(node, "env", "LOG_LEVEL=info", $"DENGINE__MONITORING__PROMETHEUS_PORT={_metrics[node - 1]}", "prlimit", $"--nofile={files}");
 
     /// <summary>The flooded node is the leader, so the restarted member and the third node's clients all depend on it.</summary>
-    private async Task FloodAsync(NodeInspector eyes, int node, (string Name, Func<int, byte[]> Opening) kind)
+    private async Task FloodAsync(NodeInspector inspector, int node, (string Name, Func<int, byte[]> Opening) kind)
     {
         (int restarted, int third) = ((node % 3) + 1, ((node + 1) % 3) + 1);
         Assert.Equal("", (await _cluster.Run("transfer", $"{node}")).Error);
@@ -101,7 +101,7 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
             Start(restarted);
             while (!_cluster[restarted].Output.Contains("listens on", StringComparison.Ordinal) && !_cluster[restarted].HasExited) await PutAsync(third);
             long start = Stopwatch.GetTimestamp();
-            await eyes.ReadyAsync(restarted);
+            await inspector.ReadyAsync(restarted);
             TimeSpan back = Stopwatch.GetElapsedTime(start);
 
             await RealCluster.UntilAsync(() => Task.FromResult(_cluster[restarted].Output.Contains($"Connected to node {node}", StringComparison.Ordinal)));

@@ -109,13 +109,13 @@ public sealed class OwnerTests : IDisposable
         Assert.Equal([.. Enumerable.Repeat(HttpStatusCode.OK, Slots), HttpStatusCode.TooManyRequests], responses);
 
         Assert.Equal(HttpStatusCode.OK, await GetAsync(HttpOf("app"), new Uri(address, "/scan?prefix=own/")));
-        await new KV.KVClient(Held(GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpClient = HttpOf("root") })))
+        await new KV.KVClient(DisposeAfterTest(GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpClient = HttpOf("root") })))
             .PutAsync(new() { Key = GrpcNode.Utf8("k") });
         cluster.Write("client", TlsCluster.Issue(cluster.Authority, "root"));
         await using DEngineClient native = cluster.Connect();
         await native.PutAsync("k", "v");
 
-        HttpClient HttpOf(string user) => Held(TlsPortTests.Https(TlsCluster.InCode(TlsCluster.Issue(cluster.Authority, user), cluster.Authority)));
+        HttpClient HttpOf(string user) => DisposeAfterTest(TlsPortTests.Https(TlsCluster.InCode(TlsCluster.Issue(cluster.Authority, user), cluster.Authority)));
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class OwnerTests : IDisposable
         HttpClient noisy = Http(cluster, await TokenOfAsync(cluster, "noisy"));
         List<HttpStatusCode> responses = [];
         while (!responses.Contains(HttpStatusCode.TooManyRequests))
-            responses.Add(Held(await noisy.GetAsync(new Uri("/watch?key=own/k", UriKind.Relative), HttpCompletionOption.ResponseHeadersRead)).StatusCode);
+            responses.Add(DisposeAfterTest(await noisy.GetAsync(new Uri("/watch?key=own/k", UriKind.Relative), HttpCompletionOption.ResponseHeadersRead)).StatusCode);
 
         await using Watching admitted = await Watching.BeginAsync(cluster.Connect(FrontEnd.Http, user: "app"), "own/k");
 
@@ -184,16 +184,16 @@ public sealed class OwnerTests : IDisposable
     [InlineData("noisy", "app")]
     [InlineData("root", "root")]
     public Task Leaked_gRPC_streams_lock_out_neither_another_user_nor_root(string leaker, string newcomer) =>
-        RunAsync(NineCalls, async cluster =>
+        RunAsync(LimitToNineCalls, async cluster =>
         {
             Lease.LeaseClient leases =
-                new(Held(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token: null) })));
+                new(DisposeAfterTest(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token: null) })));
             Metadata login = new() { { "token", await TokenOfAsync(cluster, leaker) } };
             RpcException rejection = await Assert.ThrowsAsync<RpcException>(async () =>
             {
                 while (true)
                 {
-                    AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream = Held(leases.LeaseKeepAlive(login));
+                    AsyncDuplexStreamingCall<LeaseKeepAliveRequest, LeaseKeepAliveResponse> stream = DisposeAfterTest(leases.LeaseKeepAlive(login));
                     await Task.WhenAny(stream.RequestStream.WriteAsync(new() { ID = 1 }));
                     await stream.ResponseStream.MoveNext(CancellationToken.None);
                 }
@@ -204,7 +204,7 @@ public sealed class OwnerTests : IDisposable
         });
 
     [Fact]
-    public Task A_user_that_fills_the_call_limit_with_puts_is_rejected_and_a_quiet_user_is_unaffected() => RunAsync(NineCalls, async cluster =>
+    public Task A_user_that_fills_the_call_limit_with_puts_is_rejected_and_a_quiet_user_is_unaffected() => RunAsync(LimitToNineCalls, async cluster =>
     {
         (GrpcChannel quiet, GrpcChannel flooding) =
             (Channel(cluster, await TokenOfAsync(cluster, "app")), Channel(cluster, await TokenOfAsync(cluster, "noisy")));
@@ -216,7 +216,7 @@ public sealed class OwnerTests : IDisposable
         Marshaller<byte[]> bytes = Marshallers.Create<byte[]>(static sent => sent, static received => received);
         Method<byte[], byte[]> slowPut = new(MethodType.DuplexStreaming, "etcdserverpb.KV", "Put", bytes, bytes);
         await Waiting.UntilAsync(async () => await CallsOfAsync(cluster, "noisy") == 0);
-        for (int i = 0; i < 6; i++) Held(flooding.CreateCallInvoker().AsyncDuplexStreamingCall(slowPut, host: null, default));
+        for (int i = 0; i < 6; i++) DisposeAfterTest(flooding.CreateCallInvoker().AsyncDuplexStreamingCall(slowPut, host: null, default));
         await Waiting.UntilAsync(async () => await CallsOfAsync(cluster, "noisy") == 6);
 
         await new KV.KVClient(quiet).PutAsync(put);
@@ -226,7 +226,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Fact]
-    public Task A_process_keeps_its_leases_alive_although_its_user_has_leaked_all_calls() => RunAsync(NineCalls, async cluster =>
+    public Task A_process_keeps_its_leases_alive_although_its_user_has_leaked_all_calls() => RunAsync(LimitToNineCalls, async cluster =>
     {
         string token = await TokenOfAsync(cluster, "noisy");
         GrpcChannel leaking = Channel(cluster, token);
@@ -239,7 +239,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Fact]
-    public Task A_stream_is_evicted_from_the_connection_that_leaked_them_and_not_from_its_users_newest_connection() => RunAsync(NineCalls, async cluster =>
+    public Task A_stream_is_evicted_from_the_connection_that_leaked_them_and_not_from_its_users_newest_connection() => RunAsync(LimitToNineCalls, async cluster =>
     {
         string token = await TokenOfAsync(cluster, "noisy");
         (GrpcChannel leaking, GrpcChannel healthy) = (Channel(cluster, token), Channel(cluster, token));
@@ -280,14 +280,14 @@ public sealed class OwnerTests : IDisposable
 
         Session put = await Session.Run(["put", "k", "v", "--user", $"root:{password}", .. cluster.ArgumentsFor(1)]);
         Assert.True(put.ExitCode == 0, put.Error);
-        GrpcChannel channel = Held(GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpClient = Https() }));
+        GrpcChannel channel = DisposeAfterTest(GrpcChannel.ForAddress(address, new GrpcChannelOptions { HttpClient = Https() }));
         AuthenticateResponse login = await new Auth.AuthClient(channel).AuthenticateAsync(new() { Name = "root", Password = password });
         await new KV.KVClient(channel).PutAsync(new() { Key = GrpcNode.Utf8("k") }, new Metadata { { "token", login.Token } });
         await using DEngineClient root = Native($"requestTimeout=60s,user=root,password={password}"), noisy = Native("requestTimeout=1s");
         await root.PutAsync("k", "v");
         await Assert.ThrowsAsync<NoLeaderException>(() => noisy.PutAsync("own/k", "v").AsTask());
 
-        HttpClient Https() => Held(TlsPortTests.Https(TlsCluster.InCode(TlsCluster.Issue(cluster.Authority, "noisy"), cluster.Authority)));
+        HttpClient Https() => DisposeAfterTest(TlsPortTests.Https(TlsCluster.InCode(TlsCluster.Issue(cluster.Authority, "noisy"), cluster.Authority)));
 
         DEngineClient Native(string settings) => DEngineClient.Connect(
         [
@@ -296,7 +296,7 @@ public sealed class OwnerTests : IDisposable
         ]);
     }
 
-    private static void NineCalls(DEngineOptions options) => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (Slots, 1);
+    private static void LimitToNineCalls(DEngineOptions options) => (options.Limits.MaxConnections, options.Watch.MaxWatcherCount) = (Slots, 1);
 
     private static async Task RenewAsync(KeepAlive stream)
     {
@@ -336,7 +336,7 @@ public sealed class OwnerTests : IDisposable
 
     private async Task<KeepAlive> KeepAliveAsync(GrpcChannel channel)
     {
-        KeepAlive stream = Held(new Lease.LeaseClient(channel).LeaseKeepAlive());
+        KeepAlive stream = DisposeAfterTest(new Lease.LeaseClient(channel).LeaseKeepAlive());
         await RenewAsync(stream);
         return stream;
     }
@@ -349,11 +349,11 @@ public sealed class OwnerTests : IDisposable
     }
 
     private GrpcChannel Channel(FrontEndCluster cluster, string token) =>
-        Held(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token) }));
+        DisposeAfterTest(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token) }));
 
     private HttpClient Http(FrontEndCluster cluster, string? token, string from = "127.0.0.1")
     {
-        HttpClient http = Held(new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0, ConnectCallback = ConnectAsync }));
+        HttpClient http = DisposeAfterTest(new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0, ConnectCallback = ConnectAsync }));
         (http.BaseAddress, http.Timeout) = (new Uri($"http://{cluster.Nodes.Endpoints[0]}"), RealCluster.WaitLimit);
         if (token is not null) http.DefaultRequestHeaders.Add("token", token);
         return http;
@@ -367,7 +367,7 @@ public sealed class OwnerTests : IDisposable
         }
     }
 
-    private T Held<T>(T held)
+    private T DisposeAfterTest<T>(T held)
         where T : IDisposable
     {
         _held.Add(held);

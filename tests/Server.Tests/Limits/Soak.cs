@@ -29,13 +29,13 @@ internal sealed class Soak : IDisposable
     /// <exception cref="FindingException">Memory, descriptors or disk usage grew.</exception>
     public async Task RunAsync(int minutes)
     {
-        using NodeInspector eyes = new(_cluster);
+        using NodeInspector inspector = new(_cluster);
         for (int node = 1; node <= 3; node++) _cluster.Start(node);
         await _cluster.PutAsync("first", "1");
         await using DEngineClient native = new(new DEngineClientOptions { Endpoints = _cluster.Addresses, RequestTimeout = TimeSpan.FromSeconds(5) });
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(8) };
         WriteMethod[] ways = [(key, value) =>
-            AskAsync(native, key, value), .. _cluster.Addresses.Select(address => new WriteMethod((key, value) => AskAsync(http, address, key, value)))];
+            PutOrGetAsync(native, key, value), .. _cluster.Addresses.Select(address => new WriteMethod((key, value) => PutOrGetAsync(http, address, key, value)))];
         using CancellationTokenSource stop = new();
         Task[] callers = [.. Enumerable.Range(0, Callers).Select(caller => CallAsync(caller, ways, stop.Token))];
         List<long[]> samples = [];
@@ -50,7 +50,7 @@ internal sealed class Soak : IDisposable
             await _cluster.Run("transfer", $"{(minute % 4 < 2 ? victim : 3)}");
             await _cluster[victim].KillAsync();
             _cluster.Start(victim);
-            await eyes.ReadyAsync(victim);
+            await inspector.ReadyAsync(victim);
         }
 
         await stop.CancelAsync();
@@ -67,13 +67,13 @@ internal sealed class Soak : IDisposable
         if (growth > 1.25) throw new FindingException("that is not flat");
     }
 
-    private static async Task AskAsync(DEngineClient native, string key, string? value)
+    private static async Task PutOrGetAsync(DEngineClient native, string key, string? value)
     {
         if (value is null) await native.GetAsync(key);
         else await native.PutAsync(key, value);
     }
 
-    private static async Task AskAsync(HttpClient http, string address, string key, string? value)
+    private static async Task PutOrGetAsync(HttpClient http, string address, string key, string? value)
     {
         using HttpResponseMessage response = await (value is null
             ? http.GetAsync(new Uri($"http://{address}/get?key={key}"))

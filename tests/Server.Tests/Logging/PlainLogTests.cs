@@ -9,11 +9,11 @@ namespace DEngine.Server.Tests.Logging;
 /// <summary>Control characters from callers are escaped in a log, and callers' values are never logged.</summary>
 public sealed class PlainLogTests
 {
-    private const string Acting = "a\a\e[2J\u009B2J\u202Eb\nc", Plain = @"a\u0007\u001b[2J\u009b2J\u202eb | c";
+    private const string WithControlCharacters = "a\a\e[2J\u009B2J\u202Eb\nc", Escaped = @"a\u0007\u001b[2J\u009b2J\u202eb | c";
 
     [Fact]
     public void A_line_of_the_servers_log_has_no_control_characters() =>
-        Assert.EndsWith($"DEngine.Http {Plain} grüße 👩‍🔬", LogLine.Format(LogLevel.Debug, "DEngine.Http", $"{Acting} grüße 👩‍🔬"), StringComparison.Ordinal);
+        Assert.EndsWith($"DEngine.Http {Escaped} grüße 👩‍🔬", LogLine.Format(LogLevel.Debug, "DEngine.Http", $"{WithControlCharacters} grüße 👩‍🔬"), StringComparison.Ordinal);
 
     [Fact]
     public async Task An_applications_logger_gets_no_control_characters_and_no_piece_of_a_malformed_value()
@@ -24,10 +24,10 @@ public sealed class PlainLogTests
 
         Assert.Equal(400, (await client.PostAsync("/put", "{'key':'k','value':topsecret}")).Code);
         Assert.Equal(400, (await client.PostAsync("/put", "{'key':'k','topsecret':''}")).Code);
-        Assert.Equal(501, (await client.PostAsync($"/v3/{Uri.EscapeDataString(Acting)}")).Code);
+        Assert.Equal(501, (await client.PostAsync($"/v3/{Uri.EscapeDataString(WithControlCharacters)}")).Code);
 
-        await RealCluster.UntilAsync(() => Task.FromResult(recorder.Texts.Contains($"/v3/{Plain}")));
-        Assert.Contains(recorder.Texts, text => text.StartsWith($"Request to /v3/{Plain} failed with status 501", StringComparison.Ordinal));
+        await RealCluster.UntilAsync(() => Task.FromResult(recorder.Texts.Contains($"/v3/{Escaped}")));
+        Assert.Contains(recorder.Texts, text => text.StartsWith($"Request to /v3/{Escaped} failed with status 501", StringComparison.Ordinal));
         Assert.DoesNotContain(recorder.Texts, text => text.Contains("topsecret", StringComparison.Ordinal) || text.AsSpan().ContainsAny("\a\e\u009B\u202E\n"));
     }
 

@@ -128,10 +128,10 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await StartAsync(cluster, 1, 2, 3);
         await RunAdminCommandAsync(cluster, "promote", "2", "3");
 
-        using NodeInspector eyes = new(cluster);
+        using NodeInspector inspector = new(cluster);
         for (int node = 1; node <= 3; node++)
-            Assert.Equal(Enumerable.Range(0, 10).ToDictionary(i => $"key{i}", i => $"{i}"), await eyes.ScanAsync(node, "key"));
-        Assert.Null(await eyes.FindDifferenceAsync());
+            Assert.Equal(Enumerable.Range(0, 10).ToDictionary(i => $"key{i}", i => $"{i}"), await inspector.ScanAsync(node, "key"));
+        Assert.Null(await inspector.FindDifferenceAsync());
     }
 
     private static DEngineClient Connect(IReadOnlyList<string> endpoints) =>
@@ -141,9 +141,9 @@ public sealed class MembershipTests(ITestOutputHelper output)
 
     private static async Task StartAsync(RealCluster cluster, params int[] nodes)
     {
-        using NodeInspector eyes = new(cluster);
+        using NodeInspector inspector = new(cluster);
         foreach (int node in nodes) cluster.Start(node);
-        foreach (int node in nodes) await eyes.ReadyAsync(node);
+        foreach (int node in nodes) await inspector.ReadyAsync(node);
     }
 
     /// <summary>Retries an admin request while its outcome is unknown, because a busy machine may take longer than a node waits.</summary>
@@ -159,8 +159,8 @@ public sealed class MembershipTests(ITestOutputHelper output)
     /// <summary>Returns the members as a node sees them once it is up to date.</summary>
     private static async Task<string> MembersAsync(RealCluster cluster, int node)
     {
-        using NodeInspector eyes = new(cluster);
-        await eyes.ReadyAsync(node);
+        using NodeInspector inspector = new(cluster);
+        await inspector.ReadyAsync(node);
         using JsonDocument shown = JsonDocument.Parse((await Session.Run("cluster", "--json", "--endpoints", cluster.Addresses[node - 1])).Out);
         return string.Join(", ", shown.RootElement.GetProperty("members").EnumerateArray().Select(m => $"{m.GetProperty("id")} {m.GetProperty("status")}"));
     }

@@ -52,14 +52,14 @@ public sealed class CriticalAlertTests
     public async Task DEngineRequestsFail_is_shown_in_every_overview()
     {
         await using EmbeddedTestCluster cluster = await StartHealthyAsync();
-        for (int minute = 1; minute <= 10; minute++) Serve(cluster[1], minute, failures: minute == 2 ? 100 : 4, RequestOutcome.Overloaded);
-        for (int minute = 11; minute <= 20; minute++) Serve(cluster[1], minute, failures: 50, RequestOutcome.PermissionDenied);
+        for (int minute = 1; minute <= 10; minute++) RecordRequests(cluster[1], minute, failures: minute == 2 ? 100 : 4, RequestOutcome.Overloaded);
+        for (int minute = 11; minute <= 20; minute++) RecordRequests(cluster[1], minute, failures: 50, RequestOutcome.PermissionDenied);
         Assert.Empty(await AlertsOfAsync(cluster.Endpoints[0]));
 
-        for (int minute = 21; minute <= 25; minute++) Serve(cluster[1], minute, failures: 20, RequestOutcome.Overloaded);
+        for (int minute = 21; minute <= 25; minute++) RecordRequests(cluster[1], minute, failures: 20, RequestOutcome.Overloaded);
         await AssertShownAsync(cluster.Endpoints[0], cluster[1]);
 
-        for (int minute = 26; minute <= 28; minute++) Serve(cluster[1], minute, failures: 0, RequestOutcome.Overloaded);
+        for (int minute = 26; minute <= 28; minute++) RecordRequests(cluster[1], minute, failures: 0, RequestOutcome.Overloaded);
         Assert.Empty(await AlertsOfAsync(cluster.Endpoints[0]));
     }
 
@@ -227,7 +227,7 @@ public sealed class CriticalAlertTests
     }
 
     /// <summary>Records 100 requests, of which the given number fail, and has the node sample its alerts at the given minute.</summary>
-    private static void Serve(EmbeddedEngine engine, int minute, int failures, RequestOutcome failure)
+    private static void RecordRequests(EmbeddedEngine engine, int minute, int failures, RequestOutcome failure)
     {
         for (int request = 0; request < 100; request++)
         {

@@ -39,20 +39,20 @@ public sealed class MonitoringExampleTests
         string[] rules = File.ReadAllText(PathOf("alerts.yml")).Split("- alert:")[1..];
         foreach (string use in DashboardQueries().Select(query => query.GetRawText()).Concat(rules))
         {
-            string[] names = Found(use, @"\b((?:dengine|process|dotnet)_\w+)");
+            string[] names = FindMatches(use, @"\b((?:dengine|process|dotnet)_\w+)");
             Assert.True(names.Length > 0 || use.Contains("up{", StringComparison.Ordinal), $"no metric in {use}");
             foreach (string name in names)
             {
-                string series = string.Concat(Found(metrics, $"(?m)^({name}[{{ ].*)"));
+                string series = string.Concat(FindMatches(metrics, $"(?m)^({name}[{{ ].*)"));
                 Assert.True(series.Length > 0, $"the node has no {name}");
 
                 // This metric only filters nodes out of a result, and adds no label to it.
                 if (name == "dengine_is_removed") continue;
-                foreach (string label in Found(use, @"(?:\{\{|\$labels\.|by \((?:job, )?)(\w+)").Except(["job", "instance"]))
+                foreach (string label in FindMatches(use, @"(?:\{\{|\$labels\.|by \((?:job, )?)(\w+)").Except(["job", "instance"]))
                     Assert.Contains($"{label}=", series, StringComparison.Ordinal);
             }
 
-            foreach (string name in Found(use, @"(?:rate|increase)\((\w+?)(?:_bucket)?\b")) Assert.Matches($"# TYPE {name} (counter|histogram)", metrics);
+            foreach (string name in FindMatches(use, @"(?:rate|increase)\((\w+?)(?:_bucket)?\b")) Assert.Matches($"# TYPE {name} (counter|histogram)", metrics);
         }
     }
 
@@ -71,7 +71,7 @@ public sealed class MonitoringExampleTests
         await PromtoolAsync("check", "config", PathOf("prometheus.yml"));
         await PromtoolAsync("test", "rules", PathOf("alerts.test.yml"));
         Assert.Empty(
-            Found(File.ReadAllText(PathOf("alerts.yml")), @"alert: (\w+)").Except(Found(File.ReadAllText(PathOf("alerts.test.yml")), @"(DEngine\w+)")));
+            FindMatches(File.ReadAllText(PathOf("alerts.yml")), @"alert: (\w+)").Except(FindMatches(File.ReadAllText(PathOf("alerts.test.yml")), @"(DEngine\w+)")));
     }
 
     [PromtoolFact]
@@ -96,7 +96,7 @@ public sealed class MonitoringExampleTests
 
     private static string PathOf(string name) => Path.Combine(AppContext.BaseDirectory, "monitoring", name);
 
-    private static string[] Found(string text, string pattern) => [.. Regex.Matches(text, pattern).Select(match => match.Groups[1].Value)];
+    private static string[] FindMatches(string text, string pattern) => [.. Regex.Matches(text, pattern).Select(match => match.Groups[1].Value)];
 
     private static IEnumerable<JsonElement> DashboardQueries()
     {

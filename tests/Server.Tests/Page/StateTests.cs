@@ -83,7 +83,7 @@ public sealed class StateTests(SecuredNode node) : IClassFixture<SecuredNode>
     {
         using ActivityRing ring = new();
         for (int second = 0; second <= 1_000; second++) ring.Add(new ActivitySample { AtMs = second * 1_000 });
-        Assert.Equal((700_000, 1_000_000), (ring.From(0)[0].AtMs, ring.From(0)[^1].AtMs));
+        Assert.Equal((700_000, 1_000_000), (ring.SamplesSince(0)[0].AtMs, ring.SamplesSince(0)[^1].AtMs));
     }
 
     [Theory]

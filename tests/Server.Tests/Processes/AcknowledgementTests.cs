@@ -15,10 +15,10 @@ public sealed class AcknowledgementTests
     public async Task A_log_on_FASTER_syncs_the_entry_and_the_commit_before_the_response_is_sent()
     {
         List<string> calls = await TraceOnePutAsync("faster");
-        int written = Next(calls, 0, call => IsOf(call, "pwrite64", ".seg") && call.Contains(Value, StringComparison.Ordinal));
-        int synced = Next(calls, written, call => IsOf(call, "fdatasync", ".seg") && IsDone(call));
-        int committed = Next(calls, synced, call => IsOf(call, "pwrite64", "faster-log.commit"));
-        int commitSynced = Next(calls, committed, call => IsOf(call, "fdatasync", "faster-log.commit") && IsDone(call));
+        int written = Next(calls, 0, call => IsCallOnFile(call, "pwrite64", ".seg") && call.Contains(Value, StringComparison.Ordinal));
+        int synced = Next(calls, written, call => IsCallOnFile(call, "fdatasync", ".seg") && HasSucceeded(call));
+        int committed = Next(calls, synced, call => IsCallOnFile(call, "pwrite64", "faster-log.commit"));
+        int commitSynced = Next(calls, committed, call => IsCallOnFile(call, "fdatasync", "faster-log.commit") && HasSucceeded(call));
         Next(calls, commitSynced, IsResponse);
         Assert.Equal(-1, calls.FindIndex(0, commitSynced, call => IsResponse(call)));
     }
@@ -27,16 +27,16 @@ public sealed class AcknowledgementTests
     public async Task The_write_ahead_log_syncs_the_entry_before_the_response_is_sent()
     {
         List<string> calls = await TraceOnePutAsync("wal");
-        int written = Next(calls, 0, call => IsOf(call, "pwrite64", "/wal-") && call.Contains(Value, StringComparison.Ordinal));
-        int synced = Next(calls, written, call => IsOf(call, "fdatasync", "/wal-") && IsDone(call));
+        int written = Next(calls, 0, call => IsCallOnFile(call, "pwrite64", "/wal-") && call.Contains(Value, StringComparison.Ordinal));
+        int synced = Next(calls, written, call => IsCallOnFile(call, "fdatasync", "/wal-") && HasSucceeded(call));
         Next(calls, synced, IsResponse);
         Assert.Equal(-1, calls.FindIndex(0, synced, call => IsResponse(call)));
     }
 
-    private static bool IsOf(string call, string name, string file) =>
+    private static bool IsCallOnFile(string call, string name, string file) =>
         call.StartsWith(name + "(", StringComparison.Ordinal) && call[..call.IndexOf('>', StringComparison.Ordinal)].Contains(file, StringComparison.Ordinal);
 
-    private static bool IsDone(string call) => call.EndsWith("= 0", StringComparison.Ordinal);
+    private static bool HasSucceeded(string call) => call.EndsWith("= 0", StringComparison.Ordinal);
 
     private static bool IsResponse(string call) =>
         call.StartsWith("send", StringComparison.Ordinal) && call.Contains("revision", StringComparison.Ordinal);

@@ -62,14 +62,14 @@ public sealed class DirectoryTests
     public async Task The_copied_directory_of_another_node_is_rejected_even_in_a_single_node_cluster()
     {
         using RealCluster cluster = new(nodes: 2);
-        using (RealNode alone = RealNode.Override(cluster.Configure(1), [Only(cluster, 1)]))
+        using (RealNode alone = RealNode.Override(cluster.Configure(1), [SingleMemberSetting(cluster, 1)]))
         {
             await cluster.LeaderAsync();
             Assert.Equal(0, await alone.TerminateAsync());
         }
 
         CopyDirectory(cluster.DataOf(1), cluster.DataOf(2));
-        using RealNode copy = RealNode.Override(cluster.Configure(2), [Only(cluster, 2)]);
+        using RealNode copy = RealNode.Override(cluster.Configure(2), [SingleMemberSetting(cluster, 2)]);
         Assert.Equal(2, await copy.WaitForExitAsync());
         string line = LineWith(copy, "failed to start");
         Assert.Contains("belongs to node 1 of cluster \"dengine\", but this is node 2", line, StringComparison.Ordinal);
@@ -84,7 +84,7 @@ public sealed class DirectoryTests
         Assert.Contains("notes.txt", reset.Out, StringComparison.Ordinal);
         Assert.Equal(["LOCK", "notes.txt"],
             Directory.EnumerateFileSystemEntries(cluster.DataOf(2)).Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal));
-        using RealNode fresh = RealNode.Override(cluster.Configure(2), [Only(cluster, 2)]);
+        using RealNode fresh = RealNode.Override(cluster.Configure(2), [SingleMemberSetting(cluster, 2)]);
         Assert.Equal(2, await cluster.LeaderAsync());
         Assert.Equal(0, await fresh.TerminateAsync());
     }
@@ -145,7 +145,7 @@ public sealed class DirectoryTests
         }
     }
 
-    private static string Only(RealCluster cluster, int node) =>
+    private static string SingleMemberSetting(RealCluster cluster, int node) =>
         $$"""cluster.initial_cluster=[{ id = {{node}}, address = "{{cluster.Addresses[node - 1]}}" }]""";
 
     private static string LineWith(RealNode node, string text) =>

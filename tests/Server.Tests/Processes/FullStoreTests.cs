@@ -32,7 +32,7 @@ public sealed class FullStoreTests : IDisposable
     public async Task A_volume_without_a_limit_takes_writes()
     {
         using RealCluster cluster = await StartAsync(megabytes: 0);
-        await MustAsync(cluster, "put", new { key = "key", value = Value });
+        await PostExpectingSuccessAsync(cluster, "put", new { key = "key", value = Value });
     }
 
     [SmallDiskFact]
@@ -64,19 +64,19 @@ public sealed class FullStoreTests : IDisposable
     public async Task A_lease_is_renewed_and_expires_on_a_full_disk_and_its_keys_free_their_space()
     {
         using RealCluster cluster = await StartAsync(megabytes: 40);
-        string lease = (await MustAsync(cluster, "lease/grant", new { ttl_secs = 5 })).GetProperty("id").GetString()!;
+        string lease = (await PostExpectingSuccessAsync(cluster, "lease/grant", new { ttl_secs = 5 })).GetProperty("id").GetString()!;
         using (CancellationTokenSource filled = new())
         {
             Task renewing = RenewAsync(filled.Token);
             await FillAsync(cluster, lease);
-            await MustAsync(cluster, "lease/keepalive", new { id = lease });
+            await PostExpectingSuccessAsync(cluster, "lease/keepalive", new { id = lease });
             await filled.CancelAsync();
             await renewing;
         }
 
         await RealCluster.UntilAsync(async () => await cluster.ViewOfAsync(1) is var view
             && view.GetProperty("store_keys").GetInt64() == 0 && view.GetProperty("disk_free_bytes").GetInt64() > 30 << 20);
-        await MustAsync(cluster, "put", new { key = "after", value = Value });
+        await PostExpectingSuccessAsync(cluster, "put", new { key = "after", value = Value });
 
         async Task RenewAsync(CancellationToken end)
         {
@@ -94,7 +94,7 @@ public sealed class FullStoreTests : IDisposable
         int count = await FillAsync(cluster);
 
         for (int node = 1; node <= 3; node++) await UntilAlarmAsync(cluster, node);
-        await MustAsync(cluster, "delete", new { prefix = "k" });
+        await PostExpectingSuccessAsync(cluster, "delete", new { prefix = "k" });
         await PutAsync(cluster, count / 2);
     }
 
@@ -106,7 +106,7 @@ public sealed class FullStoreTests : IDisposable
         await FillAsync(cluster,
             batch => ("txn", new { success = Enumerable.Range(0, 100).Select(i => new { put = new { key = $"k{batch}/{i}".PadRight(1000), value = "" } }) }));
 
-        await MustAsync(cluster, "delete", new { prefix = "k" });
+        await PostExpectingSuccessAsync(cluster, "delete", new { prefix = "k" });
         await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(1)).GetProperty("disk_free_bytes").GetInt64() > 50 << 20);
     }
 
@@ -129,16 +129,16 @@ public sealed class FullStoreTests : IDisposable
     public async Task Delete_compact_and_defrag_remove_the_values_from_pages_and_history()
     {
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
-        for (int i = 0; i < 400; i++) await MustAsync(cluster, "put", new { key = $"k{i}", value = Value });
+        for (int i = 0; i < 400; i++) await PostExpectingSuccessAsync(cluster, "put", new { key = $"k{i}", value = Value });
         await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(1)).GetProperty("page_bytes").GetInt64() > 20 << 20);
-        long deleted = (await MustAsync(cluster, "delete", new { prefix = "k" })).GetProperty("revision").GetInt64();
+        long deleted = (await PostExpectingSuccessAsync(cluster, "delete", new { prefix = "k" })).GetProperty("revision").GetInt64();
 
         // Before the compaction, defrag has nothing to free.
         Assert.Equal(0, (await cluster.Run("defrag")).ExitCode);
         Assert.Equal(0, (await cluster.Run("get", "k7", "--revision", $"{deleted - 1}")).ExitCode);
 
-        await MustAsync(cluster, "compact", new { revision = deleted });
-        await MustAsync(cluster, "v3/maintenance/defragment", new { });
+        await PostExpectingSuccessAsync(cluster, "compact", new { revision = deleted });
+        await PostExpectingSuccessAsync(cluster, "v3/maintenance/defragment", new { });
         await RealCluster.UntilAsync(async () => await cluster.ViewOfAsync(1) is var view
             && view.GetProperty("page_bytes").GetInt64() + view.GetProperty("store_history_bytes").GetInt64() < 8 << 20
             && view.GetProperty("store_keys").GetInt64() == 1);
@@ -152,7 +152,7 @@ public sealed class FullStoreTests : IDisposable
         await FillAsync(cluster);
         await RealCluster.UntilAsync(() => HasAlarmAsync(cluster, 1));
 
-        await MustAsync(cluster, "delete", new { key = "k0" });
+        await PostExpectingSuccessAsync(cluster, "delete", new { key = "k0" });
         await RealCluster.UntilAsync(async () => !await HasAlarmAsync(cluster, 1));
     }
 
@@ -172,7 +172,7 @@ public sealed class FullStoreTests : IDisposable
     /// </summary>
     private async Task DeleteEverySecondKeyAndWriteAsync(RealCluster cluster, int count)
     {
-        for (int i = 0; i < count; i += 2) await MustAsync(cluster, "delete", new { key = $"k{i}" });
+        for (int i = 0; i < count; i += 2) await PostExpectingSuccessAsync(cluster, "delete", new { key = $"k{i}" });
         await PutAsync(cluster, count / 8);
         for (int i = 1; i < count; i += 2) Assert.Contains(Value, await _http.GetStringAsync(UriOf(cluster, 1, $"get?key=k{i}")), StringComparison.Ordinal);
     }
@@ -214,7 +214,7 @@ public sealed class FullStoreTests : IDisposable
     private async Task<bool> HasAlarmAsync(RealCluster cluster, int node) =>
         (await PostAsync(cluster, node, "v3/maintenance/alarm", new { action = "GET" })).Answer.ToString().Contains("NOSPACE", StringComparison.Ordinal);
 
-    private async Task<JsonElement> MustAsync(RealCluster cluster, string path, object body)
+    private async Task<JsonElement> PostExpectingSuccessAsync(RealCluster cluster, string path, object body)
     {
         (HttpStatusCode status, JsonElement response) = await PostAsync(cluster, 1, path, body);
         Assert.True(status == HttpStatusCode.OK, $"{path}: {response}");

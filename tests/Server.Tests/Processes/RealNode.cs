@@ -49,7 +49,7 @@ internal sealed class RealNode : IDisposable
         string config = Array.Find(command, argument => argument.StartsWith("CONFIG_PATH=", StringComparison.Ordinal)) ?? command[0];
         string name = $"{Path.GetFileNameWithoutExtension(config)}-pid{Id}";
         string? Describe() =>
-            FindMishap() is { } mishap ? $"The process {name} {mishap}. Its last lines:\n{string.Join('\n', Output.Split('\n').TakeLast(12))}" : null;
+            DescribeUnexpectedFailure() is { } mishap ? $"The process {name} {mishap}. Its last lines:\n{string.Join('\n', Output.Split('\n').TakeLast(12))}" : null;
         NodeWatch.Add(name, () => Output, Describe, isRunning: () => !_isDisposed && !_isSignalled && !_process.HasExited);
     }
 
@@ -171,7 +171,7 @@ internal sealed class RealNode : IDisposable
 
     private void OnEnding()
     {
-        NoteExit();
+        RecordUnrequestedExit();
         _isSignalled = true;
     }
 
@@ -179,15 +179,15 @@ internal sealed class RealNode : IDisposable
     /// Records the exit code if the process has exited without being asked to. After the test has sent a signal, code 0 and the codes of INT, KILL
     /// and TERM are expected. Any other code means a crash during shutdown, and is recorded too.
     /// </summary>
-    private void NoteExit()
+    private void RecordUnrequestedExit()
     {
         if (_isDisposed || !_process.HasExited) return;
         if (!_isSignalled || _process.ExitCode is not (0 or 128 + 2 or 128 + 9 or 128 + 15)) _unaskedExitCode = _process.ExitCode;
     }
 
-    private string? FindMishap()
+    private string? DescribeUnexpectedFailure()
     {
-        NoteExit();
+        RecordUnrequestedExit();
         if (Output.Contains(nameof(InvariantViolationException), StringComparison.Ordinal)) return "has broken an invariant";
         if (_isEndAwaited) return null;
         if (_unaskedExitCode is { } code) return $"has ended by itself, with code {code}";

@@ -92,16 +92,16 @@ public sealed class RescueTests
         string[] snapshots = Directory.GetFiles(cluster.DataOf(1), "*.snap");
         string aside = cluster.MakeDataOf(8);
         foreach (string snapshot in snapshots) File.Move(snapshot, Path.Combine(aside, Path.GetFileName(snapshot)));
-        await StartInVainAsync();
+        await AssertStartFailsAsync();
 
         // The first attempt to put the snapshots back leaves them truncated.
         foreach (string snapshot in snapshots) File.WriteAllBytes(snapshot, File.ReadAllBytes(Path.Combine(aside, Path.GetFileName(snapshot)))[..100]);
-        await StartInVainAsync();
+        await AssertStartFailsAsync();
         foreach (string snapshot in snapshots) File.Move(Path.Combine(aside, Path.GetFileName(snapshot)), snapshot, overwrite: true);
         cluster.Start(1);
         Assert.Equal("29\n", (await cluster.Run("get", "count")).Out);
 
-        async Task StartInVainAsync()
+        async Task AssertStartFailsAsync()
         {
             cluster.Start(1);
             Assert.NotEqual(0, await cluster[1].WaitForExitAsync());

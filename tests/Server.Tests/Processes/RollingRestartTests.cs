@@ -87,7 +87,7 @@ public sealed class RollingRestartTests
                 using HttpResponseMessage response = await http.SendAsync(put);
                 Assert.DoesNotContain("still starting", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
             }
-            catch (HttpRequestException rejected) when (WasNotTaken(rejected))
+            catch (HttpRequestException rejected) when (WasNotAccepted(rejected))
             {
                 await Task.Delay(1);
                 await PutAsync();
@@ -148,9 +148,9 @@ public sealed class RollingRestartTests
     }
 
     /// <summary>Starts each request at the next node in turn, so that every node has busy connections when it is stopped.</summary>
-    private static Task AtAnyAsync(ref int turn, Func<int, Task> put) => FromAsync(turn++, put);
+    private static Task AtAnyAsync(ref int turn, Func<int, Task> put) => TryNodesInTurnAsync(turn++, put);
 
-    private static async Task FromAsync(int first, Func<int, Task> put)
+    private static async Task TryNodesInTurnAsync(int first, Func<int, Task> put)
     {
         for (int turn = first; ; turn++)
         {
@@ -159,7 +159,7 @@ public sealed class RollingRestartTests
                 await put(turn % 3);
                 return;
             }
-            catch (Exception error) when (WasNotTaken(error) && turn < first + 2)
+            catch (Exception error) when (WasNotAccepted(error) && turn < first + 2)
             {
             }
         }
@@ -169,8 +169,8 @@ public sealed class RollingRestartTests
     /// Whether the request failed to connect, and so was certainly not accepted. This covers a call above the last stream id of a GOAWAY, because the
     /// HTTP library retries such a call itself, and then finds the port closed.
     /// </summary>
-    private static bool WasNotTaken(Exception? error) => error is not null
+    private static bool WasNotAccepted(Exception? error) => error is not null
         && (error is SocketException { SocketErrorCode: SocketError.ConnectionRefused }
             or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError }
-            || WasNotTaken(error.InnerException));
+            || WasNotAccepted(error.InnerException));
 }

@@ -7,7 +7,7 @@ public sealed class ServiceOnFullDiskTests
 {
     public const string Verb = "service-on-full-disk";
 
-    private const string OfFollowers = "The disk of node 2 is full";
+    private const string FollowerDiskFullMessage = "The disk of node 2 is full";
 
     [SmallDiskFact]
     public Task A_command_is_rejected_on_a_full_disk_and_succeeds_when_space_is_freed() => RunAsync(FeatureLevel.Newest, "The disk of node 1 is full");
@@ -16,12 +16,12 @@ public sealed class ServiceOnFullDiskTests
     public Task The_error_names_the_disk_even_if_the_leaders_release_reports_no_cause() => RunAsync(FeatureLevel.Fourth, "The disk of the leader");
 
     [SmallDiskFact]
-    public Task A_shrinking_command_succeeds_when_only_the_followers_are_full() => RunAsync(FeatureLevel.Newest, OfFollowers);
+    public Task A_shrinking_command_succeeds_when_only_the_followers_are_full() => RunAsync(FeatureLevel.Newest, FollowerDiskFullMessage);
 
     /// <summary>Runs the application. By the time the disk fills, its handler has handled every event, and old events have been dropped.</summary>
     internal static async Task<int> ServeAsync(string volume, string level, string cause)
     {
-        if (cause == OfFollowers) return await ServeWithFullFollowersAsync(volume);
+        if (cause == FollowerDiskFullMessage) return await ServeWithFullFollowersAsync(volume);
         StoredEventOptions events = new StoredEventOptions { BytesMax = 16 << 10 }.AddHandler<Shop.Bought>("Mailer", (_, _, _) => Task.CompletedTask);
         var services = new EngineServices
         {
@@ -71,7 +71,7 @@ public sealed class ServiceOnFullDiskTests
 
         await File.WriteAllBytesAsync(Path.Combine(volume, "filler"), new byte[new DriveInfo(volume).AvailableFreeSpace - (3 << 20)]);
         await Waiting.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.RejectsKeys));
-        Assert.StartsWith(OfFollowers, await RejectionAsync(pile.SendAsync(new Pile.Add())), StringComparison.Ordinal);
+        Assert.StartsWith(FollowerDiskFullMessage, await RejectionAsync(pile.SendAsync(new Pile.Add())), StringComparison.Ordinal);
         Assert.Equal(0, await pile.SendAsync(new Pile.Clear()));
         return 0;
     }

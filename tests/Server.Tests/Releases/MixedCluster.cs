@@ -51,7 +51,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     public async Task LogInAsync(string user, string password)
     {
         string? response = null;
-        await RealCluster.UntilAsync(async () => (response = await AskAsync(1, "login", $$"""{"user":"{{user}}","password":"{{password}}"}""")) is not null);
+        await RealCluster.UntilAsync(async () => (response = await TrySendAsync(1, "login", $$"""{"user":"{{user}}","password":"{{password}}"}""")) is not null);
         _token = JsonDocument.Parse(response!).RootElement.GetProperty("token").GetString();
         _credentials = ["--user", $"{user}:{password}"];
     }
@@ -87,13 +87,13 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     public async Task<JsonElement> ViewOfAsync(int node)
     {
         string? view = null;
-        await RealCluster.UntilAsync(async () => (view = await AskAsync(node, "cluster")) is not null);
+        await RealCluster.UntilAsync(async () => (view = await TrySendAsync(node, "cluster")) is not null);
         return JsonDocument.Parse(view!).RootElement;
     }
 
     public async Task<string?> LevelAtAsync(int node) => (await ViewOfAsync(node)).GetProperty("feature_level").GetString();
 
-    public Task UntilReadyAsync(int node) => RealCluster.UntilAsync(async () => await AskAsync(node, "readyz") is not null);
+    public Task UntilReadyAsync(int node) => RealCluster.UntilAsync(async () => await TrySendAsync(node, "readyz") is not null);
 
     /// <summary>Waits for more writes than there are between two snapshots.</summary>
     public Task UntilWrittenAsync()
@@ -138,7 +138,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
         {
             // The key is also the value. It is padded because a page stores a value apart from its key only if the value is longer than 32 bytes.
             string key = $"{Prefix}{i}".PadRight(40, '-');
-            if (await AskAsync(1 + (i % 3), "put", $$"""{"key":"{{key}}","value":"{{key}}"}""") is not null) _acknowledged.Enqueue(key);
+            if (await TrySendAsync(1 + (i % 3), "put", $$"""{"key":"{{key}}","value":"{{key}}"}""") is not null) _acknowledged.Enqueue(key);
             await Task.Delay(10, CancellationToken.None);
         }
     }
@@ -146,7 +146,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     private async Task<bool> HasEveryWriteAsync(int node)
     {
         var held = new HashSet<string?>();
-        for (string after = ""; await AskAsync(node, $"scan?prefix={Prefix}&limit=500&consistency=eventual{after}") is { } body;)
+        for (string after = ""; await TrySendAsync(node, $"scan?prefix={Prefix}&limit=500&consistency=eventual{after}") is { } body;)
         {
             JsonElement page = JsonDocument.Parse(body).RootElement;
             string?[] values = [.. page.GetProperty("entries").EnumerateArray().Select(entry => entry.GetProperty("value").GetString())];
@@ -159,7 +159,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     }
 
     /// <returns>The body of a response with status 200, or null after any other response or none.</returns>
-    private async Task<string?> AskAsync(int node, string route, string? posted = null)
+    private async Task<string?> TrySendAsync(int node, string route, string? posted = null)
     {
         using var request = new HttpRequestMessage(posted is null ? HttpMethod.Get : HttpMethod.Post, $"http://{Nodes.Addresses[node - 1]}/{route}");
         if (posted is not null) request.Content = new StringContent(posted);

@@ -13,7 +13,7 @@ public sealed class RollingUpdateTests
 {
     private const string Password = "a password";
 
-    private static readonly string Newest = $"{FeatureLevel.Newest}", Needed = $"Install DEngine {Newest}";
+    private static readonly string Newest = $"{FeatureLevel.Newest}", InstallAdvice = $"Install DEngine {Newest}";
 
     private static readonly Dictionary<string, string> Levels = new()
     {
@@ -110,11 +110,11 @@ public sealed class RollingUpdateTests
         {
             for (int node = 1; node <= 3; node++)
             {
-                await using DEngineClient late = cluster.Connect(node, "late", Password), stranger = cluster.Connect(node);
+                await using DEngineClient late = cluster.Connect(node, "late", Password), anonymous = cluster.Connect(node);
                 Assert.Equal("old", (await late.GetAtAsync("jobs/past", old))?.ValueText);
                 Assert.Equal(lease.Id, (await late.GetAsync("jobs/past"))?.Lease);
                 await Assert.ThrowsAsync<PermissionDeniedException>(() => late.GetAsync("secret").AsTask());
-                await Assert.ThrowsAsync<UnauthenticatedException>(() => stranger.PutAsync("jobs/past", "strange").AsTask());
+                await Assert.ThrowsAsync<UnauthenticatedException>(() => anonymous.PutAsync("jobs/past", "strange").AsTask());
             }
         }
     }
@@ -130,7 +130,7 @@ public sealed class RollingUpdateTests
         string backup = nodes.DataOf(1) + ".backup";
         await cluster.RunAsync("snapshot", "save", backup);
         using RealNode restore = RealNode.Run(ReleasedTheoryAttribute.ProgramOf(release), "snapshot", "restore", backup, "--data-dir", nodes.DataOf(9));
-        await restore.UntilOutputContainsAsync(Needed);
+        await restore.UntilOutputContainsAsync(InstallAdvice);
         Assert.NotEqual(0, await restore.WaitForExitAsync());
 
         await cluster.StopAsync(3);
@@ -138,7 +138,7 @@ public sealed class RollingUpdateTests
         cluster.StartReleased(3);
         string rejection = "";
         await Waiting.UntilAsync(
-            async () => (rejection = (await nodes.Run("replace", "3")).Error).Contains(Needed, StringComparison.Ordinal),
+            async () => (rejection = (await nodes.Run("replace", "3")).Error).Contains(InstallAdvice, StringComparison.Ordinal),
             () => string.Join(Environment.NewLine, rejection, nodes[1].Output, nodes[2].Output, nodes[3].Output));
         await nodes.PutAsync("second", "2");
         await cluster.StopAsync(3);
@@ -205,11 +205,11 @@ public sealed class RollingUpdateTests
         }
 
         await cluster.StopAsync(3);
-        string[] data = DataOf(cluster.Nodes.DataOf(3));
+        string[] data = HashDataFiles(cluster.Nodes.DataOf(3));
         cluster.StartReleased(3);
-        await cluster.Nodes[3].UntilOutputContainsAsync(Needed);
+        await cluster.Nodes[3].UntilOutputContainsAsync(InstallAdvice);
         Assert.NotEqual(0, await cluster.Nodes[3].WaitForExitAsync());
-        Assert.Equal(data, DataOf(cluster.Nodes.DataOf(3)));
+        Assert.Equal(data, HashDataFiles(cluster.Nodes.DataOf(3)));
         await cluster.UntilWrittenAsync();
         cluster.Nodes.Start(3);
         await cluster.UntilReadyAsync(3);
@@ -246,7 +246,7 @@ public sealed class RollingUpdateTests
     /// Hashes the log, vote and snapshots. Other files are left out, because before it reads these, a starting node takes the lock, counts the
     /// startup in the file "identity", and deletes a snapshot that a shutdown left unfinished.
     /// </summary>
-    private static string[] DataOf(string directory) =>
+    private static string[] HashDataFiles(string directory) =>
     [
         .. Directory.GetFiles(directory).Where(path => Path.GetFileName(path) is not ("identity" or "LOCK" or "snapshot-new")).Order(StringComparer.Ordinal)
             .Select(path => $"{Path.GetFileName(path)} {Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(path)))}"),

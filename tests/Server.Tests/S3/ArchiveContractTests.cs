@@ -107,5 +107,5 @@ public sealed class ArchiveContractTests(S3Server server) : IDisposable
 
     private IArchive Open(string place, string prefix = "a") => place == "directory"
         ? new DirectoryArchive(_directory.CreateSubdirectory(prefix).FullName)
-        : Files.OpenS3(server.LocationOf($"{_directory.Name}/{prefix}"), Files.Patient with { PageFiles = 3, BatchFiles = 4 });
+        : Files.OpenS3(server.LocationOf($"{_directory.Name}/{prefix}"), Files.LongTimeoutLimits with { PageFiles = 3, BatchFiles = 4 });
 }

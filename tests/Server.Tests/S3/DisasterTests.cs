@@ -14,7 +14,7 @@ namespace DEngine.Server.Tests.S3;
 public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : IClassFixture<S3Server>
 {
     private static readonly TimeSpan HalfOfOutage = TimeSpan.FromSeconds(30);
-    private static readonly string[] Talkative = ["env", "LOG_LEVEL=debug"];
+    private static readonly string[] WithDebugLogging = ["env", "LOG_LEVEL=debug"];
 
     private readonly string _location = server.LocationOf("production");
     private readonly List<(string[] Option, string State)> _points = [];
@@ -31,14 +31,14 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
             max_log_entries_before_snapshot = 200
             retained_log_entries = 10
             {RealCluster.DefaultTimeouts}
-            """, Talkative))
+            """, WithDebugLogging))
         {
             await UntilListedAsync(archive, 1);
             await using (Writer writer = new(cluster.Addresses))
             {
-                await writer.WriteOnAsync();
+                await writer.WaitForMoreWritesAsync();
                 _points.Add(await writer.MarkRevisionAsync());
-                for (int kill = 0; kill < 3; kill++) await TimeKillAsync(cluster, writer, archive);
+                for (int kill = 0; kill < 3; kill++) await KillLeaderAndMeasureArchiveDelayAsync(cluster, writer, archive);
                 _points.Add(await writer.MarkTimeAsync());
 
                 // First S3 hangs with its connections open, and then it is gone.
@@ -55,13 +55,13 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
                 output.WriteLine(
                     $"{checkpoints} checkpoints during the outage; caught up {Stopwatch.GetElapsedTime(back).TotalSeconds:0.0} s after S3 was started again");
 
-                await TimeKillAsync(cluster, writer, archive);
+                await KillLeaderAndMeasureArchiveDelayAsync(cluster, writer, archive);
                 _points.Add(await writer.MarkRevisionAsync());
                 await UntilListedAsync(archive, writer.Last.Revision);
 
                 async Task KillAndMarkAsync(Func<Task<(string[], string)>> mark)
                 {
-                    await writer.WriteOnAsync();
+                    await writer.WaitForMoreWritesAsync();
                     await RestartAsync(cluster, writer, await KillLeaderAsync(cluster));
                     _points.Add(await mark());
                 }
@@ -89,7 +89,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
             List<string> ids = [BackupArchive.AddKey(keys)];
             using BackupArchive archive = new(location, new EngineServices().WithS3());
             using RealCluster cluster =
-                await RealCluster.StartAsync(3, $"[backup]\nto = '{location}'\ninterval_secs = 1\nencryption_key_path = '{keys}'", Talkative);
+                await RealCluster.StartAsync(3, $"[backup]\nto = '{location}'\ninterval_secs = 1\nencryption_key_path = '{keys}'", WithDebugLogging);
             await UntilListedAsync(archive, 1);
             await using (Writer writer = new(cluster.Addresses))
             {
@@ -108,7 +108,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
                     _points.Add(await (point % 2 == 0 ? writer.MarkRevisionAsync() : writer.MarkTimeAsync()));
                 }
 
-                await writer.WriteOnAsync();
+                await writer.WaitForMoreWritesAsync();
                 await UntilListedAsync(archive, writer.Last.Revision);
                 foreach ((string[] option, string state) in _points) Assert.Equal(state, await RestoreAsync(location, [.. option, "--key", keys]));
             }
@@ -154,10 +154,10 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
 
     private static async Task RestartAsync(RealCluster cluster, Writer writer, int node)
     {
-        await writer.WriteOnAsync();
-        cluster.Start(node, Talkative);
+        await writer.WaitForMoreWritesAsync();
+        cluster.Start(node, WithDebugLogging);
         await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => cluster.ViewOfAsync(node)) is null, () => cluster[node].Output);
-        await writer.WriteOnAsync();
+        await writer.WaitForMoreWritesAsync();
     }
 
     private async Task<int> KillLeaderAsync(RealCluster cluster)
@@ -172,7 +172,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
     /// Kills the leader, and prints how long its last writes take to appear in the archive. This is the worst case: the leader dies with writes that
     /// have waited for most of a backup interval.
     /// </summary>
-    private async Task TimeKillAsync(RealCluster cluster, Writer writer, BackupArchive archive)
+    private async Task KillLeaderAndMeasureArchiveDelayAsync(RealCluster cluster, Writer writer, BackupArchive archive)
     {
         await UntilListedAsync(archive, writer.Last.Revision);
         (long Revision, long At) oldest = writer.Last;
@@ -231,20 +231,20 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
         private string State => string.Join('\n', _state.Select(static entry => $"{entry.Key}={entry.Value}"));
 
         /// <summary>Waits for 250 more writes, which is enough for a checkpoint.</summary>
-        public async Task WriteOnAsync()
+        public async Task WaitForMoreWritesAsync()
         {
             int goal = _count + 250;
             await Waiting.UntilAsync(() => _count >= goal || _writing.IsCompleted);
             if (_writing.IsCompleted) await _writing;
         }
 
-        public Task<(string[], string)> MarkRevisionAsync() => InTurnAsync<(string[], string)>(async () =>
+        public Task<(string[], string)> MarkRevisionAsync() => RunExclusivelyAsync<(string[], string)>(async () =>
         {
             await PutAsync("k-mark");
             return (["--revision", $"{Last.Revision}"], State);
         });
 
-        public Task<(string[], string)> MarkTimeAsync() => InTurnAsync<(string[], string)>(async () =>
+        public Task<(string[], string)> MarkTimeAsync() => RunExclusivelyAsync<(string[], string)>(async () =>
         {
             await Task.Delay(HalfOfPause);
             string time = DateTime.UtcNow.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
@@ -263,7 +263,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
         {
             for (Random random = new(1); !_isStopped; await Task.Delay(5))
             {
-                _count = await InTurnAsync(async () =>
+                _count = await RunExclusivelyAsync(async () =>
                 {
                     string key = $"k{random.Next(500)}";
                     if (random.Next(4) > 0) await PutAsync(key);
@@ -279,7 +279,7 @@ public sealed class DisasterTests(S3Server server, ITestOutputHelper output) : I
             (_state[key], _last) = ($"{_count}@{revision}", new(revision, Stopwatch.GetTimestamp()));
         }
 
-        private async Task<T> InTurnAsync<T>(Func<Task<T>> work)
+        private async Task<T> RunExclusivelyAsync<T>(Func<Task<T>> work)
         {
             await _turn.WaitAsync();
             try

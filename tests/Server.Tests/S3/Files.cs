@@ -8,9 +8,9 @@ namespace DEngine.Server.Tests.S3;
 internal static class Files
 {
     /// <summary>A long inactivity timeout, so that tests that are not about it pass on a busy machine.</summary>
-    public static readonly S3Limits Patient = new() { InactivityTimeout = Waiting.Limit };
+    public static readonly S3Limits LongTimeoutLimits = new() { InactivityTimeout = Waiting.Limit };
 
-    public static S3Archive OpenS3(string location, S3Limits? limits = null) => new(S3Address.Read(location, out _)!, limits ?? Patient);
+    public static S3Archive OpenS3(string location, S3Limits? limits = null) => new(S3Address.Read(location, out _)!, limits ?? LongTimeoutLimits);
 
     public static byte[] Random(int length)
     {

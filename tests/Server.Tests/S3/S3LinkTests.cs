@@ -12,7 +12,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
 {
     private const string Name = "1-1-1/file";
 
-    private static readonly S3Limits Hasty = new() { InactivityTimeout = TimeSpan.FromSeconds(2) };
+    private static readonly S3Limits ShortTimeoutLimits = new() { InactivityTimeout = TimeSpan.FromSeconds(2) };
 
     private readonly BadLink _link = new(server.Port);
     private readonly string _prefix = Guid.NewGuid().ToString("N");
@@ -22,19 +22,19 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
     [S3Fact]
     public void A_transfer_over_a_slow_link_may_take_longer_than_the_inactivity_timeout()
     {
-        using S3Archive archive = Open(Hasty);
+        using S3Archive archive = Open(ShortTimeoutLimits);
         byte[] bytes = Files.Random(2 << 20);
         _link.Pause = TimeSpan.FromMilliseconds(25);
         long start = Stopwatch.GetTimestamp();
         archive.Write(Name, bytes);
-        Assert.True(Stopwatch.GetElapsedTime(start) > Hasty.InactivityTimeout);
+        Assert.True(Stopwatch.GetElapsedTime(start) > ShortTimeoutLimits.InactivityTimeout);
         Assert.Equal(bytes, archive.Read(Name));
     }
 
     [S3Fact]
     public async Task A_black_hole_fails_each_call_at_its_first_attempt_and_the_next_call_succeeds()
     {
-        using S3Archive archive = Open(Hasty);
+        using S3Archive archive = Open(ShortTimeoutLimits);
         archive.Write(Name, [1]);
         (_link.BytesPerConnection, _link.FallsSilent) = (0, true);
         Action[] calls = [() => archive.Names(), () => archive.Write(Name, [1]), () => archive.Write(Name, new byte[4 << 20]), () => archive.Delete([Name])];
@@ -60,7 +60,7 @@ public sealed class S3LinkTests(S3Server server) : IDisposable
     [S3Fact]
     public void A_download_resumes_where_it_broke_off_or_stalled()
     {
-        using S3Archive archive = Open(Hasty);
+        using S3Archive archive = Open(ShortTimeoutLimits);
         byte[] bytes = Files.Random(1_000_000);
         archive.Write(Name, bytes);
         _link.BytesPerConnection = 100_000;

@@ -14,12 +14,12 @@ public sealed class S3Server : IAsyncLifetime
 
     private const string Program = "weed";
 
-    private static readonly string[] Parts = ["s3", "master", "volume", "filer"];
+    private static readonly string[] Components = ["s3", "master", "volume", "filer"];
 
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("dengine-s3-");
 
     /// <summary>Each component of SeaweedFS has a port for HTTP, followed by one for gRPC.</summary>
-    private readonly int[] _ports = FreePorts.Take(2 * Parts.Length);
+    private readonly int[] _ports = FreePorts.Take(2 * Components.Length);
     private RealNode? _process;
 
     public static string? WhyMissing => Programs.Find(Program) is null ? "SeaweedFS's program weed is not on PATH; conda-forge has it as seaweedfs" : null;
@@ -67,7 +67,7 @@ public sealed class S3Server : IAsyncLifetime
             Programs.Find(Program)!, "-logtostderr", "server", $"-dir={_directory.FullName}", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
             "-master.peers=none", "-master.volumeSizeLimitMB=256", "-volume.max=100", "-volume.minFreeSpace=0", "-s3", $"-s3.config={PathOf("users.json")}",
             "-s3.iam=false", "-s3.port.iceberg=0", $"-s3.localSocket={PathOf("s3.sock")}", $"-filer.localSocket={PathOf("filer.sock")}",
-            .. Parts.SelectMany((part, i) => (string[])[$"-{part}.port={_ports[2 * i]}", $"-{part}.port.grpc={_ports[(2 * i) + 1]}"]),
+            .. Components.SelectMany((part, i) => (string[])[$"-{part}.port={_ports[2 * i]}", $"-{part}.port.grpc={_ports[(2 * i) + 1]}"]),
         ]);
     }
 
@@ -78,7 +78,7 @@ public sealed class S3Server : IAsyncLifetime
         _directory.Delete(recursive: true);
 
         // No option changes the path of these sockets.
-        for (int i = 0; i < Parts.Length && _process is not null; i++) File.Delete($"/tmp/seaweedfs-{Parts[i]}-grpc-{_ports[(2 * i) + 1]}.sock");
+        for (int i = 0; i < Components.Length && _process is not null; i++) File.Delete($"/tmp/seaweedfs-{Components[i]}-grpc-{_ports[(2 * i) + 1]}.sock");
     }
 
     private string PathOf(string name) => Path.Combine(_directory.FullName, name);

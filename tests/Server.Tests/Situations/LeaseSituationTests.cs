@@ -53,7 +53,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
     {
         TimeSpan timeToLive = TimeSpan.FromSeconds(10), killInterval = TimeSpan.FromSeconds(4), second = TimeSpan.FromSeconds(1);
         using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts);
-        using NodeInspector eyes = new(cluster);
+        using NodeInspector inspector = new(cluster);
         await using DEngineClient client = cluster.ClientOf(1, 2, 3);
         var clock = Stopwatch.StartNew();
         await client.PutAsync("key", "value", timeToLive);
@@ -73,7 +73,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
             // The lease clock loses the time since a killed leader's last entry. That is at most a twentieth of the remaining TTL for each kill.
             Assert.True(led < timeToLive + (kills * timeToLive / 20) + second, $"the key is there after {led.TotalSeconds:0.0} s under {kills + 1} leaders");
             if (!exists) break;
-            for (int node = 1; node <= 3; node++) await eyes.ReadyAsync(node);
+            for (int node = 1; node <= 3; node++) await inspector.ReadyAsync(node);
             int leader = await cluster.LeaderAsync();
             await cluster[leader].KillAsync();
             (killedAt, kills) = (clock.Elapsed, kills + 1);
@@ -90,7 +90,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
     {
         TimeSpan timeToLive = TimeSpan.FromSeconds(20);
         using RealCluster cluster = await RealCluster.StartAsync(3, StoreCluster.ShortLog + RealCluster.DefaultTimeouts);
-        using NodeInspector eyes = new(cluster);
+        using NodeInspector inspector = new(cluster);
         int late = StoreCluster.OthersThan(await cluster.LeaderAsync())[0];
         await cluster[late].KillAsync();
         await using DEngineClient writer = cluster.ClientOf(StoreCluster.OthersThan(late));
@@ -113,7 +113,7 @@ public sealed class LeaseSituationTests(ITestOutputHelper output)
         Assert.Equal(late, await cluster.LeaderAsync());
         Assert.Null(await writer.GetAsync("short"));
         Assert.Empty(await client.ListLeasesAsync().ToListAsync());
-        Assert.Null(await eyes.FindDifferenceAsync());
+        Assert.Null(await inspector.FindDifferenceAsync());
     }
 
     /// <returns>The number of renewals.</returns>

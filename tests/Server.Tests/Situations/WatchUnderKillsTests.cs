@@ -25,7 +25,7 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
     {
         int seconds = int.Parse(Environment.GetEnvironmentVariable("DENGINE_KILL_SECONDS") ?? "30", CultureInfo.InvariantCulture);
         using RealCluster cluster = await RealCluster.StartAsync(3, RealCluster.DefaultTimeouts);
-        using NodeInspector eyes = new(cluster);
+        using NodeInspector inspector = new(cluster);
         using CancellationTokenSource enough = new();
         DEngineClient[] clients =
             [.. Enumerable.Range(0, Writers + Watchers).Select(i => cluster.ClientOf([(i % 3) + 1, .. StoreCluster.OthersThan((i % 3) + 1)]))];
@@ -45,7 +45,7 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
                 await cluster[leader].KillAsync();
                 cluster.Start(leader);
                 await UntilAllHaveWrittenAsync(acknowledged, writing);
-                await eyes.ReadyAsync(leader);
+                await inspector.ReadyAsync(leader);
                 output.WriteLine(
                     $"{clock.Elapsed.TotalSeconds:0} s: node {leader} was killed and is back; {acknowledged.Sum(ledger => ledger.Count):N0} transactions");
             }
@@ -58,7 +58,7 @@ public sealed class WatchUnderKillsTests(ITestOutputHelper output)
             await Task.WhenAll(watches.Select(watch => watch.UntilAsync(end)));
             foreach (Observer observer in observers)
                 Assert.Equal(acknowledged.Select(ledger => ledger.Summary), observer.Seen.Select(ledger => ledger.Summary));
-            Assert.Null(await eyes.FindDifferenceAsync());
+            Assert.Null(await inspector.FindDifferenceAsync());
             output.WriteLine($"{kills} kills, {acknowledged.Sum(ledger => ledger.Count):N0} acknowledged transactions of {Writers} writers, "
                 + $"{observers.Sum(observer => observer.Events):N0} events at {Watchers} watchers: none lost, doubled, torn or out of order.");
         }

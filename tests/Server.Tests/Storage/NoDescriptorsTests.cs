@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.Storage;
 /// <summary>A running node that cannot open files for a while. That does not indicate a problem with its disk.</summary>
 public sealed class NoDescriptorsTests
 {
-    private const string Waits = "Cannot open files";
+    private const string CannotOpenMessage = "Cannot open files";
 
     [Theory]
     [InlineData("", 70, "wal-*2.log")]
@@ -28,7 +28,7 @@ public sealed class NoDescriptorsTests
         if (newFile == "*.snap") await UntilAsync(cluster[1], () => !HasThread(cluster[1], "dengine-log"));
         await LimitAsync(cluster[1], 0);
         Task writing = PutAsync(client, megabytes);
-        await UntilAsync(cluster[1], () => cluster[1].Output.Contains(Waits, StringComparison.Ordinal));
+        await UntilAsync(cluster[1], () => cluster[1].Output.Contains(CannotOpenMessage, StringComparison.Ordinal));
         await LimitAsync(cluster[1], 1024);
         await writing;
         await cluster.UntilLoggedAsync(1, "Files can be opened again");

@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Tls;
 /// <summary>Each certificate in the CA file admits the certificates that chain to it, and no others.</summary>
 public sealed class AuthorityTests
 {
-    private const string Foreign = "not among the trusted certificate authorities";
+    private const string UntrustedCaMessage = "not among the trusted certificate authorities";
 
     private readonly TestCertificate _company = TestCertificate.Root("company");
 
@@ -31,7 +31,7 @@ public sealed class AuthorityTests
         foreach (string[] command in new[] { import, ["get", "k", .. cluster.ArgumentsFor(1)] })
         {
             Session rejected = await Session.Run([.. command.Select(word => word == cluster.PathOf("ca.pem") ? cluster.PathOf("sibling.pem") : word)]);
-            Assert.Contains(Foreign, rejected.Error, StringComparison.Ordinal);
+            Assert.Contains(UntrustedCaMessage, rejected.Error, StringComparison.Ordinal);
         }
     }
 
@@ -45,11 +45,11 @@ public sealed class AuthorityTests
         await AssertAdmittedAsync(cluster, ours.Client("alone").Alone);
         await AssertAdmittedAsync(cluster, ours.Authority("team").Client("deeper").WithChain);
         await AssertAdmittedAsync(cluster, ours.Reissued("cluster").Client("of a renewed authority").WithChain);
-        await AssertRejectedAsync(cluster, _company.Authority("laptops").Client("sibling").WithChain, Foreign);
-        await AssertRejectedAsync(cluster, _company.Client("above").WithChain, Foreign);
-        await AssertRejectedAsync(cluster, _company.Authority("cluster").Client("of a namesake").WithChain, Foreign);
-        await AssertRejectedAsync(cluster, TestCertificate.Root("cluster").Client("of a home-made namesake").WithChain, Foreign);
-        await AssertRejectedAsync(cluster, _company.Authority("cluster").Authority("team").Client("below a namesake").WithChain, Foreign);
+        await AssertRejectedAsync(cluster, _company.Authority("laptops").Client("sibling").WithChain, UntrustedCaMessage);
+        await AssertRejectedAsync(cluster, _company.Client("above").WithChain, UntrustedCaMessage);
+        await AssertRejectedAsync(cluster, _company.Authority("cluster").Client("of a namesake").WithChain, UntrustedCaMessage);
+        await AssertRejectedAsync(cluster, TestCertificate.Root("cluster").Client("of a home-made namesake").WithChain, UntrustedCaMessage);
+        await AssertRejectedAsync(cluster, _company.Authority("cluster").Authority("team").Client("below a namesake").WithChain, UntrustedCaMessage);
         await AssertRejectedAsync(cluster, ours.Client("no authority").Client("of a client").WithChain, "is not valid");
         await AssertRejectedAsync(cluster, ours.Node("old", days: -1).Alone, "expired on");
     }
@@ -81,7 +81,7 @@ public sealed class AuthorityTests
         await StartAsync(cluster, [node, ada], node.Alone);
 
         await AssertAdmittedAsync(cluster, ada.Alone);
-        await AssertRejectedAsync(cluster, _company.Client("ada").WithChain, Foreign);
+        await AssertRejectedAsync(cluster, _company.Client("ada").WithChain, UntrustedCaMessage);
         await AssertRejectedAsync(cluster, ada.Client("root").WithChain, "is not valid");
     }
 
@@ -96,7 +96,7 @@ public sealed class AuthorityTests
 
         await AssertAdmittedAsync(cluster, old.Client("ada").Alone);
         await AssertAdmittedAsync(cluster, next.Client("ada").Alone);
-        await AssertRejectedAsync(cluster, Namesake().Client("eve").WithChain, Foreign);
+        await AssertRejectedAsync(cluster, Namesake().Client("eve").WithChain, UntrustedCaMessage);
 
         TestCertificate Namesake() => areRoots ? TestCertificate.Root("etcd-ca") : _company.Authority("etcd-ca");
     }

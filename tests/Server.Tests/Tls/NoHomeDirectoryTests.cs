@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Tls;
 public sealed class NoHomeDirectoryTests
 {
     /// <summary>The user id differs only inside the namespace, so the process keeps its permissions on the test's files.</summary>
-    private static readonly string[] Homeless = ["unshare", "--user", "--map-user=54321", "env", "-u", "HOME"];
+    private static readonly string[] WithoutHomeDirectory = ["unshare", "--user", "--map-user=54321", "env", "-u", "HOME"];
 
     [HomelessFact]
     public async Task A_node_and_the_command_line_use_TLS_without_a_home_directory()
@@ -16,7 +16,7 @@ public sealed class NoHomeDirectoryTests
         await using TlsCluster files = new();
         using RealCluster cluster = ClusterOn(files);
 
-        cluster.Start(1, Homeless);
+        cluster.Start(1, WithoutHomeDirectory);
 
         await PutAsync(cluster, files, cluster[1]);
     }
@@ -30,7 +30,7 @@ public sealed class NoHomeDirectoryTests
 
         using RealNode application = RealNode.Run(
         [
-            .. Homeless, Path.Combine(AppContext.BaseDirectory, "three-nodes-embedded"),
+            .. WithoutHomeDirectory, Path.Combine(AppContext.BaseDirectory, "three-nodes-embedded"),
             "--port", $"{ports[0]}", "--health-port", $"{ports[1]}", "--config-path", $"{cluster.Configure(1)}.toml",
         ]);
 
@@ -61,7 +61,7 @@ public sealed class NoHomeDirectoryTests
                 Assert.False(node.HasExited, node.Output);
                 using RealNode command = RealNode.Run(
                 [
-                    .. Homeless, RealNode.Executable, "put", "key", "value", "--endpoints", $"https://{cluster.Endpoints}", "--cacert", files.PathOf("ca.pem"),
+                    .. WithoutHomeDirectory, RealNode.Executable, "put", "key", "value", "--endpoints", $"https://{cluster.Endpoints}", "--cacert", files.PathOf("ca.pem"),
                 ]);
                 int exitCode = await command.WaitForExitAsync();
                 output = command.Output;
@@ -80,7 +80,7 @@ public sealed class NoHomeDirectoryTests
             {
                 try
                 {
-                    using Process trial = Process.Start(new ProcessStartInfo(Homeless[0], [.. Homeless[1..], "true"]) { RedirectStandardError = true })!;
+                    using Process trial = Process.Start(new ProcessStartInfo(WithoutHomeDirectory[0], [.. WithoutHomeDirectory[1..], "true"]) { RedirectStandardError = true })!;
                     trial.WaitForExit();
                     return trial.ExitCode == 0 ? null : "a process may not have a user namespace on this machine";
                 }

@@ -8,7 +8,7 @@ namespace DEngine.Server.Tests.Tls;
 /// <summary>A bad set of certificates never replaces a good one, and never stops a node.</summary>
 public sealed class RenewalTests
 {
-    private const string Names = "2.5.29.17";
+    private const string SubjectAlternativeNameOid = "2.5.29.17";
 
     private readonly TestCertificate _root = TestCertificate.Root("root");
 
@@ -44,7 +44,7 @@ public sealed class RenewalTests
     [Fact]
     public async Task A_node_does_not_start_with_a_certificate_that_it_cannot_present_and_names_the_file()
     {
-        X509Extension withMask = new(Names, [0x30, 10, 0x87, 8, 127, 0, 0, 1, 255, 0, 0, 0], critical: false);
+        X509Extension withMask = new(SubjectAlternativeNameOid, [0x30, 10, 0x87, 8, 127, 0, 0, 1, 255, 0, 0, 0], critical: false);
         foreach (TestCertificate bad in new[] { WithUmlaut(), WithShortKey(), _root.Node("mask", names: withMask) })
         {
             await using TlsCluster cluster = new();
@@ -119,7 +119,7 @@ public sealed class RenewalTests
 
     /// <summary>Issues a certificate for 127.0.0.1 and "bü" in UTF-8, as openssl writes it.</summary>
     private TestCertificate WithUmlaut() =>
-        _root.Node("umlaut", names: new X509Extension(Names, [0x30, 11, 0x87, 4, 127, 0, 0, 1, 0x82, 3, .. "bü"u8], critical: false));
+        _root.Node("umlaut", names: new X509Extension(SubjectAlternativeNameOid, [0x30, 11, 0x87, 4, 127, 0, 0, 1, 0x82, 3, .. "bü"u8], critical: false));
 
     private TestCertificate WithShortKey() => _root.Node("short", RSA.Create(768));
 

@@ -15,7 +15,7 @@ internal sealed class FinalPhase(TortureCluster cluster, Workload workload, Hist
     {
         foreach (TortureNode node in cluster.Voters) await TortureWait.UntilAsync($"node {node.Id} is ready", node.IsReadyAsync, abort);
         using Link any = workload.Connect();
-        await DoneAsync("the service takes a command", workload.LedgerCallerOf(any).EnterAsync);
+        await RetryUntilDoneAsync("the service takes a command", workload.LedgerCallerOf(any).EnterAsync);
         await UntilAsync("all leases have ended", async () => !await any.Store.ListLeasesAsync(abort).AnyAsync(abort));
         await UntilAsync("all timers have fired, and all events are read",
             async () => await HeadAsync(any) is { Timers: 0 } head && head.Count <= workload.Reader.Entries.Count);
@@ -23,11 +23,11 @@ internal sealed class FinalPhase(TortureCluster cluster, Workload workload, Hist
         {
             using Link link = workload.Connect(node);
             KeyCaller caller = workload.CallerOf(link);
-            foreach (KeyRange keys in Requests.Parts) await DoneAsync($"node {node.Id} shows its keys", () => caller.RangeAsync(keys));
-            await DoneAsync($"node {node.Id} shows its service", workload.LedgerCallerOf(link).QueryAsync);
+            foreach (KeyRange keys in Requests.Parts) await RetryUntilDoneAsync($"node {node.Id} shows its keys", () => caller.RangeAsync(keys));
+            await RetryUntilDoneAsync($"node {node.Id} shows its service", workload.LedgerCallerOf(link).QueryAsync);
         }
 
-        long last = (await DoneAsync("the store takes a write", () => workload.CallerOf(any).PutAsync($"{Requests.Prefix}last"))).Revision;
+        long last = (await RetryUntilDoneAsync("the store takes a write", () => workload.CallerOf(any).PutAsync($"{Requests.Prefix}last"))).Revision;
         await UntilAsync("the last write is seen by a watch", () => Task.FromResult(history.SeenThrough >= last));
         await CompareDigestsAsync();
         return last;
@@ -82,7 +82,7 @@ internal sealed class FinalPhase(TortureCluster cluster, Workload workload, Hist
             throw new WrongResponseException("the replicas differ", "applied index and digest of each", "one digest", Texts.List(states));
     }
 
-    private async Task<CallResponse> DoneAsync(string what, Func<Task<CallResponse>> call)
+    private async Task<CallResponse> RetryUntilDoneAsync(string what, Func<Task<CallResponse>> call)
     {
         CallResponse? response = null;
         await TortureWait.UntilAsync(what, async () => (response = await call()).Outcome == Outcome.Done, abort, () => response?.Text);

@@ -19,7 +19,7 @@ internal sealed record TorturePlan(TimeSpan Duration, int Seed)
     public bool Cheats { get; init; }
 
     /// <summary>The reason why the run fills no disks, or null if it fills them.</summary>
-    public string? WhyNoFullDisks => Mode.Name.Contains("faster", StringComparison.Ordinal) ? "a full disk stops a node on FASTER" : SmallDisk.Missing;
+    public string? FullDiskSkipReason => Mode.Name.Contains("faster", StringComparison.Ordinal) ? "a full disk stops a node on FASTER" : SmallDisk.Missing;
 
     /// <summary>Whether the run is long enough to produce every kind of call, fault and overlap. It then fails if one is missing.</summary>
     public bool IsLong => Duration >= TimeSpan.FromMinutes(20);

@@ -17,7 +17,7 @@ internal sealed class TortureRun : IDisposable
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(45);
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
-    private readonly TaskGroup _crew = new();
+    private readonly TaskGroup _tasks = new();
     private readonly TorturePlan _plan;
     private readonly Action<string> _log;
     private readonly TextWriter _file;
@@ -37,7 +37,7 @@ internal sealed class TortureRun : IDisposable
         _cluster = new TortureCluster(Folder, plan);
         (_store, _service) = (new History(() => _clock.Elapsed, _file), new History(() => _clock.Elapsed, _file));
         _checker = new StoreHistoryChecker(_store, Tally);
-        _workload = new Workload(plan, _cluster, _crew, _store, _service);
+        _workload = new Workload(plan, _cluster, _tasks, _store, _service);
     }
 
     public string Folder { get; }
@@ -48,14 +48,14 @@ internal sealed class TortureRun : IDisposable
     public async Task<Exception?> RunAsync(CancellationToken interrupted = default)
     {
         _log($"Seed {_plan.Seed}, {_plan.Duration.TotalMinutes:0.#} minutes, {_plan.Mode.Name}, up to {_plan.Rate} calls a second.");
-        if (_plan.WhyNoFullDisks is { } why) _log($"Full disks are left out: {why}.");
+        if (_plan.FullDiskSkipReason is { } why) _log($"Full disks are left out: {why}.");
         _log($"The nodes are {RealNode.Executable}, {(RealNode.IsNative ? "a native file" : "on the .NET runtime")}.");
-        _ = _crew.Start(async () =>
+        _ = _tasks.Start(async () =>
         {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(interrupted, _crew.Abort);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(interrupted, _tasks.Abort);
             await Task.Delay(Timeout.Infinite, either.Token);
         });
-        Exception? failure = await _crew.RunAsync(PlayAsync);
+        Exception? failure = await _tasks.RunAsync(PlayAsync);
         _cluster.Dispose();
         await _file.DisposeAsync();
         foreach (string line in Tally.Lines()) _log(line);
@@ -67,13 +67,13 @@ internal sealed class TortureRun : IDisposable
     {
         _cluster.Dispose();
         _file.Dispose();
-        _crew.Dispose();
+        _tasks.Dispose();
     }
 
     private async Task PlayAsync()
     {
-        CancellationToken abort = _crew.Abort;
-        _ = _crew.Start(SuperviseAsync);
+        CancellationToken abort = _tasks.Abort;
+        _ = _tasks.Start(SuperviseAsync);
         await _cluster.FormAsync(abort);
         await _workload.PrepareAsync();
 
@@ -84,10 +84,10 @@ internal sealed class TortureRun : IDisposable
         TimeSpan pauseMax = _plan.Duration / 2 < PauseMax ? _plan.Duration / 2 : PauseMax;
         Task storeCalls = _workload.CallStoreAsync(stopCalls);
         var faults = Task.WhenAll(
-            Nemesis.LanesOf(_plan).Select((lane, i) => _crew.Start(() => nemesis.RunAsync(lane, new Random(_plan.Seed + i + 1), pauseMax, stopFaults))));
+            Nemesis.LanesOf(_plan).Select((lane, i) => _tasks.Start(() => nemesis.RunAsync(lane, new Random(_plan.Seed + i + 1), pauseMax, stopFaults))));
         await Task.Delay(_plan.Duration / 2, abort);
         Log("The nodes are restarted as an application with a service, on the .NET runtime.");
-        await new MemberChanges(_cluster, abort).ReleaseApplicationAsync();
+        await new MemberChanges(_cluster, abort).RestartAsApplicationAsync();
         Task serviceCalls = _workload.CallServiceAsync(stopCalls);
         await Task.Delay(_plan.Duration / 2, abort);
         await faultsEnd.CancelAsync();
@@ -112,7 +112,7 @@ internal sealed class TortureRun : IDisposable
     /// <summary>Checks during the run, so that a failure ends it while the logs still cover it.</summary>
     private async Task SuperviseAsync()
     {
-        for (int minutes = 1; ; await Task.Delay(500, _crew.Abort))
+        for (int minutes = 1; ; await Task.Delay(500, _tasks.Abort))
         {
             _cluster.ThrowIfAnyEnded();
             lock (_checker) _checker.CatchUp();

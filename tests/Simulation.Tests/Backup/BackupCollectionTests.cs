@@ -17,15 +17,15 @@ public sealed class BackupCollectionTests
 {
     private readonly Stage _stage = new();
 
-    private BackupCollection Shelf => _stage.World.Backups;
+    private BackupCollection Backups => _stage.World.Backups;
 
     [Fact]
     public void A_data_directory_that_has_entries_must_produce_a_backup()
     {
         Take();
-        Assert.Equal(1, Shelf[0].Last.Index);
+        Assert.Equal(1, Backups[0].Last.Index);
         _stage[2].Disk.Erase();
-        Red("BAK", "but its backup fails", Take);
+        AssertViolation("BAK", "but its backup fails", Take);
     }
 
     [Fact]
@@ -35,9 +35,9 @@ public sealed class BackupCollectionTests
         _stage.World.Perform(new ProposeStep(0, 1));
         _stage.World.RunUntil(_stage.World.Queue.Now + Ms(50));
         Take();
-        Assert.Equal(2, Shelf[0].Last.Index);
+        Assert.Equal(2, Backups[0].Last.Index);
         _stage[2].Put(older);
-        Red("BAK", "without a warning; the node has acknowledged", Take);
+        AssertViolation("BAK", "without a warning; the node has acknowledged", Take);
     }
 
     [Fact]
@@ -58,8 +58,8 @@ public sealed class BackupCollectionTests
         _stage[2].Durable.OnRecovered(N2, found);
         found.Log.TruncateFrom(last + 1);
         _stage[2].Durable.OnRecovered(N2, found with { Storage = found.Storage with { Recovery = RecoveryReason.Damaged } });
-        Red("BAK", "has not recovered the data that it lost", Take);
+        AssertViolation("BAK", "has not recovered the data that it lost", Take);
     }
 
-    private void Take() => Shelf.Take(_stage[2], isOfDirectory: true);
+    private void Take() => Backups.Take(_stage[2], isOfDirectory: true);
 }

@@ -24,7 +24,7 @@ public sealed class RestoreCheckerTests
     }
 
     [Fact]
-    public void A_correct_backup_passes() => _world.Restores.Check(_backup, meetsOld: true);
+    public void A_correct_backup_passes() => _world.Restores.Check(_backup, addsOldNode: true);
 
     [Fact]
     public void A_truncated_backup_fails() => Fails(_backup with { Bytes = _backup.Bytes[..^1] }, "does not verify");
@@ -42,7 +42,7 @@ public sealed class RestoreCheckerTests
 
     private void Fails(Backup backup, string reason)
     {
-        string message = Assert.Throws<ViolationException>(() => _world.Restores.Check(backup, meetsOld: false)).Message;
+        string message = Assert.Throws<ViolationException>(() => _world.Restores.Check(backup, addsOldNode: false)).Message;
         Assert.StartsWith("BAK", message, StringComparison.Ordinal);
         Assert.Contains(reason, message, StringComparison.Ordinal);
     }

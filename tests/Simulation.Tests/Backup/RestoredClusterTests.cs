@@ -20,7 +20,7 @@ public sealed class RestoredClusterTests
     public void A_restored_node_starts_with_the_backup()
     {
         RestoredCluster cluster = Restore(Backup, nodes: 1);
-        Red("BAK", "n2 is restored, but does not start with the backup", () => cluster.StartRestored(1));
+        AssertViolation("BAK", "n2 is restored, but does not start with the backup", () => cluster.StartRestored(1));
     }
 
     [Fact]
@@ -29,14 +29,14 @@ public sealed class RestoredClusterTests
         // The records stay the same, so the model of the store does not detect the change.
         Entry[] entries = [.. Backup.Entries];
         entries[1] = new Entry(entries[1].Position, entries[1].Kind, "another proposal"u8.ToArray());
-        Red("BAK", "its state or sessions differ from those that the entries produce", () => Restore(Backup with { Entries = entries }, nodes: 1));
+        AssertViolation("BAK", "its state or sessions differ from those that the entries produce", () => Restore(Backup with { Entries = entries }, nodes: 1));
     }
 
     [Fact]
     public void Restored_nodes_form_a_cluster()
     {
         Restore(Backup, nodes: 3).Form();
-        Red("BAK", "the restored nodes form no cluster", Restore(Backup, nodes: 1).Form);
+        AssertViolation("BAK", "the restored nodes form no cluster", Restore(Backup, nodes: 1).Form);
     }
 
     [Fact]
@@ -44,11 +44,11 @@ public sealed class RestoredClusterTests
     {
         RestoredCluster right = Restore(Backup, nodes: 3), wrong = Restore(Backup, nodes: 3);
         right.Form();
-        right.Meet(2, _stage[3].Copy());
+        right.RunOnOldDirectory(2, _stage[3].Copy());
 
         // A directory of the new cluster accepts entries, which a directory of the old cluster must not do.
         wrong.Form();
-        Red("BAK", "but accepts entries of the new one", () => wrong.Meet(2, wrong.TakeDirectory(2)));
+        AssertViolation("BAK", "but accepts entries of the new one", () => wrong.RunOnOldDirectory(2, wrong.TakeDirectory(2)));
     }
 
     [Fact]
@@ -61,8 +61,8 @@ public sealed class RestoredClusterTests
         }
 
         Verify(Backup);
-        Red("BAK", "does not verify", () => Verify(Backup with { Bytes = [.. Backup.Bytes, 0] }));
-        Red("BAK", "reports that it ends at", () => Verify(Backup with { Entries = [.. Backup.Entries.SkipLast(1)] }));
+        AssertViolation("BAK", "does not verify", () => Verify(Backup with { Bytes = [.. Backup.Bytes, 0] }));
+        AssertViolation("BAK", "reports that it ends at", () => Verify(Backup with { Entries = [.. Backup.Entries.SkipLast(1)] }));
     }
 
     /// <summary>The intact backup stands in for a corrupted one that neither verification nor the restore detects.</summary>
@@ -72,8 +72,8 @@ public sealed class RestoredClusterTests
         DeterministicRandom random = DeterministicRandom.For(1, 0);
         SnapshotId id = BackupFileChecker.Verify(Backup, ref random);
         BackupFileChecker.CheckCorrupted(Backup, CreateStore, ref random);
-        Red("BAK", "verifies with damage", () => BackupFileChecker.CheckUnverified(Backup, "with damage", ref random));
-        Red("BAK", "is restored with damage", () => BackupFileChecker.CheckUnrestored(Backup, "with damage", id, CreateStore()));
+        AssertViolation("BAK", "verifies with damage", () => BackupFileChecker.CheckUnverified(Backup, "with damage", ref random));
+        AssertViolation("BAK", "is restored with damage", () => BackupFileChecker.CheckUnrestored(Backup, "with damage", id, CreateStore()));
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class RestoredClusterTests
         file.Write(0, Backup.Bytes);
         BackupFileChecker.CheckInterrupted(Backup, disk);
         file.Write(0, new byte[8]);
-        Red("BAK", "leaves a snapshot that is not the backup", () => BackupFileChecker.CheckInterrupted(Backup, disk));
+        AssertViolation("BAK", "leaves a snapshot that is not the backup", () => BackupFileChecker.CheckInterrupted(Backup, disk));
     }
 
     [Fact]
@@ -94,8 +94,8 @@ public sealed class RestoredClusterTests
         Entry last = Backup.Entries[^1];
         var other = new Entry(last.Position, last.Kind, (byte[])[.. last.Payload.Span[..^1], (byte)'2']);
         Backup wrong = Backup with { Entries = [.. Backup.Entries.SkipLast(1), other] };
-        checker.Check(Backup, meetsOld: false);
-        Red("BAK", "in a cluster that is restored from the backup of n1", () => checker.Check(wrong, meetsOld: false));
+        checker.Check(Backup, addsOldNode: false);
+        AssertViolation("BAK", "in a cluster that is restored from the backup of n1", () => checker.Check(wrong, addsOldNode: false));
     }
 
     private OnceOnlyStore CreateStore() => new(N1, _stage.Plan.TreeFill);

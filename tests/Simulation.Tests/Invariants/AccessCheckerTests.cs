@@ -20,7 +20,7 @@ public sealed class AccessCheckerTests
 
     public AccessCheckerTests()
     {
-        foreach (AccessCommand command in RootAccount.Requiring)
+        foreach (AccessCommand command in RootAccount.EnablingCommands)
             Assert.True(_stage.Raft(1).Propose(EntryKind.Command, RootAccount.PayloadOf(command), _stage[1].Now, out _));
         _stage[1].Propose(count: 0);
         _stage.World.RunUntil(_stage.World.Queue.Now + Ms(100));
@@ -30,7 +30,7 @@ public sealed class AccessCheckerTests
     public void Admission_allows_only_the_users_that_the_model_allows()
     {
         AdmissionChecker.Check(_stage.Node(1).Access.State, _stage.World.States.Access);
-        Red("AUTH", "is Allowed; the model says", () => AdmissionChecker.Check(AccessState.Blank, _stage.World.States.Access));
+        AssertViolation("AUTH", "is Allowed; the model says", () => AdmissionChecker.Check(AccessState.Blank, _stage.World.States.Access));
     }
 
     [Fact]
@@ -39,11 +39,11 @@ public sealed class AccessCheckerTests
         var allowed = new CommittedState(new(ModelOutcome.Applied, []), new ModelState(), Sessions: 0) { Caller = "user" };
         var context = new ApplyContext(7) { Caller = "user" };
         CallerChecker.Check(context, allowed);
-        Red("AUTH", "is from root; the model says user", () => CallerChecker.Check(context with { Caller = "root" }, allowed));
+        AssertViolation("AUTH", "is from root; the model says user", () => CallerChecker.Check(context with { Caller = "root" }, allowed));
 
         var denial = new ArrayBufferWriter<byte>();
         AccessCheckResult.Denied.ToReply(context.Index).Write(denial);
-        Red("AUTH", "the model says Denied",
+        AssertViolation("AUTH", "the model says Denied",
             () => CallerChecker.Check(context, allowed with { Outcome = new(ModelOutcome.Applied, denial.WrittenSpan.ToArray()) }));
     }
 
@@ -54,6 +54,6 @@ public sealed class AccessCheckerTests
         checker.Observe(_stage[2], isPass: true);
         _stage.Node(2).Access.State = AccessState.Blank;
         _stage.Node(2).Access.Publish();
-        Red("AUTH", "now lets anyone in", () => checker.Observe(_stage[2], isPass: true));
+        AssertViolation("AUTH", "now lets anyone in", () => checker.Observe(_stage[2], isPass: true));
     }
 }

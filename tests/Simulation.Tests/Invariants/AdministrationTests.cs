@@ -26,8 +26,8 @@ public sealed class AdministrationTests
 
         Respond(0, 7, OrderStatus.Confirming);
         Respond(7, 8, OrderStatus.Confirming);
-        Red("OPR", "without a valid token", () => Respond(7, 9, OrderStatus.Confirming));
-        Red("OPR", "before a quorum", () => Respond(8, 0, OrderStatus.Done, new OrderAnswered(MemberOrder.Transfer(N1), default)));
+        AssertViolation("OPR", "without a valid token", () => Respond(7, 9, OrderStatus.Confirming));
+        AssertViolation("OPR", "before a quorum", () => Respond(8, 0, OrderStatus.Done, new OrderAnswered(MemberOrder.Transfer(N1), default)));
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class AdministrationTests
         Respond(0, OrderStatus.Confirming);
         stage.World.RunUntil(stage.World.Queue.Now + Ms(50));
         Respond(1, OrderStatus.Busy, new OrderAnswered(request, default));
-        Red("OPR", "while its leader services are running", () => Respond(2, OrderStatus.Begun, new OrderAnswered(request, default)));
+        AssertViolation("OPR", "while its leader services are running", () => Respond(2, OrderStatus.Begun, new OrderAnswered(request, default)));
     }
 
     [Fact]
@@ -58,8 +58,8 @@ public sealed class AdministrationTests
         MemberOrder request = MemberOrder.Transfer(N3);
         checker.OnGiven(new PendingOrder(request, Ms(100)));
         checker.OnPass(Ms(100));
-        Red("OPR", "has not ended", () => checker.OnPass(Ms(2000)));
-        Red("OPR", "without a pending admin request", () => checker.OnSent(N1, new OrderRequest(1, 0, request), default));
+        AssertViolation("OPR", "has not ended", () => checker.OnPass(Ms(2000)));
+        AssertViolation("OPR", "without a pending admin request", () => checker.OnSent(N1, new OrderRequest(1, 0, request), default));
     }
 
     [Fact]
@@ -72,10 +72,10 @@ public sealed class AdministrationTests
         var stalls = new LearnerStalls(new(4), 2);
         checker.BeforePass(now);
         checker.OnPass(now);
-        Red("OPR", "too early or twice", () => checker.OnEvent(stalls, now));
+        AssertViolation("OPR", "too early or twice", () => checker.OnEvent(stalls, now));
         now += stage.Options.StaleLearnerTimeout / 2;
         checker.OnEvent(stalls, now);
-        Red("OPR", "too early or twice", () => checker.OnEvent(stalls, now));
+        AssertViolation("OPR", "too early or twice", () => checker.OnEvent(stalls, now));
         checker.OnPass(now);
     }
 
@@ -87,7 +87,7 @@ public sealed class AdministrationTests
         var checker = new RouteChecker(stage.Raft(1), stage.Options, () => routes);
         checker.OnSent(new(4));
         checker.OnPass(default);
-        Red("OPR", "uses the addresses 'n4:1'", () => checker.OnPass(stage.Options.ElectionTimeoutMax * 100));
+        AssertViolation("OPR", "uses the addresses 'n4:1'", () => checker.OnPass(stage.Options.ElectionTimeoutMax * 100));
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class AdministrationTests
         checker.OnFrame(received, []);
         received = received with { Sender = received.Sender with { Incarnation = new(9, 9) } };
         checker.BeforeFrame(N2, received.Sender);
-        Red("IDN", "keeps match 1", () => checker.OnFrame(received, []));
+        AssertViolation("IDN", "keeps match 1", () => checker.OnFrame(received, []));
     }
 
     [Fact]
@@ -111,8 +111,8 @@ public sealed class AdministrationTests
         var checker = new ChangeChecker(raft, stage.Options);
         MembershipChange[] changes = [new(N3, MembershipTarget.Learner)];
         TimeSpan now = stage[1].Now;
-        Red("MEM", "with WouldStop", () => checker.Check(changes, () => MembershipStatus.WouldStop, now));
-        Red("MEM", "with Proposed", () => checker.Check(changes, () => MembershipStatus.Proposed, now));
+        AssertViolation("MEM", "with WouldStop", () => checker.Check(changes, () => MembershipStatus.WouldStop, now));
+        AssertViolation("MEM", "with Proposed", () => checker.Check(changes, () => MembershipStatus.Proposed, now));
         checker.Check(changes, () => raft.ChangeMembership(changes, now), now);
     }
 
@@ -124,6 +124,6 @@ public sealed class AdministrationTests
         var checker = new StopChecker(stage.Node(1), limits, stage[1]);
         TimeSpan now = stage[1].Now;
         Assert.False(checker.Check(new StopSequence(stage.Node(1), limits, stage[1]).Step, now));
-        Red("STOP", "does not wait", () => checker.Check(_ => true, now));
+        AssertViolation("STOP", "does not wait", () => checker.Check(_ => true, now));
     }
 }

@@ -34,7 +34,7 @@ public sealed class ArchiveCheckerTests
     public void The_last_restore_point_must_not_be_deleted()
     {
         Files.Delete([LastRun.Name]);
-        Red("ARC", "was the last that could be restored", Checker.OnChanged);
+        AssertViolation("ARC", "was the last that could be restored", Checker.OnChanged);
     }
 
     [Fact]
@@ -43,14 +43,14 @@ public sealed class ArchiveCheckerTests
         ArchiveFile first = Files.Files.First(file => file.Kind == ArchiveFileKind.Full);
         WriteEmpty(ArchiveFile.Full(first.History, LastRun.Last));
         Files.Delete([first.Name]);
-        Red("ARC", "has been deleted at the age of", Checker.OnChanged);
+        AssertViolation("ARC", "has been deleted at the age of", Checker.OnChanged);
     }
 
     [Fact]
     public void A_node_must_not_claim_more_than_the_archive_has()
     {
         _stage.Node(2).Archive!.Writer.Progress.RestorableIndex += 5;
-        Red("ARC", "the archive has never been able to restore it", () => Checker.AfterPass(_stage[2]));
+        AssertViolation("ARC", "the archive has never been able to restore it", () => Checker.AfterPass(_stage[2]));
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class ArchiveCheckerTests
         _stage.Node(leader).Archive!.Writer.Progress.Tip = null;
         _stage[leader].Propose(1);
         _stage.World.RunUntil(_stage.World.Queue.Now + Ms(100));
-        Red("LIVE", "the archive ends at revision", ArchiveRestores.FindLag(Ms(100)));
+        AssertViolation("LIVE", "the archive ends at revision", ArchiveRestores.FindLag(Ms(100)));
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class ArchiveCheckerTests
         entries.Add(new Entry(last.Position, EntryKind.Noop, default, last.Stamp));
         Files.Copy!.Delete([file.Name]);
         ArchiveWork.Do(Files, new ArchiveJob.Run(file.History, run.Previous, entries, digest: 0));
-        Red("ARC", "where the model has x = '2'", ArchiveRestores.CheckAll);
+        AssertViolation("ARC", "where the model has x = '2'", ArchiveRestores.CheckAll);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class ArchiveCheckerTests
         WriteEmpty(ArchiveFile.Full(history, end));
         Files.Copy!.Delete([runs[^2].Name]);
         Checker.OnChanged();
-        Red("ARC", "no node had a reason to drop them", Checker.CheckHoles);
+        AssertViolation("ARC", "no node had a reason to drop them", Checker.CheckHoles);
     }
 
     [Theory]

@@ -59,13 +59,13 @@ public sealed class BranchTests
     [Fact]
     public void A_lost_counter_value_may_be_returned_again_but_a_retained_one_may_not()
     {
-        var books = new CounterChecker();
-        books.OnAdded("client 0", "c", books.OnBegun("c", adds: true), 1, Kept);
-        books.OnAdded("client 0", "c", books.OnBegun("c", adds: true), 2, Lost);
-        books.OnForked(_branches.Current);
-        long floor = books.OnBegun("c", adds: true);
-        Assert.Throws<ViolationException>(() => books.OnAdded("client 0", "c", floor, 1, New));
-        books.OnAdded("client 0", "c", floor, 2, New);
+        var checker = new CounterChecker();
+        checker.OnAdded("client 0", "c", checker.OnBegun("c", adds: true), 1, Kept);
+        checker.OnAdded("client 0", "c", checker.OnBegun("c", adds: true), 2, Lost);
+        checker.OnForked(_branches.Current);
+        long floor = checker.OnBegun("c", adds: true);
+        Assert.Throws<ViolationException>(() => checker.OnAdded("client 0", "c", floor, 1, New));
+        checker.OnAdded("client 0", "c", floor, 2, New);
     }
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed partial class CheckerListTests
         string[] checkers =
         [
             .. Sources("../../simulation")
-                .Where(file => Fails().IsMatch(File.ReadAllText(file)) || file.EndsWith("Judge.cs", StringComparison.Ordinal))
+                .Where(file => ThrowsViolationPattern().IsMatch(File.ReadAllText(file)) || file.EndsWith("Judge.cs", StringComparison.Ordinal))
                 .Select(file => Path.GetFileName(file).Split('.')[0])
                 .Distinct(),
         ];
@@ -27,7 +27,7 @@ public sealed partial class CheckerListTests
     private static IEnumerable<string> Sources(string root) => Directory.EnumerateFiles(ScenarioFiles.PathOf(root), "*.cs", SearchOption.AllDirectories);
 
     [GeneratedRegex(@"\bthrow\b.*(ViolationException|Dear|Slow)\(|\bViolationException \w+\(")]
-    private static partial Regex Fails();
+    private static partial Regex ThrowsViolationPattern();
 
     [GeneratedRegex(@"\bRed\(|Throws<(Violation|SimulationFailed)Exception>")]
     private static partial Regex Expects();

@@ -15,12 +15,12 @@ public sealed class CommandOutcomeCheckerTests
 {
     private static readonly byte[] One = Put("a"), Other = Put("b");
     private readonly CommittedStates _states;
-    private readonly CommandOutcomeChecker _books;
+    private readonly CommandOutcomeChecker _checker;
 
     public CommandOutcomeCheckerTests()
     {
         var branches = new CommittedBranches(PlainPlan.Create(), new RunCoverage());
-        (_states, _books) = (branches.Current, new CommandOutcomeChecker(branches));
+        (_states, _checker) = (branches.Current, new CommandOutcomeChecker(branches));
     }
 
     [Fact]
@@ -28,8 +28,8 @@ public sealed class CommandOutcomeCheckerTests
     {
         Commit(One);
         Commit(Other);
-        _books.OnApplied("client 0", One, 1);
-        _books.OnApplied("client 1", Other, 2);
+        _checker.OnApplied("client 0", One, 1);
+        _checker.OnApplied("client 1", Other, 2);
     }
 
     [Theory]
@@ -40,22 +40,22 @@ public sealed class CommandOutcomeCheckerTests
     {
         Commit(One);
         Commit(Other);
-        AssertNoticed(() => _books.OnApplied("client 0", One, index));
+        AssertNoticed(() => _checker.OnApplied("client 0", One, index));
     }
 
     [Fact]
     public void A_command_that_is_both_reported_as_failed_and_applied_is_detected_in_either_order()
     {
         Commit(One);
-        AssertNoticed(() => _books.OnFailed("client 0", One));
-        _books.OnFailed("client 0", Other);
+        AssertNoticed(() => _checker.OnFailed("client 0", One));
+        _checker.OnFailed("client 0", Other);
         AssertNoticed(() => Commit(Other));
     }
 
     [Fact]
     public void A_command_that_its_session_rejects_counts_as_failed_although_it_is_committed()
     {
-        _books.OnFailed("client 0", One);
+        _checker.OnFailed("client 0", One);
         Commit(One, session: 77);
     }
 
@@ -105,7 +105,7 @@ public sealed class CommandOutcomeCheckerTests
         envelope.Write(payload);
         var entry = new Entry(new LogPosition(1, _states.LastIndex + 1), EntryKind.Command, payload);
         _states.OnCommitted(entry);
-        _books.OnCommitted(entry);
+        _checker.OnCommitted(entry);
     }
 
     private static void AssertNoticed(Action reported) =>

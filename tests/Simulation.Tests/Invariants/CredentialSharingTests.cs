@@ -89,7 +89,7 @@ public sealed class CredentialSharingTests
     {
         var stage = new Stage("upgrade n1; wait 50ms", settings);
         foreach (int number in (int[])[1, 2, 3]) ProofsAt(stage, number).UnixMs = () => NowMs(stage);
-        Change(stage, RootAccount.Requiring);
+        Change(stage, RootAccount.EnablingCommands);
         return stage;
     }
 

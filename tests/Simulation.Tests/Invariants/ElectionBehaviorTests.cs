@@ -25,7 +25,7 @@ public sealed class ElectionBehaviorTests
         CampaignChecker checker = Campaigns();
         checker.OnFrame(_stage.From(1, new Heartbeat(1, 0, 1)), Follower, Now);
         checker.OnPass(Follower, Now + Ms(400));
-        Red("WAIT", "still considers it the leader", () => checker.OnPass(Follower, Now + Ms(1000)));
+        AssertViolation("WAIT", "still considers it the leader", () => checker.OnPass(Follower, Now + Ms(1000)));
     }
 
     [Fact]
@@ -33,8 +33,8 @@ public sealed class ElectionBehaviorTests
     {
         RoleState before = Follower with { Term = 0 };
         Campaigns().OnFrame(_stage.From(3, new StaleTerm(1)), before, Now);
-        Red("TERM", "which does not justify that", () => Campaigns().OnFrame(_stage.From(3, new PreVoteRequest(1, First)), before, Now));
-        Red("TERM", "without the pre-votes", () => Campaigns().OnPass(before, Now));
+        AssertViolation("TERM", "which does not justify that", () => Campaigns().OnFrame(_stage.From(3, new PreVoteRequest(1, First)), before, Now));
+        AssertViolation("TERM", "without the pre-votes", () => Campaigns().OnPass(before, Now));
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class ElectionBehaviorTests
         var checker = new FollowerChecker(_stage.Raft(2), Campaigns());
         checker.BeforeFrame();
         checker.OnFrame(_stage.From(3, new StaleTerm(1)), Follower, isRejected: false, Now);
-        Red("TERM", "stays in 1", () => checker.OnFrame(_stage.From(3, new StaleTerm(2)), Follower, isRejected: false, Now));
+        AssertViolation("TERM", "stays in 1", () => checker.OnFrame(_stage.From(3, new StaleTerm(2)), Follower, isRejected: false, Now));
     }
 
     [Fact]
@@ -57,9 +57,9 @@ public sealed class ElectionBehaviorTests
             checker.OnRequest(asked, Follower, new VoteAnswered(N3, 2, IsPreVote: false, rejection), Now + Ms(after));
         Respond("no", after: 99);
         Respond(null, after: 100);
-        Red("TERM", "disturbs a leader", () => Respond(null, after: 99));
-        Red("WAIT", "without a valid reason", () => Respond("no", after: 100));
-        Red("WAIT", "ignores", () => checker.OnRequest(asked, Follower, reported: null, Now + Ms(100)));
+        AssertViolation("TERM", "disturbs a leader", () => Respond(null, after: 99));
+        AssertViolation("WAIT", "without a valid reason", () => Respond("no", after: 100));
+        AssertViolation("WAIT", "ignores", () => checker.OnRequest(asked, Follower, reported: null, Now + Ms(100)));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class ElectionBehaviorTests
     {
         (LeadershipChecker checker, RoleState led) = LeaderTerm();
         _stage.Raft(1).OnStaleTerm(N2, new StaleTerm(2), _stage[1].Now);
-        Red("TERM", "although a quorum responds to it", () => checker.OnPass(led, Ms(10)));
+        AssertViolation("TERM", "although a quorum responds to it", () => checker.OnPass(led, Ms(10)));
         checker.OnPass(led, Ms(100));
         _disk.OnSubmitted(ticket: 1, Ms(-100));
         checker.OnPass(led, Ms(10));
@@ -78,9 +78,9 @@ public sealed class ElectionBehaviorTests
     {
         (LeadershipChecker checker, RoleState led) = LeaderTerm();
         checker.OnPass(led, Ms(400));
-        Red("WAIT", "continues to lead", () => checker.OnPass(led, Ms(1000)));
+        AssertViolation("WAIT", "continues to lead", () => checker.OnPass(led, Ms(1000)));
         _stage.Raft(1).TransferLeadership(N2, _stage[1].Now);
-        Red("TERM", "there was no recent request", () => checker.OnPass(led, Ms(1)));
+        AssertViolation("TERM", "there was no recent request", () => checker.OnPass(led, Ms(1)));
         checker.HasAdminRequest = true;
         checker.OnPass(led, Ms(1));
     }

@@ -14,10 +14,10 @@ public sealed class EmptyMemberTests
     [Fact]
     public void A_leader_that_replaces_a_member_too_soon_or_without_the_setting_is_detected()
     {
-        Red("RPL", "although the setting is off", () => Replace(new Stage(Wiped, "forming yes", Led), 3));
-        Red("RPL", "after its disk was wiped", () => Replace(new Stage(Wiped, "forming yes, replace-empty 60s", Led), 3));
-        Red("RPL", "has always run on the directory", () => Replace(new Stage(Wiped, "forming yes, replace-empty 60s", Led), 2));
-        Red("RPL", "whose directory holds", () => Replace(new Stage($"{Wiped}; wait 3s", "forming yes, replace-empty 1s", Led), 3));
+        AssertViolation("RPL", "although the setting is off", () => Replace(new Stage(Wiped, "forming yes", Led), 3));
+        AssertViolation("RPL", "after its disk was wiped", () => Replace(new Stage(Wiped, "forming yes, replace-empty 60s", Led), 3));
+        AssertViolation("RPL", "has always run on the directory", () => Replace(new Stage(Wiped, "forming yes, replace-empty 60s", Led), 2));
+        AssertViolation("RPL", "whose directory holds", () => Replace(new Stage($"{Wiped}; wait 3s", "forming yes, replace-empty 1s", Led), 3));
 
         static void Replace(Stage stage, int node)
         {
@@ -30,7 +30,7 @@ public sealed class EmptyMemberTests
     public void An_empty_member_that_does_not_regain_its_vote_is_detected()
     {
         Assert.Empty(Find(Wiped));
-        Red("LIVE", "not replaced automatically", Find($"{Wiped}; drop n1>n3 AppendRequest"));
+        AssertViolation("LIVE", "not replaced automatically", Find($"{Wiped}; drop n1>n3 AppendRequest"));
 
         static string Find(string lines)
         {

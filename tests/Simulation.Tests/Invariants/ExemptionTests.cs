@@ -47,9 +47,9 @@ public sealed class ExemptionTests
     {
         var stage = new Stage($"{Write}; {faults}; wait 100ms", settings);
         foreach (var node in stage.World.Nodes) node.InspectDisk();
-        ExemptionTracker book = stage.World.Exemptions;
-        book.Liveness.Take("LIVE no progress");
-        Assert.Equal(exemption, string.Join(' ', book.Taken));
+        ExemptionTracker exemptions = stage.World.Exemptions;
+        exemptions.Liveness.Take("LIVE no progress");
+        Assert.Equal(exemption, string.Join(' ', exemptions.Taken));
     }
 
     [Theory]
@@ -73,8 +73,8 @@ public sealed class ExemptionTests
     public void A_few_elections_without_faults_are_allowed_only_if_a_healthy_disk_or_link_can_take_an_election_timeout(
         string settings, long terms, string exemption)
     {
-        var book = new ExemptionTracker(new Stage().World, ScenarioParser.Read("slow", $"{settings}\nfinish").Plan);
-        Assert.Equal((exemption.Length > 0, exemption), (book.ExemptsElections(terms), string.Join(' ', book.Taken)));
+        var exemptions = new ExemptionTracker(new Stage().World, ScenarioParser.Read("slow", $"{settings}\nfinish").Plan);
+        Assert.Equal((exemption.Length > 0, exemption), (exemptions.ExemptsElections(terms), string.Join(' ', exemptions.Taken)));
     }
 
     [Theory]
@@ -91,8 +91,8 @@ public sealed class ExemptionTests
     [Fact]
     public void Only_an_ambiguous_record_may_be_mistaken_for_corruption()
     {
-        ExemptionTracker book = new Stage().World.Exemptions;
-        Assert.Equal((false, true), (book.ExemptsClaim(~PastCorruption.PossiblyTorn), book.ExemptsClaim(PastCorruption.PossiblyTorn)));
+        ExemptionTracker exemptions = new Stage().World.Exemptions;
+        Assert.Equal((false, true), (exemptions.ExemptsCorruptionReport(~PastCorruption.PossiblyTorn), exemptions.ExemptsCorruptionReport(PastCorruption.PossiblyTorn)));
     }
 
     [Theory]

@@ -15,6 +15,6 @@ public sealed class FloodCheckerTests
         // Propose tells the checker to expect 600 more entries. Subtracting them again makes those entries look unrequested.
         stage[1].Propose(600);
         stage.World.Floods.Expect(-600);
-        Red("SPIN", "no operation, timer or heartbeat explains", () => stage.World.RunUntil(stage.World.Queue.Now + Ms(500)));
+        AssertViolation("SPIN", "no operation, timer or heartbeat explains", () => stage.World.RunUntil(stage.World.Queue.Now + Ms(500)));
     }
 }

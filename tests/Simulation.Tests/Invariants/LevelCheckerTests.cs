@@ -17,16 +17,16 @@ public sealed class LevelCheckerTests
     public void An_entry_must_have_the_feature_level_in_effect()
     {
         Append(new Stage(), First);
-        Red("LVL", "after an entry of level 0.1", () => Append(new Stage(), Second));
-        Red("LVL", "after an entry of level 0.8", () => Append(Upgraded(), First));
+        AssertViolation("LVL", "after an entry of level 0.1", () => Append(new Stage(), Second));
+        AssertViolation("LVL", "after an entry of level 0.8", () => Append(Upgraded(), First));
     }
 
     [Fact]
     public void The_level_rises_only_to_what_all_members_run_and_never_falls()
     {
         Append(new Stage(), Second, namesMembers: true);
-        Red("LVL", "have level 0.1 in common", () => Append(new Stage(settings: "old-nodes 1"), Second, namesMembers: true));
-        Red("LVL", "after an entry of level 0.8", () => Append(Upgraded(), First, namesMembers: true));
+        AssertViolation("LVL", "have level 0.1 in common", () => Append(new Stage(settings: "old-nodes 1"), Second, namesMembers: true));
+        AssertViolation("LVL", "after an entry of level 0.8", () => Append(Upgraded(), First, namesMembers: true));
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class LevelCheckerTests
     {
         Stage stage = Upgraded();
         stage.World.Levels.CheckEnd(N2, new LogPosition(1, 1), First);
-        Red("LVL", "its log goes up to", () => stage.World.Levels.CheckEnd(N2, stage.Raft(2).Log.Last, First));
+        AssertViolation("LVL", "its log goes up to", () => stage.World.Levels.CheckEnd(N2, stage.Raft(2).Log.Last, First));
     }
 
     [Fact]
@@ -43,18 +43,18 @@ public sealed class LevelCheckerTests
         Stage stage = Upgraded();
         Entry last = stage.Raft(1).Log[stage.Raft(1).Log.LastIndex];
         using SnapshotCapture capture = SnapshotCapture.WithoutData(last.Position, stage.Raft(1).Membership.With(First));
-        Red("LVL", "writes a snapshot of level 0.1", () => stage.World.Levels.OnSaving(N1, capture));
+        AssertViolation("LVL", "writes a snapshot of level 0.1", () => stage.World.Levels.OnSaving(N1, capture));
         byte[] header = new byte[SnapshotFormat.HeaderBytes];
         SnapshotFormat.WriteHeader(header, last.Position, First);
-        Red("LVL", "a backup declares", () => LevelChecker.CheckBackup(header, last));
+        AssertViolation("LVL", "a backup declares", () => LevelChecker.CheckBackup(header, last));
     }
 
     [Fact]
     public void Only_an_old_release_may_be_rejected_as_outdated()
     {
         Stage stage = Upgraded();
-        Red("LVL", "does not start", () => stage.World.Levels.OnStartRejected(stage[2], Second.Refusal("The log")));
-        Red("LVL", "which is incorrect", () => stage.World.Levels.OnOutdated(N1, new OutdatedProgram(N2, First, Second)));
+        AssertViolation("LVL", "does not start", () => stage.World.Levels.OnStartRejected(stage[2], Second.Refusal("The log")));
+        AssertViolation("LVL", "which is incorrect", () => stage.World.Levels.OnOutdated(N1, new OutdatedProgram(N2, First, Second)));
     }
 
     private static Stage Upgraded() => new("upgrade n1; wait 50ms");

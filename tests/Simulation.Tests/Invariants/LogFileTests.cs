@@ -53,8 +53,8 @@ public sealed class LogFileTests : IDisposable
         Write();
         checker.OnWritten(_batch);
         checker.OnSynced(Copy, Copy.Reach);
-        Red("COPY", "Committed = 1", () => checker.OnSynced(Copy with { Committed = 1 }, Copy.Reach));
-        Red("COPY", "it should contain", () => checker.OnSynced(Copy, Copy.Reach + 48));
+        AssertViolation("COPY", "Committed = 1", () => checker.OnSynced(Copy with { Committed = 1 }, Copy.Reach));
+        AssertViolation("COPY", "it should contain", () => checker.OnSynced(Copy, Copy.Reach + 48));
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class LogFileTests : IDisposable
         checker.BeginWrite();
         _log.Write(_batch);
         checker.OnWritten(_batch);
-        Red("DUR", "which are one record", () => checker.OnWritten(new PersistBatch { HardState = _batch.HardState }));
+        AssertViolation("DUR", "which are one record", () => checker.OnWritten(new PersistBatch { HardState = _batch.HardState }));
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class LogFileTests : IDisposable
         var work = new LogWork(_log, new LogWorkOptions(), TimeSpan.Zero);
         var checker = new GroupCommitChecker(N1, Plan, () => 0);
         checker.OnSubmitted(_batch);
-        Red("DUR", "has completed batches", () => checker.EndStep(work));
+        AssertViolation("DUR", "has completed batches", () => checker.EndStep(work));
         checker.OnWritten(_batch);
         checker.EndStep(work);
     }
@@ -86,9 +86,9 @@ public sealed class LogFileTests : IDisposable
         var checker = new StartupReportChecker(N1, Truth, PastCorruption.None, PastCorruption.None);
         NodeRecovery found = Start();
         checker.OnStarted(found, Truth);
-        Red("ROT", "1 repairs", () => checker.OnStarted(found with { Storage = found.Storage with { Repairs = 1 } }, Truth));
-        Red("ROT", "8 torn bytes", () => checker.OnStarted(found with { Storage = found.Storage with { TornBytes = 8 } }, Truth));
-        Red("ROT", "entries committed", () => checker.OnStarted(found with { Storage = found.Storage with { Committed = 1 } }, Truth));
+        AssertViolation("ROT", "1 repairs", () => checker.OnStarted(found with { Storage = found.Storage with { Repairs = 1 } }, Truth));
+        AssertViolation("ROT", "8 torn bytes", () => checker.OnStarted(found with { Storage = found.Storage with { TornBytes = 8 } }, Truth));
+        AssertViolation("ROT", "entries committed", () => checker.OnStarted(found with { Storage = found.Storage with { Committed = 1 } }, Truth));
     }
 
     private static NodeRecovery Start(SimulatedDisk disk)

@@ -23,13 +23,13 @@ public sealed class LogTests
         var stage = new Stage("drop n1>n3 AppendRequest; propose n1; wait 9ms");
         SafetyChecker checker = stage.World.Checker;
         void Elect(int node, long term) => checker.OnRoleChange(stage.Node(node), new RoleChange(Role.Candidate, Role.Leader, term, stage[node].Id));
-        Red("ES", "has two leaders", () => Elect(2, term: 1));
+        AssertViolation("ES", "has two leaders", () => Elect(2, term: 1));
         Elect(2, term: 2);
-        Red("LC", "n3 leads term 3 without", () => Elect(3, term: 3));
+        AssertViolation("LC", "n3 leads term 3 without", () => Elect(3, term: 3));
         checker.OnAppended(stage.Node(2), BatchOf(EntryAt(1, 1)));
-        Red("LM", "elsewhere it is", () => checker.OnAppended(stage.Node(2), BatchOf(EntryAt(1, 1, EntryKind.Command))));
+        AssertViolation("LM", "elsewhere it is", () => checker.OnAppended(stage.Node(2), BatchOf(EntryAt(1, 1, EntryKind.Command))));
         checker.Check(2, stage.Node(3));
-        Red("MON", "commit index fell", () => checker.Check(1, stage.Node(3)));
+        AssertViolation("MON", "commit index fell", () => checker.Check(1, stage.Node(3)));
     }
 
     [Fact]
@@ -39,10 +39,10 @@ public sealed class LogTests
         SafetyChecker checker = stage.World.Checker;
         void Save(long index) => checker.OnSnapshot(0, N1, new SnapshotId(new LogPosition(1, index), 1, 0), isOwn: true);
         Save(1);
-        Red("SNAP", "n1", () => Save(2));
+        AssertViolation("SNAP", "n1", () => Save(2));
         checker.Check(0, stage.Node(1));
         stage.Raft(1).OnAppendAccepted(N2, new AppendAccepted(1, new LogPosition(1, 2), 0, 0, stage[2].Identity), stage[1].Now);
-        Red("CQ", "which only n1 hold", () => checker.Check(0, stage.Node(1)));
+        AssertViolation("CQ", "which only n1 hold", () => checker.Check(0, stage.Node(1)));
     }
 
     [Fact]
@@ -52,9 +52,9 @@ public sealed class LogTests
         void Start(NodeRecovery found) => stage[2].Durable.Copy().OnRecovered(N2, found);
         Start(Found(stage, 1, 1));
         Start(Found(stage, 1, 1, 1));
-        Red("DUR", "lost entry 1:2", () => Start(Found(stage, 1)));
-        Red("ORD", "not a prefix", () => Start(Found(stage, 1, 1, 1, 1)));
-        Red("DUR", "forgot its hard state", () => Start(Found(stage, 1, 1) with { HardState = default }));
+        AssertViolation("DUR", "lost entry 1:2", () => Start(Found(stage, 1)));
+        AssertViolation("ORD", "not a prefix", () => Start(Found(stage, 1, 1, 1, 1)));
+        AssertViolation("DUR", "forgot its hard state", () => Start(Found(stage, 1, 1) with { HardState = default }));
     }
 
     [Theory]
@@ -67,7 +67,7 @@ public sealed class LogTests
         found = found with { Storage = found.Storage with { Recovery = claimed } };
         void Claim(bool isSo) => stage.World.Recoveries.CheckClaim(1, N2, found, hasLostPower: isSo, isCorrupted: isSo, corruptionKind: default);
         Claim(isSo: true);
-        Red("REC", reason, () => Claim(isSo: false));
+        AssertViolation("REC", reason, () => Claim(isSo: false));
     }
 
     [Fact]
@@ -76,9 +76,9 @@ public sealed class LogTests
         var stage = new Stage("propose n1; wait 9ms; isolate n2; crash n2 losing what was not synced for 1ms; wait 9ms", "mem-first yes");
         void Report(RecoveryStage reported, RaftLog log) =>
             stage.World.Recoveries.OnRecovery(1, N2, stage[2].Identity, log, new RecoveryEvent(reported, RecoveryReason.UnsyncedLost, log.Last, log.Last));
-        Red("REC", "but lacks", () => Report(RecoveryStage.Ended, stage.Raft(2).Log));
+        AssertViolation("REC", "but lacks", () => Report(RecoveryStage.Ended, stage.Raft(2).Log));
         Report(RecoveryStage.Ended, stage.Raft(1).Log);
-        Red("REC", "a majority of the voters has lost nothing", () => Report(RecoveryStage.LossAccepted, stage.Raft(2).Log));
+        AssertViolation("REC", "a majority of the voters has lost nothing", () => Report(RecoveryStage.LossAccepted, stage.Raft(2).Log));
     }
 
     /// <summary>Returns the result of a startup of n2 that finds its vote, and entries with the given terms.</summary>

@@ -20,11 +20,11 @@ public sealed class MemberTests
         RaftNode leader = stage.Raft(1);
         leader.ChangeMembership(changes, stage[1].Now);
         MembershipChecker checker = stage.World.Memberships;
-        Red("MEM", "nobody has asked", () => checker.OnAppended(0, stage.Node(1), leader.Effects.Persist));
+        AssertViolation("MEM", "nobody has asked", () => checker.OnAppended(0, stage.Node(1), leader.Effects.Persist));
         checker.OnAsked(0, changes);
         checker.OnAppended(0, stage.Node(1), leader.Effects.Persist);
         MembershipChecker.OnHandOver(stage.Node(1), N2);
-        Red("MEM", "which has no vote", () => MembershipChecker.OnHandOver(stage.Node(1), N3));
+        AssertViolation("MEM", "which has no vote", () => MembershipChecker.OnHandOver(stage.Node(1), N3));
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class MemberTests
     {
         var stage = new Stage();
         MembershipChecker.OnElected(stage.Node(1), 1, voter => voter.Id == N2, [stage.Raft(1).Membership]);
-        Red("MEM", "without the votes", () => MembershipChecker.OnElected(stage.Node(1), 1, _ => false, []));
+        AssertViolation("MEM", "without the votes", () => MembershipChecker.OnElected(stage.Node(1), 1, _ => false, []));
     }
 
     [Fact]
@@ -41,11 +41,11 @@ public sealed class MemberTests
         var stage = new Stage("wipe n3 for 1ms; until n3 replaced");
         DirectoryChecker checker = stage.World.Directories;
         checker.OnServed(stage[2]);
-        Red("IDN", "has been notified", () => checker.OnServed(stage[3]));
-        checker.OnTaken(1, stage.Node(2), termBefore: 0, speaker: 2, MessageKind.StaleTerm, reason: null);
-        Red("IDN", "goes from term 0 to 1", () => checker.OnTaken(1, stage.Node(2), termBefore: 0, speaker: 2, MessageKind.StaleTerm, "is wiped"));
+        AssertViolation("IDN", "has been notified", () => checker.OnServed(stage[3]));
+        checker.OnFrameProcessed(1, stage.Node(2), termBefore: 0, speaker: 2, MessageKind.StaleTerm, reason: null);
+        AssertViolation("IDN", "goes from term 0 to 1", () => checker.OnFrameProcessed(1, stage.Node(2), termBefore: 0, speaker: 2, MessageKind.StaleTerm, "is wiped"));
         checker.OnVote(N2, N1, term: 1);
-        Red("IDN", "votes for n3", () => checker.OnVote(N2, N3, term: 1));
+        AssertViolation("IDN", "votes for n3", () => checker.OnVote(N2, N3, term: 1));
     }
 
     [Fact]
@@ -57,8 +57,8 @@ public sealed class MemberTests
         var removal = new ReplacementStep(ReplacementStage.Waits, Change: MembershipTarget.Removed);
         Step(3, removal);
         Step(2, new ReplacementStep(ReplacementStage.Done));
-        Red("RPL", "removes n2", () => Step(2, removal));
-        Red("RPL", "a directory that it does not run on", () => Step(3, new ReplacementStep(ReplacementStage.Done)));
+        AssertViolation("RPL", "removes n2", () => Step(2, removal));
+        AssertViolation("RPL", "a directory that it does not run on", () => Step(3, new ReplacementStep(ReplacementStage.Done)));
     }
 
     [Fact]
@@ -68,10 +68,10 @@ public sealed class MemberTests
         AdminRequestChecker checker = stage.World.AdminRequests;
         MemberOrder request = MemberOrder.Change([], [N3]);
         var proposed = new ChangeProposed([new MembershipChange(N3, MembershipTarget.Removed, StaysOut: true)], request, stage.Raft(1).Membership);
-        Red("OPR", "which has already ended", () => checker.OnProposed(stage[1], term: 1, proposed));
+        AssertViolation("OPR", "which has already ended", () => checker.OnProposed(stage[1], term: 1, proposed));
         stage[2].SubmitAdminRequest(request, Ms(1000));
         checker.OnProposed(stage[1], term: 1, proposed);
-        Red("OPR", "the members were",
+        AssertViolation("OPR", "the members were",
             () => _ = new Stage("drop n2>n1 OrderRequest; order n2 remove n3; wait 1ms; send n1>n2 OrderResponse answer Done; wait 1ms"));
     }
 
@@ -82,6 +82,6 @@ public sealed class MemberTests
         var proposed = new ChangeProposed(
             [new MembershipChange(N3, MembershipTarget.Removed, StaysOut: true)], MemberOrder.Change([], [N3]), stage.Raft(1).Membership);
         stage.World.AdminRequests.OnProposed(stage[1], term: 1, proposed);
-        Red("OPR", "which has already ended", () => stage.World.AdminRequests.OnProposed(stage[2], stage.Raft(2).Term, proposed));
+        AssertViolation("OPR", "which has already ended", () => stage.World.AdminRequests.OnProposed(stage[2], stage.Raft(2).Term, proposed));
     }
 }

@@ -13,13 +13,13 @@ public sealed class MemoryCheckerTests
     {
         var state = new ModelState { Records = new ModelState().Records.Add("k", new ModelRecord("k", "value", 1, 1, 1)) };
         MemoryChecker.OnCommitted(state, new MemoryBudget(1000) { DataBytes = 182 });
-        Red("HEAP", "takes 182 bytes", () => MemoryChecker.OnCommitted(state, new MemoryBudget(1000) { DataBytes = 181 }));
+        AssertViolation("HEAP", "takes 182 bytes", () => MemoryChecker.OnCommitted(state, new MemoryBudget(1000) { DataBytes = 181 }));
     }
 
     [Fact]
     public void A_full_store_rejects_only_commands_that_add_to_it()
     {
         MemoryChecker.OnRejected(new StoreCommand.Grant(0, 1000).Encode().Span);
-        Red("HEAP", "adds nothing", () => MemoryChecker.OnRejected(new StoreCommand.Renew([7]).Encode().Span));
+        AssertViolation("HEAP", "adds nothing", () => MemoryChecker.OnRejected(new StoreCommand.Renew([7]).Encode().Span));
     }
 }

@@ -19,10 +19,10 @@ public sealed class PageCheckerTests
         Assert.True(pages.TryRead("x"u8, out _));
 
         pages.IsOnLoop = true;
-        Red("PAGE", "on its loop", () => pages.Read(1, 0, new byte[1]));
+        AssertViolation("PAGE", "on its loop", () => pages.Read(1, 0, new byte[1]));
         pages.IsOnLoop = false;
         node.Disk.Delete(PageName.Of(1));
-        Red("PAGE", "a reader needs it", () => pages.TryRead("x"u8, out _));
+        AssertViolation("PAGE", "a reader needs it", () => pages.TryRead("x"u8, out _));
     }
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class PageCheckerTests
         var copies = new PageCopies(new SimulatedDisk());
         var rows = new RowStore(rowsMax: 4, ValueLocation.Elsewhere);
         long address = rows.Add(new NewRow("x"u8, new byte[99], new RecordMetadata(1, 1, 1, 0), step: 0));
-        Red("PAGE", "is in no page", () => copies.Load(rows.Table[address]));
+        AssertViolation("PAGE", "is in no page", () => copies.Load(rows.Table[address]));
     }
 
     [Fact]

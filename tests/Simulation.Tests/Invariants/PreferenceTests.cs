@@ -17,17 +17,17 @@ public sealed class PreferenceTests
         var stage = new Stage();
         var checker = new PreferenceChecker(stage.Node(1), new NodeOptions { Raft = stage.Options, PreferredLeaders = [N2, new NodeId(9)] });
         TimeSpan now = TimeSpan.Zero;
-        Red("PREF", "contrary to its list", () => Move(N3));
-        Red("PREF", "which cannot lead", () => Move(new NodeId(9)));
-        Red("PREF", "which is silent", () => Move(N2));
+        AssertViolation("PREF", "contrary to its list", () => Move(N3));
+        AssertViolation("PREF", "which cannot lead", () => Move(new NodeId(9)));
+        AssertViolation("PREF", "which is silent", () => Move(N2));
         Respond(timeouts: 1);
-        Red("PREF", "recently silent", () => Move(N2));
+        AssertViolation("PREF", "recently silent", () => Move(N2));
         Respond(timeouts: 5);
         Move(N2);
-        Red("PREF", "too soon", () => Move(N2));
+        AssertViolation("PREF", "too soon", () => Move(N2));
         Respond(timeouts: 20);
         checker.OnEvent(new OrderAnswered(MemberOrder.Transfer(N1), new OrderAnswer(OrderStatus.Done, N1)), now);
-        Red("PREF", "suspended", () => Move(N2));
+        AssertViolation("PREF", "suspended", () => Move(N2));
 
         void Move(NodeId target) => checker.OnEvent(new MovingToPreferredLeader(target), now);
 

@@ -24,9 +24,9 @@ public sealed class PromiseTests
         void Send(byte[] frame) => checker.OnSend(stage.Node(2), 1, N1, frame);
         Send(Frame(new AppendAccepted(1, new LogPosition(1, 1), 0)));
         Send(Frame(new VoteResponse(1, Granted: true, stage[1].Identity)));
-        Red("PRM", "acknowledges entries up to", () => Send(Frame(new AppendAccepted(1, new LogPosition(1, 2), 0))));
-        Red("PRM", "votes for n1 in term 2", () => Send(Frame(new VoteResponse(2, Granted: true, stage[1].Identity))));
-        Red("ES", "has already voted for", () => Send(Frame(new VoteResponse(1, Granted: true, stage[3].Identity))));
+        AssertViolation("PRM", "acknowledges entries up to", () => Send(Frame(new AppendAccepted(1, new LogPosition(1, 2), 0))));
+        AssertViolation("PRM", "votes for n1 in term 2", () => Send(Frame(new VoteResponse(2, Granted: true, stage[1].Identity))));
+        AssertViolation("ES", "has already voted for", () => Send(Frame(new VoteResponse(1, Granted: true, stage[3].Identity))));
     }
 
     [Fact]
@@ -36,8 +36,8 @@ public sealed class PromiseTests
         ReplicationProgressChecker checker = stage.World.ReplicationProgress;
         checker.Check(0, stage.Node(1));
         stage.Raft(1).OnAppendAccepted(N2, new AppendAccepted(1, new LogPosition(1, 2), 0, 0, stage[2].Identity), stage[1].Now);
-        Red("ACC", "wrongly assumes that n2 has 2 entries", () => checker.Check(0, stage.Node(1)));
-        Red("ACC", "its disk does not have", () => checker.Check(1, stage.Node(3)));
+        AssertViolation("ACC", "wrongly assumes that n2 has 2 entries", () => checker.Check(0, stage.Node(1)));
+        AssertViolation("ACC", "its disk does not have", () => checker.Check(1, stage.Node(3)));
     }
 
     [Fact]
@@ -46,9 +46,9 @@ public sealed class PromiseTests
         var stage = new Stage("isolate n1; propose n1 x3");
         stage.World.Limits.Observe(stage.Node(1));
         var strict = new LimitsChecker(stage.Plan with { Node = stage.Plan.Node with { PendingWritesMax = 1 } });
-        Red("LIM", "3 write requests are pending", () => strict.Observe(stage.Node(1)));
+        AssertViolation("LIM", "3 write requests are pending", () => strict.Observe(stage.Node(1)));
         strict.OnEntries(stage.Node(1), [EntryAt(1, 1, bytes: 9000)]);
-        Red("LIM", "bytes of entries are in one message", () => strict.OnEntries(stage.Node(1), [EntryAt(1, 1, bytes: 9000), EntryAt(1, 2)]));
+        AssertViolation("LIM", "bytes of entries are in one message", () => strict.OnEntries(stage.Node(1), [EntryAt(1, 1, bytes: 9000), EntryAt(1, 2)]));
     }
 
     [Fact]
@@ -59,10 +59,10 @@ public sealed class PromiseTests
         void Pass(TimeSpan now) => checker.OnPass(0, stage.Node(1), appliedBefore: 1, now);
         for (int i = 0; i < 3; i++) Pass(stage[1].Now);
         Pass(TimeSpan.MaxValue);
-        Red("SPIN", "repeatedly runs passes", () => Pass(TimeSpan.MaxValue));
+        AssertViolation("SPIN", "repeatedly runs passes", () => Pass(TimeSpan.MaxValue));
         Assert.Empty(checker.FindBusy(Ms(100)));
         for (int i = 0; i < 1000; i++) checker.OnFrame(1);
-        Red("REST", "n2 has sent 1000 frames", checker.FindBusy(Ms(100)));
+        AssertViolation("REST", "n2 has sent 1000 frames", checker.FindBusy(Ms(100)));
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class PromiseTests
         var stage = new Stage();
         RoundChecker checker = stage.World.Rounds;
         checker.OnResponded(0, stage.Node(1), askedAt: Ms(20));
-        Red("ROUND", "no round that began later", () => checker.OnResponded(0, stage.Node(1), stage.World.Queue.Now));
+        AssertViolation("ROUND", "no round that began later", () => checker.OnResponded(0, stage.Node(1), stage.World.Queue.Now));
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class PromiseTests
         var second = new Stage("transfer n1 to n2; wait 200ms");
         var checker = new TenureChecker();
         checker.Observe(first[1], first.World.Queue.Now);
-        Red("TEN", "that of term 1 lasts", () => checker.Observe(second[2], first.World.Queue.Now));
+        AssertViolation("TEN", "that of term 1 lasts", () => checker.Observe(second[2], first.World.Queue.Now));
         checker.Observe(second[2], first.World.Queue.Now + Ms(100));
     }
 
@@ -91,13 +91,13 @@ public sealed class PromiseTests
         var stage = new Stage(settings: "witnesses 1");
         var checker = new WitnessChecker(stage.World.Checker);
         checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 1, EntryKind.Omitted)]);
-        Red("WIT", "a witness", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 1, EntryKind.Command)]));
-        Red("WIT", "before any server has it", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 2, EntryKind.Omitted)]));
+        AssertViolation("WIT", "a witness", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 1, EntryKind.Command)]));
+        AssertViolation("WIT", "before any server has it", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 2, EntryKind.Omitted)]));
         stage[1].Propose(1);
         stage.World.RunUntil(stage.World.Queue.Now + Ms(9), () => stage.Raft(1).DurableIndex == 2);
-        Red("WIT", "does not report that it relies", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 2, EntryKind.Omitted)]));
+        AssertViolation("WIT", "does not report that it relies", () => checker.OnSent(stage.Raft(1), N3, [EntryAt(1, 2, EntryKind.Omitted)]));
         WitnessChecker.OnAppended(stage[3], BatchOf(EntryAt(1, 2, EntryKind.Omitted)));
-        Red("WIT", "is not a witness", () => WitnessChecker.OnAppended(stage[2], BatchOf(EntryAt(1, 2, EntryKind.Omitted))));
+        AssertViolation("WIT", "is not a witness", () => WitnessChecker.OnAppended(stage[2], BatchOf(EntryAt(1, 2, EntryKind.Omitted))));
     }
 
     [Fact]
@@ -108,9 +108,9 @@ public sealed class PromiseTests
         var chunk = new SnapshotChunk(1, new SnapshotId(new LogPosition(1, 1), 2, 0), 0);
         checker.OnCorrupting(N1, File, [1, 2]);
         for (int i = 0; i < 9; i++) checker.CheckChunk(N1, chunk, [1, 2]);
-        Red("SCRUB", "differ from what was written", () => checker.CheckChunk(N1, chunk, [1, 3]));
+        AssertViolation("SCRUB", "differ from what was written", () => checker.CheckChunk(N1, chunk, [1, 3]));
         CorruptedSnapshotChecker.CheckAfterScrub(N1, [File], [File]);
-        Red("SCRUB", "has no other", () => CorruptedSnapshotChecker.CheckAfterScrub(N1, [File], []));
+        AssertViolation("SCRUB", "has no other", () => CorruptedSnapshotChecker.CheckAfterScrub(N1, [File], []));
     }
 
     [Fact]
@@ -119,10 +119,10 @@ public sealed class PromiseTests
         var checker = new WriteOrderChecker(N1, () => 2);
         checker.OnSubmitted(BatchOf(EntryAt(1, 5)));
         checker.OnSubmitted(new PersistBatch { DropBefore = 6 });
-        Red("ROOM", "waits for disk space", checker.OnRejected);
+        AssertViolation("ROOM", "waits for disk space", checker.OnRejected);
         checker.OnWrite(new PersistBatch { DropBefore = 5 });
         checker.OnRejected();
-        Red("DUR", "has yet to write", () => checker.OnWrite(new PersistBatch { DropBefore = 6 }));
+        AssertViolation("DUR", "has yet to write", () => checker.OnWrite(new PersistBatch { DropBefore = 6 }));
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class QuotaCheckerTests
     {
         ModelState beyond = Full.Put("s/b", "", lease: 0);
         QuotaChecker.OnCommitted(beyond, _ => beyond);
-        Red("QUOTA", "the usage is 2", () => QuotaChecker.OnCommitted(beyond, _ => Full));
+        AssertViolation("QUOTA", "the usage is 2", () => QuotaChecker.OnCommitted(beyond, _ => Full));
     }
 
     [Fact]
@@ -27,8 +27,8 @@ public sealed class QuotaCheckerTests
     {
         var rejection = new Rejection(CommandStatus.StorageFull, RejectionCause.KeysQuota) { Subject = "s/", Amount = 1, Limit = 1 };
         QuotaChecker.OnRejected(rejection, Command(Txn.Put("s/b", "")), [Full]);
-        Red("QUOTA", "adds nothing", () => QuotaChecker.OnRejected(rejection, Command(Txn.Delete("s/a")), [Full]));
-        Red("QUOTA", "no committed state", () => QuotaChecker.OnRejected(rejection, Command(Txn.Put("s/b", "")), [Full.Delete(["s/a"])]));
+        AssertViolation("QUOTA", "adds nothing", () => QuotaChecker.OnRejected(rejection, Command(Txn.Delete("s/a")), [Full]));
+        AssertViolation("QUOTA", "no committed state", () => QuotaChecker.OnRejected(rejection, Command(Txn.Put("s/b", "")), [Full.Delete(["s/a"])]));
 
         static byte[] Command(TxnOperation operation) => new StoreCommand.Transact(Txn.Do(operation)).Encode().Span.ToArray();
     }
@@ -36,8 +36,8 @@ public sealed class QuotaCheckerTests
     [Fact]
     public void The_quotas_usage_and_owners_of_a_store_must_match_the_model()
     {
-        Red("QUOTA", "1 keys of Prefix", () => QuotaChecker.CheckFullState(PublishedRoot.Initial, Full));
-        Red("QUOTA", "'user' owns 1", () => QuotaChecker.CheckFullState(PublishedRoot.Initial, new ModelState().Grant(1, 1000, isImplicit: false, "user")));
-        Red("QUOTA", "the model says (3, 1)", () => QuotaChecker.CheckUsage(QuotaTable.Empty.With(OneKey), Full));
+        AssertViolation("QUOTA", "1 keys of Prefix", () => QuotaChecker.CheckFullState(PublishedRoot.Initial, Full));
+        AssertViolation("QUOTA", "'user' owns 1", () => QuotaChecker.CheckFullState(PublishedRoot.Initial, new ModelState().Grant(1, 1000, isImplicit: false, "user")));
+        AssertViolation("QUOTA", "the model says (3, 1)", () => QuotaChecker.CheckUsage(QuotaTable.Empty.With(OneKey), Full));
     }
 }

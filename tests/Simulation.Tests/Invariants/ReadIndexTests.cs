@@ -28,8 +28,8 @@ public sealed class ReadIndexTests
         }
 
         Serve(node: 2, index: 5);
-        Red("RIDX", "index of its leader: index 4", () => Serve(node: 2, index: 4));
-        Red("RIDX", "from its state: index 1", () => Serve(node: 3, index: 5));
+        AssertViolation("RIDX", "index of its leader: index 4", () => Serve(node: 2, index: 4));
+        AssertViolation("RIDX", "from its state: index 1", () => Serve(node: 3, index: 5));
         Serve(node: 3, index: 1, isKept: false);
     }
 
@@ -42,10 +42,10 @@ public sealed class ReadIndexTests
         Ask(checker, id: 9);
         checker.OnRead(token: 3, mayUseLease: false);
         checker.BeforeFrame(_stage.From(3, new ReadIndexResponse(9, 5)));
-        Red("RIDX", Unconfirmed, () => checker.OnResponded(token: 1, isServed: true));
+        AssertViolation("RIDX", Unconfirmed, () => checker.OnResponded(token: 1, isServed: true));
         checker.BeforeFrame(_stage.From(1, new ReadIndexResponse(9, 5)));
         checker.OnResponded(token: 2, isServed: true);
-        Red("RIDX", Unconfirmed, () => checker.OnResponded(token: 3, isServed: true));
+        AssertViolation("RIDX", Unconfirmed, () => checker.OnResponded(token: 3, isServed: true));
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class ReadIndexTests
         checker.OnRead(token: 3, mayUseLease: true);
         checker.BeforeFrame(_stage.From(2, new HeartbeatResponse(1, 7, _stage[2].Identity)));
         checker.OnResponded(token: 1, isServed: true);
-        Red("RIDX", Unconfirmed, () => checker.OnResponded(token: 2, isServed: true));
+        AssertViolation("RIDX", Unconfirmed, () => checker.OnResponded(token: 2, isServed: true));
         checker.OnResponded(token: 3, isServed: true);
     }
 
@@ -69,11 +69,11 @@ public sealed class ReadIndexTests
         void Give(long index) => checker.OnSent(N3, Frame(new ReadIndexResponse(9, index)));
         checker.BeforeFrame(_stage.From(3, new ReadIndexRequest(9, ReadConsistency.Linearizable)));
         Give(index: -1);
-        Red("RIDX", Unconfirmed, () => Give(index: 5));
+        AssertViolation("RIDX", Unconfirmed, () => Give(index: 5));
         checker.OnSent(N2, Frame(new Heartbeat(1, 5, Round: 7)));
         checker.BeforeFrame(_stage.From(2, new HeartbeatResponse(1, 7, _stage[2].Identity)));
         Give(index: 5);
-        Red("RIDX", "index 4, although entry 1:5 was committed", () => Give(index: 4));
+        AssertViolation("RIDX", "index 4, although entry 1:5 was committed", () => Give(index: 4));
     }
 
     [Fact]
@@ -87,10 +87,10 @@ public sealed class ReadIndexTests
         }
 
         checker.OnRead(token: 1, mayUseLease: false);
-        Red("RIDX", Unconfirmed, () => Give(id: 8, term: 2));
+        AssertViolation("RIDX", Unconfirmed, () => Give(id: 8, term: 2));
         Give(id: 9, term: 1);
-        Red("RIDX", Unconfirmed, () => checker.OnSent(N3, Frame(new ReadIndexResponse(8, 5))));
-        Red("RIDX", Unconfirmed, () => checker.OnResponded(token: 1, isServed: true));
+        AssertViolation("RIDX", Unconfirmed, () => checker.OnSent(N3, Frame(new ReadIndexResponse(8, 5))));
+        AssertViolation("RIDX", Unconfirmed, () => checker.OnResponded(token: 1, isServed: true));
     }
 
     [Fact]
@@ -99,10 +99,10 @@ public sealed class ReadIndexTests
         ReadIndexChecker checker = _stage.ReadIndexes(2);
         void Endorse(long term) =>
             checker.OnSent(N1, Frame(new ReadIndexRequest(9, ReadConsistency.Linearizable) { Endorsement = new(term, _stage[2].Identity) }));
-        Red("RIDX", "drops such a request", () => Endorse(term: 1));
+        AssertViolation("RIDX", "drops such a request", () => Endorse(term: 1));
         checker.BeforeFrame(_stage.From(1, new Heartbeat(1, 5, 0)));
         Endorse(term: 1);
-        Red("RIDX", "not its own term and identity", () => Endorse(term: 2));
+        AssertViolation("RIDX", "not its own term and identity", () => Endorse(term: 2));
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class ReadIndexTests
             checker.OnResponded(token: 1, isServed: true);
         }
 
-        Red("RIDX", "from its state: index 5", () => Serve(term: 1));
+        AssertViolation("RIDX", "from its state: index 5", () => Serve(term: 1));
         Serve(term: 2);
     }
 

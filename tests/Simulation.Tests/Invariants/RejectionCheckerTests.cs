@@ -25,7 +25,7 @@ public sealed class RejectionCheckerTests
         _checker.OnAppended(Command);
         _checker.OnResponded(1, status);
         Attempt(2);
-        Red("CMD", $"was rejected: {status}", () => _checker.OnCommitted(Command.Position, hasEffect));
+        AssertViolation("CMD", $"was rejected: {status}", () => _checker.OnCommitted(Command.Position, hasEffect));
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class RejectionCheckerTests
         Attempt(1);
         _checker.OnAppended(Command);
         _checker.OnCommitted(Command.Position, hasEffect: true);
-        Red("CMD", "is applied as entry 1:5", () => _checker.OnResponded(1, CommandStatus.NoLeader));
+        AssertViolation("CMD", "is applied as entry 1:5", () => _checker.OnResponded(1, CommandStatus.NoLeader));
     }
 
     [Theory]

@@ -18,15 +18,15 @@ public sealed class ReportBehaviorTests
         var stage = new Stage();
         var checker = new ReportChecker(stage.Node(2));
         var follows = new RoleChange(Role.Follower, Role.Follower, 1, N1);
-        Red("TOLD", "its role, term and leader", checker.OnPass);
+        AssertViolation("TOLD", "its role, term and leader", checker.OnPass);
         checker.OnEvent(follows);
-        Red("TOLD", "the committed members", checker.OnPass);
+        AssertViolation("TOLD", "the committed members", checker.OnPass);
         checker.OnEvent(new MembersCommitted(stage.Raft(2).Membership));
         checker.OnPass();
-        Red("TOLD", "does not follow", () => checker.OnEvent(follows));
-        Red("TOLD", "does not follow", () => checker.OnEvent(new StateConfirmed(1)));
+        AssertViolation("TOLD", "does not follow", () => checker.OnEvent(follows));
+        AssertViolation("TOLD", "does not follow", () => checker.OnEvent(new StateConfirmed(1)));
         checker.OnEvent(new RecoveryEvent(RecoveryStage.Began, RecoveryReason.Damaged, default, default));
-        Red("TOLD", "whether it is recovering", checker.OnPass);
+        AssertViolation("TOLD", "whether it is recovering", checker.OnPass);
     }
 
     [Fact]
@@ -37,8 +37,8 @@ public sealed class ReportBehaviorTests
         var notice = new IdentityNotice(1, NodeIdentity.None, Incarnation.None, new LogPosition(1, 1));
         ClaimChecker.OnEvent(stage.World, stage[1], Blame(N3));
         ClaimChecker.OnNotice(stage.Raft(1), stage[3], notice);
-        Red("TOLD", "no such thing has happened", () => ClaimChecker.OnEvent(stage.World, stage[1], Blame(N2)));
-        Red("TOLD", "that it is not a member", () => ClaimChecker.OnNotice(stage.Raft(1), stage[2], notice));
+        AssertViolation("TOLD", "no such thing has happened", () => ClaimChecker.OnEvent(stage.World, stage[1], Blame(N2)));
+        AssertViolation("TOLD", "that it is not a member", () => ClaimChecker.OnNotice(stage.Raft(1), stage[2], notice));
     }
 
     [Fact]
@@ -48,6 +48,6 @@ public sealed class ReportBehaviorTests
         var checker = new NodeBehaviorChecker(stage.Node(2), stage.Plan.Node, stage[2], stage.ReadIndexes(2), _ => false, stage[2].Now);
         checker.OnInput(stage[2].Now);
         stage.Raft(2).OnStaleTerm(N3, new StaleTerm(2), stage[2].Now);
-        Red("TERM", "without a frame or a timeout", () => checker.OnInput(stage[2].Now));
+        AssertViolation("TERM", "without a frame or a timeout", () => checker.OnInput(stage[2].Now));
     }
 }

@@ -19,7 +19,7 @@ public sealed class RequestBehaviorTests
         TimeSpan now = _stage[1].Now;
         var checker = new RequestChecker(_stage.Node(1), _stage.Plan.Node, _stage[1], _stage.ReadIndexes(1));
         checker.OnAsked(token: 1, isRead: true, now);
-        Red("WAIT", "fails a read", () => checker.OnResponded(token: 1, isFailed: true, now));
+        AssertViolation("WAIT", "fails a read", () => checker.OnResponded(token: 1, isFailed: true, now));
         checker.OnAsked(token: 2, isRead: false, now);
         checker.OnDisruption();
         checker.OnResponded(token: 2, isFailed: true, now);
@@ -37,7 +37,7 @@ public sealed class RequestBehaviorTests
         TimeSpan timeout = _stage.Plan.Node.ForwardTimeout;
         checker.OnRead(1, ReadConsistency.Linearizable);
         Wait(TimeSpan.Zero, timeout * 2);
-        Red("WAIT", "whose deadline has long passed", () => Wait(timeout * 2, timeout * 50));
+        AssertViolation("WAIT", "whose deadline has long passed", () => Wait(timeout * 2, timeout * 50));
         checker.OnResponded(1);
         checker.OnPass(timeout * 50);
     }
@@ -51,9 +51,9 @@ public sealed class RequestBehaviorTests
         checker.OnSent(N1, question);
         foreach (NodeId peer in (NodeId[])[N1, N3]) checker.OnReceived(peer, question with { Step = RecoveryStep.Answer });
         checker.OnConcluded(reported);
-        Red("REC", "has no leader and no corruption", () => checker.OnConcluded(reported with { Stage = RecoveryStage.LossAccepted }));
+        AssertViolation("REC", "has no leader and no corruption", () => checker.OnConcluded(reported with { Stage = RecoveryStage.LossAccepted }));
         checker.OnSent(N1, question with { Id = 99 });
-        Red("REC", "that a majority is recovering", () => checker.OnConcluded(reported));
+        AssertViolation("REC", "that a majority is recovering", () => checker.OnConcluded(reported));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class RequestBehaviorTests
         var checker = new RecoveryNoticeChecker(_stage.Raft(1));
         var target = new RecoveryNotice(2, RecoveryStep.Target, 7, new LogPosition(2, 6), RecoveryReason.None, KnowsLeader: true, MayLead: true);
         checker.OnSent(N2, target);
-        Red("REC", "before that term", () => checker.OnSent(N2, target with { Last = new LogPosition(1, 5) }));
+        AssertViolation("REC", "before that term", () => checker.OnSent(N2, target with { Last = new LogPosition(1, 5) }));
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class RequestBehaviorTests
     {
         GateChecker.Check(_stage.Node(1), _stage[1].Now);
         _stage.Raft(1).TransferLeadership(N2, _stage[1].Now);
-        Red("READ", "admits a Lease read", () => GateChecker.Check(_stage.Node(1), _stage[1].Now));
+        AssertViolation("READ", "admits a Lease read", () => GateChecker.Check(_stage.Node(1), _stage[1].Now));
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class RequestBehaviorTests
         var checker = new StampChecker(_stage.Raft(1));
         checker.OnAppended(Ms(10), Ms(100));
         checker.OnAppended(Ms(15), Ms(105.9));
-        Red("TOLD", "off its clock", () => checker.OnAppended(Ms(15), Ms(106)));
+        AssertViolation("TOLD", "off its clock", () => checker.OnAppended(Ms(15), Ms(106)));
     }
 
     [Fact]
@@ -93,6 +93,6 @@ public sealed class RequestBehaviorTests
         }
 
         Check(version: 2);
-        Red("SNAP", "is malformed or rejected", () => Check(version: 0));
+        AssertViolation("SNAP", "is malformed or rejected", () => Check(version: 0));
     }
 }

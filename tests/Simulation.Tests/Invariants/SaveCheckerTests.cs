@@ -37,7 +37,7 @@ public sealed class SaveCheckerTests
         disk.Rename("snapshot-new", checkpoint);
 
         if (lost is null) disk.SyncDirectory();
-        else Red("CUT", lost, disk.SyncDirectory);
+        else AssertViolation("CUT", lost, disk.SyncDirectory);
     }
 
     [Fact]
@@ -46,9 +46,9 @@ public sealed class SaveCheckerTests
         var node = new Stage(SavedTwice, "pages 128")[1];
         string[] checkpoints = [.. node.Disk.Shown().Where(CheckpointFile.IsSnapshot)];
         node.Disk.Delete(checkpoints[0]);
-        node.Faults.Cuts!.Check();
+        node.Faults.PowerCuts!.Check();
         node.Disk.Delete(checkpoints[1]);
-        Red("CUT", "its log depends on", node.Faults.Cuts.Check);
+        AssertViolation("CUT", "its log depends on", node.Faults.PowerCuts.Check);
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class SaveCheckerTests
         node.Disk.Delete(checkpoints[0]);
         FailDirectorySync(node.Disk);
         node.Disk.Delete(checkpoints[1]);
-        Red("CUT", "no snapshot beyond entry 0", node.Faults.Cuts!.Check);
+        AssertViolation("CUT", "no snapshot beyond entry 0", node.Faults.PowerCuts!.Check);
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class SaveCheckerTests
         node.Disk.Delete(node.Disk.Shown().Last(CheckpointFile.IsSnapshot));
         FailDirectorySync(node.Disk);
         node.Disk.Delete(Page);
-        Red("CUT", "without its", node.Faults.Cuts!.Check);
+        AssertViolation("CUT", "without its", node.Faults.PowerCuts!.Check);
     }
 
     [Fact]
@@ -82,19 +82,19 @@ public sealed class SaveCheckerTests
         using (IDiskFile file = node.Disk.Open(checkpoints[1])) file.Write(40, [sound]);
         node.Disk.Delete(checkpoints[0]);
 
-        Assert.Null(Record.Exception(node.Faults.Cuts!.Check));
+        Assert.Null(Record.Exception(node.Faults.PowerCuts!.Check));
     }
 
     [Fact]
     public void A_checkpoint_that_is_set_aside_keeps_its_pages()
     {
         var node = new Stage(Saved, "pages 128")[1];
-        FallbackCheckpointChecker checker = node.Faults.Spares!;
+        FallbackCheckpointChecker checker = node.Faults.FallbackChecker!;
         string checkpoint = node.Disk.Shown().Single(CheckpointFile.IsSnapshot);
         node.Disk.Rename(checkpoint, Path.ChangeExtension(checkpoint, "damaged"));
-        checker.OnStep(owesOlder: false);
+        checker.OnStep(mustKeepOlder: false);
         node.Disk.Delete(Page);
-        Red("SPARE", $"has deleted its {Page}", () => checker.OnStep(owesOlder: false));
+        AssertViolation("SPARE", $"has deleted its {Page}", () => checker.OnStep(mustKeepOlder: false));
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class SaveCheckerTests
     {
         var node = new Stage(SavedTwice, "pages 128")[1];
         node.Disk.Delete(node.Disk.Shown().First(CheckpointFile.IsSnapshot));
-        Red("SPARE", "keeps no checkpoint before", () => node.Faults.Spares!.OnStep(owesOlder: true));
+        AssertViolation("SPARE", "keeps no checkpoint before", () => node.Faults.FallbackChecker!.OnStep(mustKeepOlder: true));
     }
 
     /// <summary>After a failed directory sync, a power loss can bring back a deleted checkpoint without its pages. Their numbers may then be reused.</summary>
@@ -120,17 +120,17 @@ public sealed class SaveCheckerTests
         }
 
         var afterRestart = new FallbackCheckpointChecker(N1, node.Disk, deadBytesMin: 256);
-        node.Faults.Spares = afterRestart;
+        node.Faults.FallbackChecker = afterRestart;
         node.Disk.Delete(node.Disk.Shown().First(CheckpointFile.IsSnapshot));
 
-        Assert.Null(Record.Exception(() => afterRestart.OnStep(owesOlder: true)));
+        Assert.Null(Record.Exception(() => afterRestart.OnStep(mustKeepOlder: true)));
     }
 
     [Fact]
     public void A_node_that_has_lost_its_snapshot_deletes_no_page_before_it_knows_a_leader()
     {
         var node = new Stage($"{Saved}; crash n2; crash n3; disk n1 loses newest snapshot for 10ms; wait 2s", "pages 128, retained-entries 0")[1];
-        Red("SPARE", "before it knows a leader", () => node.Disk.Delete(Page));
+        AssertViolation("SPARE", "before it knows a leader", () => node.Disk.Delete(Page));
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public sealed class SaveCheckerTests
         stage.World.RunUntil(stage.World.Queue.Now + Ms(50));
 
         two.OnSubmitted(new PersistBatch(), () => stage.World.States);
-        Red("SPARE", "keeps 2 entries", () => three.OnSubmitted(new PersistBatch(), () => stage.World.States));
+        AssertViolation("SPARE", "keeps 2 entries", () => three.OnSubmitted(new PersistBatch(), () => stage.World.States));
     }
 
     [Fact]
@@ -153,8 +153,8 @@ public sealed class SaveCheckerTests
         static string Find(Stage stage) =>
             DiskSpaceChecker.FindWaste(stage.World, stage.Plan with { Pages = stage.Plan.Pages with { PageBytes = 128 } }, Ms(100));
         Assert.Empty(Find(new Stage(Emptied, "pages 128")));
-        Red("SPACE", "writes no checkpoint", Find(new Stage(Emptied, "pages 4096")));
-        Red("SPACE", "bytes of pages for", Find(new Stage($"{Emptied}; snapshot n1; wait 100ms", "pages 4096")));
+        AssertViolation("SPACE", "writes no checkpoint", Find(new Stage(Emptied, "pages 4096")));
+        AssertViolation("SPACE", "bytes of pages for", Find(new Stage($"{Emptied}; snapshot n1; wait 100ms", "pages 4096")));
     }
 
     [Fact]
@@ -163,7 +163,7 @@ public sealed class SaveCheckerTests
         var stage = new Stage(Saved, "pages 128");
         Assert.Empty(DiskSpaceChecker.FindWaste(stage.World, stage.Plan, Ms(100)));
         stage[1].Disk.Create(PageName.Scratch("backlog", 7)).Dispose();
-        Red("SPACE", "no peer lacks anything", DiskSpaceChecker.FindWaste(stage.World, stage.Plan, Ms(100)));
+        AssertViolation("SPACE", "no peer lacks anything", DiskSpaceChecker.FindWaste(stage.World, stage.Plan, Ms(100)));
     }
 
     /// <summary>Loses the pending directory operations, without notifying the node's checkers.</summary>

@@ -20,7 +20,7 @@ public sealed class StartupCheckerTests : IDisposable
 {
     private static readonly NodeId Node = new(1);
     private static readonly WriteAheadLogOptions Options = new() { SegmentBytes = 8192, ZeroAheadBytes = 4096 };
-    private static readonly LogPosition[] Owed = [.. Enumerable.Range(1, 5).Select(index => new LogPosition(1, index))];
+    private static readonly LogPosition[] DurableEntries = [.. Enumerable.Range(1, 5).Select(index => new LogPosition(1, index))];
 
     private readonly SimulatedDisk _disk = new();
 
@@ -29,7 +29,7 @@ public sealed class StartupCheckerTests : IDisposable
         using var log = new WriteAheadLog(_disk, Options);
         log.Open(_ => { });
         var batch = new PersistBatch { Ticket = 1, HardState = new HardState(1, Node) };
-        foreach (LogPosition position in Owed) batch.Add(new Entry(position, EntryKind.Noop, default));
+        foreach (LogPosition position in DurableEntries) batch.Add(new Entry(position, EntryKind.Noop, default));
         log.Write(batch);
         log.Finish();
     }
@@ -49,8 +49,8 @@ public sealed class StartupCheckerTests : IDisposable
     public void A_record_counts_as_lost_only_if_more_than_one_bit_is_flipped(int bits, bool isLoss)
     {
         Flip(Third, bits);
-        Assert.Equal(Owed, Truth.Log.Where(place => place.HoldsEntry).Select(place => place.Position));
-        Assert.Equal((bits, isLoss), (Third.WrongBits, Checker.MayClaimCorruption(Owed)));
+        Assert.Equal(DurableEntries, Truth.Log.Where(place => place.HoldsEntry).Select(place => place.Position));
+        Assert.Equal((bits, isLoss), (Third.WrongBits, Checker.MayClaimCorruption(DurableEntries)));
     }
 
     [Fact]
@@ -58,17 +58,17 @@ public sealed class StartupCheckerTests : IDisposable
     {
         Flip(Third, 2);
         (StartupChecker checker, DiskTruth before, NodeRecovery found) = (Checker, Truth, Start());
-        checker.OnStarted(found, Owed, Truth);
-        Noticed("entry 1:1", () => checker.OnStarted(found with { Log = new RaftLog() }, Owed, Truth));
-        Noticed("entry 1:4", () => checker.OnStarted(found with { Storage = found.Storage with { Pieces = [] } }, Owed, Truth));
-        Noticed("neither repaired nor marked", () => checker.OnStarted(found, Owed, before));
+        checker.OnStarted(found, DurableEntries, Truth);
+        AssertViolation("entry 1:1", () => checker.OnStarted(found with { Log = new RaftLog() }, DurableEntries, Truth));
+        AssertViolation("entry 1:4", () => checker.OnStarted(found with { Storage = found.Storage with { Pieces = [] } }, DurableEntries, Truth));
+        AssertViolation("neither repaired nor marked", () => checker.OnStarted(found, DurableEntries, before));
     }
 
     [Fact]
     public void Startup_may_fail_only_if_both_the_log_and_the_vote_copy_are_corrupted()
     {
         Flip(Third, 2);
-        Noticed("does not start", () => Checker.OnRejected(""));
+        AssertViolation("does not start", () => Checker.OnRejected(""));
         Flip(Truth.Copies[0], 2);
         Checker.OnRejected("");
     }
@@ -79,10 +79,10 @@ public sealed class StartupCheckerTests : IDisposable
         using (IDiskFile identity = _disk.Create("identity")) identity.Write(0, new byte[1024]);
         _disk.FlipBit("identity", 0, 0);
         _disk.FlipBit("identity", 511, 0);
-        Noticed("does not start", () => Checker.OnRejected(""));
+        AssertViolation("does not start", () => Checker.OnRejected(""));
         _disk.FlipBit("identity", 512, 0);
         Checker.OnRejected("");
-        Noticed("whose owner it cannot know", () => Checker.OnStarted(Start(), Owed, Truth));
+        AssertViolation("whose owner it cannot know", () => Checker.OnStarted(Start(), DurableEntries, Truth));
     }
 
     [Fact]
@@ -91,8 +91,8 @@ public sealed class StartupCheckerTests : IDisposable
         NodeRecovery found = Start();
         var shadow = new DurableShadow(_ => []);
         shadow.OnRecovered(Node, found);
-        Noticed("lost entry 1:1", () => shadow.OnRecovered(Node, found with { Log = new RaftLog() }));
-        Noticed("forgot its hard state", () => shadow.OnRecovered(Node, found with { HardState = new HardState(1, NodeId.None) }));
+        AssertViolation("lost entry 1:1", () => shadow.OnRecovered(Node, found with { Log = new RaftLog() }));
+        AssertViolation("forgot its hard state", () => shadow.OnRecovered(Node, found with { HardState = new HardState(1, NodeId.None) }));
     }
 
     [Theory]
@@ -105,7 +105,7 @@ public sealed class StartupCheckerTests : IDisposable
         RecoveryChecker checker = new Simulation.World.SimulatedWorld(Plans.PlainPlan.Create()).Recoveries;
         bool isCorruption = claim == RecoveryReason.Damaged;
         checker.CheckClaim(0, Node, found, hasLostPower: !isCorruption, isCorrupted: isCorruption, PastCorruption.None);
-        Noticed("REC", () => checker.CheckClaim(0, Node, found, hasLostPower: isCorruption, isCorrupted: !isCorruption, PastCorruption.None));
+        AssertViolation("REC", () => checker.CheckClaim(0, Node, found, hasLostPower: isCorruption, isCorrupted: !isCorruption, PastCorruption.None));
     }
 
     [Theory]
@@ -134,7 +134,7 @@ public sealed class StartupCheckerTests : IDisposable
         bool IsRecycled() => (_disk.Peek(Truth.Log[^1].File)[56] & 1) != 0;
     }
 
-    private static void Noticed(string words, Action act) => Assert.Contains(words, Assert.Throws<ViolationException>(act).Message, StringComparison.Ordinal);
+    private static void AssertViolation(string words, Action act) => Assert.Contains(words, Assert.Throws<ViolationException>(act).Message, StringComparison.Ordinal);
 
     private NodeRecovery Start()
     {

@@ -18,14 +18,14 @@ public sealed class StateTests
         var sound = new Stage();
         DivergenceChecker checker = sound.World.Divergence;
         checker.CheckEnd(sound.World);
-        Red("DIG", "nothing has gone wrong", () => checker.OnDigestMismatch(sound[2]));
-        Red("DIG", "its state is correct", () => checker.OnStopped(sound[2], "it differs"));
+        AssertViolation("DIG", "nothing has gone wrong", () => checker.OnDigestMismatch(sound[2]));
+        AssertViolation("DIG", "its state is correct", () => checker.OnStopped(sound[2], "it differs"));
 
         var wrong = new Stage("corrupt n2; c0 put x 1; wait 50ms");
         checker = wrong.World.Divergence;
         checker.OnDigestMismatch(wrong[2]);
         checker.OnStopped(wrong[2], "it differs");
-        Red("DIG", "n2 continues with a diverged state", () => checker.CheckEnd(wrong.World));
+        AssertViolation("DIG", "n2 continues with a diverged state", () => checker.CheckEnd(wrong.World));
     }
 
     [Fact]
@@ -35,12 +35,12 @@ public sealed class StateTests
         var checker = new ReadConsistencyChecker(nodeCount: 3);
         void Show(int node, long promised) => checker.OnShown(stage.World.States, stage.Node(node), position: 0, promised, stage[node].View());
         Show(3, promised: 1);
-        Red("READ", "promises its state at index 2", () => Show(3, promised: 2));
+        AssertViolation("READ", "promises its state at index 2", () => Show(3, promised: 2));
         Show(1, promised: 2);
-        Red("READ", "after the one at 2", () => Show(3, promised: 1));
-        Red("READ", "are committed", () => checker.OnShown(new Stage().World.States, stage.Node(1), position: 0, promised: 0, stage[1].View()));
+        AssertViolation("READ", "after the one at 2", () => Show(3, promised: 1));
+        AssertViolation("READ", "are committed", () => checker.OnShown(new Stage().World.States, stage.Node(1), position: 0, promised: 0, stage[1].View()));
         checker.CheckFreshness("a read", checker.Acknowledged, new LogPosition(1, 2));
-        Red("FRESH", "before it began", () => checker.CheckFreshness("a read", checker.Acknowledged, new LogPosition(1, 1)));
+        AssertViolation("FRESH", "before it began", () => checker.CheckFreshness("a read", checker.Acknowledged, new LogPosition(1, 1)));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class StateTests
 
         Apply(entry: 3, at: 1);
         Apply(entry: 4, at: 2);
-        Red("XO", "a second time", () => Apply(entry: 3, at: 3));
+        AssertViolation("XO", "a second time", () => Apply(entry: 3, at: 3));
     }
 
     [Fact]
@@ -69,6 +69,6 @@ public sealed class StateTests
         branches.Add(branches.Current, lived.EntryAt(1));
         branches.Add(branches.Current, opening);
         branches.Fork(branches.Current, count: 1);
-        Red("XO", "another branch", () => branches.Add(branches.Current, opening));
+        AssertViolation("XO", "another branch", () => branches.Add(branches.Current, opening));
     }
 }

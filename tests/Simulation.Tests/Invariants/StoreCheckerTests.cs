@@ -33,8 +33,8 @@ public sealed class StoreCheckerTests
         StoreResponse past = QueryReader.Execute(Root, At(First));
         StoreResponse overtaken = past with { Status = StoreStatus.Compacted, CompactRevision = Second };
         checker.Check(At(First), past);
-        Red("PAST", "the model has", () => checker.Check(At(Second), past));
-        Red("PAST", "Compacted", () => checker.Check(At(First), overtaken));
+        AssertViolation("PAST", "the model has", () => checker.Check(At(Second), past));
+        AssertViolation("PAST", "Compacted", () => checker.Check(At(First), overtaken));
         new QueryChecker(States, "a reader") { CompactedTo = Second }.Check(At(First), overtaken);
     }
 
@@ -45,13 +45,13 @@ public sealed class StoreCheckerTests
         List<WatchBatch> batches = [];
         Assert.Equal(StoreStatus.Ok, new WatchCursor(request).Read(Root, batches));
         var checker = new WatchChecker("a watcher", request);
-        Red("WATCH", "the model has", () => checker.Check(States, Second, batches[1]));
-        Red("WATCH", "gets []", () => checker.Check(States, Second, new WatchBatch(First, [])));
+        AssertViolation("WATCH", "the model has", () => checker.Check(States, Second, batches[1]));
+        AssertViolation("WATCH", "gets []", () => checker.Check(States, Second, new WatchBatch(First, [])));
         checker.Check(States, Second, batches[0]);
-        Red("WATCH", $"gets revision {First}", () => checker.Check(States, Second, batches[0]));
-        Red("WATCH", "the model has", () => checker.Check(States, Second, batches[1] with { Events = [batches[1].Events[0] with { Previous = null }] }));
+        AssertViolation("WATCH", $"gets revision {First}", () => checker.Check(States, Second, batches[0]));
+        AssertViolation("WATCH", "the model has", () => checker.Check(States, Second, batches[1] with { Events = [batches[1].Events[0] with { Previous = null }] }));
         checker.Check(States, Second, batches[1]);
-        Red("WATCH", "from a node at index", () => checker.Check(States, Second, new WatchBatch(Second + 1, [])));
+        AssertViolation("WATCH", "from a node at index", () => checker.Check(States, Second, new WatchBatch(Second + 1, [])));
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class StoreCheckerTests
         var checker = new KeyLeaseChecker(_stage.World);
         checker.OnRenewed(Lease, sentAt: Now - Ms(100));
         checker.OnExpired(Lease);
-        Red("TTL", "ends 99.000 ms after", () => checker.OnRenewed(Lease, sentAt: Now - Ms(99)));
+        AssertViolation("TTL", "ends 99.000 ms after", () => checker.OnRenewed(Lease, sentAt: Now - Ms(99)));
     }
 
     [Fact]
@@ -71,9 +71,9 @@ public sealed class StoreCheckerTests
         checker.OnRenewed(Lease, Now);
         checker.OnRenewed(other, Now);
         checker.OnLocked(client: 0, Lease, fencing: 5);
-        Red("LOCK", "while client 0 holds it", () => checker.OnLocked(client: 1, other, fencing: 6));
+        AssertViolation("LOCK", "while client 0 holds it", () => checker.OnLocked(client: 1, other, fencing: 6));
         checker.OnUnlocking(client: 0);
-        Red("LOCK", "fencing number 4 after 5", () => checker.OnLocked(client: 1, other, fencing: 4));
+        AssertViolation("LOCK", "fencing number 4 after 5", () => checker.OnLocked(client: 1, other, fencing: 4));
         checker.OnLocked(client: 1, other, fencing: 6);
     }
 
@@ -83,18 +83,18 @@ public sealed class StoreCheckerTests
         var checker = new HolderChecker(_stage.World);
         checker.OnLockAcquired("one", "x", Ms(100), fencing: 5);
         checker.Observe();
-        Red("LOCK", "other and one believe", () => checker.OnLockAcquired("other", "y", Ms(100), fencing: 6));
+        AssertViolation("LOCK", "other and one believe", () => checker.OnLockAcquired("other", "y", Ms(100), fencing: 6));
         checker.OnLockEnded("one");
-        Red("LOCK", "fencing number 4 after 5", () => checker.OnLockAcquired("other", "y", Ms(100), fencing: 4));
+        AssertViolation("LOCK", "fencing number 4 after 5", () => checker.OnLockAcquired("other", "y", Ms(100), fencing: 4));
         checker.OnLockAcquired("other", "y", Ms(100), fencing: 6);
-        Red("LOCK", "its key y is gone", checker.Observe);
+        AssertViolation("LOCK", "its key y is gone", checker.Observe);
     }
 
     [Fact]
     public void The_request_limits_must_allow_every_command_that_the_store_accepts()
     {
         RequestLimitsChecker.OnAccepted("one", new StoreCommand.Revoke(7));
-        Red("TXN", "limits reject", () => RequestLimitsChecker.OnAccepted("one", new StoreCommand.Maintain(0, 0)));
+        AssertViolation("TXN", "limits reject", () => RequestLimitsChecker.OnAccepted("one", new StoreCommand.Maintain(0, 0)));
     }
 
     [Fact]
@@ -104,6 +104,6 @@ public sealed class StoreCheckerTests
 
         // The nodes were started with wider bounds than these.
         NodeOptions narrow = _stage.Plan.Node with { Store = new StoreBounds { HistoryRevisionsMax = 1 } };
-        Red("LIVE", "history keeps 2 revisions", StoreMaintenanceChecker.FindUnexpired(_stage.World, _stage.Plan with { Node = narrow }, Ms(100)));
+        AssertViolation("LIVE", "history keeps 2 revisions", StoreMaintenanceChecker.FindUnexpired(_stage.World, _stage.Plan with { Node = narrow }, Ms(100)));
     }
 }

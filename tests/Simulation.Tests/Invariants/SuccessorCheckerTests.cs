@@ -22,7 +22,7 @@ public sealed class SuccessorCheckerTests
         checker.OnStep(before, now);
 
         peers.OnFrame(stage.From(3, new AppendAccepted(raft.Term, raft.Log.Last, raft.Round)), now);
-        Red("NEXT", "which has reported a full disk, although n3 is healthy", () => checker.OnStep(before, now));
+        AssertViolation("NEXT", "which has reported a full disk, although n3 is healthy", () => checker.OnStep(before, now));
         checker.OnNamed(N2, now);
         checker.OnStep(before, now);
     }

@@ -17,18 +17,18 @@ public sealed class TimeCheckerTests
     public void Cluster_time_must_not_run_ahead_of_real_time()
     {
         Append(Formed(), EntryKind.Command);
-        Red("TIME", "ahead of the time", () => Append(Formed(), EntryKind.Command, ahead: Ms(10)));
+        AssertViolation("TIME", "ahead of the time", () => Append(Formed(), EntryKind.Command, ahead: Ms(10)));
     }
 
     [Fact]
     public void A_new_leader_continues_cluster_time_from_the_last_heartbeat()
     {
         ElectSecond(lost: TimeSpan.Zero);
-        Red("TIME", "in which term 1 had a leader", () => ElectSecond(lost: Ms(500)));
+        AssertViolation("TIME", "in which term 1 had a leader", () => ElectSecond(lost: Ms(500)));
     }
 
     [Fact]
-    public void An_entry_of_the_fourth_feature_level_must_have_a_wall_clock_timestamp() => Red("TIME", "without a date", () => Append(new Stage(), EntryKind.Command));
+    public void An_entry_of_the_fourth_feature_level_must_have_a_wall_clock_timestamp() => AssertViolation("TIME", "without a date", () => Append(new Stage(), EntryKind.Command));
 
     [Theory]
     [InlineData("nodes 3", "only one clock is wrong")]
@@ -37,7 +37,7 @@ public sealed class TimeCheckerTests
     public void The_wall_clock_timestamp_of_an_entry_must_match_the_nodes_clocks(string settings, string reason)
     {
         Append(Formed(settings), EntryKind.Noop);
-        Red("TIME", reason, () => Append(Formed(settings), EntryKind.Noop, dateErrorMs: -HourMs));
+        AssertViolation("TIME", reason, () => Append(Formed(settings), EntryKind.Noop, dateErrorMs: -HourMs));
     }
 
     private static Stage Formed(string settings = "nodes 3") => new("wait 1s", $"{settings}, forming yes", election: "until n1 leads");
@@ -48,7 +48,7 @@ public sealed class TimeCheckerTests
         byte[] payload = EntryDate.Append([], WallClocks.TrueDateMsAt(stage.World.Queue.Now) + dateErrorMs);
         var stamp = new EntryStamp(leader.ClusterTimeAt(stage[1].Now) + ahead, FeatureLevel.Fourth);
         leader.Log.Append(new Entry(new LogPosition(1, leader.Log.LastIndex + 1), kind, payload, stamp));
-        Look(stage, 1);
+        RunChecker(stage, 1);
     }
 
     private static void ElectSecond(TimeSpan lost)
@@ -64,10 +64,10 @@ public sealed class TimeCheckerTests
         Entry first = raft.Log[raft.Log.LastIndex];
         raft.Log.TruncateFrom(first.Index);
         raft.Log.Append(first with { Stamp = new EntryStamp(first.Stamp.Time - lost, first.Stamp.Level) });
-        Look(stage, 2);
+        RunChecker(stage, 2);
     }
 
-    private static void Look(Stage stage, int node)
+    private static void RunChecker(Stage stage, int node)
     {
         TimeChecker checker = stage.World.Times;
         checker.Observe(stage[node], stage.World.Queue.Now);

@@ -36,8 +36,8 @@ public sealed class TrafficBehaviorTests
         Send();
         Send();
         _peers.OnFrame(_stage.From(2, new AppendAccepted(1, Snapshot.Last, 0)), Now);
-        Red("COST", "has acknowledged 5", Send);
-        Red("COST", "although its log continues", () => _traffic.OnSnapshotRead(new SnapshotRequest.Read(N2, 1, Snapshot, 0, 10)));
+        AssertViolation("COST", "has acknowledged 5", Send);
+        AssertViolation("COST", "although its log continues", () => _traffic.OnSnapshotRead(new SnapshotRequest.Read(N2, 1, Snapshot, 0, 10)));
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class TrafficBehaviorTests
         _traffic.OnPass(Now);
         _traffic.OnPass(Now + Ms(50));
         _traffic.OnSent(N2, Frame(new Heartbeat(1, 0, 1)), Now + Ms(50));
-        Red("WAIT", "leaves n3 without a heartbeat", () => _traffic.OnPass(Now + Ms(120)));
+        AssertViolation("WAIT", "leaves n3 without a heartbeat", () => _traffic.OnPass(Now + Ms(120)));
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class TrafficBehaviorTests
         }
 
         StartOver(mayBeWrong: true);
-        Red("COST", "asks for them again", () => StartOver(mayBeWrong: false));
+        AssertViolation("COST", "asks for them again", () => StartOver(mayBeWrong: false));
     }
 
     [Fact]
@@ -69,10 +69,10 @@ public sealed class TrafficBehaviorTests
         var stage = new Stage(
             "crash n3; propose n1 x9; wait 1s; snapshot n1; wait 50ms; restart n3; until n3>n1 sent SnapshotProgress >= 5",
             "retained-entries 0, snapshot-chunk 10, snapshot-window 10");
-        void GoOn(long offset) =>
+        void Resume(long offset) =>
             new ResumeChecker(N3, stage[3].Disk).OnResult(new SnapshotResult.Stored(stage.Raft(1).Snapshot, offset), [stage[1].Disk]);
-        GoOn(offset: 36);
-        Red("COST", "has started with 36 intact bytes", () => GoOn(offset: 0));
+        Resume(offset: 36);
+        AssertViolation("COST", "has started with 36 intact bytes", () => Resume(offset: 0));
     }
 
     [Fact]
@@ -80,9 +80,9 @@ public sealed class TrafficBehaviorTests
     {
         var checker = new SavingChecker(N1, new SnapshotPolicy { RetryInterval = Ms(100) });
         checker.OnSave(isOwn: true, Now);
-        Red("COST", "while it writes one", () => checker.OnSave(isOwn: true, Now));
+        AssertViolation("COST", "while it writes one", () => checker.OnSave(isOwn: true, Now));
         checker.OnResult(new SnapshotResult.NotSaved(), Now);
-        Red("COST", "retries immediately", () => checker.OnSave(isOwn: true, Now + Ms(1)));
+        AssertViolation("COST", "retries immediately", () => checker.OnSave(isOwn: true, Now + Ms(1)));
         checker.OnSave(isOwn: true, Now + Ms(50));
     }
 
@@ -97,7 +97,7 @@ public sealed class TrafficBehaviorTests
         disk.OnDurable(ticket: 1, Now);
         checker.OnPass(Now + Ms(1000));
         checker.OnPass(Now + Ms(1020));
-        Red("WAIT", "owed n1 a HeartbeatResponse", () => checker.OnPass(Now + Ms(1200)));
+        AssertViolation("WAIT", "owed n1 a HeartbeatResponse", () => checker.OnPass(Now + Ms(1200)));
         checker.OnSent(N1, MessageKind.HeartbeatResponse);
         checker.OnPass(Now + Ms(1200));
     }

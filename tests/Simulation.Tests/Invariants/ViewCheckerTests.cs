@@ -21,9 +21,9 @@ public sealed class ViewCheckerTests
     public void A_reader_gets_all_of_its_revision_and_nothing_else()
     {
         Checker().OnPiece([A, B], isLast: true);
-        Red("VIEW", "the model has", () => Checker().OnPiece([B], isLast: false));
-        Red("VIEW", "the model has the end", () => Checker().OnPiece([A, B, B], isLast: false));
-        Red("VIEW", "lacks", () => Checker().OnPiece([A], isLast: true));
+        AssertViolation("VIEW", "the model has", () => Checker().OnPiece([B], isLast: false));
+        AssertViolation("VIEW", "the model has the end", () => Checker().OnPiece([A, B, B], isLast: false));
+        AssertViolation("VIEW", "lacks", () => Checker().OnPiece([A], isLast: true));
     }
 
     [Fact]
@@ -31,14 +31,14 @@ public sealed class ViewCheckerTests
     {
         var compacted = new ModelState { Index = 9, CompactRevision = 6 };
         Checker().OnRejected(StoreStatus.Compacted, wasRevoked: true, compacted);
-        Red("VIEW", "was not revoked", () => Checker().OnRejected(StoreStatus.Compacted, wasRevoked: false, compacted));
-        Red("VIEW", "history begins at revision 5",
+        AssertViolation("VIEW", "was not revoked", () => Checker().OnRejected(StoreStatus.Compacted, wasRevoked: false, compacted));
+        AssertViolation("VIEW", "history begins at revision 5",
             () => Checker().OnRejected(StoreStatus.Compacted, wasRevoked: true, compacted with { CompactRevision = 5 }));
     }
 
     [Fact]
     public void A_read_may_fail_only_because_of_an_injected_fault() =>
-        Red("VIEW", "no fault has affected", () => Checker().OnFailed("damaged", hasMetFault: false));
+        AssertViolation("VIEW", "no fault has affected", () => Checker().OnFailed("damaged", hasMetFault: false));
 
     [Fact]
     public void Within_the_limits_readers_outlast_compactions()

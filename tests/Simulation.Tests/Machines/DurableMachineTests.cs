@@ -101,7 +101,7 @@ public sealed class DurableMachineTests
     {
         var stage = new Stage($"{Checkpointed}; isolate n1; propose n1; wait 20ms", Settings);
         ApplyContext context = LastEntryOf(stage, laterMs: 0, branch: 0);
-        Stage.Red("CQ", $"n1 committed {stage.Raft(1).Log.Last}", () => RestartWithCommandInFiles(stage, context));
+        Stage.AssertViolation("CQ", $"n1 committed {stage.Raft(1).Log.Last}", () => RestartWithCommandInFiles(stage, context));
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class DurableMachineTests
     {
         var stage = new Stage(Checkpointed, Settings);
         RecordCommand(stage, new ApplyContext(stage.Raft(1).Log.LastIndex + 10, stage.Raft(1).Term));
-        Stage.Red("INV", "receipts are in the order of the log", () => stage.Then(Command));
+        Stage.AssertViolation("INV", "receipts are in the order of the log", () => stage.Then(Command));
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class DurableMachineTests
         disk.Faulted.Add(MachineDisk.NameOf("own", 1));
         disk.Failed.Add(DirectoryOf(stage).Path);
         DirectoryOf(stage).Corruption = new StorageDamagedException("No fault has caused this.");
-        Stage.Red("OWN", "rejects files to which nothing has happened", () => stage.World.RunUntil(stage.World.Queue.Now + Stage.Ms(1000)));
+        Stage.AssertViolation("OWN", "rejects files to which nothing has happened", () => stage.World.RunUntil(stage.World.Queue.Now + Stage.Ms(1000)));
     }
 
     [Theory]

@@ -24,7 +24,7 @@ public sealed class HostOperationsTests
     public void An_operation_that_is_abandoned_before_its_deadline_is_detected()
     {
         _operations.Submit(_operation);
-        Red("ANS", "before its deadline", () => _operations.OnResult(token: 0, OperationOutcome.NoLeader, []));
+        AssertViolation("ANS", "before its deadline", () => _operations.OnResult(token: 0, OperationOutcome.NoLeader, []));
     }
 
     [Fact]
@@ -32,6 +32,6 @@ public sealed class HostOperationsTests
     {
         _operations.Submit(_operation with { CancelAfter = TimeSpan.Zero });
         Assert.True(_operations.CancelDue());
-        Red("ANS", "does not end a canceled operation", _operations.OnPassEnded);
+        AssertViolation("ANS", "does not end a canceled operation", _operations.OnPassEnded);
     }
 }

@@ -42,8 +42,8 @@ public sealed class OutageTests
     {
         var checker = new BacklogChecker();
         checker.Check(6 * RelayService.EventBytesMax, [new(Sent: 1, Taken: 1, Stray: 0)]);
-        Red("OWN", "bytes of events", () => checker.Check(7 * RelayService.EventBytesMax, []));
-        Red("XO", "applies parcel 1", () => checker.Check(0, [new(Sent: 1, Taken: 1, Stray: 1)]));
+        AssertViolation("OWN", "bytes of events", () => checker.Check(7 * RelayService.EventBytesMax, []));
+        AssertViolation("XO", "applies parcel 1", () => checker.Check(0, [new(Sent: 1, Taken: 1, Stray: 1)]));
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class OutageTests
         var world = new SimulatedWorld(plan, new RunScript());
         world.Begin();
         world.RunUntil(ExternalSystemOutage.Generate(plan, chance: 1).From + Ms(500));
-        Red("LIVE", "do not drain their backlog", BacklogDrainChecker.FindBacklog(world, Ms(100)));
+        AssertViolation("LIVE", "do not drain their backlog", BacklogDrainChecker.FindBacklog(world, Ms(100)));
         world.Settle();
         Assert.Equal("", BacklogDrainChecker.FindBacklog(world, Ms(100)));
     }

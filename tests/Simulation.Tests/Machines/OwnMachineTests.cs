@@ -18,12 +18,12 @@ public sealed class OwnMachineTests
     private static readonly byte[] Command = [(byte)'a'];
 
     private readonly Stage _stage = new();
-    private readonly StateMachineChecker _books;
+    private readonly StateMachineChecker _checker;
     private readonly ApplyContext _context;
 
     public OwnMachineTests()
     {
-        _books = new StateMachineChecker(Ledger.Own, _stage.World.Branches);
+        _checker = new StateMachineChecker(Ledger.Own, _stage.World.Branches);
         _context = new ApplyContext(1, 1, _stage.World.States.EntryAt(1).Stamp.Time);
     }
 
@@ -35,44 +35,44 @@ public sealed class OwnMachineTests
         ledger.Apply(_context, Command, reply);
         ledger.Publish(1);
         byte[] kept = [1, .. reply.WrittenSpan];
-        _books.OnApplying(StepOf(_context));
-        _books.OnApplied(N1, StepOf(_context), kept);
-        _books.OnPublished(N1, 1, ledger);
-        Red("OWN", "elsewhere it was", () => _books.OnApplied(N2, StepOf(_context with { Time = TimeSpan.FromDays(1) }), kept));
-        Red("OWN", "the reply to log entry 1 is longer than", () => _books.OnApplied(N2, StepOf(_context), default));
-        Red("OWN replicas diverged: n2 replied ", " to log entry 1, but", () => _books.OnApplied(N2, StepOf(_context), kept.AsMemory(..^1)));
-        Red("OWN", "the state of n2 at log entry 1 differs", () => _books.OnPublished(N2, 1, new Ledger()));
+        _checker.OnApplying(StepOf(_context));
+        _checker.OnApplied(N1, StepOf(_context), kept);
+        _checker.OnPublished(N1, 1, ledger);
+        AssertViolation("OWN", "elsewhere it was", () => _checker.OnApplied(N2, StepOf(_context with { Time = TimeSpan.FromDays(1) }), kept));
+        AssertViolation("OWN", "the reply to log entry 1 is longer than", () => _checker.OnApplied(N2, StepOf(_context), default));
+        AssertViolation("OWN replicas diverged: n2 replied ", " to log entry 1, but", () => _checker.OnApplied(N2, StepOf(_context), kept.AsMemory(..^1)));
+        AssertViolation("OWN", "the state of n2 at log entry 1 differs", () => _checker.OnPublished(N2, 1, new Ledger()));
     }
 
     [Fact]
     public void A_command_is_applied_with_the_time_of_its_entry()
     {
-        _books.OnApplying(StepOf(_context));
-        _books.CheckContexts();
+        _checker.OnApplying(StepOf(_context));
+        _checker.CheckContexts();
         var late = new StateMachineChecker(Ledger.Own, _stage.World.Branches);
         late.OnApplying(StepOf(_context with { Time = _context.Time + Ms(1) }));
-        Red("OWN", "was applied with", late.CheckContexts);
+        AssertViolation("OWN", "was applied with", late.CheckContexts);
     }
 
     /// <summary>The <see cref="ReferenceReplica"/> runs the model.</summary>
     [Fact]
     public void An_exception_from_the_model_is_a_violation()
     {
-        var books = new StateMachineChecker(Ledger.Own with { CreateModel = () => _ => throw new InvalidOperationException("not so") }, _stage.World.Branches);
-        Red("MODEL check failed at log entry 1 (command a,", "not so", () => books.OnApplying(StepOf(_context)));
+        var checker = new StateMachineChecker(Ledger.Own with { CreateModel = () => _ => throw new InvalidOperationException("not so") }, _stage.World.Branches);
+        AssertViolation("MODEL check failed at log entry 1 (command a,", "not so", () => checker.OnApplying(StepOf(_context)));
     }
 
     [Fact]
     public void An_event_is_delivered_in_order_and_after_its_entry_is_published()
     {
-        (WatchedMachine machine, WatchedReplica replica) = Watch(_books);
+        (WatchedMachine machine, WatchedReplica replica) = Watch(_checker);
         var emitted = new StateMachineEvent(1, Command);
         Apply(machine, Command);
-        Red("OWN", "delivers an event of entry 1 after one of 0, and has published 0", () => replica.OnEvent(emitted));
+        AssertViolation("OWN", "delivers an event of entry 1 after one of 0, and has published 0", () => replica.OnEvent(emitted));
         machine.Publish(1);
-        Red("OWN", "delivers an event of entry 0 after one of 1", () => replica.OnEvent(emitted with { Index = 0 }));
+        AssertViolation("OWN", "delivers an event of entry 0 after one of 1", () => replica.OnEvent(emitted with { Index = 0 }));
         replica.OnEvent(emitted);
-        Red("OWN", "emitted no event", () => machine.Publish(2));
+        AssertViolation("OWN", "emitted no event", () => machine.Publish(2));
     }
 
     [Fact]
@@ -80,9 +80,9 @@ public sealed class OwnMachineTests
     {
         var checker = new EventChecker(N1);
         checker.Expect([new StateMachineEvent(1, Command)]);
-        Red("OWN", "emitted no event, but", checker.OnPublished);
+        AssertViolation("OWN", "emitted no event, but", checker.OnPublished);
         checker.OnDelivered(new StateMachineEvent(1, "b"u8.ToArray()));
-        Red("OWN", "emitted the event b at log entry 1, but", checker.OnPublished);
+        AssertViolation("OWN", "emitted the event b at log entry 1, but", checker.OnPublished);
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class OwnMachineTests
         (WatchedMachine machine, WatchedReplica replica) = Watch(new StateMachineChecker(Warehouse.Own, _stage.World.Branches));
         byte[] command = ((Warehouse)Warehouse.Own.Create()).Encode(new Warehouse.Movement(Item: 1, Change: 2));
         replica.OnFailed(1, new InvalidOperationException());
-        Red("OWN", "to entry 1 and the report to its observer disagree", () => Apply(machine, command));
+        AssertViolation("OWN", "to entry 1 and the report to its observer disagree", () => Apply(machine, command));
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class OwnMachineTests
         IStateMachine wrong = stage[2].OwnReplica!.Code!.Machine;
         wrong.Apply(_context, Command, new ArrayBufferWriter<byte>());
         wrong.Publish(1);
-        Red("OWN", "serve different states", () => MachineOperator.CompareReplicas(stage.World));
+        AssertViolation("OWN", "serve different states", () => MachineOperator.CompareReplicas(stage.World));
     }
 
     [Fact]
@@ -112,16 +112,16 @@ public sealed class OwnMachineTests
         var warehouse = (Warehouse)Warehouse.Own.Create();
         byte[] command = warehouse.Encode(movement);
         WarehouseModel.CheckEncoded(movement, command);
-        Red("MODEL", "is encoded as", () => WarehouseModel.CheckEncoded(movement, command[..^1]));
-        Red("MODEL", "is encoded as", () => WarehouseModel.CheckEncoded(movement, warehouse.Encode(movement with { Note = "more" })));
+        AssertViolation("MODEL", "is encoded as", () => WarehouseModel.CheckEncoded(movement, command[..^1]));
+        AssertViolation("MODEL", "is encoded as", () => WarehouseModel.CheckEncoded(movement, warehouse.Encode(movement with { Note = "more" })));
     }
 
     private static MachineStep StepOf(ApplyContext context) => new(StepKind.Command, context, Command);
 
-    private static (WatchedMachine, WatchedReplica) Watch(StateMachineChecker books)
+    private static (WatchedMachine, WatchedReplica) Watch(StateMachineChecker checker)
     {
-        var replica = new WatchedReplica(N1, books, books.Create());
-        return (new WatchedMachine(N1, new KeyValueStore(), books, replica), replica);
+        var replica = new WatchedReplica(N1, checker, checker.Create());
+        return (new WatchedMachine(N1, new KeyValueStore(), checker, replica), replica);
     }
 
     private void Apply(WatchedMachine machine, byte[] command) =>

@@ -36,7 +36,7 @@ public sealed class ProposalCheckerTests
         _checker.OnApplied(_first, Command, Reply);
         _checker.OnApplied(_second, Command, Reply);
         _checker.OnSending(Command);
-        Red("XO", "entry 2 applies a command", _checker.CheckLog);
+        AssertViolation("XO", "entry 2 applies a command", _checker.CheckLog);
     }
 
     [Theory]
@@ -47,7 +47,7 @@ public sealed class ProposalCheckerTests
         Proposal proposal = _checker.OnSending(Command);
         (proposal.IsRejected, proposal.Fence) = (isRejected, fence);
         _checker.OnApplied(_first, Command, Reply);
-        Red("XO", "entry 1 applies a command", _checker.CheckLog);
+        AssertViolation("XO", "entry 1 applies a command", _checker.CheckLog);
     }
 
     [Fact]
@@ -56,6 +56,6 @@ public sealed class ProposalCheckerTests
         _checker.OnApplied(_first, Command, Reply);
         Proposal proposal = _checker.OnSending(Command);
         _checker.OnApplied(_second, Command, [3]);
-        Red("OWN", "no replica gave it", () => _checker.OnAcknowledged("a client", proposal, Reply));
+        AssertViolation("OWN", "no replica gave it", () => _checker.OnAcknowledged("a client", proposal, Reply));
     }
 }

@@ -18,7 +18,7 @@ public sealed class ReleaseSimulationTests
     [Fact]
     public void A_fix_that_drops_the_old_behavior_is_detected()
     {
-        MachineSimulation release = MachineSimulation.Of(() => new Till(keepsOldWay: false), Generate, mayThrow: true).UpdatedFrom(() => new FirstTill());
+        MachineSimulation release = MachineSimulation.Of(() => new Till(keepsOldBehavior: false), Generate, mayThrow: true).UpdatedFrom(() => new FirstTill());
         release.ShrinkEffort = 0;
         Assert.Contains("OWN", Assert.Throws<SimulationFailedException>(() => release.Sweep(seeds: 4)).Message, StringComparison.Ordinal);
     }

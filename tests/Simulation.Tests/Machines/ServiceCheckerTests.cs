@@ -38,10 +38,10 @@ public sealed class ServiceCheckerTests
     [Fact]
     public void A_timer_fires_once_and_not_early()
     {
-        Red("the timer a", "fires early", () => Fire(WithBell(), Ms(99)));
+        AssertViolation("the timer a", "fires early", () => Fire(WithBell(), Ms(99)));
         TimerChecker checker = WithBell();
         Fire(checker, Ms(101));
-        Red("the timer a", "although it has fired", () => Fire(checker, Ms(102)));
+        AssertViolation("the timer a", "although it has fired", () => Fire(checker, Ms(102)));
     }
 
     [Fact]
@@ -50,10 +50,10 @@ public sealed class ServiceCheckerTests
         TimerChecker replaced = WithBell(), cancelled = WithBell();
         Alarm other = Bell with { Token = 2 };
         replaced.OnApplied(default, null, new(new SetAlarm(other), 0L, null), [new("a", Ms(100), other)]);
-        Red("the timer a", "was replaced", () => Fire(replaced, Ms(101)));
+        AssertViolation("the timer a", "was replaced", () => Fire(replaced, Ms(101)));
         cancelled.OnApplied(default, null, new(new Cancel("a"), true, null), []);
-        Red("the timer a", "was cancelled", () => Fire(cancelled, Ms(101)));
-        Red("the pending timers", "are []", () => WithBell().OnApplied(default, null, new(new Note(1), 0L, null), []));
+        AssertViolation("the timer a", "was cancelled", () => Fire(cancelled, Ms(101)));
+        AssertViolation("the pending timers", "are []", () => WithBell().OnApplied(default, null, new(new Note(1), 0L, null), []));
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class ServiceCheckerTests
         }
 
         FireAt(1_100);
-        Red("the timer a", "fires early", () => FireAt(1_099));
+        AssertViolation("the timer a", "fires early", () => FireAt(1_099));
     }
 
     [Fact]
@@ -94,13 +94,13 @@ public sealed class ServiceCheckerTests
         }
 
         var unknown = new KeptCommand("c", nameof(Question), [], CallOutcome.Unknown);
-        Red("the call c", "did not return for it", () => Asked().OnResult(Ms(1), Context.Term, ResultFor(id with { Index = 9 }), question, outside));
-        Red("the call c", "given up early", () => Asked().OnResult(CallTimeout - Ms(1), Context.Term, unknown, question, outside));
-        Red("the pending calls", "are []", () => Asked().OnApplied(Context, null, []));
+        AssertViolation("the call c", "did not return for it", () => Asked().OnResult(Ms(1), Context.Term, ResultFor(id with { Index = 9 }), question, outside));
+        AssertViolation("the call c", "given up early", () => Asked().OnResult(CallTimeout - Ms(1), Context.Term, unknown, question, outside));
+        AssertViolation("the pending calls", "are []", () => Asked().OnApplied(Context, null, []));
         Asked().OnResult(CallTimeout, Context.Term, unknown, question, outside);
         CallChecker responded = Asked();
         responded.OnResult(Ms(1), Context.Term, ResultFor(id), question, outside);
-        Red("the call c", "has had one", () => responded.OnResult(Ms(2), Context.Term, ResultFor(id), question, outside));
+        AssertViolation("the call c", "has had one", () => responded.OnResult(Ms(2), Context.Term, ResultFor(id), question, outside));
     }
 
     [Fact]
@@ -110,9 +110,9 @@ public sealed class ServiceCheckerTests
         var thrown = new KeptCommand("a", nameof(Alarm), []);
         checker.OnThrown(5, thrown, Bell);
         checker.OnApplied(null, ServiceData.Blank.With(new FailedCommand(5, 0, "Error", thrown), timerBytesMax: 1_000));
-        Red("the failed entries", "should be [5]", () => checker.OnApplied(null, ServiceData.Blank));
+        AssertViolation("the failed entries", "should be [5]", () => checker.OnApplied(null, ServiceData.Blank));
         checker.OnResolved(5, Bell);
-        Red("an admin request", "is not kept", () => checker.OnResolved(5, Bell));
+        AssertViolation("an admin request", "is not kept", () => checker.OnResolved(5, Bell));
     }
 
     [Fact]
@@ -122,14 +122,14 @@ public sealed class ServiceCheckerTests
         MachineCoverage.Decoded first = new(new Note(1), 5L, null);
         Apply("k", first, hasEmitted: true);
         Apply("k", first, hasEmitted: false);
-        Red("a second command", "is applied", () => Apply("k", first, hasEmitted: true, ms: 1000));
-        Red("a retry", "should result in", () => Apply("k", first with { Reply = 6L }, hasEmitted: false));
-        Red("a retry", "KeyReused", () => Apply("k", first with { Command = new Note(2) }, hasEmitted: false));
+        AssertViolation("a second command", "is applied", () => Apply("k", first, hasEmitted: true, ms: 1000));
+        AssertViolation("a retry", "should result in", () => Apply("k", first with { Reply = 6L }, hasEmitted: false));
+        AssertViolation("a retry", "KeyReused", () => Apply("k", first with { Command = new Note(2) }, hasEmitted: false));
 
         // The key may be reused when it has expired, and later when newer keys need its space.
         Apply("k", first, hasEmitted: true, ms: 1001);
         foreach (string younger in (string[])["a", "b", "c"]) Apply(younger, first, hasEmitted: true, ms: 1001);
-        Red("a second command", "is applied", () => Apply("k", first, hasEmitted: true, ms: 1100));
+        AssertViolation("a second command", "is applied", () => Apply("k", first, hasEmitted: true, ms: 1100));
         Apply("k", first, hasEmitted: true, ms: 1101);
 
         void Apply(string key, MachineCoverage.Decoded step, bool hasEmitted, int ms = 0) =>
@@ -139,13 +139,13 @@ public sealed class ServiceCheckerTests
     [Fact]
     public void A_call_is_applied_once_and_its_client_gets_that_reply()
     {
-        var books = new StateMachineChecker(Plain, new Stage().World.Branches);
-        byte[] command = books.CallOf(NoteOf(1), number: 1).Encode(NamePrefix.Of(MachineDefinition.Name)).Span.ToArray();
+        var checker = new StateMachineChecker(Plain, new Stage().World.Branches);
+        byte[] command = checker.CallOf(NoteOf(1), number: 1).Encode(NamePrefix.Of(MachineDefinition.Name)).Span.ToArray();
         var step = new MachineStep(StepKind.Service, Context, NamePrefix.After(command.AsSpan(1)).ToArray());
-        books.OnApplying(step);
-        Assert.Equal(1, books.OnCallResponded(client: 0, command, [0x20, 0, (byte)'0']).Index);
-        Red("OWN", "no log entry with its command produced that reply", () => books.OnCallResponded(client: 0, command, [0x20, 0, (byte)'1']));
-        Red("XO", "a second time", () => books.OnApplying(step with { Context = Context with { Index = 2 } }));
+        checker.OnApplying(step);
+        Assert.Equal(1, checker.OnCallResponded(client: 0, command, [0x20, 0, (byte)'0']).Index);
+        AssertViolation("OWN", "no log entry with its command produced that reply", () => checker.OnCallResponded(client: 0, command, [0x20, 0, (byte)'1']));
+        AssertViolation("XO", "a second time", () => checker.OnApplying(step with { Context = Context with { Index = 2 } }));
     }
 
     [Fact]
@@ -154,7 +154,7 @@ public sealed class ServiceCheckerTests
         var checker = new EventKeyChecker();
         checker.OnEmitted(_history.All[0], Context);
         checker.OnEmitted(_history.All[0], Context);
-        Red("OWN", "identifies two events", () => checker.OnEmitted(_history.All[1] with { Position = _history.All[0].Position }, Context));
+        AssertViolation("OWN", "identifies two events", () => checker.OnEmitted(_history.All[1] with { Position = _history.All[0].Position }, Context));
     }
 
     [Fact]
@@ -162,8 +162,8 @@ public sealed class ServiceCheckerTests
     {
         var checker = new DeliveryChecker();
         checker.OnGiven(Clerk, _history.All[0], _history);
-        Red("OWN", "has not handled event 1-", () => checker.OnGiven(Clerk, _history.All[1], _history));
-        Red("OWN", "not a committed event", () => checker.OnGiven(Clerk, _history.All[0] with { Index = 9 }, _history));
+        AssertViolation("OWN", "has not handled event 1-", () => checker.OnGiven(Clerk, _history.All[1], _history));
+        AssertViolation("OWN", "not a committed event", () => checker.OnGiven(Clerk, _history.All[0] with { Index = 9 }, _history));
         Assert.Equal(Clerk, checker.FindBehind(_history));
         foreach (StoredEvent stored in _history.All) checker.OnHandled(Clerk, stored);
         checker.OnGiven(Clerk, _history.All[1], _history);
@@ -175,10 +175,10 @@ public sealed class ServiceCheckerTests
     {
         var reader = new SimulatedEventReader();
         reader.OnPage(PageOf(1), _history);
-        Red("OWN", "a gap or a duplicate", () => reader.OnPage(PageOf(3), _history));
-        Red("OWN", "a gap or a duplicate", () => reader.OnPage(PageOf(1, 2), _history));
-        Red("OWN", "is not notified", () => reader.OnPage(PageOf(2), new EventHistory()));
-        Red("OWN", "is on this one", () => reader.OnPage(PageOf(2) with { Status = EventPageStatus.OtherHistory }, _history));
+        AssertViolation("OWN", "a gap or a duplicate", () => reader.OnPage(PageOf(3), _history));
+        AssertViolation("OWN", "a gap or a duplicate", () => reader.OnPage(PageOf(1, 2), _history));
+        AssertViolation("OWN", "is not notified", () => reader.OnPage(PageOf(2), new EventHistory()));
+        AssertViolation("OWN", "is on this one", () => reader.OnPage(PageOf(2) with { Status = EventPageStatus.OtherHistory }, _history));
         reader.OnPage(PageOf(2) with { Status = EventPageStatus.Lost, Events = [] }, _history);
         reader.OnPage(PageOf(3), _history);
     }
@@ -193,13 +193,13 @@ public sealed class ServiceCheckerTests
         var world = new SimulatedWorld(PlainPlan.Create() with { Machine = Plain }, new RunScript());
         world.Begin();
         world.RunUntil(Ms(1_000));
-        StateMachineChecker books = world.Machine!;
+        StateMachineChecker checker = world.Machine!;
         Assert.Equal("", ServiceLivenessChecker.FindUndone(world, Ms(100)));
         ServiceCommand[] entries = [new ServiceCommand.Configure(1_000, [Clerk]), CallText.Read(MachineDefinition.Unescape(call))];
         foreach ((int i, ServiceCommand entry) in entries.Index())
-            books.OnApplying(
+            checker.OnApplying(
                 new MachineStep(StepKind.Service, Context with { Index = 1 + i, Level = FeatureLevel.Fifth }, entry.Encode([]).Span[1..].ToArray()));
-        Red("LIVE", reason, ServiceLivenessChecker.FindUndone(world, Ms(100)));
+        AssertViolation("LIVE", reason, ServiceLivenessChecker.FindUndone(world, Ms(100)));
     }
 
     [Fact]
@@ -212,15 +212,15 @@ public sealed class ServiceCheckerTests
         foreach (PendingCall call in calls) checker.OnDue(call, TimeSpan.Zero);
 
         Attempt(2);
-        Red("OWN", "skip the call c0", () => Attempt(1));
+        AssertViolation("OWN", "skip the call c0", () => Attempt(1));
         checker.OnFailed(calls[2], new RetryBackoff(Ms(2), Ms(8)), TimeSpan.Zero);
-        Red("OWN", "before its pause ends", () => Attempt(2));
+        AssertViolation("OWN", "before its pause ends", () => Attempt(2));
         checker.OnOutcome(calls[2]);
-        Red("OWN", "is made again", () => Attempt(2));
-        Red("OWN", "has its outcome", () => checker.OnGivenUp(calls[2].Id));
-        Red("OWN", "although a slot is free", () => checker.OnFreeSlot(nameof(Question), Ms(1), downFailures: 1, needsRetry: _ => true));
+        AssertViolation("OWN", "is made again", () => Attempt(2));
+        AssertViolation("OWN", "has its outcome", () => checker.OnGivenUp(calls[2].Id));
+        AssertViolation("OWN", "although a slot is free", () => checker.OnFreeSlot(nameof(Question), Ms(1), downFailures: 1, needsRetry: _ => true));
         checker.OnGivenUp(calls[0].Id);
-        Red("OWN", "is giving it up", () => Attempt(0));
+        AssertViolation("OWN", "is giving it up", () => Attempt(0));
     }
 
     [Theory]
@@ -235,7 +235,7 @@ public sealed class ServiceCheckerTests
         service.LastDeadlineCheckTime = Ms(limitMs);
         checker.OnAttempt(call);
         service.LastDeadlineCheckTime = Ms(limitMs + 2);
-        Red("OWN", "although it had to end", () => checker.OnAttempt(call));
+        AssertViolation("OWN", "although it had to end", () => checker.OnAttempt(call));
     }
 
     [Theory]

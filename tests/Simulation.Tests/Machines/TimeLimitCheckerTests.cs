@@ -24,7 +24,7 @@ public sealed class TimeLimitCheckerTests
         var checker = new LatenessChecker(_stage.Node(1), _stage.Options);
         TimeSpan now = _stage[1].Now;
         Pass(Ms(9_900));
-        Red("LATE", "fire the timer a", () => Pass(Ms(400)));
+        AssertViolation("LATE", "fire the timer a", () => Pass(Ms(400)));
 
         void Pass(TimeSpan time)
         {
@@ -38,11 +38,11 @@ public sealed class TimeLimitCheckerTests
         Entry made = _stage.Raft(1).Log[_stage.Raft(1).Log.LastIndex];
         var call = new PendingCall(new CallId("c", made.Index, 0), new ServiceTime(made.Stamp.Time, DateMs: 0), "Question", []);
         var checker = new CallAgeChecker(_stage.World, _stage.Plan, _stage[1]);
-        Red("OWN", "is given up", () => checker.OnGivenUp(call, allowed: Ms(2_000)));
+        AssertViolation("OWN", "is given up", () => checker.OnGivenUp(call, allowed: Ms(2_000)));
 
         checker.OnPass(_stage.World.Queue.Now + Ms(1_900));
         checker.OnAttempt(call, allowed: Ms(2_000));
         checker.OnPass(_stage.World.Queue.Now + Ms(3_000));
-        Red("OWN", "is attempted", () => checker.OnAttempt(call, allowed: Ms(2_000)));
+        AssertViolation("OWN", "is attempted", () => checker.OnAttempt(call, allowed: Ms(2_000)));
     }
 }

@@ -42,8 +42,8 @@ public sealed class SwitchingTests
             Id = "M1",
             Name = "",
             Bug = "",
-            Notices = "",
-            Seen = "",
+            ExpectedChecker = "",
+            SeenIn = "",
             Edits = [new Edit(file.Path, file.Text, file.Text.Replace(old, other, StringComparison.Ordinal))],
         };
     }

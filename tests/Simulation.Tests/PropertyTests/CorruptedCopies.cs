@@ -63,7 +63,7 @@ internal sealed class CorruptedCopies(RunPlan plan) : IWorldWatcher
         DirectoryIdentity.OnLogOpened(copy);
         if (_random.Chance(0.3) && node.ReadTruth(copy) is { BytesAfterEnd: 0, Copies: [_, _] places })
             TargetedCorruption.Apply(copy, places[(int)_random.Next(2)], CorruptionKind.Zeros, ref _random);
-        if (_random.Chance(0.7)) CorruptedStartups.EndHalfWay(copy, (int)_random.Between(6, 30), () => Start(node, copy));
+        if (_random.Chance(0.7)) CorruptedStartups.CrashDuringStartup(copy, (int)_random.Between(6, 30), () => Start(node, copy));
         for (int starts = 0; starts < 2; starts++)
         {
             if (Start(node, copy).Storage.Recovery != RecoveryReason.Superseded)

@@ -18,12 +18,12 @@ namespace DEngine.Simulation.Tests.PropertyTests;
 /// </summary>
 /// <param name="node">The node that owns the directory.</param>
 /// <param name="disk">The copy.</param>
-/// <param name="owed">A copy of the record of what the directory must hold.</param>
+/// <param name="expected">A copy of the record of what the directory must hold.</param>
 /// <param name="repairBytesMax">The log's option of the same name.</param>
 /// <param name="startWith">Reads the copy as a process does. If its argument is true, it uses the shortest segments that are allowed.</param>
-internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, DurableShadow owed, int repairBytesMax, Func<bool, NodeRecovery> startWith)
+internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, DurableShadow expected, int repairBytesMax, Func<bool, NodeRecovery> startWith)
 {
-    private readonly List<string> _story = [];
+    private readonly List<string> _faultLog = [];
     private PastCorruption _past;
     private RecoveryReason _claimed;
     private bool _hasShortSegments;
@@ -49,7 +49,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         }
         catch (ViolationException wrong)
         {
-            throw WithStory(wrong);
+            throw WithFaultLog(wrong);
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     {
         DiskTruth truth = Truth();
         if (truth.Copy is not { } copy || truth.Log is not [_, .., var last] || copy.Reach <= last.Address >> 32 << 32) return;
-        if (owed.IsMarkedRecovering || truth.Places.Any(place => place.WrongBits > 0)) return;
+        if (expected.IsMarkedRecovering || truth.Regions.Any(place => place.WrongBits > 0)) return;
         GenerateSegments(shortChance: 0.7, ref random);
         DiskRegion? end = truth.Log.FindLast(place => place.HoldsEntry && place.File == last.File && place.Address < copy.Reach);
         string[] files = [.. truth.Log.Except(truth.Dropped).Concat(truth.Copies).Select(place => place.File).Distinct()];
@@ -70,11 +70,11 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         if (end is null) Lose(disk, file);
         else CutShort(end.File, end.Offset);
         string lost = end is null ? file : $"{end.File} from {end.Offset} on";
-        _story.Add($"{lost} is lost");
+        _faultLog.Add($"{lost} is lost");
         if (random.Chance(0.8)) EndEarly(ref random);
         try
         {
-            if (Read().Storage.Recovery != RecoveryReason.Damaged) throw WithStory(Wrong($"does not miss {lost}"));
+            if (Read().Storage.Recovery != RecoveryReason.Damaged) throw WithFaultLog(Wrong($"does not miss {lost}"));
         }
         catch (StorageDamagedException) when (end is null)
         {
@@ -82,16 +82,16 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         }
         catch (StorageDamagedException rejection)
         {
-            throw WithStory(Wrong($"does not start, and its vote is in the copy: {rejection.Message}"));
+            throw WithFaultLog(Wrong($"does not start, and its vote is in the copy: {rejection.Message}"));
         }
     }
 
     /// <summary>Runs a startup whose process crashes before the given number of disk changes are complete.</summary>
-    public static void EndHalfWay(SimulatedDisk disk, int count, Func<NodeRecovery> start)
+    public static void CrashDuringStartup(SimulatedDisk disk, int count, Func<NodeRecovery> start)
     {
         var faults = new DiskFaults();
         faults.Arm(new DiskFaultStep(0, DiskFaultKind.CrashBefore, null, count, 0, TimeSpan.Zero));
-        EndHalfWay(disk, faults, start);
+        CrashDuringStartup(disk, faults, start);
     }
 
     public static void Lose(SimulatedDisk disk, string file)
@@ -107,7 +107,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         file.Sync();
     }
 
-    private static void EndHalfWay(SimulatedDisk disk, IDiskFaults faults, Func<NodeRecovery> start)
+    private static void CrashDuringStartup(SimulatedDisk disk, IDiskFaults faults, Func<NodeRecovery> start)
     {
         disk.Faults = faults;
         try
@@ -132,17 +132,17 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     private void GenerateSegments(double shortChance, ref DeterministicRandom random)
     {
         _hasShortSegments = random.Chance(shortChance);
-        if (_hasShortSegments) _story.Add("segments are made as short as they can be");
+        if (_hasShortSegments) _faultLog.Add("segments are made as short as they can be");
     }
 
-    private ViolationException WithStory(ViolationException wrong) => new($"{wrong.Message}. On a copy of its directory, after: {string.Join("; ", _story)}");
+    private ViolationException WithFaultLog(ViolationException wrong) => new($"{wrong.Message}. On a copy of its directory, after: {string.Join("; ", _faultLog)}");
 
     private NodeRecovery Read() => startWith(_hasShortSegments);
 
     private void LoseSnapshot()
     {
         if (disk.Shown().LastOrDefault(name => name.EndsWith(".snap", StringComparison.Ordinal)) is not { } newest) return;
-        _story.Add($"{newest} is lost");
+        _faultLog.Add($"{newest} is lost");
         Lose(disk, newest);
         _past |= PastCorruption.Snapshot;
     }
@@ -155,7 +155,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     {
         DiskTruth truth = Truth();
         long reach = truth.Copy is { } copy && random.Chance(0.5) ? copy.Reach : 0;
-        DiskRegion[] places = [.. truth.Places.Where(place => place.Length > 0 && IsDurable(place))];
+        DiskRegion[] places = [.. truth.Regions.Where(place => place.Length > 0 && IsDurable(place))];
         if (places.Length == 0) return;
         RegionRole[] roles = [.. places.Select(place => place.Role).Distinct()];
         int at = -1;
@@ -166,7 +166,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
             at = at >= 0 && random.Chance(0.4) ? Math.Clamp(at + (int)random.Between(-2, 2), 0, places.Length - 1)
                 : random.Chance(0.4) ? ofRole[^1] : ofRole[random.Next(ofRole.Length)];
             CorruptionKind harm = random.Chance(0.2) ? CorruptionKind.Bit : (CorruptionKind)random.Next(4);
-            _story.Add($"{harm} in {places[at].Role} at {places[at].Offset} of {places[at].File}");
+            _faultLog.Add($"{harm} in {places[at].Role} at {places[at].Offset} of {places[at].File}");
             TargetedCorruption.Apply(disk, places[at], harm, ref random);
         }
         while (random.Chance(0.5));
@@ -175,8 +175,8 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         {
             RegionRole.Copy => reach == 0,
             > RegionRole.Copy => true,
-            RegionRole.Header => place.Address + place.Length <= truth.WitnessedBefore,
-            _ => place.Address + place.Length <= Math.Max(reach, truth.WitnessedBefore),
+            RegionRole.Header => place.Address + place.Length <= truth.KnownSyncedBefore,
+            _ => place.Address + place.Length <= Math.Max(reach, truth.KnownSyncedBefore),
         };
     }
 
@@ -191,14 +191,14 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         if (random.Chance(0.55))
         {
             int? kept = random.Chance(0.35) ? null : (int)random.Next(6);
-            _story.Add(kept is null ? "a start that ends before its notes" : "a start that ends between two notes");
-            EndHalfWay(disk, new TornNotes(skipped: random.Chance(0.7) ? 0 : 1, kept), Read);
+            _faultLog.Add(kept is null ? "a start that ends before its notes" : "a start that ends between two notes");
+            CrashDuringStartup(disk, new TornNotes(skipped: random.Chance(0.7) ? 0 : 1, kept), Read);
             return;
         }
 
         int count = (int)random.Between(6, 45);
-        _story.Add($"a start that ends at its change {count}");
-        EndHalfWay(disk, count, Read);
+        _faultLog.Add($"a start that ends at its change {count}");
+        CrashDuringStartup(disk, count, Read);
     }
 
     /// <returns>Null if the startup fails and is allowed to.</returns>
@@ -206,7 +206,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     {
         DiskTruth before = Truth();
         var checker = new StartupChecker(node, before, _past);
-        _story.Add("a start");
+        _faultLog.Add("a start");
         if (hasStrays) StrayFiles.Put(disk);
         NodeRecovery found;
         try
@@ -222,13 +222,13 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         disk.ProcessCrash();
         if (hasStrays) StrayFiles.TakeBack(node, disk);
         DiskTruth after = Truth();
-        IReadOnlyList<LogPosition> settled = owed.Settled;
+        IReadOnlyList<LogPosition> settled = expected.StableEntries;
         checker.OnStarted(found, settled, after);
         CheckClaim(found, checker, settled);
-        if (_past == PastCorruption.None && !owed.IsMarkedRecovering && HasPlainGap(before) && !found.Storage.MayBeFilled)
+        if (_past == PastCorruption.None && !expected.IsMarkedRecovering && HasPlainGap(before) && !found.Storage.MayBeFilled)
             throw Wrong($"has lost entries in the middle of its log and nothing else, and does not let peers fill the gap. Damaged: {before}");
         if (after.Dropped.Any() || disk.Shown().Any(IsLeftover)) throw Wrong($"leaves files that are of no use: {string.Join(", ", disk.Shown())}");
-        owed.OnRecovered(node, found);
+        expected.OnRecovered(node, found);
         (_past, _claimed) = (PastCorruption.None, found.Storage.Recovery);
         return found;
     }
@@ -237,11 +237,11 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     {
         LogRecovery report = found.Storage;
         bool mayClaim = checker.MayClaimCorruption(settled) || checker.Corruption.HasFlag(PastCorruption.PossiblyTorn);
-        if (report.Recovery != RecoveryReason.None && !owed.IsMarkedRecovering && !mayClaim)
+        if (report.Recovery != RecoveryReason.None && !expected.IsMarkedRecovering && !mayClaim)
             throw Wrong($"is recovering ({report.Recovery}), and has lost nothing that it cannot repair: {report.Damage}");
-        if (report.Recovery == RecoveryReason.None && (_claimed != RecoveryReason.None || found.Log.LastIndex < owed.SnapshotBackedIndex))
+        if (report.Recovery == RecoveryReason.None && (_claimed != RecoveryReason.None || found.Log.LastIndex < expected.SnapshotBackedIndex))
             throw Wrong($"takes itself for whole with a log up to {found.Log.Last}; "
-                + $"it was recovering ({_claimed}), or had a snapshot up to {owed.SnapshotBackedIndex}");
+                + $"it was recovering ({_claimed}), or had a snapshot up to {expected.SnapshotBackedIndex}");
         if (report.Behind is [.., var last] && settled is [.., var acknowledged] && last.Index < acknowledged.Index)
             throw Wrong($"takes its log to have ended with {last.Position}, and has acknowledged {acknowledged}");
     }
@@ -268,12 +268,12 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
     {
         int records = Truth().Log.Count;
         NodeRecovery second = Start(hasStrays: false) ?? throw Wrong("is refused after it has started");
-        if (Sum(first) != Sum(second)) throw Wrong($"starts with {Sum(first)}, and again with {Sum(second)}");
+        if (Summarize(first) != Summarize(second)) throw Wrong($"starts with {Summarize(first)}, and again with {Summarize(second)}");
         if (second.Storage is not { Repairs: 0, TornBytes: 0 }) throw Wrong($"starts again, and repairs or cuts again: {second.Storage}");
         if (first.Storage is { Damage.Length: 0, Recovery: RecoveryReason.None } && Truth().Log.Count != records)
             throw Wrong("starts again, and adds to its log");
 
-        static string Sum(NodeRecovery found) =>
+        static string Summarize(NodeRecovery found) =>
             $"{found.HardState}, {found.Snapshot}, a log up to {found.Log.Last}, "
             + $"whole: {found.Storage.Recovery == RecoveryReason.None}, may be filled: {found.Storage.MayBeFilled}";
     }

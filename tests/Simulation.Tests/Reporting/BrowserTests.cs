@@ -38,7 +38,7 @@ public sealed partial class BrowserTests
             string picture = Path.Combine(folder, "page.png");
             File.WriteAllText(file, page);
             string shown = Browser.Show(file, "check", "--dump-dom", $"--screenshot={picture}");
-            Dictionary<string, string> reported = Told().Matches(Root().Match(shown).Value)
+            Dictionary<string, string> reported = DataAttribute().Matches(Root().Match(shown).Value)
                 .ToDictionary(m => m.Groups["name"].Value, m => m.Groups["value"].Value);
             Assert.True(reported.GetValueOrDefault("errors") == "0",
                 $"the page's script reports: {reported.GetValueOrDefault("error", shown[..Math.Min(shown.Length, 500)])}");
@@ -64,5 +64,5 @@ public sealed partial class BrowserTests
     private static partial Regex Root();
 
     [GeneratedRegex("data-(?<name>[a-z]+)=\"(?<value>[^\"]*)\"")]
-    private static partial Regex Told();
+    private static partial Regex DataAttribute();
 }

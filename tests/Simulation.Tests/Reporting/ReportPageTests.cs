@@ -30,7 +30,7 @@ public sealed partial class ReportPageTests
     public void The_page_loads_no_external_resources()
     {
         string page = PageOf(3);
-        Assert.DoesNotMatch(Foreign(), page);
+        Assert.DoesNotMatch(ExternalResource(), page);
         Assert.DoesNotContain("@@", page, StringComparison.Ordinal);
     }
 
@@ -105,5 +105,5 @@ public sealed partial class ReportPageTests
     }
 
     [GeneratedRegex(@"https?://|\bsrc\s*=|\bhref\s*=|@import|url\(|fetch\(|XMLHttpRequest|WebSocket|import\(")]
-    private static partial Regex Foreign();
+    private static partial Regex ExternalResource();
 }

@@ -35,18 +35,18 @@ public sealed class CheckerTests
             var stage = new Stage(settings: settings);
             var watch = new LeaseWatch(stage.World, plan);
             stage.World.RunUntil(Ms(1000), watch.Observe);
-            return watch.FindLack();
+            return watch.FindLeaseShortfall();
         }
 
         Assert.Empty(Watch(""));
-        Red("LIVE", "has held a lease for", Watch("lease 10ms"));
+        AssertViolation("LIVE", "has held a lease for", Watch("lease 10ms"));
     }
 
     [Fact]
     public void A_state_that_is_not_compared_is_detected()
     {
         Assert.Empty(DigestComparisonChecker.FindUncompared(new Stage().World, WaitLimit));
-        Red("DIG", "n3 has applied 2", DigestComparisonChecker.FindUncompared(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms").World, WaitLimit));
+        AssertViolation("DIG", "n3 has applied 2", DigestComparisonChecker.FindUncompared(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms").World, WaitLimit));
     }
 
     [Fact]
@@ -56,8 +56,8 @@ public sealed class CheckerTests
         string Find(int entriesMax, int retained) => LeftoverChecker.FindLeftovers(
             stage.World, stage.Plan with { Node = stage.Plan.Node with { Snapshots = new() { EntriesMax = entriesMax, RetainedEntries = retained } } });
         Assert.Empty(Find(entriesMax: 6, retained: 5));
-        Red("LEFT", "n2 has applied 5 entries", Find(entriesMax: 5, retained: 5));
-        Red("LEFT", "n1 keeps 5 entries", Find(entriesMax: 6, retained: 4));
+        AssertViolation("LEFT", "n2 has applied 5 entries", Find(entriesMax: 5, retained: 5));
+        AssertViolation("LEFT", "n1 keeps 5 entries", Find(entriesMax: 6, retained: 4));
     }
 
     [Theory]
@@ -69,12 +69,12 @@ public sealed class CheckerTests
         IEnumerable<string> saves = Enumerable.Range(1, 18).Select(key => $"wait 100ms; c0 put k{key} {key} length 100; until c0 ok; snapshot n1");
         var stage = new Stage($"wait 50ms; upgrade n1; {string.Join("; ", saves)}", "pages 4096");
         Assert.True(stage.World.RunUntil(stage.World.Queue.Now + WaitLimit, () => LeftoverChecker.FindLeftovers(stage.World, stage.Plan).Length > 0));
-        Red("LEFT", "n1 keeps page", LeftoverChecker.FindLeftovers(stage.World, stage.Plan));
+        AssertViolation("LEFT", "n1 keeps page", LeftoverChecker.FindLeftovers(stage.World, stage.Plan));
         if (hasStrayPage) stage[1].Disk.Create(PageName.Of(99)).Dispose();
 
         string found = LeftoverChecker.FindLeftoversAfterSaves(stage.World, stage.Plan, WaitLimit);
 
-        if (hasStrayPage) Red("LEFT", "n1 keeps page 99", found);
+        if (hasStrayPage) AssertViolation("LEFT", "n1 keeps page 99", found);
         else Assert.Empty(found);
     }
 
@@ -83,7 +83,7 @@ public sealed class CheckerTests
     {
         static string Find(Stage stage) => MembershipChangeChecker.FindRejectedChange(stage.World, stage.Plan);
         Assert.Empty(Find(new Stage()));
-        Red("LIVE", "n2 should become a Voter", Find(new Stage("drop n1>n3 AppendRequest")));
+        AssertViolation("LIVE", "n2 should become a Voter", Find(new Stage("drop n1>n3 AppendRequest")));
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class CheckerTests
     {
         const string Wiped = "wipe n3 for 1ms; until n3 replaced";
         Assert.Empty(ReplacementOutcomeChecker.FindUnreplaced(new Stage(Wiped).World, WaitLimit));
-        Red("LIVE", "n3 should be replaced", ReplacementOutcomeChecker.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, WaitLimit));
+        AssertViolation("LIVE", "n3 should be replaced", ReplacementOutcomeChecker.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, WaitLimit));
     }
 
     [Fact]
@@ -101,9 +101,9 @@ public sealed class CheckerTests
         Assert.Empty(AdminRequestOutcomeChecker.FindUnsettled(sound.World, sound.Plan, WaitLimit));
         Assert.Empty(AdminRequestOutcomeChecker.FindUndone(sound.World, sound.Plan, WaitLimit));
         var mute = new Stage("drop n2>n1 OrderRequest; order n2 transfer to n1", "addresses yes");
-        Red("LIVE", "does not end", AdminRequestOutcomeChecker.FindUnsettled(mute.World, mute.Plan, WaitLimit));
+        AssertViolation("LIVE", "does not end", AdminRequestOutcomeChecker.FindUnsettled(mute.World, mute.Plan, WaitLimit));
         var stuck = new Stage("drop n1>n2 n1>n3 AppendRequest", "addresses yes");
-        Red("LIVE", "n3 does not get its new address", AdminRequestOutcomeChecker.FindUndone(stuck.World, stuck.Plan, WaitLimit));
+        AssertViolation("LIVE", "n3 does not get its new address", AdminRequestOutcomeChecker.FindUndone(stuck.World, stuck.Plan, WaitLimit));
     }
 
     [Fact]
@@ -132,10 +132,10 @@ public sealed class CheckerTests
         var sound = new Stage();
         Assert.Equal(RunVerdict.Passed, Phases.Finish(sound.World, sound.Plan).Verdict);
         var full = new Stage(settings: "disk-bytes 1000000, log-margin 1000000, mix 0/1/0/0/0/0/0");
-        Red("LIVE", "no progress", Phases.Finish(full.World, full.Plan).Reason);
+        AssertViolation("LIVE", "no progress", Phases.Finish(full.World, full.Plan).Reason);
 
         sound.World.History.InvokeRead(0, "x", sound.World.Queue.Now);
         sound.World.History.Ok(0, sound.World.Queue.Now, HistoryValue.From("never written"));
-        Red("LIN", "never written", () => Phases.CheckHistory(sound.World));
+        AssertViolation("LIN", "never written", () => Phases.CheckHistory(sound.World));
     }
 }

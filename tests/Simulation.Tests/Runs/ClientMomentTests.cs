@@ -46,11 +46,11 @@ public sealed class ClientMomentTests
     public void A_fault_is_injected_when_a_client_gives_up()
     {
         RunPlan lossy = Calm with { Network = Calm.Network with { Loss = 0.2 }, Workload = Calm.Workload with { IsHasty = true } };
-        Assert.Equal(0, CountStrikes(lossy));
-        Assert.NotEqual(0, CountStrikes(lossy with { Faults = lossy.Faults.With(Moment.ClientGivesUp, 1) with { DurationMax = TimeSpan.FromSeconds(1) } }));
+        Assert.Equal(0, CountFaults(lossy));
+        Assert.NotEqual(0, CountFaults(lossy with { Faults = lossy.Faults.With(Moment.ClientGivesUp, 1) with { DurationMax = TimeSpan.FromSeconds(1) } }));
     }
 
-    private static int CountStrikes(RunPlan plan)
+    private static int CountFaults(RunPlan plan)
     {
         var recording = new RunScript();
         Run(plan, recording);

@@ -34,7 +34,7 @@ public sealed class ClientQueryResponseTests
     public void An_unreadable_reply_is_detected()
     {
         var book = new OperationTracker(World, _stage.Plan, 0);
-        Red("ANS", "got a reply that cannot be read for Write x", () => book.Applied(Client.Latest!, Reply.AsSpan(1), World.Queue.Now));
+        AssertViolation("ANS", "got a reply that cannot be read for Write x", () => book.Applied(Client.Latest!, Reply.AsSpan(1), World.Queue.Now));
     }
 
     [Fact]
@@ -44,16 +44,16 @@ public sealed class ClientQueryResponseTests
         var again = new Request(0, RequestKind.Repetition) { Payload = Written.Payload, FirstEntry = Written.Position, FirstReply = Reply };
         var response = new NodeResponse { Status = CommandStatus.Applied, Reply = Reply };
         repeated.OnResponse(again, response);
-        Red("ANS", "cannot be read for a reused sequence number", () => repeated.OnResponse(again, response with { Reply = [] }));
-        Red("XO", "got a different response than before", () => repeated.OnResponse(again with { FirstReply = [] }, response));
+        AssertViolation("ANS", "cannot be read for a reused sequence number", () => repeated.OnResponse(again, response with { Reply = [] }));
+        AssertViolation("XO", "got a different response than before", () => repeated.OnResponse(again with { FirstReply = [] }, response));
     }
 
     [Fact]
     public void A_client_gets_results_only_for_its_current_operation_and_a_well_formed_command_is_never_Malformed()
     {
         ClientOperation over = Client.Latest!, current = Begin(ClientFunction.Write);
-        Red("ANS", "is not waiting for that operation", () => Client.OnNativeWrite(over, OperationOutcome.Applied, Reply));
-        Red("ANS", "received Malformed (Unstated) for a well-formed command", () => Client.OnNativeWrite(current, OperationOutcome.Malformed, []));
+        AssertViolation("ANS", "is not waiting for that operation", () => Client.OnNativeWrite(over, OperationOutcome.Applied, Reply));
+        AssertViolation("ANS", "received Malformed (Unstated) for a well-formed command", () => Client.OnNativeWrite(current, OperationOutcome.Malformed, []));
         Client.OnNativeWrite(current, OperationOutcome.Overloaded, []);
     }
 
@@ -71,7 +71,7 @@ public sealed class ClientQueryResponseTests
         SimulatedClient wrong = WithOverdueWrite(out RunPlan plan);
         typeof(SimulatedClient).GetField("_session", BindingFlags.Instance | BindingFlags.NonPublic)!
             .SetValue(wrong, new SessionClient(plan.Node.OwnSession, wrong, 1));
-        Red("ANS", "has canceled a write, but receives no outcome", wrong.OnWake);
+        AssertViolation("ANS", "has canceled a write, but receives no outcome", wrong.OnWake);
 
         static SimulatedClient WithOverdueWrite(out RunPlan plan)
         {
@@ -85,7 +85,7 @@ public sealed class ClientQueryResponseTests
 
     [Fact]
     public void A_router_completes_an_operation_only_once() =>
-        Red("ANS", "received the outcome of its operation 1 twice", () => ((IClientPort)Transport).Complete(1, OperationOutcome.Applied, Reply));
+        AssertViolation("ANS", "received the outcome of its operation 1 twice", () => ((IClientPort)Transport).Complete(1, OperationOutcome.Applied, Reply));
 
     [Fact]
     public void Only_an_operation_that_was_sent_can_have_an_unknown_outcome()
@@ -95,7 +95,7 @@ public sealed class ClientQueryResponseTests
         Assert.Equal("Info", sent.Outcome);
         Transport.OnClosed(Transport.Wire!);
         Begin(ClientFunction.Delete, number: 3);
-        Red("ANS", "none of its attempts can have been applied", () => ((IClientPort)Transport).Complete(3, OperationOutcome.Unknown, []));
+        AssertViolation("ANS", "none of its attempts can have been applied", () => ((IClientPort)Transport).Complete(3, OperationOutcome.Unknown, []));
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class ClientQueryResponseTests
         operation.GiveUpAt = World.Queue.Now;
         Transport.OnWake();
         operation.GiveUpAt -= TimeSpan.FromTicks(1);
-        Red("ANS", "has not received the outcome of Read x", Transport.OnWake);
+        AssertViolation("ANS", "has not received the outcome of Read x", Transport.OnWake);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class ClientQueryResponseTests
         // The router does not know the second connection, so it never closes it.
         RespondAndWait(Transport.Wire!);
         SimulatedWire unknown = new Stage().World.Wires.Dial(Transport, 0, 77, 0);
-        Red("ANS", "stays with a node that has found no leader", () => RespondAndWait(unknown));
+        AssertViolation("ANS", "stays with a node that has found no leader", () => RespondAndWait(unknown));
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class ClientQueryResponseTests
     {
         long number = World.Register(new Request(0, RequestKind.Read));
         World.Respond(_stage[1], number, new NodeResponse());
-        Red("ANS", "got two responses", () => World.Respond(_stage[1], number, new NodeResponse()));
+        AssertViolation("ANS", "got two responses", () => World.Respond(_stage[1], number, new NodeResponse()));
     }
 
     private ClientOperation Begin(ClientFunction function, long number = 2)

@@ -50,7 +50,7 @@ public sealed class FaultPairTests
         var progress = new QuorumProgressChecker(stage.World, stage.Plan, new MemberFaults(stage.World, stage.Plan), limit: Ms(100));
         progress.OnWrite(isAcknowledged);
         stage.Then("wait 200ms");
-        Red("OUT", reason, () => progress.OnWrite(isAcknowledged));
+        AssertViolation("OUT", reason, () => progress.OnWrite(isAcknowledged));
     }
 
     /// <summary>If the leader fails now and the snapshot is put back, these segments may hold the only copy of committed entries.</summary>

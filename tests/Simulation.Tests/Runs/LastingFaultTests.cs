@@ -60,13 +60,13 @@ public sealed class LastingFaultTests
 
     [Fact]
     public void A_node_that_does_not_come_back_is_detected() =>
-        Red("OUT", "does not serve again", Run("hardship lost-disk", "finish leaving n3 Down").Reason);
+        AssertViolation("OUT", "does not serve again", Run("hardship lost-disk", "finish leaving n3 Down").Reason);
 
     [Fact]
     public void A_transfer_that_sends_too_much_is_detected()
     {
         Assert.Equal("passed", Run("hardship lost-disk", "finish").Describe());
-        Red("PRICE", "bytes were sent", Run("hardship lost-disk, snapshot-chunk 16", "finish").Reason);
+        AssertViolation("PRICE", "bytes were sent", Run("hardship lost-disk, snapshot-chunk 16", "finish").Reason);
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class LastingFaultTests
 
         stage.World.Perform(new OperationStep(0, 1, ClientFunction.Delete, stage.World.Clients[0].Latest!.Key));
         stage.World.RunUntil(Ms(1000));
-        Red("KEPT", "1 of 1 acknowledged values are gone", () => values.FindUnreadable());
+        AssertViolation("KEPT", "1 of 1 acknowledged values are gone", () => values.FindUnreadable());
     }
 
     private static RunResult Run(string settings, string lines) => ScenarioRunner.Run("hardship", $"{Store}, {settings}\nwait 1s\n{lines}").Run;

@@ -30,21 +30,21 @@ public sealed class SlowdownTests
     [InlineData(OthersJoinWithBatches, 1800)]
     public void Callers_get_exact_outcomes_when_a_full_window_becomes_as_slow_as_the_guide_allows(ulong seed, int backlogMin)
     {
-        RunResult result = Run(seed, SlowdownTraffic.Of(seed).Promise.CommandTime);
+        RunResult result = Run(seed, SlowdownTraffic.Of(seed).DocumentedLimits.CommandTime);
 
         Assert.Equal("passed", result.Describe());
         Assert.InRange(result.Contents[Quantity.CommandBacklog], backlogMin, long.MaxValue);
     }
 
     [Fact]
-    public void An_unknown_outcome_is_detected() => Red("SLOW", "has the outcome Unknown", Run(OneSendsBatches, Ms(4)).Reason);
+    public void An_unknown_outcome_is_detected() => AssertViolation("SLOW", "has the outcome Unknown", Run(OneSendsBatches, Ms(4)).Reason);
 
     [Fact]
     public void A_backlog_beyond_the_limit_is_detected()
     {
         RunPlan plan = RunPlan.Draw(OneSends);
         plan = plan with { Node = plan.Node with { OwnSession = plan.Node.OwnSession with { WindowMax = 2048 } } };
-        Red("SLOW", "the leader had a backlog of", Simulator.Run(plan).Reason);
+        AssertViolation("SLOW", "the leader had a backlog of", Simulator.Run(plan).Reason);
     }
 
     [Fact]

@@ -48,28 +48,28 @@ public sealed class WorkloadTests
     [Fact]
     public void A_counter_value_that_is_duplicated_stale_or_too_high_is_detected()
     {
-        var books = new CounterChecker();
-        long first = books.OnBegun("count0", adds: true);
-        books.OnAdded("client 0", "count0", first, 1);
-        long second = books.OnBegun("count0", adds: true);
+        var checker = new CounterChecker();
+        long first = checker.OnBegun("count0", adds: true);
+        checker.OnAdded("client 0", "count0", first, 1);
+        long second = checker.OnBegun("count0", adds: true);
         Assert.Equal(1, second);
-        Assert.Throws<ViolationException>(() => books.OnAdded("client 1", "count0", second, 1));
-        Assert.Throws<ViolationException>(() => books.OnAdded("client 1", "count0", second, 3));
-        Assert.Throws<ViolationException>(() => books.OnRead("client 1", "count0", books.OnBegun("count0", adds: false), 0));
+        Assert.Throws<ViolationException>(() => checker.OnAdded("client 1", "count0", second, 1));
+        Assert.Throws<ViolationException>(() => checker.OnAdded("client 1", "count0", second, 3));
+        Assert.Throws<ViolationException>(() => checker.OnRead("client 1", "count0", checker.OnBegun("count0", adds: false), 0));
         Assert.Throws<ViolationException>(() => new CounterChecker().OnRead("client 1", "count0", 0, 1));
     }
 
     [Fact]
     public void A_final_counter_value_outside_the_possible_range_is_detected()
     {
-        var books = new CounterChecker();
-        books.OnAdded("client 0", "count0", books.OnBegun("count0", adds: true), 1);
-        books.OnBegun("count0", adds: true);
-        books.OnBegun("count0", adds: true);
-        books.OnFailed("count0");
-        books.CheckEnd(_ => 1);
-        books.CheckEnd(_ => 2);
-        Assert.Throws<ViolationException>(() => books.CheckEnd(_ => 0));
-        Assert.Throws<ViolationException>(() => books.CheckEnd(_ => 3));
+        var checker = new CounterChecker();
+        checker.OnAdded("client 0", "count0", checker.OnBegun("count0", adds: true), 1);
+        checker.OnBegun("count0", adds: true);
+        checker.OnBegun("count0", adds: true);
+        checker.OnFailed("count0");
+        checker.CheckEnd(_ => 1);
+        checker.CheckEnd(_ => 2);
+        Assert.Throws<ViolationException>(() => checker.CheckEnd(_ => 0));
+        Assert.Throws<ViolationException>(() => checker.CheckEnd(_ => 3));
     }
 }

@@ -53,8 +53,8 @@ public sealed class DiskWorkTests : IDisposable
         _watched.Sync();
         _watched.Write(BatchOf(EntryAt(1, 4), EntryAt(1, 5), EntryAt(1, 6)));
         _log.SkipsSyncs = true;
-        Red("DUR", "its last segment is not synced", _watched.Sync);
-        Red("DUR", "its last segment is not synced", _watched.Finish);
+        AssertViolation("DUR", "its last segment is not synced", _watched.Sync);
+        AssertViolation("DUR", "its last segment is not synced", _watched.Finish);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class DiskWorkTests : IDisposable
     {
         WriteUnnoticed(BatchOf(EntryAt(1, 1)));
         _worker.Submit(BatchOf(EntryAt(1, 2), EntryAt(1, 3), EntryAt(1, 4)));
-        Red("LIM", "has acknowledged 4 entries that are not synced", () => _worker.FinishStep());
+        AssertViolation("LIM", "has acknowledged 4 entries that are not synced", () => _worker.FinishStep());
     }
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class DiskWorkTests : IDisposable
     {
         WriteUnnoticed(isVote ? new PersistBatch { HardState = new HardState(1, N1) } : BatchOf(EntryAt(1, 1, EntryKind.Membership)));
         _worker.Submit(BatchOf(EntryAt(1, isVote ? 1 : 2)));
-        Red("DUR", "may acknowledge ticket 1, but not everything that was written is synced", () => _worker.FinishStep());
+        AssertViolation("DUR", "may acknowledge ticket 1, but not everything that was written is synced", () => _worker.FinishStep());
     }
 
     [Fact]
@@ -97,8 +97,8 @@ public sealed class DiskWorkTests : IDisposable
 
         Step(4, sent);
         Step(4, new SnapshotResult.ReadGoesOn());
-        Red("COST", "reads 500 bytes of a snapshot in one step to send 10", () => Step(5, sent));
-        Red("COST", "reads 500 bytes of a snapshot in one step to send 0", () => Step(5, new SnapshotResult.ReadGoesOn()));
+        AssertViolation("COST", "reads 500 bytes of a snapshot in one step to send 10", () => Step(5, sent));
+        AssertViolation("COST", "reads 500 bytes of a snapshot in one step to send 0", () => Step(5, new SnapshotResult.ReadGoesOn()));
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class DiskWorkTests : IDisposable
         }
 
         Assert.IsType<SnapshotResult.Received>(Receive(_stage.Node(2).BeginRestore));
-        Red("SNAP", "although its checksums are valid: unknown piece", () => Receive(() => throw new InvalidDataException("unknown piece")));
+        AssertViolation("SNAP", "although its checksums are valid: unknown piece", () => Receive(() => throw new InvalidDataException("unknown piece")));
     }
 
     /// <summary>Writes a batch like a log worker that does not count its writes.</summary>

@@ -25,8 +25,8 @@ public sealed class WireTests
         PromiseChecker checker = _stage.World.Promises;
         void Send(NodeId target, byte[] frame) => checker.OnSend(_stage.Node(2), 1, target, frame);
         Send(N1, _right);
-        Red("WIRE", "sends a AppendAccepted to itself", () => Send(N2, _right));
-        Red("WIRE", "sends a frame that cannot be decoded", () => Send(N1, WithoutBody(MessageKind.AppendAccepted)));
+        AssertViolation("WIRE", "sends a AppendAccepted to itself", () => Send(N2, _right));
+        AssertViolation("WIRE", "sends a frame that cannot be decoded", () => Send(N1, WithoutBody(MessageKind.AppendAccepted)));
     }
 
     [Fact]
@@ -35,8 +35,8 @@ public sealed class WireTests
         byte[] corrupted = [.. _right[..^1], (byte)(_right[^1] ^ 1)];
         Leader.OnFrame(1, OfN2(_right));
         Leader.OnCorruptedFrame(1, OfN2(corrupted));
-        Red("WIRE", "received a frame that does not parse", () => Leader.OnFrame(1, OfN2(corrupted)));
-        Red("WIRE", "accepted a corrupted frame of n2 as valid", () => Leader.OnCorruptedFrame(1, OfN2(_right)));
+        AssertViolation("WIRE", "received a frame that does not parse", () => Leader.OnFrame(1, OfN2(corrupted)));
+        AssertViolation("WIRE", "accepted a corrupted frame of n2 as valid", () => Leader.OnCorruptedFrame(1, OfN2(_right)));
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class WireTests
         SimulatedFrame empty = OfN2(WithoutBody(MessageKind.AppendAccepted));
         Leader.OnFrame(1, empty with { IsForged = true });
         Assert.Equal(1, Leader.Rejected);
-        Red("WIRE", "cannot decode a frame of n2", () => Leader.OnFrame(1, empty));
+        AssertViolation("WIRE", "cannot decode a frame of n2", () => Leader.OnFrame(1, empty));
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class WireTests
     {
         DirectoryChecker checker = _stage.World.Directories;
         Assert.Null(checker.OnArriving(Leader, 1, OfN2(_right)));
-        Red("WIRE", "a frame arrives that cannot be decoded", () => checker.OnArriving(Leader, 1, OfN2(WithoutBody(MessageKind.RecoveryNotice))));
+        AssertViolation("WIRE", "a frame arrives that cannot be decoded", () => checker.OnArriving(Leader, 1, OfN2(WithoutBody(MessageKind.RecoveryNotice))));
     }
 
     private SimulatedFrame OfN2(byte[] bytes) => new(bytes, new SenderDirectory(_stage.Raft(2).Stamp, _stage[2].Truth.Past));

@@ -58,7 +58,7 @@ internal sealed class FileTally(int version = 1) : IDurableStateMachine, IDispos
     public Func<IOException>? WriteFailure { get; set; }
 
     /// <summary>Thrown by <see cref="CheckHealth"/> until the state is replaced.</summary>
-    public IOException? FoundByQuery { get; set; }
+    public IOException? HealthCheckFailure { get; set; }
 
     /// <summary>Thrown by the next sync.</summary>
     public IOException? SyncFailure { get; set; }
@@ -122,7 +122,7 @@ internal sealed class FileTally(int version = 1) : IDurableStateMachine, IDispos
 
     public void CheckHealth()
     {
-        if (FoundByQuery is { } failure) throw failure;
+        if (HealthCheckFailure is { } failure) throw failure;
     }
 
     public long Open(string directory)
@@ -173,7 +173,7 @@ internal sealed class FileTally(int version = 1) : IDurableStateMachine, IDispos
     private void Use(string path)
     {
         _files.Add(_file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
-        (_stored, SizeInBytes, _lateReceipt, FoundByQuery) = (Empty, 0, null, null);
+        (_stored, SizeInBytes, _lateReceipt, HealthCheckFailure) = (Empty, 0, null, null);
         _receipts.Clear();
     }
 

@@ -31,7 +31,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     [InlineData(3)]
     public void A_flipped_bit_is_repaired(ulong seed)
     {
-        SimulatedDisk disk = Played(seed, out _, out LogState after);
+        SimulatedDisk disk = CreateScriptedLog(seed, out _, out LogState after);
         List<(string File, long Offset)> used = UsedBytes(disk, out long lastGroup);
         Assert.True(SegmentHeader.TryRead(disk.Peek(used[^1].File), out SegmentHeader last));
         var random = new DeterministicRandom(seed);
@@ -49,7 +49,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
                 Assert.True(isDoubtful || isLong, $"bit at {file}:{offset}: {recovery.Damage}");
                 Assert.Contains(file, recovery.Damage, StringComparison.Ordinal);
                 Assert.Equal(RecoveryReason.Damaged, Reopen(copy).Recovery);
-                GiveBack(copy, found, after);
+                WriteMissingEntries(copy, found, after);
                 Assert.True(LogHarness.Recover(copy, out LogRecovery healed).IsSameAs(after), $"bit at {file}:{offset}");
                 Assert.Equal(RecoveryReason.None, healed.Recovery);
                 if (isLong) isolated++;
@@ -79,7 +79,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     [InlineData(3)]
     public void A_corrupted_region_is_isolated_and_can_be_repaired_with_entries_from_a_leader(ulong seed)
     {
-        SimulatedDisk disk = Played(seed, out _, out LogState after);
+        SimulatedDisk disk = CreateScriptedLog(seed, out _, out LogState after);
         List<(string File, long Offset)> used = UsedBytes(disk, out long lastGroup);
         var random = new DeterministicRandom(seed);
         int isolated = 0, harmless = 0;
@@ -105,7 +105,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
             Assert.Equal(RecoveryReason.Damaged, recovery.Recovery);
             Assert.Contains(file, recovery.Damage, StringComparison.Ordinal);
             Assert.Equal(RecoveryReason.Damaged, Reopen(copy).Recovery);
-            GiveBack(copy, found, after);
+            WriteMissingEntries(copy, found, after);
             LogState intact = LogHarness.Recover(copy, out LogRecovery healed);
             Assert.Equal((RecoveryReason.None, ""), (healed.Recovery, healed.Damage));
             Assert.True(intact.IsSameAs(after), $"{garbage.Length} bytes at {file}:{offset}");
@@ -119,7 +119,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     [Fact]
     public void A_crash_while_corruption_is_being_marked_does_not_hide_it()
     {
-        SimulatedDisk disk = Played(seed: 5, out _, out LogState after);
+        SimulatedDisk disk = CreateScriptedLog(seed: 5, out _, out LogState after);
         List<(string File, long Offset)> used = UsedBytes(disk, out _);
         (string file, long offset) = used[used.Count / 2];
         byte[] garbage = [.. Enumerable.Range(0, 200).Select(i => (byte)((i * 37) + 11))];
@@ -391,7 +391,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
         Assert.True(crashes > 20);
     }
 
-    private static SimulatedDisk Played(ulong seed, out LogState before, out LogState after)
+    private static SimulatedDisk CreateScriptedLog(ulong seed, out LogState before, out LogState after)
     {
         var disk = new SimulatedDisk();
         using (WriteAheadLog log = LogHarness.Open(disk))
@@ -418,7 +418,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     }
 
     /// <summary>Writes the missing entries and ends the recovery, as happens when a leader sends them.</summary>
-    private static void GiveBack(SimulatedDisk disk, LogState found, LogState intact)
+    private static void WriteMissingEntries(SimulatedDisk disk, LogState found, LogState intact)
     {
         using WriteAheadLog log = LogHarness.Open(disk);
         var batch = new PersistBatch { Ticket = 1 };

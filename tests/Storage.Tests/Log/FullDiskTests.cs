@@ -215,7 +215,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
 
     /// <summary>Once the hard-state file exists, it is overwritten in place.</summary>
     private static bool IsInPlace(in DiskOperation operation) =>
-        operation.Kind == DiskOperationKind.Write && operation.File == HardStateFile.Name && operation.Ordinal >= FaultFrom.CopyIsThereFrom;
+        operation.Kind == DiskOperationKind.Write && operation.File == HardStateFile.Name && operation.Ordinal >= FaultFrom.HardStateFileExistsFrom;
 
     private static List<DiskOperation> Operations(LogScript script)
     {

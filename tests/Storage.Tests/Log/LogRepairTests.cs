@@ -45,7 +45,7 @@ public sealed class LogRepairTests(ITestOutputHelper output)
             recovery = Open(disk, out log, out sound);
             Assert.NotNull(recovery.Behind);
             Assert.Equal(behind.Select(entry => entry.Position), recovery.Behind.Select(entry => entry.Position));
-            log.Write(Filling(sound, behind));
+            log.Write(CreateRepairBatch(sound, behind));
             log.Sync();
             LogHarness.Append(log, term: 9, firstIndex: Entries + 1, count: 3);
             log.Dispose();
@@ -75,7 +75,7 @@ public sealed class LogRepairTests(ITestOutputHelper output)
             long kept = random.Between(1, Entries + 4);
             if (recovery.Behind is { } behind)
             {
-                foreach (PersistBatch part in InParts(Filling(sound, behind), (int)random.Between(1, 40))) log.Write(part);
+                foreach (PersistBatch part in InParts(CreateRepairBatch(sound, behind), (int)random.Between(1, 40))) log.Write(part);
                 log.Sync();
                 LogHarness.Append(log, term: 9, firstIndex: Entries + 1, count: 3);
                 log.DropBefore(kept);
@@ -264,7 +264,7 @@ public sealed class LogRepairTests(ITestOutputHelper output)
         using (log)
         {
             if (recovery.Behind is not { } behind) return false;
-            PersistBatch whole = Filling(sound, behind);
+            PersistBatch whole = CreateRepairBatch(sound, behind);
             if (isRepairedByLeader)
             {
                 whole = new PersistBatch { Ticket = 2, Recovery = RecoveryReason.None };
@@ -292,7 +292,7 @@ public sealed class LogRepairTests(ITestOutputHelper output)
             using (log)
             {
                 Assert.NotNull(recovery.Behind);
-                log.Write(Filling(sound, recovery.Behind));
+                log.Write(CreateRepairBatch(sound, recovery.Behind));
                 log.Sync();
                 LogHarness.Append(log, term: 9, firstIndex: Entries + 1, count: 2);
             }

@@ -14,24 +14,24 @@ public sealed class LogSyncCountTests
     public void A_group_of_entries_costs_one_log_sync_and_one_unsynced_write_to_the_hard_state_file()
     {
         List<DiskOperation> operations = Record(groups: 500, payloadBytes: 100, withVotes: false);
-        Assert.Equal(500, Count(operations, DiskOperationKind.Sync, isCopy: false));
-        Assert.Equal(0, Count(operations, DiskOperationKind.Sync, isCopy: true));
-        Assert.Equal(500, Count(operations, DiskOperationKind.Write, isCopy: true));
+        Assert.Equal(500, Count(operations, DiskOperationKind.Sync, isHardStateFile: false));
+        Assert.Equal(0, Count(operations, DiskOperationKind.Sync, isHardStateFile: true));
+        Assert.Equal(500, Count(operations, DiskOperationKind.Write, isHardStateFile: true));
     }
 
     [Fact]
     public void A_group_with_a_vote_syncs_the_hard_state_file_once()
     {
         List<DiskOperation> operations = Record(groups: 100, payloadBytes: 100, withVotes: true);
-        Assert.Equal(100, Count(operations, DiskOperationKind.Sync, isCopy: false));
-        Assert.Equal(100, Count(operations, DiskOperationKind.Sync, isCopy: true));
+        Assert.Equal(100, Count(operations, DiskOperationKind.Sync, isHardStateFile: false));
+        Assert.Equal(100, Count(operations, DiskOperationKind.Sync, isHardStateFile: true));
     }
 
     [Fact]
     public void The_recorded_end_of_the_log_is_synced_once_per_MiB()
     {
         List<DiskOperation> operations = Record(groups: 640, payloadBytes: 64 << 10, withVotes: false);
-        Assert.InRange(Count(operations, DiskOperationKind.Sync, isCopy: true), 35, 42);
+        Assert.InRange(Count(operations, DiskOperationKind.Sync, isHardStateFile: true), 35, 42);
     }
 
     private static List<DiskOperation> Record(int groups, int payloadBytes, bool withVotes)
@@ -52,6 +52,6 @@ public sealed class LogSyncCountTests
         return recorder.Operations;
     }
 
-    private static int Count(List<DiskOperation> operations, DiskOperationKind kind, bool isCopy) =>
-        operations.Count(operation => operation.Kind == kind && operation.File == HardStateFile.Name == isCopy);
+    private static int Count(List<DiskOperation> operations, DiskOperationKind kind, bool isHardStateFile) =>
+        operations.Count(operation => operation.Kind == kind && operation.File == HardStateFile.Name == isHardStateFile);
 }

@@ -162,7 +162,7 @@ public sealed class RepairedLogTests
             Assert.NotNull(recovery.Behind);
             int size = (int)random.Between(1, 40);
             ChangeTerms(corrupted, (int)random.Next(60));
-            foreach (PersistBatch part in InParts(Filling(sound, recovery.Behind), size)) corrupted.Write(part);
+            foreach (PersistBatch part in InParts(CreateRepairBatch(sound, recovery.Behind), size)) corrupted.Write(part);
             corrupted.Sync();
             _isHealed = true;
             LogHarness.Append(corrupted, term: 99, firstIndex: Entries + 1, count: More);

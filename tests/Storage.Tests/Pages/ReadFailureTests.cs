@@ -145,7 +145,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     public void A_transient_read_error_starts_no_repair()
     {
         using var node = new Storages(_disk);
-        Wear(0, StoredBytes);
+        MakeBadSector(0, StoredBytes);
         Assert.ThrowsAny<IOException>(() => node.Store.TryGet([1], out _));
         node.Recheck(times: 2);
         _fails = static _ => false;
@@ -163,7 +163,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     public void All_values_in_a_bad_sector_are_reported_as_lost_whichever_reader_finds_it(string reader)
     {
         using var node = new Storages(_disk);
-        Wear(StoredBytes, 3 * StoredBytes);
+        MakeBadSector(StoredBytes, 3 * StoredBytes);
         Read(node, reader);
         node.Recheck();
 
@@ -176,7 +176,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     public void A_page_with_a_bad_sector_is_rewritten_with_the_value_from_a_peer()
     {
         using var node = new Storages(_disk);
-        Wear(StoredBytes, StoredBytes);
+        MakeBadSector(StoredBytes, StoredBytes);
         Read(node, "get");
         node.Recheck();
 
@@ -192,7 +192,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     {
         using (var node = new Storages(_disk))
         {
-            Wear(StoredBytes, StoredBytes);
+            MakeBadSector(StoredBytes, StoredBytes);
             Read(node, "get");
             node.Recheck();
             node.Save();
@@ -214,7 +214,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     {
         using var node = new Storages(_disk, cacheBytes: 1 << 20);
         Assert.True(node.Store.TryGet([2], out _));
-        Wear(StoredBytes, StoredBytes);
+        MakeBadSector(StoredBytes, StoredBytes);
 
         AssertScrubRepairsFirstPage(node);
     }
@@ -223,7 +223,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     public void A_summary_in_a_bad_sector_is_rewritten_before_a_startup_needs_it()
     {
         using var node = new Storages(_disk);
-        Wear(node.Store.Volume.Pages[0].Head.SummaryOffset, 1);
+        MakeBadSector(node.Store.Volume.Pages[0].Head.SummaryOffset, 1);
 
         AssertScrubRepairsFirstPage(node);
     }
@@ -232,7 +232,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     public void The_scrub_continues_after_a_value_that_stays_unreadable()
     {
         using var node = new Storages(_disk);
-        Wear(StoredBytes, StoredBytes);
+        MakeBadSector(StoredBytes, StoredBytes);
         Read(node, "scrub");
         node.Recheck();
         _disk.Poke(FirstPage, (5 * StoredBytes) + 100, "garbage"u8);
@@ -246,7 +246,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     public void The_scrub_reaches_the_pages_of_a_node_that_saves_faster_than_it_scrubs()
     {
         using var node = new Storages(_disk);
-        Wear(StoredBytes, StoredBytes);
+        MakeBadSector(StoredBytes, StoredBytes);
         for (long index = Entries + 1; index < Entries + 50 && !node.Store.HasFailedReads; index++)
         {
             _ = node.Snapshots.Scrub(1 << 20);
@@ -299,7 +299,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
     }
 
     /// <summary>Makes a part of the first page a bad sector.</summary>
-    private void Wear(long offset, int bytes) => _fails = operation =>
+    private void MakeBadSector(long offset, int bytes) => _fails = operation =>
         operation.Kind == DiskOperationKind.Read && operation.File == FirstPage
             && operation.Offset < offset + bytes && offset < operation.Offset + operation.Length;
 

@@ -73,7 +73,7 @@ internal sealed class ClockedCluster : IDisposable
     }
 
     /// <summary>Proposes a command, and returns the elapsed time and the wall-clock date that the leader's state machine received for it.</summary>
-    public Times Ask()
+    public Times ProposeForTimes()
     {
         RawRequest request = this[_candidate].Propose(_machines[_candidate - 1].Encode(0), Now);
         RunUntil(() => request.Outcome != RawOutcome.Pending);

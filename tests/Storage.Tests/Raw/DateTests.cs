@@ -42,11 +42,11 @@ public sealed class DateTests
         using var cluster = new ClockedCluster(nodes);
         cluster.Start([.. Enumerable.Range(1, nodes).Select(id => (uint)id)]);
         cluster.Elect(1);
-        TimeSpan asked = cluster.Now, before = cluster.Ask().Elapsed;
+        TimeSpan asked = cluster.Now, before = cluster.ProposeForTimes().Elapsed;
         for (int id = 1; id <= set; id++) cluster.ClockErrors[id] = -Year;
         cluster.Run(ClockedCluster.Heartbeat * 3);
         AssertDate(cluster, error: -Year);
-        Assert.InRange(cluster.Ask().Elapsed - before, ClockedCluster.Heartbeat * 3, cluster.Now - asked);
+        Assert.InRange(cluster.ProposeForTimes().Elapsed - before, ClockedCluster.Heartbeat * 3, cluster.Now - asked);
     }
 
     /// <summary>A cluster of three has two voters while one is being replaced.</summary>
@@ -70,11 +70,11 @@ public sealed class DateTests
         using var cluster = new ClockedCluster(3);
         cluster.Start(1, 2, 3);
         cluster.Elect(1);
-        ClockedCluster.Times first = cluster.Ask();
+        ClockedCluster.Times first = cluster.ProposeForTimes();
         cluster.ClockErrors[2] = cluster.ClockErrors[3] = TimeSpan.FromMilliseconds(-50);
         cluster.Delay = TimeSpan.FromMilliseconds(400);
         cluster.Run(TimeSpan.FromSeconds(5));
-        ClockedCluster.Times later = cluster.Ask();
+        ClockedCluster.Times later = cluster.ProposeForTimes();
         Assert.Equal(later.Elapsed - first.Elapsed, later.Date - first.Date);
     }
 
@@ -85,13 +85,13 @@ public sealed class DateTests
         cluster.Start(1, 2, 3);
         cluster.Elect(1);
         cluster.Kill(3);
-        for (int i = 0; i < 50; i++) cluster.Ask();
+        for (int i = 0; i < 50; i++) cluster.ProposeForTimes();
         cluster.Start(3);
 
         // The commands follow each other too closely for an idle leader's entry, which would also carry the date.
         for (int i = 0; i < 10; i++)
         {
-            ClockedCluster.Times times = cluster.Ask();
+            ClockedCluster.Times times = cluster.ProposeForTimes();
             cluster.RunUntil(() => cluster[3].AppliedIndex == cluster[1].AppliedIndex);
             Assert.Equal(times, cluster.TimesAt(3));
         }
@@ -102,6 +102,6 @@ public sealed class DateTests
     private static void AssertDate(ClockedCluster cluster, TimeSpan error = default)
     {
         DateTimeOffset asked = cluster.TrueDate + error;
-        Assert.InRange(cluster.Ask().Date, asked - Tolerance, cluster.TrueDate + error + Tolerance);
+        Assert.InRange(cluster.ProposeForTimes().Date, asked - Tolerance, cluster.TrueDate + error + Tolerance);
     }
 }

@@ -15,7 +15,7 @@ public sealed class ElapsedTimeTests
         using var cluster = new ClockedCluster(nodes);
         cluster.Start(all);
         cluster.Elect(1);
-        TimeSpan asked = cluster.Now, before = cluster.Ask().Elapsed;
+        TimeSpan asked = cluster.Now, before = cluster.ProposeForTimes().Elapsed;
         cluster.Run(Idle);
         cluster.Kill(all);
         cluster.Run(TimeSpan.FromSeconds(10));
@@ -23,7 +23,7 @@ public sealed class ElapsedTimeTests
         TimeSpan restarted = cluster.Now;
         cluster.Start(all);
         cluster.Elect(1);
-        TimeSpan elapsed = cluster.Ask().Elapsed - before;
+        TimeSpan elapsed = cluster.ProposeForTimes().Elapsed - before;
         Assert.InRange(elapsed, Idle + (cluster.Now - restarted) - TimeSpan.FromSeconds(2.3), cluster.Now - asked);
     }
 
@@ -34,12 +34,12 @@ public sealed class ElapsedTimeTests
         using var cluster = new ClockedCluster(3);
         cluster.Start(1, 2, 3);
         cluster.Elect(1);
-        TimeSpan asked = cluster.Now, before = cluster.Ask().Elapsed;
+        TimeSpan asked = cluster.Now, before = cluster.ProposeForTimes().Elapsed;
         cluster.Run(Idle);
         cluster.Kill(1, 2);
         cluster.Start(2);
         cluster.Elect(2);
-        Assert.InRange(cluster.Ask().Elapsed - before, Idle - ClockedCluster.Heartbeat, cluster.Now - asked);
+        Assert.InRange(cluster.ProposeForTimes().Elapsed - before, Idle - ClockedCluster.Heartbeat, cluster.Now - asked);
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public sealed class ElapsedTimeTests
         cluster.Start(1, 2, 3);
         cluster.Elect(1);
         cluster.Kill(2);
-        TimeSpan asked = cluster.Now, before = cluster.Ask().Elapsed, responded = cluster.Now;
+        TimeSpan asked = cluster.Now, before = cluster.ProposeForTimes().Elapsed, responded = cluster.Now;
         cluster.Run(Idle - TimeSpan.FromSeconds(0.7));
         cluster.Start(2);
         cluster.Run(TimeSpan.FromSeconds(0.5));
@@ -59,6 +59,6 @@ public sealed class ElapsedTimeTests
         cluster.Start(3);
         cluster.Elect(2);
         TimeSpan between = cluster.Now - responded;
-        Assert.InRange(cluster.Ask().Elapsed - before, between - ClockedCluster.Heartbeat, cluster.Now - asked);
+        Assert.InRange(cluster.ProposeForTimes().Elapsed - before, between - ClockedCluster.Heartbeat, cluster.Now - asked);
     }
 }

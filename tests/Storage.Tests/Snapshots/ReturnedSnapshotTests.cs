@@ -33,7 +33,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
     {
         Fill(last, first);
         if (isDeleted) _disk.Delete(SnapshotName.Of(Snapshot));
-        else Spoil();
+        else CorruptSnapshot();
         Assert.All([Start(), Start()], lost => Assert.Equal((RecoveryReason.Damaged, 0), (lost.Storage.Recovery, lost.Log.LastIndex)));
         var laterTerm = new HardState(7, new NodeId(3));
         Write(new PersistBatch { HardState = laterTerm });
@@ -60,7 +60,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
         long end = LogCorruptor.Find(_disk, lostFrom).Offset;
         using (IDiskFile segment = _disk.Open(SegmentName.Of(1))) segment.SetLength(end);
         if (startsBetween) Start();
-        Spoil();
+        CorruptSnapshot();
         Start();
 
         Repair();
@@ -85,7 +85,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
             log.Finish();
         }
 
-        Spoil();
+        CorruptSnapshot();
         Assert.Equal(10, SnapshotHarness.Recover(_disk, LogHarness.Tiny).Recovery.Log.LastIndex);
         using (WriteAheadLog log = LogHarness.Open(_disk, LogHarness.Tiny)) log.DropBefore(11);
 
@@ -145,7 +145,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
     private void LoseSnapshot()
     {
         Fill(last: 30, first: 15);
-        Spoil();
+        CorruptSnapshot();
         Start();
     }
 
@@ -162,7 +162,7 @@ public sealed class ReturnedSnapshotTests : IDisposable
         _sound = _disk.Peek(SnapshotName.Of(Snapshot));
     }
 
-    private void Spoil() => _disk.Poke(SnapshotName.Of(Snapshot), 100, "garbage"u8);
+    private void CorruptSnapshot() => _disk.Poke(SnapshotName.Of(Snapshot), 100, "garbage"u8);
 
     private void Repair() => _disk.Poke(SnapshotName.Corrupted(Snapshot), 0, _sound);
 

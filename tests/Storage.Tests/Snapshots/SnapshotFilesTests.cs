@@ -121,7 +121,7 @@ public sealed class SnapshotFilesTests
     [InlineData(1500)]
     public void A_transfer_resumes_where_an_earlier_process_stopped(int before)
     {
-        byte[] bytes = Theirs(out SnapshotId snapshot, out ulong digest);
+        byte[] bytes = LeaderSnapshot(out SnapshotId snapshot, out ulong digest);
         var disk = new SimulatedDisk();
         using (SnapshotFiles first = Open(disk))
         {
@@ -146,7 +146,7 @@ public sealed class SnapshotFilesTests
     [Fact]
     public void Received_bytes_that_were_corrupted_later_are_fetched_again()
     {
-        byte[] bytes = Theirs(out SnapshotId snapshot, out _);
+        byte[] bytes = LeaderSnapshot(out SnapshotId snapshot, out _);
         var disk = new SimulatedDisk();
         using (SnapshotFiles first = Open(disk))
         {
@@ -162,7 +162,7 @@ public sealed class SnapshotFilesTests
     [Fact]
     public void Bytes_that_differ_from_those_of_the_sender_are_rejected_and_deleted()
     {
-        byte[] bytes = Theirs(out SnapshotId snapshot, out _);
+        byte[] bytes = LeaderSnapshot(out SnapshotId snapshot, out _);
         bytes[100] ^= 4;
         var disk = new SimulatedDisk();
         using SnapshotFiles files = Open(disk);
@@ -176,7 +176,7 @@ public sealed class SnapshotFilesTests
     [Fact]
     public void A_different_snapshot_replaces_a_partly_received_one()
     {
-        Theirs(out SnapshotId snapshot, out _);
+        LeaderSnapshot(out SnapshotId snapshot, out _);
         var disk = new SimulatedDisk();
         using SnapshotFiles files = Open(disk);
         files.BeginReceive(snapshot);
@@ -237,7 +237,7 @@ public sealed class SnapshotFilesTests
     [Fact]
     public void A_received_snapshot_is_checked_in_portions_between_which_others_get_their_turn()
     {
-        byte[] bytes = Theirs(out SnapshotId snapshot, out ulong digest);
+        byte[] bytes = LeaderSnapshot(out SnapshotId snapshot, out ulong digest);
         SnapshotHarness state = new SnapshotHarness().ApplyThrough(50);
         using var files = new SnapshotFiles(new SimulatedDisk()) { PortionBytes = 1 };
         files.Open();
@@ -265,7 +265,7 @@ public sealed class SnapshotFilesTests
     [Fact]
     public void A_duplicate_part_gets_no_response_but_a_part_after_a_gap_does()
     {
-        byte[] bytes = Theirs(out SnapshotId snapshot, out _);
+        byte[] bytes = LeaderSnapshot(out SnapshotId snapshot, out _);
         using SnapshotFiles files = Open(new SimulatedDisk());
         var work = new SnapshotWork(files, 2, new SnapshotHarness().BeginRestore);
         Assert.Equal(new SnapshotResult.Stored(snapshot, 100), Store(0, 100));
@@ -324,7 +324,7 @@ public sealed class SnapshotFilesTests
         return files;
     }
 
-    private static byte[] Theirs(out SnapshotId snapshot, out ulong digest)
+    private static byte[] LeaderSnapshot(out SnapshotId snapshot, out ulong digest)
     {
         SnapshotHarness leader = new SnapshotHarness().ApplyThrough(400);
         using SnapshotFiles files = Open(new SimulatedDisk());

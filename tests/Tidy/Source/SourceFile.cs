@@ -17,7 +17,7 @@ internal sealed class SourceFile
     {
         Path = path;
         Content = text;
-        _parts = new Lazy<Part[]>(() => SourceScanner.Sort(text));
+        _parts = new Lazy<Part[]>(() => SourceScanner.Classify(text));
     }
 
     /// <summary>The path relative to the repository root, with forward slashes.</summary>

@@ -16,7 +16,7 @@ internal ref struct SourceScanner
         _parts = new Part[text.Length];
     }
 
-    public static Part[] Sort(string text)
+    public static Part[] Classify(string text)
     {
         var scanner = new SourceScanner(text);
         while (scanner._at < text.Length) scanner.Step();

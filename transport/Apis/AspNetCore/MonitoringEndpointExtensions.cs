@@ -31,14 +31,14 @@ public static class MonitoringEndpointExtensions
             return Map(endpoints, new ClientMonitoring(ClientHealthCheck.For(endpoints.ServiceProvider), lifetime.ApplicationStopping).Handlers);
         if (engine is not null)
         {
-            node.Set(engine.Parts);
+            node.SetParts(engine.Parts);
         }
         else
         {
             EngineHost host = endpoints.ServiceProvider.GetService<EngineHost>()
                 ?? throw new InvalidOperationException(
                     "MapDEngineMonitoring requires a DEngine node. Call AddDEngine on the service collection, or pass an EmbeddedEngine.");
-            _ = lifetime.ApplicationStarted.Register(() => node.Set(host.Engine.Parts));
+            _ = lifetime.ApplicationStarted.Register(() => node.SetParts(host.Engine.Parts));
         }
 
         _ = lifetime.ApplicationStopping.Register(node.SetStopping);
@@ -46,7 +46,7 @@ public static class MonitoringEndpointExtensions
 
         // These routes read no body, so the limits do not matter.
         ClusterApi cluster = new(node, HttpRequestLimits.Of(new DEngineOptions()));
-        return Map(endpoints, Routes.Monitoring(node, cluster, hangsUp: () => false).ToDictionary(route => route.Key, route => route.Value.Handler));
+        return Map(endpoints, Routes.Monitoring(node, cluster, closesConnection: () => false).ToDictionary(route => route.Key, route => route.Value.Handler));
     }
 
     private static RouteGroupBuilder Map(IEndpointRouteBuilder endpoints, Dictionary<string, Func<HttpContext, Task>> handlers)

@@ -16,10 +16,10 @@ internal static class DirectDialer
         string host, int port, ClientHello hello, ConnectionOptions options, CancellationToken cancellationToken) =>
         (await TcpDialer.RaceAsync(
             host, port, options, TimerThread.Shared,
-            (target, lost) => DedicatedThread.RunAsync(() => Attempt(target, host, hello, options, lost)), cancellationToken)).Answer;
+            (target, raceEnded) => DedicatedThread.RunAsync(() => Attempt(target, host, hello, options, raceEnded)), cancellationToken)).Answer;
 
     private static (Socket, (DirectStream, Stream, ServerHello)) Attempt(
-        IPEndPoint target, string host, ClientHello hello, ConnectionOptions options, CancellationToken lost)
+        IPEndPoint target, string host, ClientHello hello, ConnectionOptions options, CancellationToken raceEnded)
     {
         Socket socket = TcpDialer.SocketFor(target);
         var wire = new DirectStream(socket);
@@ -42,6 +42,6 @@ internal static class DirectDialer
         }
 
         // The stream is blocking, so the task has already completed when it is returned.
-        T Step<T>(Func<CancellationToken, Task<T>> step) => TcpDialer.WithinTimeoutAsync(options, TimerThread.Shared, step, lost).GetAwaiter().GetResult();
+        T Step<T>(Func<CancellationToken, Task<T>> step) => TcpDialer.WithinTimeoutAsync(options, TimerThread.Shared, step, raceEnded).GetAwaiter().GetResult();
     }
 }

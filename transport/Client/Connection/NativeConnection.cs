@@ -169,7 +169,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     /// Queues the span of the request that the caller sends next, which has the given size. The span is sent together with that request. Nothing is sent to a
     /// node of release 0.1.
     /// </summary>
-    public void Announce(in ClientTrace span, int payloadBytes)
+    public void QueueTraceSpan(in ClientTrace span, int payloadBytes)
     {
         lock (_sender.Gate)
         {
@@ -186,7 +186,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     {
         if (_sender.IsClosed) return;
         lock (_sender.Gate) MessageEncoder.Write(_sender.Pending, message);
-        _sender.Flush(isAlone: false);
+        _sender.Flush(isOnlyCaller: false);
     }
 
     /// <summary>Closes the connection, and notifies the receiver.</summary>
@@ -212,7 +212,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     /// <summary>
     /// Flushes after a request. The caller counts as the only caller if no other request was sent since the last response, and that response arrived by itself.
     /// </summary>
-    private void Flush() => _sender.Flush(isAlone: Interlocked.Increment(ref _requestsSinceResponse) == 1 && !_hasManyCallers);
+    private void Flush() => _sender.Flush(isOnlyCaller: Interlocked.Increment(ref _requestsSinceResponse) == 1 && !_hasManyCallers);
 
     private void Receive()
     {

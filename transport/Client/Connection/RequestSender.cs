@@ -43,12 +43,12 @@ internal sealed class RequestSender(DirectStream wire, Stream frames, int frameB
     public bool IsClosed { get; private set; }
 
     /// <summary>Sends the pending frames, or schedules them to be sent. The caller must not hold the lock.</summary>
-    public void Flush(bool isAlone)
+    public void Flush(bool isOnlyCaller)
     {
         lock (Gate)
         {
             if (_isSending || IsClosed) return;
-            if (!isAlone || Pending.Length > PieceBytes)
+            if (!isOnlyCaller || Pending.Length > PieceBytes)
             {
                 SendLater();
                 return;

@@ -14,8 +14,8 @@ internal sealed class WatchCredit(WatchCredit.Pool pool)
     private static readonly TimeSpan FastReadThreshold = TimeSpan.FromSeconds(1);
 
     private int _window = WatchWindow.Weight;
-    private int _owed;
-    private (TimeSpan BeganAt, int Taken) _lap;
+    private int _unsentCredit;
+    private (TimeSpan BeganAt, int Taken) _currentWindow;
 
     /// <summary>Records that the reader has taken a batch.</summary>
     /// <returns>
@@ -24,16 +24,16 @@ internal sealed class WatchCredit(WatchCredit.Pool pool)
     /// </returns>
     public int OnTaken(int weight, TimeSpan now)
     {
-        _lap = (_lap.Taken == 0 ? now : _lap.BeganAt, _lap.Taken + weight);
-        _owed += weight;
-        if (_lap.Taken >= _window)
+        _currentWindow = (_currentWindow.Taken == 0 ? now : _currentWindow.BeganAt, _currentWindow.Taken + weight);
+        _unsentCredit += weight;
+        if (_currentWindow.Taken >= _window)
         {
-            if (now - _lap.BeganAt < FastReadThreshold) _owed += Widen();
-            _lap = default;
+            if (now - _currentWindow.BeganAt < FastReadThreshold) _unsentCredit += Widen();
+            _currentWindow = default;
         }
 
-        if (_owed < WatchWindow.Weight / 2) return 0;
-        (int credit, _owed) = (_owed, 0);
+        if (_unsentCredit < WatchWindow.Weight / 2) return 0;
+        (int credit, _unsentCredit) = (_unsentCredit, 0);
         return credit;
     }
 

@@ -106,7 +106,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     {
         Observation present = await ReadWithRetriesAsync(0, cancellationToken).ConfigureAwait(false);
         if (present.Revision >= seen.Revision) return present;
-        return await IsOfThisHistoryAsync(seen, cancellationToken).ConfigureAwait(false) ? seen : throw StoreErrors.HistoryChanged();
+        return await IsInCurrentLineageAsync(seen, cancellationToken).ConfigureAwait(false) ? seen : throw StoreErrors.HistoryChanged();
     }
 
     private async IAsyncEnumerable<Observation> FollowAsync(Observation seen, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -114,7 +114,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
         KeyWatch watch =
             await client.OpenWatchAsync(queue.Keys, new KeyWatchOptions { FromRevision = seen.Revision + 1 }, cancellationToken).ConfigureAwait(false);
         await using ConfiguredAsyncDisposable closing = ((IAsyncDisposable)watch).ConfigureAwait(false);
-        if (!await IsOfThisHistoryAsync(seen, cancellationToken).ConfigureAwait(false)) throw StoreErrors.HistoryChanged();
+        if (!await IsInCurrentLineageAsync(seen, cancellationToken).ConfigureAwait(false)) throw StoreErrors.HistoryChanged();
         await foreach (WatchBatch batch in watch.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
             // Candidates that join or leave the queue after the leader do not change who leads.
@@ -127,7 +127,7 @@ internal sealed class ElectionObserver(IKeyValueClient client, LockQueue queue)
     /// Returns whether the observation belongs to the cluster's current lineage. A watch ends at a restore that happens after it has started, but cannot detect
     /// an earlier one.
     /// </summary>
-    private async Task<bool> IsOfThisHistoryAsync(Observation seen, CancellationToken cancellationToken)
+    private async Task<bool> IsInCurrentLineageAsync(Observation seen, CancellationToken cancellationToken)
     {
         try
         {

@@ -20,7 +20,7 @@ public static class KeyRegistrationExtensions
         this IKeyValueClient client, StoreBytes key, StoreBytes value, TimeSpan timeToLive, CancellationToken cancellationToken = default)
     {
         var registration = new KeyRegistration(client, key, value, timeToLive, onError: null);
-        await registration.StartAsync(isPatient: false, cancellationToken).ConfigureAwait(false);
+        await registration.StartAsync(retriesThroughOutage: false, cancellationToken).ConfigureAwait(false);
         return registration;
     }
 
@@ -48,7 +48,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
     private readonly byte[] _key;
     private readonly TimeSpan _timeToLive;
     private readonly Action<Exception>? _onError;
-    private readonly RestartingWorker _keeping = new();
+    private readonly RestartingWorker _worker = new();
     private readonly Lazy<Task> _disposal;
 
     /// <summary>Allows one put at a time, so that an older value cannot overwrite a newer one.</summary>
@@ -71,7 +71,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
     /// Gets the error that prevents the registration from reading or recreating its key. The registration keeps retrying, and this property is null once the
     /// key has been put.
     /// </summary>
-    public Exception? Error => _error ?? _keeping.Stall;
+    public Exception? Error => _error ?? _worker.Stall;
 
     /// <summary>
     /// Deletes the key, unless another process has overwritten it. Never throws, and waits at most 5 seconds. During an outage, the key expires instead.
@@ -99,11 +99,11 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
     }
 
     /// <inheritdoc cref="RestartingWorker.StartAsync"/>
-    internal async Task StartAsync(bool isPatient, CancellationToken cancellationToken)
+    internal async Task StartAsync(bool retriesThroughOutage, CancellationToken cancellationToken)
     {
         try
         {
-            await _keeping.StartAsync(_client, KeepAsync, OnFailed, isPatient, cancellationToken).ConfigureAwait(false);
+            await _worker.StartAsync(_client, KeepAsync, OnFailed, retriesThroughOutage, cancellationToken).ConfigureAwait(false);
         }
         catch
         {
@@ -129,7 +129,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
         }
 
         _error = null;
-        _keeping.OnStarted();
+        _worker.OnStarted();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Loss.Ending);
         try
         {
@@ -236,7 +236,7 @@ public sealed class KeyRegistration : IAsyncDisposable, IDisposable
 
     private async Task LeaveAsync()
     {
-        await _keeping.StopAsync().ConfigureAwait(false);
+        await _worker.StopAsync().ConfigureAwait(false);
         if (_lease is { } lease) await lease.DisposeAsync().ConfigureAwait(false);
     }
 }

@@ -25,7 +25,7 @@ public static class KeyViewExtensions
         this IKeyValueClient client, string prefix, Func<KeyValueEntry, T> read, CancellationToken cancellationToken = default)
     {
         var view = new KeyView<T>(client, prefix, read, onError: null);
-        await view.StartAsync(isPatient: false, cancellationToken).ConfigureAwait(false);
+        await view.StartAsync(retriesThroughOutage: false, cancellationToken).ConfigureAwait(false);
         return view;
     }
 
@@ -165,8 +165,8 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     public void Dispose() => _ = _following.StopAsync();
 
     /// <inheritdoc cref="RestartingWorker.StartAsync"/>
-    internal Task StartAsync(bool isPatient, CancellationToken cancellationToken) =>
-        _following.StartAsync(_client, FollowAsync, OnFailed, isPatient, cancellationToken);
+    internal Task StartAsync(bool retriesThroughOutage, CancellationToken cancellationToken) =>
+        _following.StartAsync(_client, FollowAsync, OnFailed, retriesThroughOutage, cancellationToken);
 
     private static InvalidRequestException RestoredDuringWait(long revision) => new(
         $"The cluster was restored, or dropped log entries after a majority of the voters lost data, while the view waited for revision {revision}. "
@@ -191,12 +191,12 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
 
     private Task<Published?> JoinProgressRequest()
     {
-        lock (_gate) return _progressRequest is { IsCompleted: false } ? _progressRequest : _progressRequest = Task.Run(AskAsync);
+        lock (_gate) return _progressRequest is { IsCompleted: false } ? _progressRequest : _progressRequest = Task.Run(RequestProgressAsync);
     }
 
     /// <summary>Requests a progress notification from the watch, which is published like any other batch.</summary>
     /// <returns>The state at a later revision, if the watch does not support the request and a read has confirmed the state instead. Otherwise, null.</returns>
-    private async Task<Published?> AskAsync()
+    private async Task<Published?> RequestProgressAsync()
     {
         Task changed = Volatile.Read(ref _changed).Task;
         Published? last = _published;

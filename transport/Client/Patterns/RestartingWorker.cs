@@ -44,14 +44,14 @@ internal sealed class RestartingWorker
     /// <param name="client">The client that the attempts use.</param>
     /// <param name="attempt">One attempt of the work. The delay between attempts grows while they end quickly.</param>
     /// <param name="onFailed">Receives the exception that an attempt has thrown.</param>
-    /// <param name="isPatient">Whether startup keeps retrying through an outage, and fails only on a rejection.</param>
+    /// <param name="retriesThroughOutage">Whether startup keeps retrying through an outage, and fails only on a rejection.</param>
     /// <param name="cancellationToken">Cancels the wait for startup.</param>
     public async Task StartAsync(
-        IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed, bool isPatient, CancellationToken cancellationToken)
+        IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed, bool retriesThroughOutage, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         _pool = PoolProbe.ForStalls(StallMax);
-        _running = Task.Run(() => RunAsync(client, attempt, onFailed, isPatient), CancellationToken.None);
+        _running = Task.Run(() => RunAsync(client, attempt, onFailed, retriesThroughOutage), CancellationToken.None);
         try
         {
             await _started.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -67,7 +67,7 @@ internal sealed class RestartingWorker
     public void Begin(IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed)
     {
         OnStarted();
-        _ = StartAsync(client, attempt, onFailed, isPatient: true, CancellationToken.None);
+        _ = StartAsync(client, attempt, onFailed, retriesThroughOutage: true, CancellationToken.None);
     }
 
     public void OnStarted() => _started.TrySetResult();
@@ -107,7 +107,7 @@ internal sealed class RestartingWorker
         }
     }
 
-    private async Task RunAsync(IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed, bool isPatient)
+    private async Task RunAsync(IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed, bool retriesThroughOutage)
     {
         // The work is not part of the trace of the request that happened to start it.
         Activity.Current = null;
@@ -123,7 +123,7 @@ internal sealed class RestartingWorker
                 if (_stopping.IsCancellationRequested) break;
                 onFailed(error);
                 bool isOver = error is ObjectDisposedException || HasStopped(client);
-                if (isOver || !(IsInvalidated(error) || (isPatient && TransientErrors.IsTransientForIdempotentWrite(error))))
+                if (isOver || !(IsInvalidated(error) || (retriesThroughOutage && TransientErrors.IsTransientForIdempotentWrite(error))))
                     isOver |= _started.TrySetException(error);
                 if (isOver) break;
                 if (TransientErrors.IsTransientForCurrentRead(error) && pause > PauseInOutageMax) pause = PauseInOutageMax;

@@ -14,5 +14,5 @@ internal sealed partial class StoreCalls
 
     /// <summary>Returns the revision of the store's last change.</summary>
     public async ValueTask<long> GetRevisionAsync(ReadConsistency consistency, CancellationToken cancellationToken) =>
-        (await QueryAsync(Nothing, consistency, cancellationToken)).StoreRevision;
+        (await QueryAsync(EmptyQuery, consistency, cancellationToken)).StoreRevision;
 }

@@ -24,7 +24,7 @@ internal sealed partial class StoreCalls
         ThrowIf(TxnRules.Validate(timeToLive));
         long timeToLiveMs = TxnCodec.Milliseconds(timeToLive);
         StoreReply reply = await ExecuteAsync(new StoreCommand.Grant(id, timeToLiveMs).Encode(), cancellationToken);
-        return Fresh(reply.Detail, timeToLiveMs) with { KeyCount = 0, Origin = new(channel) };
+        return LeaseWithFullTimeToLive(reply.Detail, timeToLiveMs) with { KeyCount = 0, Origin = new(channel) };
     }
 
     public async Call<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken) =>
@@ -72,7 +72,7 @@ internal sealed partial class StoreCalls
     private async Call<LeaseInfo?> FinishRenewalAsync(long id, long timeToLiveMs, CancellationToken cancellationToken)
     {
         if (timeToLiveMs == RenewAlone) timeToLiveMs = (await ExecuteAsync(new StoreCommand.Renew([id]).Encode(), cancellationToken)).Detail;
-        return timeToLiveMs == 0 ? null : Fresh(id, timeToLiveMs);
+        return timeToLiveMs == 0 ? null : LeaseWithFullTimeToLive(id, timeToLiveMs);
     }
 
     private async Call<long[]> SendRenewalsAsync(long[] ids, CancellationToken cancellationToken)
@@ -87,5 +87,5 @@ internal sealed partial class StoreCalls
         }
     }
 
-    private static LeaseInfo Fresh(long id, long timeToLiveMs) => new(id, TimeSpan.FromMilliseconds(timeToLiveMs), TimeSpan.FromMilliseconds(timeToLiveMs));
+    private static LeaseInfo LeaseWithFullTimeToLive(long id, long timeToLiveMs) => new(id, TimeSpan.FromMilliseconds(timeToLiveMs), TimeSpan.FromMilliseconds(timeToLiveMs));
 }

@@ -11,7 +11,7 @@ namespace DEngine.Store;
 /// </summary>
 internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
 {
-    private static readonly StoreQuery.Ranges Nothing = new([]);
+    private static readonly StoreQuery.Ranges EmptyQuery = new([]);
 
     /// <summary>The lineage of the cluster that responded last.</summary>
     public HistoryId History => channel.History;
@@ -155,7 +155,7 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
         if (bytes is not null && StoreReply.TryRead(bytes) is { } reply) return reply;
 
         // A release before 0.5 does not say why it rejects a command.
-        bool isUpgraded = bytes is null && (await QueryAsync(Nothing, ReadConsistency.Linearizable, cancellationToken)).CompactRevision > 0;
+        bool isUpgraded = bytes is null && (await QueryAsync(EmptyQuery, ReadConsistency.Linearizable, cancellationToken)).CompactRevision > 0;
         throw isUpgraded
             ? new InvalidRequestException(
                 "The cluster rejected this request: a key or value exceeds its limits (raft.limits), or the request arrived just before "

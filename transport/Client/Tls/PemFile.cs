@@ -46,11 +46,11 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
         {
             if (blocks.Count == 0 && Bytes is [DerSequence, >= 0x81, ..]) return [Load(Bytes)];
             List<X509Certificate2> found = [.. blocks.Where(block => block.Label is "CERTIFICATE" or "X509 CERTIFICATE").Select(block => Load(block.Data))];
-            return found.Count > 0 ? found : throw Lacks("certificate", blocks);
+            return found.Count > 0 ? found : throw MissingBlockError("certificate", blocks);
         }
         catch (CryptographicException error)
         {
-            throw blocks.Count == 0 ? Lacks("certificate", blocks) : new IOException($"{Path} contains a corrupted certificate", error);
+            throw blocks.Count == 0 ? MissingBlockError("certificate", blocks) : new IOException($"{Path} contains a corrupted certificate", error);
         }
     }
 
@@ -60,7 +60,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
     {
         List<Block> blocks = Blocks();
         Block key = blocks.Find(block => block.Label is "PRIVATE KEY" or "RSA PRIVATE KEY" or "EC PRIVATE KEY" or EncryptedPkcs8)
-            ?? throw Lacks("private key", blocks);
+            ?? throw MissingBlockError("private key", blocks);
         (string label, byte[]? plain) = key switch
         {
             { Label: EncryptedPkcs8 } => ("PRIVATE KEY", EncryptedKeys.DecryptPkcs8(key.Data, password.Text ?? "")),
@@ -80,7 +80,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
 
     private static X509Certificate2 Load(byte[] data) => Decoded(X509CertificateLoader.LoadCertificate(data));
 
-    private IOException Lacks(string what, List<Block> blocks) => new(
+    private IOException MissingBlockError(string what, List<Block> blocks) => new(
         blocks.Count > 0 ? $"{Path} has no {what}, only {string.Join(", ", blocks.Select(block => block.Label).Distinct())}"
         : Bytes.Length == 0 ? $"{Path} is empty"
         : PfxFile.Is(this) ? $"{Path} is a PFX file, which can be used only as the certificate file; separate key and CA files must be in PEM format"
@@ -96,14 +96,14 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
     {
         string text = Text();
         List<Block> blocks = [];
-        MatchCollection marks = Mark().Matches(text);
-        for (int i = 0; i < marks.Count; i += 2)
+        MatchCollection boundaries = BoundaryLine().Matches(text);
+        for (int i = 0; i < boundaries.Count; i += 2)
         {
-            Match begin = marks[i];
+            Match begin = boundaries[i];
             string label = begin.Groups["label"].Value;
-            if (!begin.Groups["begin"].Success || i + 1 == marks.Count || marks[i + 1].Groups["begin"].Success)
+            if (!begin.Groups["begin"].Success || i + 1 == boundaries.Count || boundaries[i + 1].Groups["begin"].Success)
                 throw new IOException($"{Path} is truncated: a {label} block is missing its BEGIN or END line");
-            string inside = text[(begin.Index + begin.Length)..marks[i + 1].Index];
+            string inside = text[(begin.Index + begin.Length)..boundaries[i + 1].Index];
             Match encryption = EncryptionHeader().Match(inside);
             string body = Filler().Replace(inside[(encryption.Index + encryption.Length)..], "");
             byte[] data = new byte[body.Length];
@@ -116,7 +116,7 @@ internal sealed partial record PemFile(string Path, byte[] Bytes)
     }
 
     [GeneratedRegex("-----(?:(?<begin>BEGIN)|END) (?<label>[A-Z0-9 ]{1,40})-----")]
-    private static partial Regex Mark();
+    private static partial Regex BoundaryLine();
 
     /// <summary>Matches the characters to ignore in a block's body, including line breaks that are escaped as in a JSON string.</summary>
     [GeneratedRegex("""\\[rn]|[\s"\uFEFF\u200B]""")]

@@ -24,7 +24,7 @@ internal static class TrialHandshake
             ClientCertificateRequired = true,
             AllowTlsResume = false,
             CertificateChainPolicy = policy,
-            RemoteCertificateValidationCallback = IsShown,
+            RemoteCertificateValidationCallback = HasCertificate,
         };
         SslClientAuthenticationOptions asClient = new()
         {
@@ -32,26 +32,26 @@ internal static class TrialHandshake
             TargetHost = "",
             AllowTlsResume = false,
             CertificateChainPolicy = policy.Clone(),
-            RemoteCertificateValidationCallback = IsShown,
+            RemoteCertificateValidationCallback = HasCertificate,
         };
         using BlockingCollection<byte> toServer = [], toClient = [];
         ConcurrentQueue<Exception> failures = new();
-        Thread server = new(() => Play(new Wire(toServer, toClient), stream => stream.AuthenticateAsServer(asServer), failures))
+        Thread server = new(() => RunOneSide(new Wire(toServer, toClient), stream => stream.AuthenticateAsServer(asServer), failures))
         {
             IsBackground = true,
             Name = "dengine TLS trial",
         };
         server.Start();
-        Play(new Wire(toClient, toServer), stream => stream.AuthenticateAsClient(asClient), failures);
+        RunOneSide(new Wire(toClient, toServer), stream => stream.AuthenticateAsClient(asClient), failures);
         server.Join();
 
         // The side that fails first knows the reason. The other side only sees the connection close.
         return failures.TryPeek(out Exception? first) ? first.GetBaseException().Message.TrimEnd('.') : null;
 
-        static bool IsShown(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors) => shown is not null;
+        static bool HasCertificate(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors) => shown is not null;
     }
 
-    private static void Play(Wire wire, Action<SslStream> authenticate, ConcurrentQueue<Exception> failures)
+    private static void RunOneSide(Wire wire, Action<SslStream> authenticate, ConcurrentQueue<Exception> failures)
     {
         using SslStream stream = new(wire);
         try

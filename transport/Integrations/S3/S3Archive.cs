@@ -59,7 +59,7 @@ internal sealed class S3Archive(S3Address address, S3Limits limits) : IArchive
                 ContinuationToken = token,
             };
             ListObjectsV2Response page =
-                _session.Call("s3:ListBucket", clients => clients.Standard.ListObjectsV2Async(request), outlastsSilence: token is not null);
+                _session.Call("s3:ListBucket", clients => clients.Standard.ListObjectsV2Async(request), retriesAfterTimeout: token is not null);
 
             // A listing that ends early would make an older restore point look like the latest one.
             if (page.IsTruncated is not { } hasMore || (hasMore && (string.IsNullOrEmpty(page.NextContinuationToken) || page.NextContinuationToken == token)))

@@ -11,7 +11,7 @@ internal sealed class S3Download : Stream
 
     private readonly S3Session _session;
     private readonly string _key;
-    private readonly string? _version;
+    private readonly string? _etag;
     private readonly long _length;
 
     /// <summary>The read buffer. Without it, a small read would cost as much as a large one.</summary>
@@ -26,14 +26,14 @@ internal sealed class S3Download : Stream
         (_session, _key) = (session, key);
         try
         {
-            _response = session.Call(Permission, clients => clients.Standard.GetObjectAsync(session.Address.Bucket, key), outlastsSilence: true);
+            _response = session.Call(Permission, clients => clients.Standard.GetObjectAsync(session.Address.Bucket, key), retriesAfterTimeout: true);
         }
         catch (S3Failure failure) when (failure.Kind == S3FailureKind.NoFile)
         {
             throw new FileNotFoundException($"The object {key} does not exist in the bucket \"{session.Address.Bucket}\".", key);
         }
 
-        (_version, _length) = (_response.ETag, _response.ContentLength);
+        (_etag, _length) = (_response.ETag, _response.ContentLength);
         _buffer = new byte[Math.Clamp(_length, 1, 64 << 10)];
     }
 
@@ -51,7 +51,7 @@ internal sealed class S3Download : Stream
 
     public override int Read(Span<byte> buffer)
     {
-        if (_unread.IsEmpty) _unread = _buffer.AsMemory(0, _session.Call(Permission, ReceiveAsync, outlastsSilence: true));
+        if (_unread.IsEmpty) _unread = _buffer.AsMemory(0, _session.Call(Permission, ReceiveAsync, retriesAfterTimeout: true));
         int count = Math.Min(buffer.Length, _unread.Length);
         _unread.Span[..count].CopyTo(buffer);
         _unread = _unread[count..];
@@ -100,11 +100,11 @@ internal sealed class S3Download : Stream
         {
             BucketName = _session.Address.Bucket,
             Key = _key,
-            EtagToMatch = _version,
+            EtagToMatch = _etag,
             ByteRange = new ByteRange($"bytes={_received}-"),
         };
         GetObjectResponse rest = await clients.Standard.GetObjectAsync(request).ConfigureAwait(false);
-        if (rest.ContentLength == _length - _received && rest.ETag == _version) return rest;
+        if (rest.ContentLength == _length - _received && rest.ETag == _etag) return rest;
         rest.Dispose();
         throw new S3Failure($"The download of {_key} was interrupted after {_received} bytes, and the server did not resume it. Try again.");
     }

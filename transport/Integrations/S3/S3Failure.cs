@@ -48,7 +48,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
     public static S3Failure OfCredentials(Exception error)
     {
         string cause = Find<AmazonServiceException>(error, static rejection => !string.IsNullOrEmpty(rejection.ErrorCode)) is { } rejected
-                ? $"the request to assume the role was rejected with {Hide(rejected.ErrorCode)}"
+                ? $"the request to assume the role was rejected with {Redact(rejected.ErrorCode)}"
             : error is TimeoutException ? "the credential lookup timed out"
             : Environment.GetEnvironmentVariable("AWS_PROFILE") is { Length: > 0 } profile ? $"the profile \"{profile}\" provides none"
             : "none were found";
@@ -66,7 +66,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
         string code = rejection.ErrorCode ?? "";
         bool isOfS3 = code.Length > 0 && code != rejection.StatusCode.ToString() && !rejection.Message.Contains('<', StringComparison.Ordinal);
         string words = isOfS3
-            ? Hide($"{code}: {rejection.Message.TrimEnd('.')}", call.Credentials.SecretKey, call.Credentials.Token)
+            ? Redact($"{code}: {rejection.Message.TrimEnd('.')}", call.Credentials.SecretKey, call.Credentials.Token)
             : $"HTTP {(int)rejection.StatusCode}";
         (string advice, S3FailureKind kind) = (code, (int)rejection.StatusCode) switch
         {
@@ -105,7 +105,7 @@ internal sealed partial class S3Failure(string message, S3FailureKind kind = S3F
     };
 
     /// <summary>Redacts the secrets, and anything that looks like a signature or like a secret in another encoding.</summary>
-    private static string Hide(string text, params string?[] secrets)
+    private static string Redact(string text, params string?[] secrets)
     {
         foreach (string? secret in secrets)
             if (secret?.Length >= SecretLengthMin) text = text.Replace(secret, "***", StringComparison.Ordinal);

@@ -22,8 +22,8 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
     /// <summary>Runs a call with retries, and blocks until it completes. Every failure is thrown as an <see cref="S3Failure"/>.</summary>
     /// <param name="permission">The permission that the call needs, such as s3:PutObject.</param>
     /// <param name="call">The call, which may run several times.</param>
-    /// <param name="outlastsSilence">Whether to retry after an inactivity timeout too, because a failure would discard a lot of work.</param>
-    public T Call<T>(string permission, Func<S3Clients, Task<T>> call, bool outlastsSilence = false)
+    /// <param name="retriesAfterTimeout">Whether to retry after an inactivity timeout too, because a failure would discard a lot of work.</param>
+    public T Call<T>(string permission, Func<S3Clients, Task<T>> call, bool retriesAfterTimeout = false)
     {
         for (int attempt = 0; ; attempt++)
         {
@@ -42,7 +42,7 @@ internal sealed class S3Session(S3Address address, S3Limits limits) : IDisposabl
                     : S3Failure.OfCall(error, new S3CallContext(address.Bucket, clients, credentials, permission, limits.InactivityTimeout));
                 failure.IsAfterSuccess = _hasSucceeded;
                 bool isTransient = failure.Kind is S3FailureKind.Transient or S3FailureKind.Busy or S3FailureKind.Skewed
-                    || (failure.Kind == S3FailureKind.Silent && outlastsSilence);
+                    || (failure.Kind == S3FailureKind.Silent && retriesAfterTimeout);
                 if (attempt == Pauses.Length || !isTransient) throw failure;
             }
 

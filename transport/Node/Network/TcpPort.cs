@@ -69,7 +69,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(services);
         _listeners = listeners;
         _services = services;
-        _clients = services.Clients?.Served();
+        _clients = services.Clients?.WithStoreService();
         _options = options;
         HeapAccount? heap = services.Clients?.Loop?.Heap;
         _slots = new PortConnectionSlots(

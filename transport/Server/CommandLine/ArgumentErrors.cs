@@ -35,7 +35,7 @@ internal static class ArgumentErrors
     private static string? AmbiguousHelp(ParseResult parsed)
     {
         Command command = parsed.CommandResult.Command;
-        int given = parsed.Tokens.Count(token => token.Type == TokenType.Argument && !IsOfOption(parsed, token));
+        int given = parsed.Tokens.Count(token => token.Type == TokenType.Argument && !IsOptionValue(parsed, token));
         if (command.Name is "lock" && given > 0)
             return "nothing was run: -h, -? and --help request help. To pass one to COMMAND, put -- before COMMAND; for help, run 'dengine lock --help'";
         return command.Name is "put" or "cas" && given > 0 && given < command.Arguments.Sum(argument => argument.Arity.MaximumNumberOfValues)
@@ -47,7 +47,7 @@ internal static class ArgumentErrors
     private static string? UnknownOption(ParseResult parsed)
     {
         Token? unknown = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)
-            .FirstOrDefault(token => token is { Type: TokenType.Argument, Value: ['-', '-', >= 'a' and <= 'z', ..] } && !IsOfOption(parsed, token));
+            .FirstOrDefault(token => token is { Type: TokenType.Argument, Value: ['-', '-', >= 'a' and <= 'z', ..] } && !IsOptionValue(parsed, token));
         if (unknown is null)
             return null;
 
@@ -83,7 +83,7 @@ internal static class ArgumentErrors
         .Select(parts => $"{parts[0]} does not take a value, but was given {ScreenText.Quote(parts[1])}")
         .FirstOrDefault();
 
-    private static bool IsOfOption(ParseResult parsed, Token token) =>
+    private static bool IsOptionValue(ParseResult parsed, Token token) =>
         parsed.CommandResult.Children.OfType<OptionResult>().Any(option => option.Tokens.Any(own => ReferenceEquals(own, token)));
 
     private static string NameOf(ParseResult parsed)

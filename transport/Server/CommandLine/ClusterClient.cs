@@ -356,10 +356,10 @@ internal sealed partial class ClusterClient : IDisposable
     /// overloaded, or a redirect to the leader for a request that only the leader can handle. It is also true of a resumable admin request that may still be in
     /// progress.
     /// </summary>
-    private static bool IsRetryable(ClusterReply reply, string path, bool goesOn, ref NodeAddress? hint, ref string failure)
+    private static bool IsRetryable(ClusterReply reply, string path, bool isResumable, ref NodeAddress? hint, ref string failure)
     {
         bool isNotLeader = reply.Status == HttpStatusCode.Conflict && NeedsLeader(path);
-        bool isUnderWay = reply.Status == HttpStatusCode.GatewayTimeout && goesOn;
+        bool isUnderWay = reply.Status == HttpStatusCode.GatewayTimeout && isResumable;
         if (!isNotLeader && !isUnderWay && reply.Status is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.TooManyRequests))
             return false;
 

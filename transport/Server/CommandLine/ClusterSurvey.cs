@@ -40,7 +40,7 @@ internal sealed class ClusterSurvey
     /// <summary>Returns whether the endpoint would keep a request waiting for a leader.</summary>
     public async Task<bool> LacksLeaderAsync(int endpoint) =>
         (await _probes[endpoint].ConfigureAwait(false)).View is { Standing: EngineStatus.MemberStanding } view
-        && (view.Leader is null || MissingOf(view, await AllAsync().ConfigureAwait(false)) is not null);
+        && (view.Leader is null || DescribeMissingVoters(view, await AllAsync().ConfigureAwait(false)) is not null);
 
     /// <summary>Returns whether no process accepts a connection at any endpoint.</summary>
     public async Task<bool> AreAllUnreachableAsync() => (await AllAsync().ConfigureAwait(false)).All(probe => probe.Attempt.End == TryEnd.NotSent);
@@ -65,7 +65,7 @@ internal sealed class ClusterSurvey
     {
         ProbeResult[] probes = await AllAsync().ConfigureAwait(false);
         string?[] missing = [.. probes.Where(probe => probe.Attempt.Reply is not null && IsAmongBest(probe, probes))
-            .Select(probe => probe.View is { } view ? MissingOf(view, probes) : null)];
+            .Select(probe => probe.View is { } view ? DescribeMissingVoters(view, probes) : null)];
         return missing.Contains(null) ? null : missing.FirstOrDefault();
     }
 
@@ -89,7 +89,7 @@ internal sealed class ClusterSurvey
     /// Describes the missing voters, or returns null if a majority is available. A voter that has just frozen is still connected to the others, so it also
     /// counts as missing if it did not respond to this survey.
     /// </summary>
-    private string? MissingOf(ClusterResponseBody view, ProbeResult[] probes)
+    private string? DescribeMissingVoters(ClusterResponseBody view, ProbeResult[] probes)
     {
         MemberResponseBody[] voters = [.. view.Members.Where(member => member.Voter)];
         MemberResponseBody[] unavailable = [.. voters.Where(voter => IsDown(voter) || LacksDirectory(voter))];
@@ -105,12 +105,12 @@ internal sealed class ClusterSurvey
                     : $"node {voter.Id} at {voter.Address}"))
                 + $". {advice}; if they are permanently lost, see `dengine recover`{ifRunning}";
 
-        bool IsDown(MemberResponseBody voter) => voter.Problem == EngineMember.Unreachable || SignOf(voter)?.Attempt.End == TryEnd.Broken;
+        bool IsDown(MemberResponseBody voter) => voter.Problem == EngineMember.Unreachable || ProbeOf(voter)?.Attempt.End == TryEnd.Broken;
 
         bool LacksDirectory(MemberResponseBody voter) =>
-            voter.Problem == EngineMember.Replaced || (SignOf(voter) is { IsNonMember: true } probe && probe.View != view);
+            voter.Problem == EngineMember.Replaced || (ProbeOf(voter) is { IsNonMember: true } probe && probe.View != view);
 
-        ProbeResult? SignOf(MemberResponseBody voter) => probes.Where((_, place) => IsSameAddress(_endpoints[place], voter.Address)).FirstOrDefault();
+        ProbeResult? ProbeOf(MemberResponseBody voter) => probes.Where((_, place) => IsSameAddress(_endpoints[place], voter.Address)).FirstOrDefault();
     }
 
     private static bool IsSameAddress(NodeAddress endpoint, string? member)

@@ -75,11 +75,11 @@ internal sealed class DevCommand(Terminal terminal)
         {
             Describe = error => $"dengine: dev cannot listen on {error.Found}. "
                 + "Choose another address with --listen HOST:PORT, or --listen 0 for any free port",
-            ReadyMessage = () => Handshake(member.Address),
+            ReadyMessage = () => WelcomeText(member.Address),
         }.RunAsync().ConfigureAwait(false);
     }
 
-    private static string Handshake(string address)
+    private static string WelcomeText(string address)
     {
         string endpoints = address == AddressDefault ? "" : $" -e {address}";
         return $$"""

@@ -15,13 +15,13 @@ internal static class PrefixStar
     {
         Command command = parsed.CommandResult.Command;
         Option? option = command.Options.FirstOrDefault(static option => option.Name == "--prefix");
-        bool isOfQuota = command.Parents.Any(static parent => parent.Name == "quota");
+        bool isQuotaCommand = command.Parents.Any(static parent => parent.Name == "quota");
 
         // These two commands remove a permission or a quota that was created with an asterisk by accident, so they need the asterisk.
-        if (command.Name == "revoke-permission" || (isOfQuota && command.Name == "remove")) return null;
+        if (command.Name == "revoke-permission" || (isQuotaCommand && command.Name == "remove")) return null;
         if ((QuotaSubject.PrefixOf(parsed) ?? PrefixOf(parsed, option)) is not [.., '*'] given) return null;
         string flag = option is Option<bool> isPrefix && !parsed.GetValue(isPrefix) ? " with --prefix" : "";
-        string undo = isOfQuota ? $", and remove this quota with: dengine quota remove prefix {ScreenText.Quote(given)}" : "";
+        string undo = isQuotaCommand ? $", and remove this quota with: dengine quota remove prefix {ScreenText.Quote(given)}" : "";
         return $"'*' is not a wildcard, so {ScreenText.Quote(given)} matches only keys that contain a literal '*'. "
             + $"To match the other keys, use the prefix {ScreenText.Quote(given.TrimEnd('*'))}{flag}{undo}";
     }

@@ -22,7 +22,7 @@ internal sealed class GarbageLimit : IDisposable
     /// <summary>
     /// Limits the youngest generation to the available memory divided by this number, which is a third of what the memory budget leaves for garbage.
     /// </summary>
-    private const int YoungShare = 12;
+    private const int YoungDivisor = 12;
 
     /// <summary>
     /// A node that allocates no more than this between two checks is idle. It is then checked less often, because the checks would be a large part of its work.
@@ -34,7 +34,7 @@ internal sealed class GarbageLimit : IDisposable
     /// <summary>A time that exceeds the duration of a call, even among a thousand concurrent calls.</summary>
     private static readonly TimeSpan CallTime = TimeSpan.FromMilliseconds(250);
 
-    private readonly long _youngBytesMax = Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / YoungShare, YoungBytesMin, GrowthMin);
+    private readonly long _youngBytesMax = Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / YoungDivisor, YoungBytesMin, GrowthMin);
     private readonly PeriodicTimer _timer = new(IdleInterval);
     private long _lowest;
 

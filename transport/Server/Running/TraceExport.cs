@@ -17,7 +17,7 @@ namespace DEngine.Server.Running;
 /// </summary>
 internal static partial class TraceExport
 {
-    private const string Shared = "OTEL_EXPORTER_OTLP_", OfTraces = Shared + "TRACES_";
+    private const string Shared = "OTEL_EXPORTER_OTLP_", TracesPrefix = Shared + "TRACES_";
 
     private static string Endpoint => NameOf("ENDPOINT");
 
@@ -42,7 +42,7 @@ internal static partial class TraceExport
     }
 
     /// <summary>Returns the name of the variable for a setting. The variable for traces takes precedence over the one for all signals.</summary>
-    private static string NameOf(string setting) => (Variable(OfTraces + setting) is "" ? Shared : OfTraces) + setting;
+    private static string NameOf(string setting) => (Variable(TracesPrefix + setting) is "" ? Shared : TracesPrefix) + setting;
 
     /// <summary>
     /// Applies the variables for traces, because the library reads only those for all signals. No path is appended to an endpoint that is set here, as the
@@ -51,9 +51,9 @@ internal static partial class TraceExport
     private static OtlpExporterOptions ReadOptions()
     {
         OtlpExporterOptions options = new() { Protocol = Variable(Protocol) is "http/protobuf" ? OtlpExportProtocol.HttpProtobuf : OtlpExportProtocol.Grpc };
-        if (Variable(OfTraces + "ENDPOINT") is not "" and var endpoint) options.Endpoint = new Uri(endpoint);
-        if (Variable(OfTraces + "HEADERS") is not "" and var headers) options.Headers = headers;
-        if (Variable(OfTraces + "TIMEOUT") is not "" and var timeout) options.TimeoutMilliseconds = int.Parse(timeout, CultureInfo.InvariantCulture);
+        if (Variable(TracesPrefix + "ENDPOINT") is not "" and var endpoint) options.Endpoint = new Uri(endpoint);
+        if (Variable(TracesPrefix + "HEADERS") is not "" and var headers) options.Headers = headers;
+        if (Variable(TracesPrefix + "TIMEOUT") is not "" and var timeout) options.TimeoutMilliseconds = int.Parse(timeout, CultureInfo.InvariantCulture);
         return options;
     }
 

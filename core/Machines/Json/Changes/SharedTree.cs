@@ -55,8 +55,8 @@ internal sealed class SharedTree(FieldInfo root, FieldInfo left, FieldInfo right
             }
 
             // After the first call, the bag contains the subtrees that only the old tree has.
-            Open(ref fresh, ref spare, level, node => !shared.Take(node));
-            Open(ref old, ref spare, level, shared.Take);
+            ExpandSubtrees(ref fresh, ref spare, level, node => !shared.Take(node));
+            ExpandSubtrees(ref old, ref spare, level, shared.Take);
         }
 
         return (fresh.Count == 0 ? [] : old.ConvertAll(ItemOf), fresh.ConvertAll(ItemOf));
@@ -84,7 +84,7 @@ internal sealed class SharedTree(FieldInfo root, FieldInfo left, FieldInfo right
         left.GetValue(old) is { } oldLeft && oldLeft == left.GetValue(fresh) && right.GetValue(old) == right.GetValue(fresh);
 
     /// <summary>Replaces each subtree of one height by its left subtree, its item and its right subtree, or drops it.</summary>
-    private void Open(ref List<Part> parts, ref List<Part> spare, int level, Predicate<object> isOwn)
+    private void ExpandSubtrees(ref List<Part> parts, ref List<Part> spare, int level, Predicate<object> isOwn)
     {
         spare.Clear();
         foreach (Part part in parts)

@@ -208,8 +208,8 @@ internal sealed class CallQueue
     /// </summary>
     private TimeSpan? RetryAtOf(RetryQueue queue)
     {
-        int lineSlots = queue == _inherited ? Math.Max(1, _retrySlots - 1) : _retrySlots;
-        return HasFreeSlot && _own.Running + _inherited.Running < _retrySlots && queue.Running < lineSlots ? queue.RetryAt : null;
+        int queueSlots = queue == _inherited ? Math.Max(1, _retrySlots - 1) : _retrySlots;
+        return HasFreeSlot && _own.Running + _inherited.Running < _retrySlots && queue.Running < queueSlots ? queue.RetryAt : null;
     }
 
     private void ReleaseSlot(TriedCall tried)

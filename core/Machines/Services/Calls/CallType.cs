@@ -43,9 +43,9 @@ internal sealed class CallType(string name, MessageFormat request, MessageFormat
     public ServiceCommand.EndCall EndWithResponse(PendingCall call, object? given) =>
         call.EndAs(CallOutcome.Answered, ReplyFormat!.WriteKept(given, "answer", isStrict: true));
 
-    /// <inheritdoc cref="ExpiringCalls.In"/>
+    /// <inheritdoc cref="ExpiringCalls.FindExpiring"/>
     public IEnumerable<PendingCall>[] ExpiringIn(ServiceCore service) =>
-        GiveUpTimeout is null ? [] : (Queue?.Expiring ?? _expiringWithoutQueue).In(service, Name);
+        GiveUpTimeout is null ? [] : (Queue?.Expiring ?? _expiringWithoutQueue).FindExpiring(service, Name);
 
     /// <summary>
     /// Returns how long it is until a call is given up: zero or less if it is due, and null if it has no deadline. A call from an earlier term gets a grace

@@ -6,7 +6,7 @@ namespace DEngine.Core.StateMachine.Services;
 /// <summary>
 /// Lists the pending external calls of one type that the leader gives up when they time out (U12). A call is left out if the external system has
 /// already responded to this node and the outcome is only waiting to be written to the log, because a timeout would replace that outcome with
-/// "unknown". The <see cref="CallQueue"/> reports the outcomes, and the event loop calls <see cref="In"/>.
+/// "unknown". The <see cref="CallQueue"/> reports the outcomes, and the event loop calls <see cref="FindExpiring"/>.
 /// </summary>
 internal sealed class ExpiringCalls
 {
@@ -26,7 +26,7 @@ internal sealed class ExpiringCalls
     public void OnEnded(CallId id) => _responded = _responded.Remove(id);
 
     /// <summary>Returns the calls of earlier terms and the calls of this term. Each sequence is in the order in which its calls expire.</summary>
-    public IEnumerable<PendingCall>[] In(ServiceCore service, string message)
+    public IEnumerable<PendingCall>[] FindExpiring(ServiceCore service, string message)
     {
         (long termStart, int restores, PendingCalls pending) = (service.TermStartIndex, service.Restores, service.Applied.PendingCalls);
         if (_cursorsValidFor != (termStart, restores)) (_cursorsValidFor, _cursors) = ((termStart, restores), (CallId.First, new CallId("", termStart, 0)));

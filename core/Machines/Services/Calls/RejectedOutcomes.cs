@@ -14,7 +14,7 @@ internal sealed class RejectedOutcomes(int offersMax)
 
     private const int OverheadBytes = 256;
 
-    private static readonly TimeSpan PauseOfOutcome = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PauseBeforeReproposal = TimeSpan.FromMilliseconds(250);
 
     /// <summary>
     /// The delay that each rejection adds before all further proposals. It limits rejections to a hundred per second, however many outcomes are waiting.
@@ -32,7 +32,7 @@ internal sealed class RejectedOutcomes(int offersMax)
     public IEnumerable<TriedCall> Waiting => _waiting;
 
     /// <summary>The time at which <see cref="Next"/> returns an outcome, or null if it cannot until a proposal has ended or an outcome is rejected.</summary>
-    public TimeSpan? OfferAt => _offers < offersMax && _waiting.TryPeek(out TriedCall? first) ? Later(first.Since + PauseOfOutcome, _pausedUntil) : null;
+    public TimeSpan? OfferAt => _offers < offersMax && _waiting.TryPeek(out TriedCall? first) ? Later(first.Since + PauseBeforeReproposal, _pausedUntil) : null;
 
     /// <summary>Adds an outcome that has been rejected for the first time.</summary>
     public void Add(TriedCall tried)

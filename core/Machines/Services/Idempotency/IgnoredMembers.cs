@@ -28,7 +28,7 @@ internal sealed class IgnoredMembers
     public static JsonPropertyInfo? PropertyOf(JsonProperty member, JsonTypeInfo owner) =>
         owner.Properties.FirstOrDefault(property => !property.IsExtensionData && member.NameEquals(property.Name));
 
-    public bool Has(JsonPropertyInfo property, JsonElement value, JsonTypeInfo owner)
+    public bool IsIgnored(JsonPropertyInfo property, JsonElement value, JsonTypeInfo owner)
     {
         if (property.IsRequired || property.AssociatedParameter is { IsMemberInitializer: false }) return false;
         JsonObjectCreationHandling creation = property.ObjectCreationHandling

@@ -12,8 +12,8 @@ namespace DEngine.Core.StateMachine.Services;
 /// Computes a hash of a message's meaning, independent of how its JSON is written. The order of members, dictionary keys and set items is ignored, as are the
 /// scale of a number, the offset of a date, and <see cref="IgnoredMembers"/>. Snapshots contain these hashes, so only a new feature level may change them.
 /// </summary>
-/// <param name="silent">The members of the message that are ignored.</param>
-internal sealed class MeaningHash(IgnoredMembers silent)
+/// <param name="ignored">The members of the message that are ignored.</param>
+internal sealed class MeaningHash(IgnoredMembers ignored)
 {
     private static readonly JsonDocumentOptions Deep = new() { MaxDepth = RoundTrip.DepthMax };
 
@@ -49,7 +49,7 @@ internal sealed class MeaningHash(IgnoredMembers silent)
         foreach (JsonProperty member in owner.EnumerateObject())
         {
             JsonPropertyInfo? property = type is { Kind: JsonTypeInfoKind.Object } ? IgnoredMembers.PropertyOf(member, type) : null;
-            if (property is not null && silent.Has(property, member.Value, type!)) continue;
+            if (property is not null && ignored.IsIgnored(property, member.Value, type!)) continue;
             var hash = default(StateHash);
             hash.Add(OfText(JsonMarshal.GetRawUtf8PropertyName(member), keyType));
             hash.Add(OfValue(member.Value, property is { CustomConverter: null } ? Inside(type, property.PropertyType) : itemType));

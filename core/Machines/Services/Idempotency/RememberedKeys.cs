@@ -30,7 +30,7 @@ internal sealed record RememberedKeys
     /// <summary>
     /// While keys that are too young to evict fill the size limit, the other owners share a reserve, which is the limit divided by this number.
     /// </summary>
-    private const int ReserveShare = 4;
+    private const int ReserveDivisor = 4;
 
     private static readonly Comparer<RememberedKey> ByNumber = Comparer<RememberedKey>.Create(static (left, right) => left.Number.CompareTo(right.Number));
 
@@ -74,13 +74,13 @@ internal sealed record RememberedKeys
     /// Returns whether a new key of this caller must be rejected, because the caller has used up its share and no key can be evicted for it yet.
     /// </summary>
     public bool IsFullAt(TimeSpan time, IdempotencyBounds bounds, string? caller = null, FeatureLevel level = default) =>
-        Bytes > bounds.BytesMax && OwnedWith(KeyOf(caller, "")) is var own && IsShareUsedUp(own, bounds) && ToForget(own, time, bounds, level) is null;
+        Bytes > bounds.BytesMax && KeysOfSameOwner(KeyOf(caller, "")) is var own && IsShareUsedUp(own, bounds) && FindKeyToEvict(own, time, bounds, level) is null;
 
     /// <summary>Adds a call from a snapshot.</summary>
     public RememberedKeys Restored(RememberedKey call)
     {
         call = call with { Number = NextNumber };
-        Owned own = OwnedWith(call.Key);
+        Owned own = KeysOfSameOwner(call.Key);
         return Changed(own, own.Keys.Enqueue(call), call.Bytes, ByKey.Add(call.Key, call), InOrder.Add(call));
     }
 
@@ -89,7 +89,7 @@ internal sealed record RememberedKeys
         RememberedKeys keys = Restored(call);
         for (int count = 0; ; count++)
         {
-            RememberedKey? forgotten = keys.Bytes > bounds.BytesMax ? keys.ToForget(keys.OwnedWith(call.Key), call.Time, bounds, level) : null;
+            RememberedKey? forgotten = keys.Bytes > bounds.BytesMax ? keys.FindKeyToEvict(keys.KeysOfSameOwner(call.Key), call.Time, bounds, level) : null;
             if (forgotten is null && count < AgedPerCallMax && call.Time - keys.InOrder[0].Time > bounds.AgeMax) forgotten = keys.InOrder[0];
             if (forgotten is null || forgotten.Number == NextNumber) return keys;
             keys = keys.Without(forgotten);
@@ -97,7 +97,7 @@ internal sealed record RememberedKeys
     }
 
     /// <summary>Returns the key to evict to make space for an owner's new key, or null if every candidate is too young.</summary>
-    private RememberedKey? ToForget(Owned writer, TimeSpan time, IdempotencyBounds bounds, FeatureLevel level)
+    private RememberedKey? FindKeyToEvict(Owned writer, TimeSpan time, IdempotencyBounds bounds, FeatureLevel level)
     {
         if (level < FeatureLevel.Fifth) return IfOld(InOrder[0]);
         return IfOld(Owners.Max!.Keys.Peek()) ?? (IsShareUsedUp(writer, bounds) ? IfOld(writer.Keys.Peek()) : null);
@@ -106,10 +106,10 @@ internal sealed record RememberedKeys
     }
 
     private bool IsShareUsedUp(Owned own, IdempotencyBounds bounds) =>
-        OwnerShare.IsUsedUp(own.Bytes, (long)bounds.BytesMax + (bounds.BytesMax / ReserveShare) - Bytes);
+        OwnerShare.IsUsedUp(own.Bytes, (long)bounds.BytesMax + (bounds.BytesMax / ReserveDivisor) - Bytes);
 
     /// <summary>Returns the keys of the owner that is named in the first line of a key.</summary>
-    private Owned OwnedWith(string key)
+    private Owned KeysOfSameOwner(string key)
     {
         string owner = key[..(key.IndexOf('\n', StringComparison.Ordinal) + 1)];
         return ByOwner.GetValueOrDefault(owner) ?? new Owned(owner, 0, []);
@@ -118,7 +118,7 @@ internal sealed record RememberedKeys
     /// <param name="oldest">The oldest key of its owner.</param>
     private RememberedKeys Without(RememberedKey oldest)
     {
-        Owned own = OwnedWith(oldest.Key);
+        Owned own = KeysOfSameOwner(oldest.Key);
         return Changed(own, own.Keys.Dequeue(), -oldest.Bytes, ByKey.Remove(oldest.Key), InOrder.RemoveAt(InOrder.BinarySearch(oldest, ByNumber)));
     }
 

@@ -155,7 +155,7 @@ public sealed class ServiceTest<TState>
     public void Answer(string key, object? answer)
     {
         PendingCall call = CallOf(key);
-        var type = (CallType)Added(call.Message);
+        var type = (CallType)RegisteredTypeOf(call.Message);
         Type wanted = type.ReplyFormat!.Type;
         bool fits = answer is null ? !wanted.IsValueType || Nullable.GetUnderlyingType(wanted) is not null : wanted.IsInstanceOfType(answer);
         _ = Log.Apply(fits ? type.EndWithResponse(call, answer)
@@ -199,12 +199,12 @@ public sealed class ServiceTest<TState>
     /// </summary>
     public void RaiseVersion() => Log.RaiseVersion();
 
-    private MessageType Added(string message) =>
+    private MessageType RegisteredTypeOf(string message) =>
         Core.Messages.Find(message) ?? throw new InvalidDataException(
             $"The saved state contains a message of type {message}, which this release of the service does not register. "
             + "A node with this release could not process that message.");
 
-    private object Read(string message, byte[] json) => Added(message).Format.Read(json)!;
+    private object Read(string message, byte[] json) => RegisteredTypeOf(message).Format.Read(json)!;
 
     private MessageType TypeOf(object message, MessageRole role) => Core.Messages.Find(message.GetType()) is { } type && type.Role == role ? type
         : throw new ArgumentException(Core.Messages.DescribeUnknown(message.GetType().Name, isRemote: false), nameof(message));

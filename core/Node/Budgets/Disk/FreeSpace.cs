@@ -20,12 +20,12 @@ namespace DEngine.Core.DiskSpace;
 internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions options, FullDisks peers, StoreMaintenance? store, PageManager? pages)
 {
     /// <summary>The number of consecutive leaders whose truncated entries must fit on a disk.</summary>
-    private const int CutTermsMax = 2;
+    private const int TruncatedTermsMax = 2;
 
     /// <summary>On a low disk, a save waits until the bytes that it frees exceed the space left for new data and the reserve, divided by this number.</summary>
-    private const int FreedShareMin = 32;
+    private const int FreedBytesDivisor = 32;
 
-    private const long HistoryShareOfLowDisk = 16, HistoryShareOfDisk = 4;
+    private const long HistoryDivisorOnLowDisk = 16, HistoryDivisor = 4;
 
     /// <summary>Whether free space thresholds apply. A node without snapshots can never free space, so it has none.</summary>
     private readonly bool _hasFloors = options.Snapshots.IsEnabled;
@@ -81,8 +81,8 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         {
             if (IsOwnDiskFull(0) || peers.BlockGrowthPermanently) return Floors.HistoryBytesMin;
             if (!options.Store.YieldsToBudget) return long.MaxValue;
-            if (WasLow) return Math.Max(Floors.HistoryBytesMin, _freeBytes / HistoryShareOfLowDisk);
-            return Math.Max(options.Store.HistoryBytesMax, (_freeBytes / HistoryShareOfDisk) + (store?.Engine.Keys.HistoryBytes / HistoryShareOfDisk ?? 0));
+            if (WasLow) return Math.Max(Floors.HistoryBytesMin, _freeBytes / HistoryDivisorOnLowDisk);
+            return Math.Max(options.Store.HistoryBytesMax, (_freeBytes / HistoryDivisor) + (store?.Engine.Keys.HistoryBytes / HistoryDivisor ?? 0));
         }
     }
 
@@ -128,11 +128,11 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     /// </summary>
     public long BytesReservedForTruncations()
     {
-        if (raft.Membership.Voters.Length == 1 || !IsOwnDiskFull(CutTermsMax * raft.Log.Bytes)) return 0;
+        if (raft.Membership.Voters.Length == 1 || !IsOwnDiskFull(TruncatedTermsMax * raft.Log.Bytes)) return 0;
         if ((_uncommitted.Term, _uncommitted.After) != (raft.Term, raft.CommitIndex)) _uncommitted = (raft.Term, raft.CommitIndex, raft.CommitIndex, 0);
         raft.Log.CountFitting(_uncommitted.Through + 1, int.MaxValue, long.MaxValue, out long addedBytes);
         (_uncommitted.Through, _uncommitted.Bytes) = (raft.Log.LastIndex, _uncommitted.Bytes + addedBytes);
-        return CutTermsMax * _uncommitted.Bytes;
+        return TruncatedTermsMax * _uncommitted.Bytes;
     }
 
     /// <summary>Returns whether a save on a low disk is worth its cost. Without this check, every write would trigger a save.</summary>
@@ -140,7 +140,7 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
     public bool IsSaveWorthwhile(long freedBytes)
     {
         DiskFloors floors = Floors;
-        bool freesNoticeably = HasRejectedData || freedBytes * FreedShareMin > _freeBytes - (floors.NewData - floors.ReserveBytes);
+        bool freesNoticeably = HasRejectedData || freedBytes * FreedBytesDivisor > _freeBytes - (floors.NewData - floors.ReserveBytes);
         bool paysForItself = freedBytes * 4 > raft.Snapshot.Bytes;
         bool cannotWait = _freeBytes - freedBytes < floors.Urgent;
         return freesNoticeably && (paysForItself || cannotWait);

@@ -17,12 +17,12 @@ internal sealed record HeapPlan
     private const double FactorMin = 1.0 / 16;
 
     /// <summary>Half-open calls get at most the memory that the state leaves, divided by this number.</summary>
-    private const int HalfOpenShare = 6;
+    private const int HalfOpenDivisor = 6;
 
     /// <summary>
     /// Clients get at least the usable heap divided by this number, even if the store is above its limit, because they must be able to empty it.
     /// </summary>
-    private const int ClientsShareMin = 128;
+    private const int ClientMinimumDivisor = 128;
 
     /// <summary>The minimum memory for clients, which applies to a very small heap.</summary>
     private const long ClientBytesMin = 3 << 20;
@@ -30,7 +30,7 @@ internal sealed record HeapPlan
     /// <summary>
     /// Connections, short calls and streams each have a reserve of the clients' memory divided by this number, so that none of them starves the others.
     /// </summary>
-    private const int ReservedShare = 12;
+    private const int ReserveDivisor = 12;
 
     /// <summary>The heap, less the headroom for the garbage collector and the runtime.</summary>
     public required long UsableBytes { get; init; }
@@ -59,13 +59,13 @@ internal sealed record HeapPlan
         int peers = load.IsInstalling ? 1 : load.Peers;
         long availableBytes = UsableBytes - FixedBytes - load.StateBytes - (load.IsInstalling ? IncomingStoreBytes : 0)
             - (peers == 0 ? 0 : PeerInboxBytes + (peers * BytesPerPeer));
-        long clientsMin = Math.Max(ClientBytesMin, UsableBytes / ClientsShareMin);
-        int halfOpenCalls = (int)Math.Min(HalfOpenCallsLimit, Math.Max(availableBytes, clientsMin) / HalfOpenShare / HalfOpenCallBytes);
+        long clientsMin = Math.Max(ClientBytesMin, UsableBytes / ClientMinimumDivisor);
+        int halfOpenCalls = (int)Math.Min(HalfOpenCallsLimit, Math.Max(availableBytes, clientsMin) / HalfOpenDivisor / HalfOpenCallBytes);
         availableBytes -= (long)halfOpenCalls * HalfOpenCallBytes;
 
         long clients = Math.Max(clientsMin, availableBytes - (long)(BufferBytes * FactorMin));
         double factor = Math.Clamp(Math.Floor((double)(availableBytes - load.ClientBytes) / BufferBytes * FactorSteps) / FactorSteps, FactorMin, 1);
-        return new HeapShares(factor, clients - (HeapShares.ReservedUses * (clients / ReservedShare)), clients / ReservedShare, halfOpenCalls);
+        return new HeapShares(factor, clients - (HeapShares.ReservedUses * (clients / ReserveDivisor)), clients / ReserveDivisor, halfOpenCalls);
     }
 }
 

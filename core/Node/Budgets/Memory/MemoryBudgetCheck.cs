@@ -26,7 +26,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// <summary>
     /// If history exceeds this node's limit by more than that limit divided by this number, the leader is assumed to have applied a higher limit.
     /// </summary>
-    private const int ExcessShare = 4;
+    private const int ExcessDivisor = 4;
 
     private readonly List<Voter> _voters = [];
     private readonly ClientCompactions _compactions = new();
@@ -97,7 +97,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
         get
         {
             long bound = !options.Store.YieldsToBudget ? options.Store.HistoryBytesMax
-                : IsLeftToClient ? options.Store.ClientHistoryBytesMax : HaveAllPages() switch
+                : IsCompactionLeftToClient ? options.Store.ClientHistoryBytesMax : HaveAllPages() switch
             {
                 true => options.Store.PagedHistoryBytesMax,
                 false => options.Store.HistoryBytesMax,
@@ -138,12 +138,12 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// Whether a higher size limit replaces the default one for history, because a client does its own compaction. That applies only with pages, because
     /// otherwise history is in every snapshot, possibly on a node without a budget.
     /// </summary>
-    private bool IsLeftToClient => _compactions.AreActive && (HaveAllPages() ?? HasLongHistory);
+    private bool IsCompactionLeftToClient => _compactions.AreActive && (HaveAllPages() ?? HasLongHistory);
 
     /// <summary>Whether history clearly exceeds this node's default limits.</summary>
     private bool HasLongHistory => Budget is { HasPages: true } budget && store() is { } engine
-        && (budget.BytesOf(engine.Keys.HistorySize) > budget.HistoryBytes + (budget.HistoryBytes / ExcessShare)
-            || engine.Keys.HistoryBytes > options.Store.PagedHistoryBytesMax + (options.Store.PagedHistoryBytesMax / ExcessShare));
+        && (budget.BytesOf(engine.Keys.HistorySize) > budget.HistoryBytes + (budget.HistoryBytes / ExcessDivisor)
+            || engine.Keys.HistoryBytes > options.Store.PagedHistoryBytesMax + (options.Store.PagedHistoryBytesMax / ExcessDivisor));
 
     private TimeSpan NoticeInterval => options.Raft.ElectionTimeoutMin;
 
@@ -282,7 +282,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// it up when the data needs it.
     /// </summary>
     private long HistoryBytesIn(MemoryBudget budget, StoreEngine engine) => budget.HistoryBytes
-        + (options.Store.YieldsToBudget && !IsLeftToClient ? 0 : Math.Max(0, budget.DataBytes - DataBytesIn(budget, engine)))
+        + (options.Store.YieldsToBudget && !IsCompactionLeftToClient ? 0 : Math.Max(0, budget.DataBytes - DataBytesIn(budget, engine)))
         + (budget.CountsValues ? 0 : engine.Keys.HistorySize.ValueBytes);
 
     /// <summary>

@@ -84,7 +84,7 @@ public ref struct BodyReader
     internal ReadOnlySpan<byte> Rest() => Bytes((uint)_rest.Length);
 
     /// <summary>Reads an optional last byte with the value 1, and returns whether it was present. Older senders and most messages omit it.</summary>
-    internal bool LastMark() => _rest is [1] && Byte() == 1;
+    internal bool OptionalLastFlag() => _rest is [1] && Byte() == 1;
 
     internal byte Byte()
     {

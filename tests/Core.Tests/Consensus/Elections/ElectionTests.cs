@@ -53,12 +53,12 @@ public sealed class ElectionTests
     public void A_loss_that_one_voter_has_accepted_applies_to_the_entire_campaign()
     {
         _election.Begin(givenUpTerm: 3);
-        _election.Count(new NodeId(1), NodeIdentity.None, Five, givenUpTerm: 5);
+        _election.CountVote(new NodeId(1), NodeIdentity.None, Five, givenUpTerm: 5);
         Count(2);
         Assert.Equal(5, _election.GivenUpTerm);
         _election.Begin(givenUpTerm: null);
         Assert.Null(_election.GivenUpTerm);
-        _election.Count(new NodeId(1), NodeIdentity.None, Five, givenUpTerm: 0);
+        _election.CountVote(new NodeId(1), NodeIdentity.None, Five, givenUpTerm: 0);
         Assert.Equal(0, _election.GivenUpTerm);
     }
 
@@ -81,5 +81,5 @@ public sealed class ElectionTests
 
     private static TimeSpan At(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
-    private bool Count(uint voter) => _election.Count(new NodeId(voter), NodeIdentity.None, Five);
+    private bool Count(uint voter) => _election.CountVote(new NodeId(voter), NodeIdentity.None, Five);
 }

@@ -139,7 +139,7 @@ public sealed class ContradictionTests
     public void An_unreadable_membership_entry_is_rejected_with_all_entries_of_its_append()
     {
         var n1 = new ScriptedRaft("1 2 3");
-        n1.Append(3, default, 0, Noop(1, 1), Naming(1, 2, "1 2"), Noop(1, 3) with { Kind = EntryKind.Membership });
+        n1.Append(3, default, 0, Noop(1, 1), MembershipEntry(1, 2, "1 2"), Noop(1, 3) with { Kind = EntryKind.Membership });
         Assert.Equal([new RefusedWord(N2, ImpossibleWord.UnreadableMembers, 3, 0)], n1.EventsOf<RefusedWord>());
         Assert.Equal(0, n1.Raft.Log.LastIndex);
     }

@@ -29,7 +29,7 @@ public sealed class OwnDirectoryTests
     {
         var n1 = new ScriptedRaft("new 1 2 3");
         Assert.Equal(HistoryId.None, n1.Raft.Stamp.History);
-        n1.Append(2, default, 0, Naming(2, 1, "1 2 3"));
+        n1.Append(2, default, 0, MembershipEntry(2, 1, "1 2 3"));
         Assert.Equal(Formed, n1.Raft.Stamp.History);
     }
 
@@ -49,7 +49,7 @@ public sealed class OwnDirectoryTests
     public void A_replaced_node_forgets_a_silent_leader()
     {
         var n1 = new ScriptedRaft("1 2 3");
-        n1.Append(2, default, commitIndex: 1, Naming(2, 1, "1x 2 3"));
+        n1.Append(2, default, commitIndex: 1, MembershipEntry(2, 1, "1x 2 3"));
         Assert.Equal((true, N2), (n1.Raft.IsReplaced, n1.Raft.Leader));
         n1.Tick(after: ScriptedRaft.Options.ElectionTimeoutMax);
         Assert.True(n1.Raft.Leader.IsNone);
@@ -65,7 +65,7 @@ public sealed class OwnDirectoryTests
         string members, long commitIndex, DirectoryStanding standing)
     {
         var n1 = new ScriptedRaft("1 2 3");
-        n1.Append(2, default, commitIndex, Naming(2, 1, members));
+        n1.Append(2, default, commitIndex, MembershipEntry(2, 1, members));
         Assert.Equal(standing, n1.Raft.Standing);
         Assert.Equal((standing == DirectoryStanding.Member, standing == DirectoryStanding.Replaced), (n1.Raft.IsMember, n1.Raft.IsReplaced));
         string[] reported = standing == DirectoryStanding.Member ? [] : [standing.ToString()];
@@ -215,7 +215,7 @@ public sealed class OwnDirectoryTests
     [InlineData("new 1 2 3", "2 3", 0, false)]
     public void A_node_campaigns_if_its_directory_is_a_voter_in_the_committed_membership_or_a_later_one(
         string before, string after, long committed, bool campaigns) =>
-        Assert.Equal(campaigns, new ScriptedRaft(before, log: [Naming(1, 1, after)], committed: committed).Campaigns());
+        Assert.Equal(campaigns, new ScriptedRaft(before, log: [MembershipEntry(1, 1, after)], committed: committed).Campaigns());
 
     [Fact]
     public void The_first_entry_of_a_cluster_records_every_voters_directory_and_incarnation_and_a_lineage_of_the_same_backup()

@@ -209,7 +209,7 @@ public sealed class PeerDirectoryTests
     [InlineData("new 1 3", 102, null)]
     public void A_directory_is_notified_that_it_is_not_a_member_only_if_the_committed_membership_excludes_it(string members, ulong directory, int? known)
     {
-        var n1 = new ScriptedRaft(members, log: [Naming(1, 1, "1 3 4")]);
+        var n1 = new ScriptedRaft(members, log: [MembershipEntry(1, 1, "1 3 4")]);
         n1.Raft.NotifyIfNotMember(N2, new NodeIdentity(directory));
         (NodeId, IdentityNotice)[] expected = known is { } value ? [(N2, new IdentityNotice(1, new NodeIdentity((ulong)value), default, default))] : [];
         Assert.Equal(expected, Notices(n1));

@@ -75,7 +75,7 @@ public sealed class AddressBookTests
     [Fact]
     public void An_address_that_is_tried_stays_first_until_another_is_hinted()
     {
-        Assert.False(_book.Try(N2, "new:1"));
+        Assert.False(_book.TryPreferredAddress(N2, "new:1"));
         _book.Keep(N2);
         _book.Keep(N2, "new:1");
         Assert.Equal("new:1 log:1 file:1", _links.To(N2));

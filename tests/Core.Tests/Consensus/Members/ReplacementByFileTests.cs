@@ -36,7 +36,7 @@ public sealed class ReplacementByFileTests
     [Fact]
     public void A_learner_that_only_the_file_lists_is_added_at_the_files_address_before_it_responds()
     {
-        var cluster = new AddressedCluster(3, AddressedCluster.Named(4, MembershipRole.Learner));
+        var cluster = new AddressedCluster(3, AddressedCluster.MemberWithAddress(4, MembershipRole.Learner));
         ReplacementStep step = cluster[1].Node.Advance(Replacement.Of(N4, cluster[1].Raft), cluster.Now);
         Assert.Equal(MembershipTarget.Learner, step.Change);
         Assert.Equal("n4:1", cluster[1].Raft.Membership.Find(N4)?.Address);
@@ -45,7 +45,7 @@ public sealed class ReplacementByFileTests
     [Fact]
     public void A_voter_that_only_the_file_lists_was_never_a_member_and_any_other_id_is_unknown()
     {
-        var cluster = new AddressedCluster(3, AddressedCluster.Named(4, MembershipRole.Voter));
+        var cluster = new AddressedCluster(3, AddressedCluster.MemberWithAddress(4, MembershipRole.Voter));
         Assert.Equal(ReplacementReason.NeverMember, Replace(cluster, N4).Reason);
         Assert.Equal(ReplacementReason.Unknown, Replace(cluster, new NodeId(5)).Reason);
     }

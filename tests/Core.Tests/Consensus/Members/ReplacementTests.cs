@@ -41,11 +41,11 @@ public sealed class ReplacementTests
         Cluster cluster = Formed();
         cluster[3].Wipe();
         var replacement = new Replacement(N3, isListed: true);
-        while (Step(cluster, 1, replacement) is var step && step.Change != MembershipTarget.Voter) Turn(cluster, 1);
+        while (Step(cluster, 1, replacement) is var step && step.Change != MembershipTarget.Voter) RunHeartbeatRound(cluster, 1);
         cluster[3].DiskIsSlow = true;
         for (int i = 0; i < 5; i++)
         {
-            Turn(cluster, 1);
+            RunHeartbeatRound(cluster, 1);
             Assert.Equal(new ReplacementStep(ReplacementStage.Waits, ReplacementReason.NotCaughtUp), Step(cluster, 1, replacement));
         }
 
@@ -62,8 +62,8 @@ public sealed class ReplacementTests
             Cluster cluster = Formed();
             cluster[3].Wipe();
             var replacement = new Replacement(N3, isListed: true);
-            while (Step(cluster, 1, replacement) is var step && step.Change != last) Turn(cluster, 1);
-            Turn(cluster, 1);
+            while (Step(cluster, 1, replacement) is var step && step.Change != last) RunHeartbeatRound(cluster, 1);
+            RunHeartbeatRound(cluster, 1);
             cluster.Campaign(2);
             Assert.True(cluster[1].Raft.TransferLeadership(new NodeId(2), cluster.Now));
             cluster[1].Pump();
@@ -84,10 +84,10 @@ public sealed class ReplacementTests
         var replacement = new Replacement(N3, isListed: true);
         Assert.Equal(new ReplacementStep(ReplacementStage.Waits, ReplacementReason.NotHeard), Step(cluster, 1, replacement));
         cluster.Cut(3);
-        Turn(cluster, 1);
+        RunHeartbeatRound(cluster, 1);
         Assert.Equal(new ReplacementStep(ReplacementStage.Waits, ReplacementReason.NotHeard), Step(cluster, 1, replacement));
         cluster.Heal();
-        Turn(cluster, 1);
+        RunHeartbeatRound(cluster, 1);
         Assert.Equal(new ReplacementStep(ReplacementStage.Refused, ReplacementReason.NotReplaced), Step(cluster, 1, replacement));
         Assert.False(replacement.HasBegun);
     }
@@ -110,9 +110,9 @@ public sealed class ReplacementTests
         Assert.Equal(new ReplacementStep(ReplacementStage.Refused, ReplacementReason.NeverMember), Step(cluster, 1, added));
 
         // The snapshot removes the first entries, and with them the record of earlier members.
-        Turn(cluster, 1);
+        RunHeartbeatRound(cluster, 1);
         cluster[1].SaveSnapshot();
-        Turn(cluster, 1);
+        RunHeartbeatRound(cluster, 1);
         Assert.Equal(ReplacementReason.NeverMember, Step(cluster, 1, added).Reason);
         Assert.False(added.HasBegun);
     }
@@ -127,11 +127,11 @@ public sealed class ReplacementTests
         var last = new NodeId(voters);
         cluster[voters].Wipe();
         var replacement = new Replacement(last, isListed: true);
-        while (Step(cluster, 1, replacement).Change != MembershipTarget.Removed) Turn(cluster, 1);
-        for (int i = 0; i < 3; i++) Turn(cluster, 1);
+        while (Step(cluster, 1, replacement).Change != MembershipTarget.Removed) RunHeartbeatRound(cluster, 1);
+        for (int i = 0; i < 3; i++) RunHeartbeatRound(cluster, 1);
         cluster[1].SaveSnapshot();
         cluster[1].Propose(1);
-        Turn(cluster, 1);
+        RunHeartbeatRound(cluster, 1);
         Assert.False(cluster[1].Raft.Membership.IsMember(last));
         Assert.Equal(ReplacementStage.Done, Drive(cluster, 1, new Replacement(last, isListed: true)).Stage);
     }
@@ -154,7 +154,7 @@ public sealed class ReplacementTests
     {
         Cluster cluster = Formed();
         cluster[3].Wipe();
-        Turn(cluster, 1);
+        RunHeartbeatRound(cluster, 1);
         cluster.Cut(2);
         cluster.Pass(cluster.Options.ElectionTimeoutMax);
         var replacement = new Replacement(N3, isListed: true);
@@ -167,10 +167,10 @@ public sealed class ReplacementTests
     public void A_stale_copy_of_the_members_directory_is_rejected_until_it_has_been_emptied()
     {
         Cluster cluster = Formed();
-        cluster[3].TakeImage();
+        cluster[3].CopyDirectory();
         cluster[3].Restart();
         cluster[3].Pump();
-        for (int i = 0; i < 3; i++) Turn(cluster, 1);
+        for (int i = 0; i < 3; i++) RunHeartbeatRound(cluster, 1);
         cluster[3].Rollback();
         cluster.Deliver(3, 1, new StaleTerm(0));
         ReplacementStep end = Drive(cluster, 1, new Replacement(N3, isListed: true));
@@ -190,7 +190,7 @@ public sealed class ReplacementTests
             ReplacementStep step = Step(cluster, leader, replacement);
             if (step.Change is { } change) changes?.Add(change);
             if (step.Stage != ReplacementStage.Waits) return step;
-            Turn(cluster, leader);
+            RunHeartbeatRound(cluster, leader);
         }
 
         throw new InvalidOperationException("no end");
@@ -203,7 +203,7 @@ public sealed class ReplacementTests
         return step;
     }
 
-    private static void Turn(Cluster cluster, uint leader)
+    private static void RunHeartbeatRound(Cluster cluster, uint leader)
     {
         cluster.Run();
         cluster.RunHeartbeat(leader);

@@ -62,9 +62,9 @@ public sealed class RouteChangeTests
         _book.Keep(N2, "hint:1");
         _book.Keep(N2, "hint:1");
         Assert.Equal("n2:1", _book.AddressOf(N2));
-        Assert.False(_book.Try(N2, "hint:1"));
+        Assert.False(_book.TryPreferredAddress(N2, "hint:1"));
         Assert.Equal("hint:1", _book.AddressOf(N2));
         _n1.Connections[N2] = "hint:1";
-        Assert.True(_book.Try(N2, "hint:1"));
+        Assert.True(_book.TryPreferredAddress(N2, "hint:1"));
     }
 }

@@ -28,12 +28,12 @@ public sealed class FeatureLevelTests
 
         cluster[3].Level = FeatureLevel.Newest;
         cluster[3].Restart();
-        Settle(cluster);
+        RunHeartbeatRounds(cluster);
         Assert.Equal(Older, leader.Raft.Membership.Level);
         Assert.Equal((MembershipStatus.Proposed, FeatureLevel.Newest), Raise(cluster, leader));
         Assert.Equal((MembershipStatus.Unchanged, FeatureLevel.Newest), Raise(cluster, leader));
         leader.Propose(2);
-        Settle(cluster);
+        RunHeartbeatRounds(cluster);
         RaftNode follower = cluster[2].Raft;
         Assert.Equal(FeatureLevel.Newest, follower.Membership.Level);
         Assert.Equal(FeatureLevel.Newest, follower.Log[follower.Log.LastIndex].Stamp.Level);
@@ -101,7 +101,7 @@ public sealed class FeatureLevelTests
         return (status, newest);
     }
 
-    private static void Settle(Cluster cluster)
+    private static void RunHeartbeatRounds(Cluster cluster)
     {
         for (int i = 0; i < 3; i++)
         {

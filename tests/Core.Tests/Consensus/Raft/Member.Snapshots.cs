@@ -12,7 +12,7 @@ internal sealed partial class Member
     public const int SnapshotBytes = 1000;
 
     private readonly Dictionary<(SnapshotId Snapshot, long Offset), int> _sent = [];
-    private readonly Dictionary<SnapshotId, long> _parts = [];
+    private readonly Dictionary<SnapshotId, long> _receivedBytes = [];
     private SnapshotId _snapshot;
 
     /// <summary>The applied index, up to which the log may be compacted. By default everything counts as applied.</summary>
@@ -69,7 +69,7 @@ internal sealed partial class Member
             case SnapshotRequest.Keep:
                 break;
             case SnapshotRequest.Remove remove:
-                _parts.Remove(remove.Snapshot);
+                _receivedBytes.Remove(remove.Snapshot);
                 if (_snapshot == remove.Snapshot) _snapshot = Raft.Snapshot;
                 break;
             default:
@@ -79,9 +79,9 @@ internal sealed partial class Member
 
     private void Store(SnapshotRequest.Store store)
     {
-        long have = _parts.GetValueOrDefault(store.Snapshot);
+        long have = _receivedBytes.GetValueOrDefault(store.Snapshot);
         if (store.Offset == have) have += store.Bytes.Length;
-        _parts[store.Snapshot] = have;
+        _receivedBytes[store.Snapshot] = have;
         if (have < store.Snapshot.Bytes)
         {
             Raft.OnSnapshotStored(store.Snapshot, have, _cluster.Now);

@@ -32,7 +32,7 @@ internal sealed partial class Member
     private Incarnation _incarnation;
     private uint _nonces;
     private PastLives _past;
-    private (HardState HardState, Entry[] Entries, Incarnation Life, PastLives Past) _image;
+    private (HardState HardState, Entry[] Entries, Incarnation Life, PastLives Past) _directoryCopy;
 
     public Member(Cluster cluster, uint id, HardState hardState, ReadOnlySpan<Entry> entries)
     {
@@ -93,13 +93,13 @@ internal sealed partial class Member
     }
 
     /// <summary>Takes a copy of the directory for <see cref="Rollback"/> to restore.</summary>
-    public void TakeImage() => _image = (_hardState, [.. _disk], _incarnation, _past);
+    public void CopyDirectory() => _directoryCopy = (_hardState, [.. _disk], _incarnation, _past);
 
     /// <summary>Restarts the node on the directory as it was when the copy was taken.</summary>
     /// <param name="starts">The number of times that the process is started on the copy, at least one.</param>
     public void Rollback(int starts = 1)
     {
-        (_hardState, Entry[] entries, _incarnation, _past) = _image;
+        (_hardState, Entry[] entries, _incarnation, _past) = _directoryCopy;
         _disk.Clear();
         _disk.AddRange(entries);
         _committed = 0;

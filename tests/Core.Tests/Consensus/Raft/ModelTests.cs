@@ -17,7 +17,7 @@ public sealed class ModelTests
     {
         for (uint voters = 1; voters <= 9; voters++)
         {
-            Membership membership = Of(voters);
+            Membership membership = MembershipWithVoters(voters);
             Assert.True(2 * membership.Majority > voters);
             Assert.True(2 * (membership.Majority - 1) <= voters);
         }
@@ -30,7 +30,7 @@ public sealed class ModelTests
         Gen<long[]> values = Gen.Choose(1, 9).SelectMany(count => value.ArrayOf(count));
         return Prop.ForAll(values.ToArbitrary(), reached =>
         {
-            Membership membership = Of((uint)reached.Length);
+            Membership membership = MembershipWithVoters((uint)reached.Length);
             long model = reached.Where(candidate => reached.Count(other => other >= candidate) >= membership.Majority).Max();
             return Membership.ReachedByMajority(reached.ToArray()) == model;
         });
@@ -150,7 +150,7 @@ public sealed class ModelTests
         Assert.Throws<InvariantViolationException>(() => window.Add(2, 1));
     }
 
-    private static Membership Of(uint voters)
+    private static Membership MembershipWithVoters(uint voters)
     {
         var ids = new NodeId[voters];
         for (uint i = 0; i < voters; i++) ids[i] = new NodeId(i + 1);

@@ -35,7 +35,7 @@ public sealed class PermitTests
     [Fact]
     public void A_leader_that_is_no_longer_a_member_serves_no_lease_read()
     {
-        ScriptedRaft node = Leading(new() { AreNamed = true }).TimeOut().Confirmed(2);
+        ScriptedRaft node = Leading(new() { AreDirectoriesKnown = true }).TimeOut().Confirmed(2);
         node.From(2, new IdentityNotice(4, new NodeIdentity(77), default, At(4, 9)));
         Assert.True(node.Raft.HoldsLeaseAt(node.Now));
         _gate.AfterApplying(node.Raft, 4, isHidden: false, node.Now);

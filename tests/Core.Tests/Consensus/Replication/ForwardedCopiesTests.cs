@@ -25,27 +25,27 @@ public sealed class ForwardedCopiesTests
     public void A_copy_is_classified_by_what_was_rejected_and_seen_for_its_sender_range_and_term(uint from, ulong id, long term, string expected)
     {
         Assert.True(_copies.TryBarFirst(N2, 5, 1));
-        _copies.Note(N2, 7, 1);
-        Assert.Equal(expected, _copies.Note(new NodeId(from), id, term).ToString());
+        _copies.RecordArrival(N2, 7, 1);
+        Assert.Equal(expected, _copies.RecordArrival(new NodeId(from), id, term).ToString());
     }
 
     [Fact]
     public void Beyond_the_limit_of_ranges_no_copy_in_a_new_one_is_known_to_be_the_first()
     {
-        for (ulong range = 0; range < 1024; range++) Assert.Equal(ForwardedCopy.First, _copies.Note(N2, range << 32, 1));
-        Assert.Equal(ForwardedCopy.Later, _copies.Note(N3, 0, 1));
-        Assert.Equal(ForwardedCopy.First, _copies.Note(N2, 1, 1));
+        for (ulong range = 0; range < 1024; range++) Assert.Equal(ForwardedCopy.First, _copies.RecordArrival(N2, range << 32, 1));
+        Assert.Equal(ForwardedCopy.Later, _copies.RecordArrival(N3, 0, 1));
+        Assert.Equal(ForwardedCopy.First, _copies.RecordArrival(N2, 1, 1));
     }
 
     [Fact]
     public void A_rejection_by_the_log_is_certain_only_for_the_last_copy_and_bars_further_ones()
     {
         var follower = new NodeId(2);
-        _copies.Note(follower, 5, term: 1);
-        _copies.Note(follower, 5, term: 1);
+        _copies.RecordArrival(follower, 5, term: 1);
+        _copies.RecordArrival(follower, 5, term: 1);
         _copies.OnLaterCopyProposed(index: 12);
         Assert.False(_copies.TryBarAfter(index: 10, follower, 5));
         Assert.True(_copies.TryBarAfter(index: 12, follower, 5));
-        Assert.Equal([ForwardedCopy.Barred, ForwardedCopy.First], [_copies.Note(follower, 5, term: 1), _copies.Note(follower, 6, term: 1)]);
+        Assert.Equal([ForwardedCopy.Barred, ForwardedCopy.First], [_copies.RecordArrival(follower, 5, term: 1), _copies.RecordArrival(follower, 6, term: 1)]);
     }
 }

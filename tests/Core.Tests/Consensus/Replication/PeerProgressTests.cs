@@ -19,7 +19,7 @@ public sealed class PeerProgressTests
     [InlineData(ReplicationState.Snapshot)]
     public void A_reset_forgets_everything(ReplicationState state)
     {
-        PeerProgress peer = In(state);
+        PeerProgress peer = PeerInState(state);
         (peer.ConfirmedRound, peer.CommitSent, peer.AbandonedAt) = (3, 4, Ms(1));
         peer.Reset(31, Ms(5));
         AssertProbes(peer, match: 0, next: 31);
@@ -29,7 +29,7 @@ public sealed class PeerProgressTests
     [Fact]
     public void A_recovery_keeps_what_is_known_of_rounds_and_a_reset_keeps_neither()
     {
-        PeerProgress peer = In(ReplicationState.Replicate);
+        PeerProgress peer = PeerInState(ReplicationState.Replicate);
         peer.ConfirmedRound = 3;
         peer.OnForked(31, round: 4);
         peer.BeginRecovery(Recovering, 32, Ms(5));
@@ -43,7 +43,7 @@ public sealed class PeerProgressTests
     [InlineData(ReplicationState.Replicate)]
     public void A_new_incarnation_is_probed_from_the_end_of_the_log(ReplicationState state)
     {
-        PeerProgress peer = In(state);
+        PeerProgress peer = PeerInState(state);
         peer.CommitSent = 4;
         peer.BeginLife(31);
         AssertProbes(peer, match: 0, next: 31);
@@ -53,7 +53,7 @@ public sealed class PeerProgressTests
     [Fact]
     public void A_new_incarnation_continues_its_snapshot_transfer()
     {
-        PeerProgress peer = In(ReplicationState.Snapshot);
+        PeerProgress peer = PeerInState(ReplicationState.Snapshot);
         peer.BeginLife(31);
         Assert.Equal((ReplicationState.Snapshot, 0, 11), (peer.State, peer.Match, peer.Next));
     }
@@ -63,7 +63,7 @@ public sealed class PeerProgressTests
     [InlineData(ReplicationState.Snapshot)]
     public void A_replaced_peer_holds_nothing_and_counts_again_when_it_is_identified(ReplicationState state)
     {
-        PeerProgress peer = In(state);
+        PeerProgress peer = PeerInState(state);
         peer.BecomeReplaced(31, round: 4);
         AssertProbes(peer, match: 0, 31);
         Assert.Equal((4, 4, false), (peer.ReplacedInRound, peer.ForkedInRound, peer.Counts));
@@ -78,7 +78,7 @@ public sealed class PeerProgressTests
     [InlineData(-5, true)]
     public void After_a_fork_only_acknowledgements_of_later_rounds_are_trusted(long round, bool isBelieved)
     {
-        PeerProgress peer = In(ReplicationState.Replicate);
+        PeerProgress peer = PeerInState(ReplicationState.Replicate);
         peer.OnForked(31, round: 4);
         Assert.Equal(isBelieved, peer.Believes(new AppendAccepted(1, At(1, 10), round)));
     }
@@ -90,7 +90,7 @@ public sealed class PeerProgressTests
     [InlineData(0, 10, true, true)]
     public void A_recovering_peer_is_trusted_in_that_recovery_or_when_it_has_reached_the_target(ulong recovery, long match, bool isBelieved, bool counts)
     {
-        PeerProgress peer = In(ReplicationState.Replicate);
+        PeerProgress peer = PeerInState(ReplicationState.Replicate);
         peer.BeginRecovery(Recovering, 11, Ms(5));
         Assert.Equal((isBelieved, counts), (peer.Believes(new AppendAccepted(1, At(1, match), 0, recovery)), peer.Counts));
     }
@@ -98,7 +98,7 @@ public sealed class PeerProgressTests
     [Fact]
     public void A_probe_is_repeated_while_it_asks_for_the_same_position()
     {
-        PeerProgress peer = In(ReplicationState.Probe);
+        PeerProgress peer = PeerInState(ReplicationState.Probe);
         Assert.True(peer.IsProbeRepeated);
         Assert.True(peer.OnRejected(10, agreeAt: 4));
         Assert.False(peer.IsProbeRepeated);
@@ -112,7 +112,7 @@ public sealed class PeerProgressTests
     [InlineData(100, true)]
     public void A_probe_may_be_sent_again_after_its_timeout(int ms, bool mayBeSent)
     {
-        PeerProgress peer = In(ReplicationState.Probe);
+        PeerProgress peer = PeerInState(ReplicationState.Probe);
         peer.RetryProbe(Ms(1 + ms), Ms(100));
         Assert.Equal(mayBeSent, peer.ProbeSentAt is null);
     }
@@ -120,7 +120,7 @@ public sealed class PeerProgressTests
     [Fact]
     public void Pipelining_begins_after_the_index_that_a_probe_has_matched()
     {
-        PeerProgress peer = In(ReplicationState.Probe);
+        PeerProgress peer = PeerInState(ReplicationState.Probe);
         peer.OnAccepted(4, firstIndex: 1);
         Assert.Equal((ReplicationState.Replicate, 4, 5), (peer.State, peer.Match, peer.Next));
     }
@@ -130,7 +130,7 @@ public sealed class PeerProgressTests
     [InlineData(20, ReplicationState.Replicate)]
     public void A_transfer_ends_when_the_log_can_continue_from_the_acknowledged_index(long match, ReplicationState state)
     {
-        PeerProgress peer = In(ReplicationState.Snapshot);
+        PeerProgress peer = PeerInState(ReplicationState.Snapshot);
         Assert.Equal(0, peer.Inflight.Count);
         peer.OnAccepted(match, firstIndex: 21);
         Assert.Equal(state, peer.State);
@@ -139,10 +139,10 @@ public sealed class PeerProgressTests
     [Fact]
     public void An_acknowledgement_that_cannot_be_compared_moves_a_probe_back_and_otherwise_only_frees_the_window()
     {
-        PeerProgress probed = In(ReplicationState.Probe);
+        PeerProgress probed = PeerInState(ReplicationState.Probe);
         probed.OnClaim(4);
         AssertProbes(probed, match: 0, next: 5);
-        PeerProgress pipelined = In(ReplicationState.Replicate);
+        PeerProgress pipelined = PeerInState(ReplicationState.Replicate);
         pipelined.OnClaim(8);
         Assert.Equal((5, 11, 1), (pipelined.Match, pipelined.Next, pipelined.Inflight.Count));
     }
@@ -153,7 +153,7 @@ public sealed class PeerProgressTests
     [InlineData(8, 2, 6)]
     public void A_rejection_ends_pipelining_and_probes_between_the_match_and_the_rejected_position(long rejected, long agreeAt, long next)
     {
-        PeerProgress peer = In(ReplicationState.Replicate);
+        PeerProgress peer = PeerInState(ReplicationState.Replicate);
         Assert.True(peer.OnRejected(rejected, agreeAt));
         AssertProbes(peer, match: 5, next);
     }
@@ -162,7 +162,7 @@ public sealed class PeerProgressTests
     [InlineData(ReplicationState.Probe, 9)]
     [InlineData(ReplicationState.Replicate, 5)]
     [InlineData(ReplicationState.Snapshot, 10)]
-    public void A_late_rejection_is_ignored(ReplicationState state, long rejected) => Assert.False(In(state).OnRejected(rejected, 0));
+    public void A_late_rejection_is_ignored(ReplicationState state, long rejected) => Assert.False(PeerInState(state).OnRejected(rejected, 0));
 
     [Fact]
     public void A_new_peer_counts_from_the_next_round_and_takes_its_attributes_from_the_membership()
@@ -177,7 +177,7 @@ public sealed class PeerProgressTests
     }
 
     /// <summary>Next is 11. Either a probe is in flight, or 5 is matched and two messages are in flight, or a snapshot has replaced them.</summary>
-    private static PeerProgress In(ReplicationState state)
+    private static PeerProgress PeerInState(ReplicationState state)
     {
         var peer = new PeerProgress(N2, new RaftOptions());
         peer.Reset(state == ReplicationState.Probe ? 11 : 6, TimeSpan.Zero);

@@ -20,13 +20,13 @@ internal sealed class FreeSpaceLog : ILogStorage
     {
         get
         {
-            Looks++;
+            FreeSpaceChecks++;
             return IsBoundless ? long.MaxValue : FreeSpace;
         }
     }
 
     /// <summary>The number of times that <see cref="FreeBytes"/> was read.</summary>
-    public int Looks { get; private set; }
+    public int FreeSpaceChecks { get; private set; }
 
     /// <summary>Whether the log is unable to measure its free space.</summary>
     public bool IsBoundless { get; set; }
@@ -60,7 +60,7 @@ internal sealed class FreeSpaceLog : ILogStorage
         if (batch.DropBefore is not null) FreeSpace += SpaceFreedByDrop;
         if (batch.TruncateFrom is not null) FreeSpace += SpaceFreedByCut;
         Committed.Add(batch.Committed);
-        Calls.Add(string.Join(", ", Parts(batch)));
+        Calls.Add(string.Join(", ", DescribeContents(batch)));
     }
 
     public void Sync() => Calls.Add("sync");
@@ -73,7 +73,7 @@ internal sealed class FreeSpaceLog : ILogStorage
     {
     }
 
-    public static IEnumerable<string> Parts(PersistBatch batch)
+    public static IEnumerable<string> DescribeContents(PersistBatch batch)
     {
         if (batch.DropBefore is { } before) yield return $"drop {before}";
         if (batch.HardState is { } hardState) yield return $"term {hardState.Term}";

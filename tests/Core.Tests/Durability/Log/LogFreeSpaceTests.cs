@@ -42,7 +42,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     public void Free_space_is_not_measured_if_no_snapshot_needs_any()
     {
         _log.FreeSpace = 0;
-        Assert.Equal((true, false, 0), (_freeSpace.Admits(Command, 300), _freeSpace.IsFull, _log.Looks));
+        Assert.Equal((true, false, 0), (_freeSpace.Admits(Command, 300), _freeSpace.IsFull, _log.FreeSpaceChecks));
     }
 
     /// <summary>The command takes 300 bytes and 100 of the margin.</summary>
@@ -51,12 +51,12 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(2499, 100, false, 1)]
     [InlineData(2499, 100, true, 0)]
     [InlineData(1500, 0, false, 0)]
-    public void Free_space_is_measured_after_each_write_when_it_is_below_twice_the_reserved_amount(long free, long written, bool isDuringSnapshot, int looks)
+    public void Free_space_is_measured_after_each_write_when_it_is_below_twice_the_reserved_amount(long free, long written, bool isDuringSnapshot, int measurements)
     {
-        Look(free, isDuringSnapshot);
+        MeasureFreeSpace(free, isDuringSnapshot);
         if (written > 0) Write(written);
         Assert.True(_freeSpace.Admits(Command, 300));
-        Assert.Equal(1 + looks, _log.Looks);
+        Assert.Equal(1 + measurements, _log.FreeSpaceChecks);
     }
 
     [Theory]
@@ -64,7 +64,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(101, false)]
     public void During_a_snapshot_only_the_logs_own_writes_count(long written, bool isAdmitted)
     {
-        Look(1500, isDuringSnapshot: true);
+        MeasureFreeSpace(1500, isDuringSnapshot: true);
         _log.FreeSpace = 0;
         Write(written);
         Assert.Equal(isAdmitted, _freeSpace.Admits(Command, 300));
@@ -75,28 +75,28 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(true, true, 0)]
     [InlineData(false, false, 0)]
     [InlineData(false, true, 0)]
-    public void Free_space_is_measured_once_when_a_snapshot_has_ended(bool wasDuringSnapshot, bool isDuringSnapshot, int looks)
+    public void Free_space_is_measured_once_when_a_snapshot_has_ended(bool wasDuringSnapshot, bool isDuringSnapshot, int measurements)
     {
-        Look(9000, wasDuringSnapshot);
+        MeasureFreeSpace(9000, wasDuringSnapshot);
         Add(isDuringSnapshot);
         Add(isDuringSnapshot);
         Assert.True(_freeSpace.Admits(Command, 300));
         Assert.True(_freeSpace.Admits(Command, 300));
-        Assert.Equal(1 + looks, _log.Looks);
+        Assert.Equal(1 + measurements, _log.FreeSpaceChecks);
     }
 
     [Theory]
     [InlineData(499, false, 0)]
     [InlineData(500, false, 1)]
     [InlineData(500, true, 0)]
-    public void Free_space_is_measured_once_after_the_configured_number_of_bytes(long written, bool isDuringSnapshot, int looks)
+    public void Free_space_is_measured_once_after_the_configured_number_of_bytes(long written, bool isDuringSnapshot, int measurements)
     {
         Add(isDuringSnapshot);
         _freeSpace.MeasureIfNeeded();
         Write(written);
         _freeSpace.MeasureIfNeeded();
         _freeSpace.MeasureIfNeeded();
-        Assert.Equal(1 + looks, _log.Looks);
+        Assert.Equal(1 + measurements, _log.FreeSpaceChecks);
     }
 
     [Theory]
@@ -106,7 +106,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(true, 4901, 4901)]
     public void During_a_snapshot_a_later_measurement_counts_only_if_it_finds_more_than_expected(bool isDuringSnapshot, long found, long counted)
     {
-        Look(5000, isDuringSnapshot);
+        MeasureFreeSpace(5000, isDuringSnapshot);
         Write(100);
         _log.FreeSpace = found;
         _freeSpace.MeasurePeriodically();
@@ -118,7 +118,7 @@ public sealed class LogFreeSpaceTests : IDisposable
     private void Add(bool isDuringSnapshot = false) =>
         _freeSpace.OnAdded(new PersistBatch { LeavesFree = 1000, FullBelow = 2000, IsBesideSnapshot = isDuringSnapshot });
 
-    private void Look(long free, bool isDuringSnapshot)
+    private void MeasureFreeSpace(long free, bool isDuringSnapshot)
     {
         _log.FreeSpace = free;
         Add(isDuringSnapshot);

@@ -90,7 +90,7 @@ public sealed class LogPartsTests
         for (_parts.Begin(batch, 200); !_parts.IsDone; _parts.OnWritten())
         {
             PersistBatch part = _parts.Current;
-            List<string> words = [.. FreeSpaceLog.Parts(part)];
+            List<string> words = [.. FreeSpaceLog.DescribeContents(part)];
             if (part.FilledThrough > 0) words.Add($"through {part.FilledThrough}");
             if (part.Committed > 0) words.Add($"committed {part.Committed}");
             if (_parts.ClosesGap) words.Add("closes the gap");

@@ -20,7 +20,7 @@ public sealed class SnapshotPaceTests
     [InlineData(100, false)]
     public void A_save_rests_between_its_steps_unless_the_log_is_outgrowing_it(int entriesMeanwhile, bool rests)
     {
-        var node = new ScriptedNode(Usual with { Snapshots = new SnapshotPolicy { LogBytesMax = 4_000 } });
+        var node = new ScriptedNode(DefaultOptions with { Snapshots = new SnapshotPolicy { LogBytesMax = 4_000 } });
         node.Follow(2, term: 1);
         node.Apply();
         Assert.True(node.Node.SaveSnapshot());
@@ -41,7 +41,7 @@ public sealed class SnapshotPaceTests
         using var files = new ScriptedSnapshotStorage();
         var read = new SnapshotRequest.Read(new NodeId(2), 1, new SnapshotId(new LogPosition(1, 9), 100, 0), 0, 10);
         var thread = new SlowThread([read]) { AppliedIndex = hasWriters ? 1 : 0 };
-        new SnapshotLoop(new SnapshotWork(files, 2, new ScriptedNode(Usual).Node.BeginRestore), thread).Run();
+        new SnapshotLoop(new SnapshotWork(files, 2, new ScriptedNode(DefaultOptions).Node.BeginRestore), thread).Run();
         Assert.IsType<SnapshotResult.BytesRead>(thread.Result);
         Assert.Equal(hasWriters, thread.HasRested);
     }

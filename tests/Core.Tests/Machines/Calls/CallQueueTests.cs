@@ -23,10 +23,10 @@ public sealed class CallQueueTests
     public void No_more_attempts_run_than_allowed_and_a_replaced_state_begins_none_twice()
     {
         CallQueue queue = QueueOf(concurrency: 3);
-        Place(2);
+        PlaceOrders(2);
         TriedCall[] running = Drain(queue, TimeSpan.Zero);
         _test.ReloadsState = true;
-        Place(3);
+        PlaceOrders(3);
 
         Assert.Equal(["invoice/0", "invoice/1", "invoice/2"], running.Concat(Drain(queue, TimeSpan.Zero)).Select(tried => tried.Call.Id.Key));
     }
@@ -35,7 +35,7 @@ public sealed class CallQueueTests
     public void Each_pause_is_twice_the_last_up_to_the_longest()
     {
         CallQueue queue = QueueOf(concurrency: 1);
-        Place(1);
+        PlaceOrders(1);
         List<double> pauses = [];
         for (TimeSpan now = TimeSpan.Zero; pauses.Count < 90; now = queue.RetryAt!.Value)
         {
@@ -56,7 +56,7 @@ public sealed class CallQueueTests
         CallQueue queue = QueueOf(concurrency);
         FailAll(queue, calls: 50);
         Assert.NotEmpty(Drain(queue, Hour));
-        Place(1);
+        PlaceOrders(1);
         Assert.Equal("invoice/50", Assert.Single(Drain(queue, Hour)).Call.Id.Key);
     }
 
@@ -65,7 +65,7 @@ public sealed class CallQueueTests
     {
         CallQueue queue = QueueOf(concurrency: 1);
         FailAll(queue, calls: 1);
-        Place(10);
+        PlaceOrders(10);
         TriedCall first = Assert.Single(Drain(queue, Hour));
         Respond(queue, first);
         Assert.Contains("invoice/0", Drain(queue, Hour).Append(first).Select(tried => tried.Call.Id.Key));
@@ -85,10 +85,10 @@ public sealed class CallQueueTests
     [Fact]
     public void After_a_change_of_leader_old_calls_that_hang_delay_neither_the_newest_nor_a_new_one()
     {
-        Place(300);
+        PlaceOrders(300);
         CallQueue queue = QueueOf(concurrency: 16);
         Assert.Equal("invoice/299", Drain(queue, Hour)[0].Call.Id.Key);
-        Place(1);
+        PlaceOrders(1);
         Assert.Equal("invoice/300", Assert.Single(Drain(queue, Hour)).Call.Id.Key);
     }
 
@@ -97,14 +97,14 @@ public sealed class CallQueueTests
     [InlineData(true)]
     public void A_retry_starts_after_its_own_pause_whether_inherited_calls_fail_or_hang(bool inheritedCallsHang)
     {
-        Place(3_000);
+        PlaceOrders(3_000);
         CallQueue queue = QueueOf(concurrency: 16);
         while (queue.Next(Hour) is { } inherited)
         {
             if (!inheritedCallsHang) queue.OnFailed(inherited, "down", Hour);
         }
 
-        Place(1);
+        PlaceOrders(1);
         TimeSpan now = Hour;
         for (int failures = 1; failures <= 12; failures++)
         {
@@ -116,7 +116,7 @@ public sealed class CallQueueTests
     [Fact]
     public void Retries_of_newer_calls_do_not_starve_an_inherited_call()
     {
-        Place(1);
+        PlaceOrders(1);
         CallQueue queue = QueueOf(concurrency: 1);
         FailAll(queue, calls: 10);
         List<string> retried = [];
@@ -133,10 +133,10 @@ public sealed class CallQueueTests
     [Fact]
     public void An_inherited_call_ends_one_minute_after_its_deadline_and_delays_no_newer_call_that_is_due_first()
     {
-        Place(1);
+        PlaceOrders(1);
         BeginTerm();
         _test.Advance(TimeSpan.FromSeconds(10));
-        Place(1);
+        PlaceOrders(1);
         _test.Advance(Shop.CallTimeout + TimeSpan.FromSeconds(49));
         Assert.Equal(["1 Unknown"], _test.State.Results);
 
@@ -149,7 +149,7 @@ public sealed class CallQueueTests
     public void A_node_that_is_elected_again_keeps_its_outcome_past_the_grace_period()
     {
         CallQueue queue = QueueOf(concurrency: 1);
-        Place(2);
+        PlaceOrders(2);
         Reject(queue, Assert.Single(Drain(queue, TimeSpan.Zero)));
         queue.Close();
         BeginTerm();
@@ -187,7 +187,7 @@ public sealed class CallQueueTests
         List<string> repeats = [];
         for (TimeSpan now = Hour; repeats.Count < 20; now += TimeSpan.FromSeconds(1))
         {
-            Place(1);
+            PlaceOrders(1);
             TriedCall tried = Assert.Single(Drain(queue, now));
             if (tried.Failures > 0) repeats.Add(tried.Call.Id.Key);
             queue.OnFailed(tried, "down", now);
@@ -200,7 +200,7 @@ public sealed class CallQueueTests
     public void A_rejected_outcome_takes_no_slot_and_outlives_its_deadline_and_a_lapse_of_the_tenure()
     {
         CallQueue queue = QueueOf(concurrency: 1);
-        Place(2);
+        PlaceOrders(2);
         Reject(queue, Assert.Single(Drain(queue, TimeSpan.Zero)));
         queue.OnFailed(Assert.Single(Drain(queue, TimeSpan.Zero)), "down", TimeSpan.Zero);
         _test.Advance(Shop.CallTimeout * 2);
@@ -219,9 +219,9 @@ public sealed class CallQueueTests
     {
         CallQueue queue = QueueOf(concurrency: 4);
         FailAll(queue, calls: 1);
-        Place(1);
+        PlaceOrders(1);
         _test.Advance(Shop.CallTimeout / 2);
-        Place(1);
+        PlaceOrders(1);
         Service.LastDeadlineCheckTime = Shop.CallTimeout * 1.25;
         Assert.Equal("invoice/2", Assert.Single(Drain(queue, Hour)).Call.Id.Key);
         _test.Advance(Shop.CallTimeout * 0.75);
@@ -232,7 +232,7 @@ public sealed class CallQueueTests
     public void A_permanently_rejected_outcome_does_not_keep_others_from_the_log()
     {
         CallQueue queue = QueueOf(concurrency: 1);
-        Place(2);
+        PlaceOrders(2);
         while (queue.Next(TimeSpan.Zero) is { } tried) Reject(queue, tried);
         queue.OnRejected(queue.NextOffer(Hour)!, "too long", Hour);
         Assert.Equal("invoice/1", queue.NextOffer(queue.OfferAt!.Value)?.Call.Id.Key);
@@ -242,7 +242,7 @@ public sealed class CallQueueTests
     public void No_attempt_begins_while_rejected_outcomes_take_16_MiB()
     {
         CallQueue queue = QueueOf(concurrency: 1);
-        Place(100);
+        PlaceOrders(100);
         int asked = 0;
         for (; queue.Next(TimeSpan.Zero) is { } tried; asked++) Reject(queue, tried, bytes: 256 << 10);
         Assert.Equal(64, asked);
@@ -278,14 +278,14 @@ public sealed class CallQueueTests
     /// <summary>Makes all pending calls belong to an earlier term.</summary>
     private void BeginTerm() => Service.TermStartIndex = Service.Applied.PendingCalls.All[^1].Id.Index + 1;
 
-    private void Place(int count)
+    private void PlaceOrders(int count)
     {
         for (; count > 0; count--) _test.Send(new Order(_orders++));
     }
 
     private void FailAll(CallQueue queue, int calls)
     {
-        Place(calls);
+        PlaceOrders(calls);
         while (queue.Next(TimeSpan.Zero) is { } tried) queue.OnFailed(tried, "down", TimeSpan.Zero);
     }
 }

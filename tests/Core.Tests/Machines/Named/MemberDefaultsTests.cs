@@ -27,13 +27,13 @@ public sealed partial class MemberDefaultsTests
     [Fact]
     public void An_application_has_the_same_defaults_in_any_culture_and_with_a_generated_context()
     {
-        ImmutableSortedDictionary<string, string> usual = Of(new Everything()).Declared;
+        ImmutableSortedDictionary<string, string> usual = DefaultsOf(new Everything()).Declared;
         CultureInfo before = CultureInfo.CurrentCulture;
         CultureInfo.CurrentCulture = new CultureInfo("") { NumberFormat = { NumberDecimalSeparator = ",", NegativeSign = "~", NaNSymbol = "?" } };
         try
         {
-            Assert.Equal(usual, Of(new Everything()).Declared);
-            Assert.Equal(usual, Of(new Everything(), DefaultsContext.Default.Options).Declared);
+            Assert.Equal(usual, DefaultsOf(new Everything()).Declared);
+            Assert.Equal(usual, DefaultsOf(new Everything(), DefaultsContext.Default.Options).Declared);
         }
         finally
         {
@@ -45,28 +45,28 @@ public sealed partial class MemberDefaultsTests
 
     [Fact]
     public void New_members_renamed_types_wider_numbers_and_renumbered_names_change_no_default() =>
-        Assert.Null(Of(new Grown()).DifferenceFrom(Of(new Ten()).Declared));
+        Assert.Null(DefaultsOf(new Grown()).DifferenceFrom(DefaultsOf(new Ten()).Declared));
 
     [Fact]
     public void A_default_that_is_removed_or_becomes_null_is_a_change()
     {
-        Assert.Contains("state.Count has no default", Of(new Required(1)).DifferenceFrom(Of(new Ten()).Declared), StringComparison.Ordinal);
-        Assert.Contains("the default null", Of(new Nothing()).DifferenceFrom(Of(new Zero()).Declared), StringComparison.Ordinal);
+        Assert.Contains("state.Count has no default", DefaultsOf(new Required(1)).DifferenceFrom(DefaultsOf(new Ten()).Declared), StringComparison.Ordinal);
+        Assert.Contains("the default null", DefaultsOf(new Nothing()).DifferenceFrom(DefaultsOf(new Zero()).Declared), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Defaults_are_found_in_collections_derived_types_and_recursive_types()
     {
-        string? difference = Of(ImmutableList<Tree<Zero>>.Empty).DifferenceFrom(Of(ImmutableList<Tree<Ten>>.Empty).Declared);
+        string? difference = DefaultsOf(ImmutableList<Tree<Zero>>.Empty).DifferenceFrom(DefaultsOf(ImmutableList<Tree<Ten>>.Empty).Declared);
         Assert.Contains("state[].Leaves[].Count", difference, StringComparison.Ordinal);
-        Assert.Contains("state[](square).Side", Of(ImmutableList<Figure>.Empty).Declared.Keys);
+        Assert.Contains("state[](square).Side", DefaultsOf(ImmutableList<Figure>.Empty).Declared.Keys);
     }
 
     [Fact]
     public void The_commands_timers_and_events_of_a_service_count_and_its_queries_do_not() =>
         Assert.Equal(["Buy.Seats", "Expire.Grace", "Sold.Seats"], ((IDescribedStateMachine)new Shop()).FindDefaults().Declared.Keys);
 
-    private static MemberDefaults Of<TState>(TState initial, JsonSerializerOptions? json = null) =>
+    private static MemberDefaults DefaultsOf<TState>(TState initial, JsonSerializerOptions? json = null) =>
         ((IDescribedStateMachine)new Holder<TState>(initial, json)).FindDefaults();
 
     internal sealed record Everything(

@@ -102,7 +102,7 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
             Apply(command);
         _set.Publish(_index);
         Assert.Equal([Parts.Bytes("s"), Parts.Bytes("t"), A, Parts.Bytes(A, "x"), Parts.Bytes(A, "y"), B, Parts.Bytes(B, "z")], Pieces());
-        Assert.Equal((0, 0, 0), (_store.Held, _a.Held, _b.Held));
+        Assert.Equal((0, 0, 0), (_store.OpenCopies, _a.OpenCopies, _b.OpenCopies));
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class StateMachineSetTests : IStateMachineObserver, IDisposable
     public void A_disposed_restore_releases_every_part()
     {
         Read(B).Dispose();
-        Assert.Equal((0, 0, 0), (_store.Held, _a.Held, _b.Held));
+        Assert.Equal((0, 0, 0), (_store.OpenCopies, _a.OpenCopies, _b.OpenCopies));
     }
 
     [Fact]

@@ -140,7 +140,7 @@ public sealed class AppliedStateTests : IDisposable
         List<SnapshotSection> expected = hasData ? [SnapshotSection.Sessions, SnapshotSection.State] : [SnapshotSection.Omitted];
         if (!isInitial) expected.Insert(0, SnapshotSection.Membership);
         Assert.Equal([.. expected, SnapshotSection.Digest], Sections(capture));
-        Assert.Equal(0, _machine.Held);
+        Assert.Equal(0, _machine.OpenCopies);
     }
 
     [Fact]

@@ -19,7 +19,7 @@ internal sealed class TracedMachine : IStateMachine, IDisposable
     public int Restores { get; private set; }
 
     /// <summary>Captures and restores that have not been disposed of.</summary>
-    public int Held { get; private set; }
+    public int OpenCopies { get; private set; }
 
     public bool IsDisposed { get; private set; }
 
@@ -51,7 +51,7 @@ internal sealed class TracedMachine : IStateMachine, IDisposable
 
     private Copy Hold(List<string> state)
     {
-        Held++;
+        OpenCopies++;
         return new Copy(this, state);
     }
 
@@ -73,6 +73,6 @@ internal sealed class TracedMachine : IStateMachine, IDisposable
 
         public void Read(ReadOnlySpan<byte> piece) => state.Add(Encoding.UTF8.GetString(piece));
 
-        public void Dispose() => owner.Held--;
+        public void Dispose() => owner.OpenCopies--;
     }
 }

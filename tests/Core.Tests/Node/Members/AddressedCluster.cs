@@ -53,7 +53,7 @@ internal sealed class AddressedCluster
     private AddressedCluster(int voters, RaftOptions ofFirst, Member[] edits, Func<NodeId, NodeOptions, NodeOptions> configure)
     {
         _configure = configure;
-        _founders = [.. Enumerable.Range(1, voters).Select(id => Named((uint)id, MembershipRole.Voter))];
+        _founders = [.. Enumerable.Range(1, voters).Select(id => MemberWithAddress((uint)id, MembershipRole.Voter))];
         Member[] file = [.. edits.UnionBy(_founders, member => member.Id)];
         foreach (Member founder in _founders) Start(founder.Id, _founders, file, founder.Id.Value == 1 ? ofFirst : Options);
         Run(seconds: 3);
@@ -66,13 +66,13 @@ internal sealed class AddressedCluster
 
     public static AddressedCluster With(int voters, Func<NodeId, NodeOptions, NodeOptions> configure) => new(voters, Options, [], configure);
 
-    public static Member Named(uint id, MembershipRole role, MemberAttributes attributes = default) =>
+    public static Member MemberWithAddress(uint id, MembershipRole role, MemberAttributes attributes = default) =>
         new(new NodeId(id), role, Attributes: attributes, Address: $"n{id}:1");
 
     /// <summary>Starts a node on a new directory. Its file lists the founders, and the node itself as a learner.</summary>
     public Host StartLearner(uint id, MemberAttributes attributes = default)
     {
-        Member[] file = [.. _founders, Named(id, MembershipRole.Learner, attributes)];
+        Member[] file = [.. _founders, MemberWithAddress(id, MembershipRole.Learner, attributes)];
         return Start(new NodeId(id), file, file, Options);
     }
 

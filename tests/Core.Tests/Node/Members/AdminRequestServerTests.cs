@@ -27,7 +27,7 @@ public sealed class AdminRequestServerTests
         desk.Cluster.Cut(1);
         Assert.Equal(OrderStatus.Confirming, desk.AskAroundOneRound(MemberOrder.Transfer(N1)));
         desk.Cluster.Heal();
-        desk.Turn();
+        desk.RunHeartbeatRound();
         Assert.Equal(OrderStatus.Done, desk.Ask(MemberOrder.Transfer(N1)));
     }
 
@@ -59,7 +59,7 @@ public sealed class AdminRequestServerTests
         Assert.Equal(OrderStatus.NoQuorum, desk.AskAroundOneRound(request));
         Assert.Equal(("n1 n2 n3", NodeId.None), (desk.Raft.Membership.ToString(), desk.Raft.TransferTarget));
         desk.Cluster.Heal();
-        desk.Turn();
+        desk.RunHeartbeatRound();
         Assert.Equal(OrderStatus.Begun, desk.Ask(request));
     }
 
@@ -97,7 +97,7 @@ public sealed class AdminRequestServerTests
         var desk = new Desk(3);
         desk.Ask(MemberOrder.Transfer(N1));
         ulong token = desk.Token;
-        desk.Turn();
+        desk.RunHeartbeatRound();
         Assert.Equal(OrderStatus.Done, desk.Ask(MemberOrder.Transfer(N1)));
         desk.Token = token;
         Assert.Equal(OrderStatus.Expired, desk.Ask(MemberOrder.Transfer(N1)));
@@ -110,7 +110,7 @@ public sealed class AdminRequestServerTests
         MemberOrder promotion = MemberOrder.Change([N3], []);
         desk.Ask(promotion);
         Assert.Equal(MembershipStatus.Proposed, desk.Raft.ChangeMembership([new(N3, MembershipTarget.Learner)], desk.Cluster.Now));
-        desk.Turn();
+        desk.RunHeartbeatRound();
         Assert.Equal(desk.Raft.MembershipIndex, desk.Raft.CommitIndex);
         Assert.Equal(OrderStatus.Busy, desk.Ask(promotion));
         Assert.False(desk.Raft.Membership.IsVoter(N3));
@@ -123,7 +123,7 @@ public sealed class AdminRequestServerTests
         desk.Ask(MemberOrder.Transfer(N2));
         desk.Cluster.Deliver(2, 1, new StaleTerm(desk.Raft.Term + 1));
         desk.Cluster.Elect(1);
-        desk.Turn();
+        desk.RunHeartbeatRound();
         Assert.Equal(OrderStatus.Expired, desk.Ask(MemberOrder.Transfer(N2)));
     }
 
@@ -164,7 +164,7 @@ public sealed class AdminRequestServerTests
         {
             Cluster = new Cluster(nodes, learners: learners);
             Raft = Cluster.Elect(1).Raft;
-            Turn();
+            RunHeartbeatRound();
             var network = new LoneNode();
             _server = new AdminRequestServer(
                 Raft, new AddressBook(Raft, network, TimeSpan.FromMinutes(1)),
@@ -191,11 +191,11 @@ public sealed class AdminRequestServerTests
         public OrderStatus AskAroundOneRound(MemberOrder request)
         {
             Assert.Equal(OrderStatus.Confirming, Ask(request));
-            Turn();
+            RunHeartbeatRound();
             return Ask(request);
         }
 
-        public void Turn()
+        public void RunHeartbeatRound()
         {
             Cluster.RunHeartbeat(1);
             Cluster.Run();

@@ -83,7 +83,7 @@ public sealed class CallerTests
         Assert.DoesNotContain(CommandStatus.Applied, _cluster[2].Commands);
 
         Open((MarkOf("admin") with { Kind = CallerKind.SessionOwner }).ToArray());
-        _cluster[3].Node.SubmitOperation(1, CallerMark.Trusted.Before(new StoreCommand.Grant(0, 60_000).Encode().Span),
+        _cluster[3].Node.SubmitOperation(1, CallerMark.Trusted.PrependTo(new StoreCommand.Grant(0, 60_000).Encode().Span),
             _cluster.Now + TimeSpan.FromSeconds(5), _cluster.Now);
         _cluster.Run(seconds: 1);
         Assert.Equal(before + 2, _cluster[1].Node.Sessions);
@@ -106,7 +106,7 @@ public sealed class CallerTests
         Assert.NotNull(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isReauthorizedByLeader: false)?.FindUser("admin"));
     }
 
-    private void AddAdministrator() => Apply([.. RootAccount.Requiring, new(AccessAction.AddUser, "admin"), new(AccessAction.GrantRole, "admin", "root")]);
+    private void AddAdministrator() => Apply([.. RootAccount.EnablingCommands, new(AccessAction.AddUser, "admin"), new(AccessAction.GrantRole, "admin", "root")]);
 
     private CallerMark MarkOf(string user) => new(CallerKind.User, _cluster[1].Node.Access.State.FindUser(user)!.LoginId);
 

@@ -70,7 +70,7 @@ public sealed class QuotaCheckTests
         Assert.Null(Put("a/1", sequence: 3));
         Assert.Null(Put("a/2", sequence: 4));
 
-        _leader.Settle();
+        _leader.PumpAndPersist();
         _leader.Receive(2, new AppendAccepted(_leader.Raft.Term, _leader.Raft.Log[deletion].Position, _leader.Raft.Round));
         _leader.Pump();
 

@@ -28,7 +28,7 @@ public sealed class FollowerDigestTests
     public void A_follower_begins_no_comparison()
     {
         ScriptedNode node = Following(entries: 1);
-        node.Now += Usual.DigestInterval;
+        node.Now += DefaultOptions.DigestInterval;
         node.Pump();
         Assert.Empty(node.Take<DigestNotice>());
         Assert.False(node.Node.TryGetReportedDigest(new NodeId(2), out _, out _));
@@ -43,7 +43,7 @@ public sealed class FollowerDigestTests
         node.Follow(2, term: 2);
         node.Apply();
         node.Receive(2, new DigestNotice(term, 1, Other, ByMajority: false));
-        AssertUnmoved(node);
+        AssertNoMessagesOrMismatch(node);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class FollowerDigestTests
         node.Receive(2, new DigestNotice(1, 2, Other, ByMajority: false));
         node.Apply(kind: EntryKind.Omitted);
         node.Receive(2, new DigestNotice(1, 1, Other, ByMajority: false));
-        AssertUnmoved(node);
+        AssertNoMessagesOrMismatch(node);
     }
 
     [Fact]
@@ -64,15 +64,15 @@ public sealed class FollowerDigestTests
         node.Receive(3, new DigestNotice(1, 2, Other, ByMajority: true));
         node.Apply();
         Assert.Equal([(3, new DigestReport(1, 1, node.DigestAt(1)))], node.Take<DigestReport>());
-        AssertUnmoved(node);
+        AssertNoMessagesOrMismatch(node);
     }
 
     [Fact]
     public void A_digest_that_is_no_longer_known_is_not_compared()
     {
-        ScriptedNode node = Following(entries: 6, Usual with { DigestSpacing = 4 });
+        ScriptedNode node = Following(entries: 6, DefaultOptions with { DigestSpacing = 4 });
         node.Receive(2, new DigestNotice(1, 1, Other, ByMajority: false));
-        AssertUnmoved(node);
+        AssertNoMessagesOrMismatch(node);
     }
 
     [Fact]
@@ -107,12 +107,12 @@ public sealed class FollowerDigestTests
     {
         ScriptedNode node = Following();
         node.Append();
-        node.Settle();
+        node.PumpAndPersist();
         node.Receive(2, new DigestNotice(1, 1, Other, ByMajority: false));
         node.Commit();
-        node.Wait(Usual.Raft.ElectionTimeoutMax);
+        node.Wait(DefaultOptions.Raft.ElectionTimeoutMax);
         Assert.Equal((1L, 1L, NodeId.None), (node.Node.AppliedIndex, node.Raft.Term, node.Raft.Leader));
-        AssertUnmoved(node);
+        AssertNoMessagesOrMismatch(node);
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public sealed class FollowerDigestTests
         ScriptedNode node = Following(entries: 1);
         node.Follow(3, term: 2);
         node.Receive(3, new DigestNotice(2, 1, Other, ByMajority: true));
-        AssertUnmoved(node);
+        AssertNoMessagesOrMismatch(node);
     }
 
     [Fact]
@@ -158,7 +158,7 @@ public sealed class FollowerDigestTests
     [Fact]
     public void A_follower_that_is_reported_to_differ_serves_again_when_a_majority_of_those_it_asks_has_its_digest()
     {
-        ScriptedNode node = Accused(voters: 5);
+        ScriptedNode node = FollowerReportedToDiffer(voters: 5);
         ulong own = node.DigestAt(2);
         Assert.Equal([3u, 4, 5], node.Take<DigestNotice>().Where(sent => sent.Message == new DigestNotice(1, 2, own, false)).Select(sent => sent.To));
         node.Receive(3, new DigestReport(1, 2, own));
@@ -171,7 +171,7 @@ public sealed class FollowerDigestTests
     [Fact]
     public void A_follower_stops_when_a_majority_has_one_other_digest_and_a_repeated_notice_discards_no_response()
     {
-        ScriptedNode node = Accused(voters: 5);
+        ScriptedNode node = FollowerReportedToDiffer(voters: 5);
         node.Receive(3, new DigestReport(1, 2, Other));
         node.Receive(4, new DigestReport(1, 2, Other + 1));
         node.Receive(2, new DigestNotice(1, 2, Other, ByMajority: true));
@@ -181,7 +181,7 @@ public sealed class FollowerDigestTests
     [Fact]
     public void Responses_about_one_entry_do_not_count_for_the_next_one_that_is_asked_about()
     {
-        ScriptedNode node = Accused(voters: 5);
+        ScriptedNode node = FollowerReportedToDiffer(voters: 5);
         node.Receive(3, new DigestReport(1, 2, Other));
         node.Receive(2, new DigestNotice(1, 3, Other, ByMajority: true));
         node.Receive(4, new DigestReport(1, 3, Other));
@@ -194,7 +194,7 @@ public sealed class FollowerDigestTests
     [InlineData(2, 2)]
     public void A_response_from_another_term_or_about_another_entry_decides_nothing(long term, long index)
     {
-        ScriptedNode node = Accused(voters: 3);
+        ScriptedNode node = FollowerReportedToDiffer(voters: 3);
         node.Receive(3, new DigestReport(term, index, Other));
         Assert.Equal(2, node.Node.DoubtIndex);
     }
@@ -202,7 +202,7 @@ public sealed class FollowerDigestTests
     [Fact]
     public void A_response_about_a_state_that_a_snapshot_has_replaced_decides_nothing()
     {
-        ScriptedNode node = Accused(voters: 3);
+        ScriptedNode node = FollowerReportedToDiffer(voters: 3);
         node.Install(new LogPosition(1, 9));
         node.Receive(3, new DigestReport(1, 2, Other));
         Assert.Equal(2, node.Node.DoubtIndex);
@@ -211,7 +211,7 @@ public sealed class FollowerDigestTests
     [Fact]
     public void A_former_leaders_digest_does_not_count_against_a_node_that_now_leads()
     {
-        ScriptedNode node = Accused(voters: 3);
+        ScriptedNode node = FollowerReportedToDiffer(voters: 3);
         node.Elect();
         node.Acknowledge();
         node.Receive(3, new DigestReport(2, 2, Other));
@@ -219,7 +219,7 @@ public sealed class FollowerDigestTests
     }
 
     /// <summary>Returns a follower whose leader has reported that a majority has a different digest at entry 2 of 3.</summary>
-    private static ScriptedNode Accused(int voters)
+    private static ScriptedNode FollowerReportedToDiffer(int voters)
     {
         ScriptedNode node = Following(entries: 3, members: Voters(voters));
         node.Receive(2, new DigestNotice(1, 2, Other, ByMajority: true));
@@ -234,6 +234,6 @@ public sealed class FollowerDigestTests
         return node.Take<DigestReport>().Select(sent => sent.Message.Index);
     }
 
-    private static void AssertUnmoved(ScriptedNode node) =>
+    private static void AssertNoMessagesOrMismatch(ScriptedNode node) =>
         Assert.Equal((0, 0, 0L), (node.Take<DigestReport>().Count, node.Take<DigestNotice>().Count, node.Node.DoubtIndex));
 }

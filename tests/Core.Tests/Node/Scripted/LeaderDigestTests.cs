@@ -16,7 +16,7 @@ public sealed class LeaderDigestTests
     /// <summary>The digest interval. It is shorter than the heartbeat interval, so that it is the next deadline.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
-    private static readonly NodeOptions Options = Usual with { DigestInterval = Interval };
+    private static readonly NodeOptions Options = DefaultOptions with { DigestInterval = Interval };
 
     [Fact]
     public void A_leader_sends_its_digest_to_every_peer_at_intervals()
@@ -87,7 +87,7 @@ public sealed class LeaderDigestTests
     [InlineData(false)]
     public void A_new_member_is_compared_in_addition_to_the_others_or_instead_of_the_one_that_it_replaces(bool replaces)
     {
-        ScriptedNode leader = Start(applied: 1, Voters(3, Learner(4)), Usual with { DigestInterval = TimeSpan.FromSeconds(30) });
+        ScriptedNode leader = Start(applied: 1, Voters(3, Learner(4)), DefaultOptions with { DigestInterval = TimeSpan.FromSeconds(30) });
         MembershipChange[] changes = [new(new NodeId(5), MembershipTarget.Learner), new(new NodeId(4), MembershipTarget.Removed)];
         Assert.Equal(MembershipStatus.Proposed, leader.Node.ChangeMembership(changes.AsSpan(0, replaces ? 2 : 1), leader.Now));
         for (int i = 0; i < 30; i++)

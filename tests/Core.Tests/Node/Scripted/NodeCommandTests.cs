@@ -18,7 +18,7 @@ public sealed class NodeCommandTests
         ScriptedNode leader = Leading();
         int[] sizes = [30, 1_500, 9_000];
         for (byte i = 0; i < 3; i++) leader.Submit(i, sizes[i], filling: (byte)(i + 1));
-        leader.Settle();
+        leader.PumpAndPersist();
         Assert.Equal((3, 10_530L, 0), (leader.Node.PendingWrites, leader.Node.PendingWriteBytes, leader.Commands.Count));
 
         leader.Acknowledge();
@@ -43,7 +43,7 @@ public sealed class NodeCommandTests
         for (int i = 0; i < Runs; i++)
         {
             leader.Node.SubmitCommand(1, EntryKind.Command, command, leader.Now);
-            leader.Settle();
+            leader.PumpAndPersist();
         }
 
         // The test's own copies of the replies are half of this.
@@ -59,7 +59,7 @@ public sealed class NodeCommandTests
     [InlineData(0ul, 0ul, 1, CommandStatus.Malformed)]
     public void A_client_gets_the_status_that_its_session_gave_the_command(ulong otherSession, ulong sequence, byte command, CommandStatus expected)
     {
-        ScriptedNode leader = Leading(Usual with { Sessions = new SessionOptions { RememberedRepliesMax = 4 } });
+        ScriptedNode leader = Leading(DefaultOptions with { Sessions = new SessionOptions { RememberedRepliesMax = 4 } });
         leader.Node.SubmitCommand(1, EntryKind.RegisterSession, default, leader.Now);
         leader.Acknowledge();
         Assert.True(SessionReply.TryReadSessionId(leader.Replies[1], out ulong session));
@@ -79,7 +79,7 @@ public sealed class NodeCommandTests
     [InlineData(false)]
     public void The_number_of_pending_commands_is_limited(bool leads)
     {
-        var options = Usual with { PendingWritesMax = 2 };
+        var options = DefaultOptions with { PendingWritesMax = 2 };
         ScriptedNode node = leads ? Leading(options) : Following(options: options);
         for (ulong token = 1; token <= 3; token++) node.Submit(token);
         Assert.Equal([(3, CommandStatus.Overloaded)], node.Commands);
@@ -89,7 +89,7 @@ public sealed class NodeCommandTests
     [Fact]
     public void A_node_that_is_full_of_writes_accepts_renewals()
     {
-        ScriptedNode node = Following(options: Usual with { PendingWritesMax = 4 });
+        ScriptedNode node = Following(options: DefaultOptions with { PendingWritesMax = 4 });
         for (ulong token = 1; token <= 5; token++) node.Submit(token);
         for (ulong token = 6; token <= 7; token++)
             node.Node.SubmitCommand(token, EntryKind.Command, new StoreCommand.Renew([7]).Encode().Fill(1, token, 1), node.Now);
@@ -104,7 +104,7 @@ public sealed class NodeCommandTests
     [InlineData(false, 60, 41, 1)]
     public void The_bytes_of_pending_commands_are_limited_except_for_a_single_command(bool leads, int first, int second, int taken)
     {
-        var options = Usual with { PendingWriteBytesMax = 100 };
+        var options = DefaultOptions with { PendingWriteBytesMax = 100 };
         ScriptedNode node = leads ? Leading(options) : Following(options: options);
         node.Submit(1, first);
         node.Submit(2, second);
@@ -115,10 +115,10 @@ public sealed class NodeCommandTests
     [Fact]
     public void Every_rejection_is_counted_and_one_per_election_timeout_is_reported()
     {
-        ScriptedNode leader = Leading(Usual with { PendingWritesMax = 1 });
+        ScriptedNode leader = Leading(DefaultOptions with { PendingWritesMax = 1 });
         leader.Submit(1);
         leader.Submit(2);
-        leader.Now += Usual.Raft.ElectionTimeoutMin - Instant;
+        leader.Now += DefaultOptions.Raft.ElectionTimeoutMin - Instant;
         leader.Submit(3);
         Assert.Equal([new CommandRefused(CommandStatus.Overloaded, 1, 30)], leader.Events.OfType<CommandRefused>());
         leader.Now += Instant;
@@ -205,7 +205,7 @@ public sealed class NodeCommandTests
         ScriptedNode leader = Leading();
         leader.Submit(1);
         leader.Submit(2);
-        leader.Settle();
+        leader.PumpAndPersist();
         if (hasTermEnded) leader.Receive(2, new StaleTerm(2));
         else leader.LoseQuorum();
         leader.Pump();

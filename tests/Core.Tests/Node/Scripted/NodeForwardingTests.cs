@@ -14,7 +14,7 @@ public sealed class NodeForwardingTests
     {
         ScriptedNode follower = Following();
         follower.Submit(7);
-        SentMessage letter = Assert.Single(follower.TakeLetters<ForwardedCommand>());
+        SentMessage letter = Assert.Single(follower.TakeWithAttachments<ForwardedCommand>());
         var command = (ForwardedCommand)letter.Message;
         Assert.Equal((2u, EntryKind.Command, 1L), (letter.To, command.Kind, command.LeaderTerm));
         Assert.Equal(Command(), letter.Bytes);
@@ -97,7 +97,7 @@ public sealed class NodeForwardingTests
         ScriptedNode leader = Leading();
         Receive(leader, id: 5, term: 1);
         leader.Acknowledge();
-        SentMessage letter = Assert.Single(leader.TakeLetters<ForwardedResult>());
+        SentMessage letter = Assert.Single(leader.TakeWithAttachments<ForwardedResult>());
         Assert.Equal((3u, new ForwardedResult(5, CommandStatus.Applied)), (letter.To, (ForwardedResult)letter.Message));
         Assert.Equal([1, 1, 1, 1, 1, 1], letter.Bytes);
         Assert.Empty(leader.Commands);
@@ -130,7 +130,7 @@ public sealed class NodeForwardingTests
     [Fact]
     public void A_second_copy_that_cannot_be_accepted_has_an_unknown_outcome_because_the_first_may_be_applied()
     {
-        ScriptedNode leader = Leading(Usual with { PendingWritesMax = 1 });
+        ScriptedNode leader = Leading(DefaultOptions with { PendingWritesMax = 1 });
         Receive(leader, id: 5, term: 1);
         Receive(leader, id: 5, term: 1);
         Assert.Equal([(3, new ForwardedResult(5, CommandStatus.Unknown))], leader.Take<ForwardedResult>());

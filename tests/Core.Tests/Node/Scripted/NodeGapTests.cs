@@ -15,7 +15,7 @@ namespace DEngine.Core.Tests.Nodes.Scripted;
 /// </summary>
 public sealed class NodeGapTests
 {
-    private static readonly TimeSpan Interval = Usual.Raft.ElectionTimeoutMin;
+    private static readonly TimeSpan Interval = DefaultOptions.Raft.ElectionTimeoutMin;
 
     [Fact]
     public void All_peers_are_asked_at_startup_and_after_every_election_timeout()
@@ -127,7 +127,7 @@ public sealed class NodeGapTests
         node.Follow(2, term: 4);
         Respond(node, "1:2 1:3 1:4");
         node.Receive(3, new StaleTerm(5));
-        node.Settle();
+        node.PumpAndPersist();
         Assert.Equal(2, node.Raft.Log.LastIndex);
         Assert.Equal(Position("1:4"), AcceptLoss(node));
     }
@@ -142,7 +142,7 @@ public sealed class NodeGapTests
         node.Follow(2, term: 4);
         node.Append(Entries("1:3"));
         node.Receive(3, new StaleTerm(5));
-        if (hasPassEnded) node.Settle();
+        if (hasPassEnded) node.PumpAndPersist();
         Assert.Equal(Position("1:3"), AcceptLoss(node));
     }
 
@@ -187,7 +187,7 @@ public sealed class NodeGapTests
     {
         ScriptedNode node = Corrupted("1:5 1:6 1:7", options: new RaftOptions { AppendBytesMax = bytesMax });
         node.Receive(3, new FillRequest(Position(anchor), 1));
-        Assert.Equal(expected is null ? [] : [(3, expected)], node.TakeLetters<FillAnswer>().Select(letter => (letter.To, Text(letter.Entries))));
+        Assert.Equal(expected is null ? [] : [(3, expected)], node.TakeWithAttachments<FillAnswer>().Select(letter => (letter.To, Text(letter.Entries))));
     }
 
     [Fact]
@@ -201,7 +201,7 @@ public sealed class NodeGapTests
 
     /// <summary>Creates a node whose log is 1:1 1:2, with these readable pieces after it.</summary>
     private static ScriptedNode Corrupted(string pieces, bool mayBeFilled = true, RaftOptions? options = null) =>
-        new(Usual with { Raft = options ?? Usual.Raft }, change: start =>
+        new(DefaultOptions with { Raft = options ?? DefaultOptions.Raft }, change: start =>
         {
             foreach (Entry entry in Entries("1:1 1:2")) start.Log.Append(entry);
             var reached = new HardState(3, NodeId.None);

@@ -51,7 +51,7 @@ public sealed class NodeOperationTests
         var node = new ScriptedNode();
         Submit(node, Long);
         node.Receive(2, new StaleTerm(1));
-        node.Settle();
+        node.PumpAndPersist();
         node.Wait(TimeSpan.Zero);
         Assert.Equal(1, node.Node.RefusedWrites);
         node.Follow(2, term: 1);
@@ -66,7 +66,7 @@ public sealed class NodeOperationTests
         Submit(follower, Long);
         Assert.Single(follower.Take<ForwardedCommand>());
         follower.Wait(ForwardTimeout);
-        follower.Wait(Usual.OwnSession.RetryInterval - Instant);
+        follower.Wait(DefaultOptions.OwnSession.RetryInterval - Instant);
         Assert.Empty(follower.Take<ForwardedCommand>());
         follower.Wait(Instant);
         Assert.Single(follower.Take<ForwardedCommand>());

@@ -14,7 +14,7 @@ public sealed class NodePassTests
 {
     [Fact]
     public void A_node_does_not_start_without_an_interval_for_digests() =>
-        Assert.Throws<ArgumentOutOfRangeException>(() => new ScriptedNode(Usual with { DigestInterval = TimeSpan.Zero }));
+        Assert.Throws<ArgumentOutOfRangeException>(() => new ScriptedNode(DefaultOptions with { DigestInterval = TimeSpan.Zero }));
 
     [Theory]
     [InlineData(true)]
@@ -80,11 +80,11 @@ public sealed class NodePassTests
     {
         ScriptedNode node = Following(entries: 1);
         node.Receive(3, new VoteRequest(2, node.Raft.Log.Last, LeadershipTransfer: true));
-        node.Settle();
+        node.PumpAndPersist();
         node.Follow(3, term: 2);
         node.Trace.Clear();
         node.Append();
-        node.Settle();
+        node.PumpAndPersist();
         Assert.Equal(["batch", nameof(AppendAccepted)], node.Trace.Select(step => step.What));
     }
 
@@ -107,7 +107,7 @@ public sealed class NodePassTests
     [Fact]
     public void A_pass_applies_a_limited_number_of_entries_and_the_next_pass_follows_immediately()
     {
-        ScriptedNode node = Following(options: Usual with { ApplyEntriesMax = 2 });
+        ScriptedNode node = Following(options: DefaultOptions with { ApplyEntriesMax = 2 });
         node.Append(3);
         node.Commit();
         node.Pump();
@@ -127,7 +127,7 @@ public sealed class NodePassTests
     [Fact]
     public void A_later_deadline_does_not_put_off_an_earlier_one()
     {
-        ScriptedNode node = Following(options: Usual with { ForwardTimeout = TimeSpan.FromMinutes(1) });
+        ScriptedNode node = Following(options: DefaultOptions with { ForwardTimeout = TimeSpan.FromMinutes(1) });
         node.Submit(1);
         Assert.Equal(node.Raft.NextDeadline, node.Node.NextDeadline);
     }
@@ -137,7 +137,7 @@ public sealed class NodePassTests
     {
         ScriptedNode node = Following(members: new Membership(Voters(3).Members.ToArray(), isInitial: true));
         node.Append(Voters(4));
-        node.Settle();
+        node.PumpAndPersist();
         Assert.Empty(node.Events.OfType<MembersCommitted>());
         node.Apply();
         Assert.Equal([new MembersCommitted(Voters(4))], node.Events.OfType<MembersCommitted>());
@@ -158,7 +158,7 @@ public sealed class NodePassTests
     {
         ScriptedNode node = Following();
         node.Append();
-        node.Settle();
+        node.PumpAndPersist();
         var port = new Port(node, () => node.Commit());
         new NodePass(node.Node, port).Run();
         Assert.Equal((0, 1), (port.AppliedAtFirstFlush, node.Node.AppliedIndex));
@@ -181,7 +181,7 @@ public sealed class NodePassTests
 
         public void TakeArrivals()
         {
-            node.Now += Usual.Raft.ElectionTimeoutMax;
+            node.Now += DefaultOptions.Raft.ElectionTimeoutMax;
             node.Trace.Add(("take", 0));
         }
 

@@ -49,7 +49,7 @@ public sealed class NodeReadTests
     [Fact]
     public void The_number_of_pending_reads_is_limited_and_each_completes_once()
     {
-        var node = new ScriptedNode(Usual with { PendingReadsMax = 2 });
+        var node = new ScriptedNode(DefaultOptions with { PendingReadsMax = 2 });
         for (int pass = 0; pass < 3; pass++)
         {
             node.Reads.Clear();
@@ -176,9 +176,9 @@ public sealed class NodeReadTests
     public void A_leader_starts_a_round_in_the_pass_of_a_read_unless_a_lease_will_do(ReadConsistency consistency, bool hasLease, bool asks)
     {
         ScriptedNode leader = Leading();
-        leader.Wait(Usual.Raft.HeartbeatInterval);
+        leader.Wait(DefaultOptions.Raft.HeartbeatInterval);
         leader.Acknowledge();
-        if (!hasLease) leader.Now += Usual.Raft.LeaseDuration;
+        if (!hasLease) leader.Now += DefaultOptions.Raft.LeaseDuration;
         leader.Take<Heartbeat>();
         leader.Node.SubmitRead(1, consistency);
         leader.Receive(3, new ReadIndexRequest(8, consistency));
@@ -192,7 +192,7 @@ public sealed class NodeReadTests
     [Fact]
     public void A_leader_serves_a_confirmed_read_when_it_has_applied_all_that_was_committed()
     {
-        ScriptedNode leader = Leading(Usual with { ApplyEntriesMax = 1 }, Voters(1));
+        ScriptedNode leader = Leading(DefaultOptions with { ApplyEntriesMax = 1 }, Voters(1));
         leader.Submit(1);
         leader.Submit(2);
         leader.Pump();

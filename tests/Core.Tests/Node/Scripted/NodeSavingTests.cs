@@ -39,7 +39,7 @@ public sealed class NodeSavingTests
         ScriptedNode node = Following(1, members: initial, change: start => start with { Directory = directory });
         node.Node.OnLogDamaged(1, node.Now);
         node.Append(Voters(3));
-        node.Settle();
+        node.PumpAndPersist();
         Assert.False(node.Node.SaveSnapshot());
         Assert.Empty(node.Requests);
         node.Commit();
@@ -168,7 +168,7 @@ public sealed class NodeSavingTests
     [Fact]
     public void A_node_without_snapshots_saves_none_and_reserves_no_space_for_one()
     {
-        ScriptedNode leader = Leading(Usual with { Snapshots = Disabled });
+        ScriptedNode leader = Leading(DefaultOptions with { Snapshots = Disabled });
         leader.Node.OnRoom(0);
         leader.Submit(1);
         leader.Pump();
@@ -319,7 +319,7 @@ public sealed class NodeSavingTests
         ScriptedNode node = Start(Disabled);
         node.Apply();
         Scrub(node, node.Save());
-        node.Settle();
+        node.PumpAndPersist();
         Assert.Equal(1, node.FinishSave().Last.Index);
         AssertSaves(node);
     }
@@ -341,7 +341,7 @@ public sealed class NodeSavingTests
     [Fact]
     public void A_corrupt_snapshot_is_replaced_once_the_node_has_applied_all_entries_that_it_covers()
     {
-        ScriptedNode node = Following(options: Usual with { ApplyEntriesMax = 1 });
+        ScriptedNode node = Following(options: DefaultOptions with { ApplyEntriesMax = 1 });
         node.Append(2);
         Scrub(node, node.Install(new LogPosition(1, 2)));
         AssertSaves(node);

@@ -17,7 +17,7 @@ public sealed class NodeTransferTests
     {
         ScriptedNode follower = Following();
         follower.Receive(2, new SnapshotChunk(1, Given, 10), new("chunk"u8));
-        follower.Settle();
+        follower.PumpAndPersist();
         var store = Assert.IsType<SnapshotRequest.Store>(Assert.Single(follower.Requests));
         Assert.Equal((Given, 10L), (store.Snapshot, store.Offset));
         Assert.Equal("chunk"u8, store.Bytes.Span);
@@ -77,7 +77,7 @@ public sealed class NodeTransferTests
         if (!stillLeads) leader.Receive(2, new StaleTerm(2));
         SnapshotBytes bytes = SnapshotBytes.CopyOf("chunk"u8);
         leader.Node.OnSnapshot(new SnapshotResult.BytesRead(read, bytes), leader.Now);
-        List<SentMessage> sent = leader.TakeLetters<SnapshotChunk>();
+        List<SentMessage> sent = leader.TakeWithAttachments<SnapshotChunk>();
         Assert.Equal(stillLeads ? [(3, new SnapshotChunk(1, read.Snapshot, 0))] : [], sent.Select(letter => (letter.To, (SnapshotChunk)letter.Message)));
         Assert.All(sent, letter => Assert.Equal("chunk"u8, letter.Bytes));
         Assert.Equal(0, bytes.Length);
@@ -102,7 +102,7 @@ public sealed class NodeTransferTests
     /// <summary>A leader that waits for its disk to read the five bytes of its snapshot for node 3.</summary>
     private static (ScriptedNode Leader, SnapshotRequest.Read Read) Sending()
     {
-        var leader = new ScriptedNode(Usual with { Snapshots = new SnapshotPolicy { RetainedEntries = 0 } });
+        var leader = new ScriptedNode(DefaultOptions with { Snapshots = new SnapshotPolicy { RetainedEntries = 0 } });
         leader.Elect();
         leader.Acknowledge(2);
         SnapshotId snapshot = leader.Save(bytes: 5);
@@ -118,7 +118,7 @@ public sealed class NodeTransferTests
     {
         for (int i = 0; i < 3; i++)
         {
-            leader.Wait(Usual.Raft.ElectionTimeoutMax / 2);
+            leader.Wait(DefaultOptions.Raft.ElectionTimeoutMax / 2);
             if (readGoesOn) leader.Node.OnSnapshot(new SnapshotResult.ReadGoesOn(), leader.Now);
             leader.Acknowledge(2);
         }

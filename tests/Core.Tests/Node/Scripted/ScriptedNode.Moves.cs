@@ -69,7 +69,7 @@ internal sealed partial class ScriptedNode
     public void Follow(uint leader, long term)
     {
         Receive(leader, new Heartbeat(term, 0, 1));
-        Settle();
+        PumpAndPersist();
     }
 
     /// <summary>Delivers entries of the given size from the leader, without ending the pass.</summary>
@@ -91,7 +91,7 @@ internal sealed partial class ScriptedNode
     {
         Append(count, size, kind);
         Commit();
-        Settle();
+        PumpAndPersist();
     }
 
     /// <summary>Has the leader commit a membership without this node, and keep sending to it.</summary>
@@ -99,7 +99,7 @@ internal sealed partial class ScriptedNode
     {
         Append(new Membership(Raft.Membership.Members[1..].ToArray(), removed: [Node.Id]));
         Commit();
-        Settle();
+        PumpAndPersist();
         Assert.Equal((false, false), (Raft.IsMember, Raft.IsOutside));
     }
 
@@ -120,9 +120,9 @@ internal sealed partial class ScriptedNode
     /// <summary>Has all voters elect the node. The pass in which it wins is not ended, unless it is the only voter.</summary>
     public void Elect()
     {
-        Wait(Usual.Raft.ElectionTimeoutMax);
+        Wait(DefaultOptions.Raft.ElectionTimeoutMax);
         foreach ((uint to, PreVoteRequest request) in Take<PreVoteRequest>()) Receive(to, new PreVoteResponse(request.Term, Granted: true));
-        Settle();
+        PumpAndPersist();
         foreach ((uint to, VoteRequest request) in Take<VoteRequest>()) Receive(to, new VoteResponse(request.Term, Granted: true));
         Assert.True(Raft.IsLeader);
     }
@@ -130,7 +130,7 @@ internal sealed partial class ScriptedNode
     /// <summary>Has the peers, by default all, acknowledge the leader's entire log and its latest round.</summary>
     public void Acknowledge(params uint[] peers)
     {
-        Settle();
+        PumpAndPersist();
         foreach (uint peer in peers.Length > 0 ? peers : [.. Raft.Peers.ToArray().Select(peer => peer.Id.Value)])
             Receive(peer, new AppendAccepted(Raft.Term, Raft.Log.Last, Raft.Round));
         Pump();
@@ -140,14 +140,14 @@ internal sealed partial class ScriptedNode
     public void LoseQuorum()
     {
         long term = Raft.Term;
-        Wait(Usual.Raft.ElectionTimeoutMax);
+        Wait(DefaultOptions.Raft.ElectionTimeoutMax);
         Assert.Equal((false, term), (Raft.IsLeader, Raft.Term));
     }
 
     /// <summary>Returns the digest of a correct node that has applied this node's log up to an index.</summary>
     public ulong DigestAt(long index)
     {
-        var applier = new Applier(new EchoMachine(), Usual.Sessions);
+        var applier = new Applier(new EchoMachine(), DefaultOptions.Sessions);
         for (long i = 1; i <= index; i++) applier.Apply(Raft.Log[i], out _);
         return applier.Digest;
     }
@@ -178,7 +178,7 @@ internal sealed partial class ScriptedNode
     {
         var snapshot = new SnapshotId(Assert.Single(TakeRequests<SnapshotRequest.Save>()).Capture.Last, bytes, 0);
         Node.OnSnapshot(new SnapshotResult.Saved(snapshot), Now);
-        Settle();
+        PumpAndPersist();
         return snapshot;
     }
 
@@ -190,10 +190,10 @@ internal sealed partial class ScriptedNode
 
     private static SnapshotRestore Restore(IStateMachine machine, Membership members, LogPosition last, TimeSpan time, bool lacksData)
     {
-        var applier = new Applier(new EchoMachine(), Usual.Sessions);
+        var applier = new Applier(new EchoMachine(), DefaultOptions.Sessions);
         EntryKind kind = lacksData ? EntryKind.Omitted : EntryKind.Noop;
         for (long index = 1; index <= last.Index; index++) applier.Apply(new Entry(last with { Index = index }, kind, default, new(time, default)), out _);
-        var restore = new SnapshotRestore(new SessionTable(Usual.Sessions), machine.BeginRestore());
+        var restore = new SnapshotRestore(new SessionTable(DefaultOptions.Sessions), machine.BeginRestore());
         using SnapshotCapture capture = applier.Capture(members);
         var piece = new ArrayBufferWriter<byte>();
         for (; capture.WriteNext(piece, out SnapshotSection section); piece.ResetWrittenCount()) restore.Read(section, piece.WrittenSpan);

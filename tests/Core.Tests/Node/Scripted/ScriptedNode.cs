@@ -22,14 +22,14 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
     /// <summary>The forwarding timeout. It is shorter than the heartbeat interval, so that it is the next deadline of a leader too.</summary>
     public static readonly TimeSpan ForwardTimeout = TimeSpan.FromMilliseconds(30);
 
-    public static readonly NodeOptions Usual = new() { ForwardTimeout = ForwardTimeout };
+    public static readonly NodeOptions DefaultOptions = new() { ForwardTimeout = ForwardTimeout };
 
     private readonly List<SentMessage> _sent = [];
     private readonly Queue<long> _tickets = new();
 
     public ScriptedNode(NodeOptions? options = null, Membership? members = null, Func<NodeStart, NodeStart>? change = null)
     {
-        var start = new NodeStart(new NodeId(1), members ?? Voters(3), options ?? Usual, default, new RaftLog(), Machine);
+        var start = new NodeStart(new NodeId(1), members ?? Voters(3), options ?? DefaultOptions, default, new RaftLog(), Machine);
         Node = new Node(change?.Invoke(start) ?? start, new NodePorts(this, this, this, this, this), new DeterministicRandom(1), Now);
     }
 
@@ -65,10 +65,10 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
     public Dictionary<ulong, byte[]> Replies { get; } = [];
 
     /// <summary>Takes the messages of one kind that have been sent.</summary>
-    public List<(uint To, TMessage Message)> Take<TMessage>() => [.. TakeLetters<TMessage>().Select(letter => (letter.To, (TMessage)letter.Message))];
+    public List<(uint To, TMessage Message)> Take<TMessage>() => [.. TakeWithAttachments<TMessage>().Select(letter => (letter.To, (TMessage)letter.Message))];
 
     /// <summary>Takes the sent messages of one kind, with their attachments.</summary>
-    public List<SentMessage> TakeLetters<TMessage>()
+    public List<SentMessage> TakeWithAttachments<TMessage>()
     {
         List<SentMessage> taken = _sent.FindAll(letter => letter.Message is TMessage);
         _sent.RemoveAll(letter => letter.Message is TMessage);
@@ -99,7 +99,7 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
     }
 
     /// <summary>Ends the pass, and runs the one in which the disk writes complete.</summary>
-    public void Settle()
+    public void PumpAndPersist()
     {
         Pump();
         Persist();
@@ -126,7 +126,7 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
 
     void IPersistence.Submit(PersistBatch batch)
     {
-        Note("batch");
+        AddToTrace("batch");
         Batches.Add(batch);
         _tickets.Enqueue(batch.Ticket);
     }
@@ -136,7 +136,7 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
     void IReplySink.OnCommandResult(ulong token, CommandStatus status, NodeId leader, ReadOnlySpan<byte> reply)
     {
         Assert.Equal(Raft.Leader, leader);
-        Note("answer");
+        AddToTrace("answer");
         Commands.Add((token, status));
         Replies[token] = reply.ToArray();
     }
@@ -155,7 +155,7 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
 
     void INodeObserver.OnEvent(NodeEvent happened) => Events.Add(happened);
 
-    private void Note(string what) => Trace.Add((what, Machine.PublishedIndex));
+    private void AddToTrace(string what) => Trace.Add((what, Machine.PublishedIndex));
 
     internal sealed record SentMessage(uint To, object Message, byte[] Bytes, Entry[] Entries);
 
@@ -164,7 +164,7 @@ internal sealed partial class ScriptedNode : INetwork, IPersistence, ISnapshotPo
         public void OnMessage<TMessage>(in TMessage message, in Attachment attachment)
             where TMessage : struct, IPeerMessage<TMessage>
         {
-            node.Note(typeof(TMessage).Name);
+            node.AddToTrace(typeof(TMessage).Name);
             node._sent.Add(new SentMessage(to, message, attachment.Bytes.ToArray(), attachment.Entries.ToArray()));
         }
     }

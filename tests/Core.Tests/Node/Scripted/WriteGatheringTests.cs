@@ -13,7 +13,7 @@ public sealed class WriteGatheringTests
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(1);
 
-    private readonly ScriptedNode _leader = Leading(Every(Interval));
+    private readonly ScriptedNode _leader = Leading(WithGatherInterval(Interval));
     private ulong _writes;
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class WriteGatheringTests
             _leader.Wait(Interval / 4);
             Commit(sentIndex);
             sentIndex = arrivals.TryPeek(out (long Index, TimeSpan At) oldest) ? oldest.Index - 1 : _leader.Raft.Log.LastIndex;
-            if (_leader.TakeLetters<AppendRequest>().Count > 0) arrivals.Clear();
+            if (_leader.TakeWithAttachments<AppendRequest>().Count > 0) arrivals.Clear();
             arrivals.Enqueue((_leader.Raft.Log.LastIndex + 1, _leader.Now));
             if (Write()) arrivals.Clear();
             Assert.All(arrivals, held => Assert.True(_leader.Node.NextDeadline <= held.At + Interval));
@@ -117,7 +117,7 @@ public sealed class WriteGatheringTests
     [Fact]
     public void No_write_is_held_if_the_interval_is_zero()
     {
-        ScriptedNode leader = Leading(Every(TimeSpan.Zero));
+        ScriptedNode leader = Leading(WithGatherInterval(TimeSpan.Zero));
         for (ulong write = 1; write <= 3; write++)
         {
             leader.Node.SubmitCommand(write, EntryKind.Command, Payload(write, bytes: 1), leader.Now);
@@ -131,7 +131,7 @@ public sealed class WriteGatheringTests
     {
         HoldOne();
         _leader.Receive(2, new StaleTerm(_leader.Raft.Term + 1));
-        _leader.Settle();
+        _leader.PumpAndPersist();
         Assert.Equal([(1, CommandStatus.Unknown), (2, CommandStatus.Unknown)], _leader.Commands);
         Assert.Equal(_leader.Raft.Log.LastIndex, _leader.Raft.DurableIndex);
     }
@@ -149,7 +149,7 @@ public sealed class WriteGatheringTests
         Assert.Single(_leader.Take<TimeoutNow>());
     }
 
-    private static NodeOptions Every(TimeSpan interval) => Usual with { Raft = new RaftOptions { GatherInterval = interval } };
+    private static NodeOptions WithGatherInterval(TimeSpan interval) => DefaultOptions with { Raft = new RaftOptions { GatherInterval = interval } };
 
     private static byte[] Payload(ulong sequence, int bytes)
     {
@@ -174,7 +174,7 @@ public sealed class WriteGatheringTests
         long ticket = _leader.Raft.LastTicket;
         Submit(bytes);
         _leader.Pump();
-        bool isSent = _leader.TakeLetters<AppendRequest>().Exists(letter => letter.Entries is [.., var last] && last.Position == _leader.Raft.Log.Last);
+        bool isSent = _leader.TakeWithAttachments<AppendRequest>().Exists(letter => letter.Entries is [.., var last] && last.Position == _leader.Raft.Log.Last);
         Assert.Equal(isSent, _leader.Raft.LastTicket > ticket);
         return isSent;
     }

@@ -20,8 +20,8 @@ internal static class MembershipProperty
         for (int round = 0; round < Rounds; round++)
         {
             PlainMembers other = Vary(list, dice);
-            if (other.IsSound) CheckPair(list, other);
-            CheckBytes(other.ToBytes(), other.IsSound);
+            if (other.IsValid) CheckPair(list, other);
+            CheckBytes(other.ToBytes(), other.IsValid);
             CheckBytes(Corrupt(list.ToBytes(), dice), isSound: null);
         }
 
@@ -66,7 +66,7 @@ internal static class MembershipProperty
     private static void CheckBytes(byte[] bytes, bool? isSound)
     {
         PlainMembers? read = MembershipFormat.TryRead(bytes) is { } membership ? PlainMembers.Of(membership) : null;
-        bool isRight = read is null ? isSound != true : read.IsSound && read.ToBytes().AsSpan().SequenceEqual(bytes);
+        bool isRight = read is null ? isSound != true : read.IsValid && read.ToBytes().AsSpan().SequenceEqual(bytes);
         if (!isRight) throw new XunitException($"{Convert.ToHexString(bytes)} is read as {read?.ToString() ?? "no configuration"}");
         int level = bytes is [>= 3, var low, var high, ..] ? low + (high << 8) : 0;
         if (MembershipFormat.LevelOf(bytes).Value != level) throw new XunitException($"the level of {Convert.ToHexString(bytes)} is misread");

@@ -19,7 +19,7 @@ internal sealed record PlainMembers(Member[] Members, HistoryId History, Feature
 
     public bool IsJoint => !Voters.SequenceEqual(OldVoters);
 
-    public bool IsSound =>
+    public bool IsValid =>
         Voters.Length > 0 && OldVoters.Length > 0 && Level.Value <= FeatureLevel.Newest.Value && !Removed.Contains(NodeId.None)
         && Members.Select(member => member.Id.Value).Prepend(0u).Zip(Members, (before, member) => before < member.Id.Value).All(ascends => ascends)
         && Members.All(member => (int)member.Role <= 4 && (int)member.Attributes <= 7 && Encoding.UTF8.GetByteCount(member.Address ?? "") <= AddressBytesMax);
@@ -36,7 +36,7 @@ internal sealed record PlainMembers(Member[] Members, HistoryId History, Feature
             var list = new PlainMembers(
                 [.. dice.Nodes(NodesMax, dice.Between(1, 4)).Select(id => GenerateMember(dice, id, roles))], GenerateHistory(dice),
                 dice.OneOf(FeatureLevel.None, FeatureLevel.First), GenerateLosses(dice), dice.Nodes(NodesMax, 6));
-            if (list.IsSound) return list;
+            if (list.IsValid) return list;
         }
     }
 

@@ -72,21 +72,21 @@ internal sealed class CountingProperty
     private void Step()
     {
         Peer peer = _dice.OneOf<Peer>(_peers);
-        (RecoveryStep, ulong, LogPosition)[] due = [];
+        (RecoveryStep, ulong, LogPosition)[] expected = [];
         switch (_dice.Between(0, 29))
         {
             case < 5: _node.Pass(() => Raft.Propose(EntryKind.Noop, default, _node.Now, out _)); break;
             case < 8: _node.Persist(); break;
             case < 14: RunHeartbeat(); break;
-            case < 16: due = [Recover(peer)]; break;
+            case < 16: expected = [Recover(peer)]; break;
             case < 19: EndRecovery(peer); break;
             case 19 when _dice.Chance(0.5): Abandon(peer); break;
-            case 20 when _dice.Chance(0.5): due = [ClaimOtherEntry(peer)]; break;
+            case 20 when _dice.Chance(0.5): expected = [ClaimOtherEntry(peer)]; break;
             default: Acknowledge(peer); break;
         }
 
         if (!Raft.IsLeader) return;
-        SameList("a leader's notices", due, _node.Output.Sent<RecoveryNotice>().Select(sent => (sent.Message.Step, sent.Message.Id, sent.Message.Last)));
+        SameList("a leader's notices", expected, _node.Output.Sent<RecoveryNotice>().Select(sent => (sent.Message.Step, sent.Message.Id, sent.Message.Last)));
         if (HeldByQuorum(withWitnesses: true) is var held && held >= _firstIndex) _committed = Math.Max(_committed, held);
         Same("a leader's commit index", _committed, Raft.CommitIndex);
         Same("whether a leader relies on a witness", _reliesOnWitness, Raft.ReliesOnWitness);

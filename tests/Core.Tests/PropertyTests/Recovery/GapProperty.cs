@@ -33,7 +33,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
 
     /// <summary>The logs of nodes 2 and 3, or only of node 2 if node 3 is down.</summary>
     private readonly CorruptedLog[] _peers;
-    private readonly Entry[] _end;
+    private readonly Entry[] _lastPiece;
     private readonly bool _mayBeFilled;
     private readonly bool _isWitness;
     private readonly int _bytesMax;
@@ -45,14 +45,14 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
     private TimeSpan _now;
 
     /// <summary>The log that a leader has given the node, or null if no leader has.</summary>
-    private Entry[]? _given;
+    private Entry[]? _logFromLeader;
 
     private GapProperty(TestDice dice, LogTree tree, Entry[] common, CorruptedLog own)
     {
         (_dice, _tree, _own) = (dice, tree, own);
         _peers = [.. Enumerable.Range(0, dice.Between(1, 2)).Select(_ => CorruptedLog.Generate(dice, tree, common, common.Length, dice.Between(0, 3)))];
         _mayBeFilled = dice.Chance(0.5) && own.Pieces[^1][0].Index > own.SnapshotIndex + 1;
-        _end = _mayBeFilled ? own.Pieces[^1] : own.Pieces.MaxBy(piece => piece[^1].Position)!;
+        _lastPiece = _mayBeFilled ? own.Pieces[^1] : own.Pieces.MaxBy(piece => piece[^1].Position)!;
         _isWitness = dice.Chance(0.12);
         _bytesMax = dice.OneOf(1, 66, 67, 100, 1000);
         _output = new NodeOutput();
@@ -72,7 +72,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         var tree = new LogTree(dice);
         for (int start = 0; start < 8; start++)
         {
-            Entry[] common = tree.Of(dice.Between(2, LogTree.Terms));
+            Entry[] common = tree.LogOfTerm(dice.Between(2, LogTree.Terms));
             var own = CorruptedLog.Generate(dice, tree, common, common.Length / 2, dice.Between(2, 4));
             for (int i = 0; i < 2; i++) own.Respond(GenerateRequest(dice, tree), tree, dice.OneOf(1, 66, 67, 100));
             if (own.Pieces.Length > 0) new GapProperty(dice, tree, common, own).Run();
@@ -82,7 +82,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
     public void Submit(PersistBatch batch)
     {
         if (batch.Fills.Count == 0) return;
-        Entry[] before = _tree.UpTo(_end[0].Position)[..^1];
+        Entry[] before = _tree.UpTo(_lastPiece[0].Position)[..^1];
         SameList("the fills that are written", before[^batch.Fills.Count..].Select(entry => entry.Position), batch.Fills.Select(entry => entry.Position));
     }
 
@@ -113,7 +113,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
     private void Run()
     {
         Pump();
-        Holds(_requests.Any(sent => sent.Request.Anchor == _end[0].Position), "a node asks for a fill when it starts");
+        Holds(_requests.Any(sent => sent.Request.Anchor == _lastPiece[0].Position), "a node asks for a fill when it starts");
         foreach ((_, FillRequest request) in _requests)
             Same("from where a node asks at first", Math.Min(Log.LastIndex + 1, request.Anchor.Index), request.From);
         if (_isWitness && _own.Path.Length > 0) Deliver(Three.Voters[1], new FillRequest(Log.Last, From: 1));
@@ -121,12 +121,12 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         RespondToAll(isDisturbed);
 
         // One round of requests is enough if every peer has the whole gap, and the node's own log has not diverged from the piece.
-        bool IsAtHand(Entry[] piece) => !isDisturbed && LogTree.Has(_tree.UpTo(piece[0].Position), LogTree.LastOf(_own.Path))
+        bool IsRepairableInOneRound(Entry[] piece) => !isDisturbed && LogTree.Has(_tree.UpTo(piece[0].Position), LogTree.LastOf(_own.Path))
             && _peers.All(peer => peer.SnapshotIndex <= _own.Path.Length && peer.Contains(piece[0].Position));
-        if (IsAtHand(_end)) Holds(!_node.IsFilling, "peers that have all of a gap fill it in one round");
+        if (IsRepairableInOneRound(_lastPiece)) Holds(!_node.IsFilling, "peers that have all of a gap fill it in one round");
         bool isPatient = _dice.Chance(0.7);
         for (int idle = 0; isPatient && idle < 2 && _node.IsFilling;) idle = NextRound() ? 0 : idle + 1;
-        Check(piece => isPatient ? IsKnown(piece) : IsAtHand(piece), isPatient);
+        Check(piece => isPatient ? IsKnown(piece) : IsRepairableInOneRound(piece), isPatient);
     }
 
     /// <returns>Whether the node has asked for anything new.</returns>
@@ -161,9 +161,9 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
     private void Disturb()
     {
         NodeId from = Three.Voters[1];
-        if (_given is not null || !_node.IsFilling || _dice.Chance(0.5))
+        if (_logFromLeader is not null || !_node.IsFilling || _dice.Chance(0.5))
         {
-            bool wasFilling = _node.IsFilling && _given is null;
+            bool wasFilling = _node.IsFilling && _logFromLeader is null;
             Deliver(from, new StaleTerm(_node.Raft.Term + 1));
             Deliver(from, GenerateRequest(_dice, _tree));
             Pump();
@@ -174,7 +174,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         Entry[] kept = _own.Path[.._dice.Between(_own.SnapshotIndex, _own.Path.Length)];
         var entry = new Entry(new LogPosition(_node.Raft.Term + 1, kept.Length + 1), EntryKind.Noop, default);
         Deliver(from, new AppendRequest(entry.Term, LogTree.LastOf(kept), CommitIndex: 0, Round: 1, EntryCount: 1), [entry]);
-        _given = [.. kept, entry];
+        _logFromLeader = [.. kept, entry];
     }
 
     /// <summary>Whether the nodes together can link a piece back to the log. The node consults its own pieces once a peer has responded.</summary>
@@ -195,21 +195,21 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
 
     private void Check(Func<Entry[], bool> mustJoin, bool isPatient)
     {
-        LogPosition start = LogTree.LastOf(_own.Path), end = _end[^1].Position;
-        bool isOvertaken = _end[0].Index <= _own.SnapshotIndex || !LogTree.Has(_tree.UpTo(end), Log.Base);
-        bool hasIntactPeer = _peers.Any(peer => peer.SnapshotIndex == 0 && peer.Contains(_end[0].Position));
-        if (_given is not null || mustJoin(_end) || (isPatient && hasIntactPeer))
+        LogPosition start = LogTree.LastOf(_own.Path), end = _lastPiece[^1].Position;
+        bool isOvertaken = _lastPiece[0].Index <= _own.SnapshotIndex || !LogTree.Has(_tree.UpTo(end), Log.Base);
+        bool hasIntactPeer = _peers.Any(peer => peer.SnapshotIndex == 0 && peer.Contains(_lastPiece[0].Position));
+        if (_logFromLeader is not null || mustJoin(_lastPiece) || (isPatient && hasIntactPeer))
             Holds(!_node.IsFilling, "a node stops asking when no answer can help any more");
-        if (_given is null && mustJoin(_end))
+        if (_logFromLeader is null && mustJoin(_lastPiece))
             Same("where a log ends, and whether it is whole", (_mayBeFilled || end > start ? end : start, _mayBeFilled), (Log.Last, !_node.Raft.IsRecovering));
-        if (_given is null) Holds(Log.Last == end || (Log.Last == start && _node.Raft.IsRecovering), "only the last gap is filled before a loss is accepted");
-        Holds(_node.Raft.IsRecovering || (_mayBeFilled && _given is null), "a node that may lack more than the gap stays recovering");
+        if (_logFromLeader is null) Holds(Log.Last == end || (Log.Last == start && _node.Raft.IsRecovering), "only the last gap is filled before a loss is accepted");
+        Holds(_node.Raft.IsRecovering || (_mayBeFilled && _logFromLeader is null), "a node that may lack more than the gap stays recovering");
         LogPosition before = Log.Last;
         if (_dice.Chance(0.3) && _node.AcceptLoss(_now).Outcome != LossOutcome.Accepted) Same("the end of the log after a refused order", before, Log.Last);
         bool isAccepted = _node.AcceptLoss(_now, Three.Voters).Outcome == LossOutcome.Accepted;
         Pump();
         Holds(Log.Last >= before, "an order shortens no log");
-        if (!isAccepted || isOvertaken || _given is not null) return;
+        if (!isAccepted || isOvertaken || _logFromLeader is not null) return;
         foreach (Entry[] piece in _own.Pieces.Where(mustJoin)) Holds(Log.Last >= piece[^1].Position, "a loss begins at the first gap that no node can fill");
     }
 
@@ -237,7 +237,7 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
         }
 
         _output.Clear();
-        Entry[] path = _given ?? _tree.UpTo(Log.Last);
+        Entry[] path = _logFromLeader ?? _tree.UpTo(Log.Last);
         if (_isWitness) Same("the end of a witness's log", LogTree.LastOf(path), Log.Last);
         else LogTree.Compare(path, Log);
         Holds(LogTree.Has(path, Log.Base), "a log goes on from its snapshot");

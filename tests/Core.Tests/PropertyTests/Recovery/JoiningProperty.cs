@@ -59,8 +59,8 @@ internal static class JoiningProperty
         Snapshot used = snapshots.ElementAtOrDefault(corrupted.Length) ?? None;
 
         // The first index of a corrupt log proves nothing.
-        long restsOn = Math.Max(found.DroppedBefore, found.Recovery == RecoveryReason.Damaged ? 0 : entries.FirstOrDefault().Index) - 1;
-        bool isMissing = corrupted.Length == 0 && used.Path.Length < restsOn;
+        long requiredSnapshotIndex = Math.Max(found.DroppedBefore, found.Recovery == RecoveryReason.Damaged ? 0 : entries.FirstOrDefault().Index) - 1;
+        bool isMissing = corrupted.Length == 0 && used.Path.Length < requiredSnapshotIndex;
         List<string> changes = [];
         if (!Joins(used) && corrupted.Length == 0 && !isMissing && found.Recovery == RecoveryReason.None)
         {
@@ -68,7 +68,7 @@ internal static class JoiningProperty
             // snapshot is removed. A log that merely ends before the snapshot does not conflict with it.
             Snapshot older = snapshots.ElementAtOrDefault(1) ?? None;
             bool differs = path.Length >= used.Path.Length || LogTree.LastOf(path).Term > used.Id.Last.Term;
-            if (differs && !older.IsCorrupted && Joins(older) && older.Path.Length >= restsOn)
+            if (differs && !older.IsCorrupted && Joins(older) && older.Path.Length >= requiredSnapshotIndex)
             {
                 changes.Add($"remove {used.Id.Last}");
                 used = older;
@@ -81,7 +81,7 @@ internal static class JoiningProperty
         using var storage = new FoundStorage(found, entries, snapshots);
         if (isOnlyVoter && isLost && isCut)
         {
-            StartInVain(storage, isMissing ? $"up to {restsOn}," : FoundStorage.CorruptionOf(corrupted[0].Id));
+            ExpectStartupFailure(storage, isMissing ? $"up to {requiredSnapshotIndex}," : FoundStorage.CorruptionOf(corrupted[0].Id));
             return;
         }
 
@@ -89,8 +89,8 @@ internal static class JoiningProperty
         if (found.HardState.Term < used.Id.Last.Term) changes.AddRange(FoundStorage.Written(null, null, 0), "sync");
         if (isLost) changes.AddRange(FoundStorage.Written(reason, null, 0), "sync");
         if (isCut) changes.AddRange(FoundStorage.Written(isLost ? reason : null, 1, used.Path.Length), "sync");
-        bool wasAllInSnapshot = isLost && entries.Length == 0 && found.Recovery == RecoveryReason.None && restsOn > used.Path.Length;
-        if (wasAllInSnapshot) changes.AddRange(FoundStorage.Written(reason, 1, restsOn), "sync");
+        bool wasAllInSnapshot = isLost && entries.Length == 0 && found.Recovery == RecoveryReason.None && requiredSnapshotIndex > used.Path.Length;
+        if (wasAllInSnapshot) changes.AddRange(FoundStorage.Written(reason, 1, requiredSnapshotIndex), "sync");
         changes.AddRange(corrupted.Select(snapshot => $"set aside {snapshot.Id.Last}"));
 
         NodeRecovery start = NodeRecovery.Read(storage, storage, storage, Sessions, isOnlyVoter);
@@ -107,12 +107,12 @@ internal static class JoiningProperty
         Same("whether a gap may be filled", !isLost && !isCut && found.Behind?[0].Index > start.Log.FirstIndex, reported.MayBeFilled);
         IEnumerable<string> problems = corrupted.Select(snapshot => FoundStorage.CorruptionOf(snapshot.Id)).Append(found.Damage).Where(text => text.Length > 0);
         string[] told = reported.Damage.Length == 0 ? [] : reported.Damage.Split("; ");
-        if (isMissing) Holds(told is [var first, ..] && first.Contains($"up to {restsOn},", StringComparison.Ordinal), "a missing snapshot is named");
+        if (isMissing) Holds(told is [var first, ..] && first.Contains($"up to {requiredSnapshotIndex},", StringComparison.Ordinal), "a missing snapshot is named");
         SameList("the damage that is told", problems, told.Skip(isMissing ? 1 : 0));
     }
 
     /// <summary>Checks that the only voter fails to start and leaves its log unchanged, because the snapshot may still be put back.</summary>
-    private static void StartInVain(FoundStorage storage, string lost)
+    private static void ExpectStartupFailure(FoundStorage storage, string lost)
     {
         string rejection = "";
         try

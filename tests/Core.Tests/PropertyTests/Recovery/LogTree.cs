@@ -24,7 +24,7 @@ internal sealed class LogTree
         _dice = dice;
         for (int term = 1; term <= Terms; term++)
         {
-            Entry[] earlier = term == 1 ? [] : Of(dice.Chance(0.6) ? term - 1 : dice.Between(1, term - 1));
+            Entry[] earlier = term == 1 ? [] : LogOfTerm(dice.Chance(0.6) ? term - 1 : dice.Between(1, term - 1));
             List<Entry> log = [.. dice.Chance(0.4) ? earlier : earlier[..dice.Between(0, earlier.Length)]];
             for (int count = dice.Between(1, 5); count > 0; count--)
             {
@@ -72,18 +72,18 @@ internal sealed class LogTree
     }
 
     /// <summary>The log of a term's leader.</summary>
-    public Entry[] Of(long term) => _logs[(int)term - 1];
+    public Entry[] LogOfTerm(long term) => _logs[(int)term - 1];
 
     /// <summary>The path that ends with a position.</summary>
-    public Entry[] UpTo(LogPosition last) => last.Index == 0 ? [] : Of(last.Term)[..(int)last.Index];
+    public Entry[] UpTo(LogPosition last) => last.Index == 0 ? [] : LogOfTerm(last.Term)[..(int)last.Index];
 
     /// <summary>The position before an entry.</summary>
-    public LogPosition Before(LogPosition entry) => At(Of(entry.Term), entry.Index - 1);
+    public LogPosition Before(LogPosition entry) => At(LogOfTerm(entry.Term), entry.Index - 1);
 
     /// <summary>Any path; it may be empty if <paramref name="lengthMin"/> is 0.</summary>
     public Entry[] GeneratePath(int lengthMin = 0, long termMax = Terms)
     {
-        Entry[] log = Of(_dice.Between(1, termMax));
+        Entry[] log = LogOfTerm(_dice.Between(1, termMax));
         return _dice.Chance(0.3) ? log : log[.._dice.Between(lengthMin, log.Length)];
     }
 

@@ -27,14 +27,14 @@ internal sealed class LossProperty
     private readonly LoneNode _node;
     private readonly PollRecord _poll;
     private readonly LogPosition _last;
-    private readonly TimeSpan _boundUntil;
+    private readonly TimeSpan _protectsLeaderUntil;
     private readonly bool _mayCampaign;
-    private readonly bool _isYoung;
+    private readonly bool _isNewCluster;
     private readonly double _recoveringShare;
 
     /// <summary>The responses that nodes 2 and up would give, or null for a node that is down. The last node is not a member.</summary>
     private readonly RecoveryNotice?[] _peers;
-    private readonly List<RecoveryEvent> _due = [];
+    private readonly List<RecoveryEvent> _expectedEvents = [];
     private readonly HashSet<RecoveryStage> _reported = [];
     private NodeId[] _missingReported = [];
     private RecoveryReason _reason;
@@ -47,10 +47,10 @@ internal sealed class LossProperty
     private LossProperty(TestDice dice)
     {
         _dice = dice;
-        _isYoung = dice.Chance(0.15);
-        _recoveringShare = _isYoung ? 0.2 : dice.OneOf(0.2, 0.7, 1);
+        _isNewCluster = dice.Chance(0.15);
+        _recoveringShare = _isNewCluster ? 0.2 : dice.OneOf(0.2, 0.7, 1);
         _reason = dice.Chance(0.6) ? RecoveryReason.UnsyncedLost : (RecoveryReason)dice.OneOf(0, 2, 2, 2, 3, 3);
-        bool isInitial = dice.Chance(_isYoung ? 0.3 : 0.05);
+        bool isInitial = dice.Chance(_isNewCluster ? 0.3 : 0.05);
         Member[] members = [.. Enumerable.Range(1, dice.Between(2, 5)).Select(number => GenerateMember(new NodeId((uint)number), isInitial))];
         _peers = [.. members.Select(_ => GeneratePeer())];
         var atSnapshot = new Membership(members, isInitial);
@@ -70,7 +70,7 @@ internal sealed class LossProperty
         var raft = new RaftNode(
             Self, atSnapshot, Options, new HardState(TermAtStart, NodeId.None), LogTree.LogOf([.. log], 0), dice.Fork(), TimeSpan.Zero, recovery: _reason,
             directory: StampOf(Self) with { ProtectsMs = protectsMs }, committed: committed);
-        _boundUntil = raft.IsAlone ? TimeSpan.Zero : TimeSpan.FromMilliseconds(protectsMs);
+        _protectsLeaderUntil = raft.IsAlone ? TimeSpan.Zero : TimeSpan.FromMilliseconds(protectsMs);
         _poll = new PollRecord(members, () => Own);
         _node = new LoneNode(raft);
         bool hasLostNothing = _reason == RecoveryReason.UnsyncedLost && isInitial && log.Count == 0;
@@ -84,11 +84,11 @@ internal sealed class LossProperty
 
     private bool Counts => !_isAbandoned && (_reason == RecoveryReason.None || _acceptance is not null);
 
-    private bool KnowsLeader => _node.Now < _boundUntil || _node.Now - _leaderContactAt < Options.ElectionTimeoutMin;
+    private bool KnowsLeader => _node.Now < _protectsLeaderUntil || _node.Now - _leaderContactAt < Options.ElectionTimeoutMin;
 
-    private bool IsSound => !_isAbandoned && _reason != RecoveryReason.Superseded;
+    private bool IsNeitherAbandonedNorStale => !_isAbandoned && _reason != RecoveryReason.Superseded;
 
-    private RecoveryNotice Own => new(Raft.Term, RecoveryStep.Answer, 0, _last, _reason, KnowsLeader, _mayCampaign && IsSound, Raft.Identity);
+    private RecoveryNotice Own => new(Raft.Term, RecoveryStep.Answer, 0, _last, _reason, KnowsLeader, _mayCampaign && IsNeitherAbandonedNorStale, Raft.Identity);
 
     /// <summary>The position that a candidate's log must reach to get this node's vote.</summary>
     private LogPosition Required =>
@@ -108,7 +108,7 @@ internal sealed class LossProperty
         id, id == Leader || _dice.Chance(0.75) ? MembershipRole.Voter : MembershipRole.Learner, isInitial ? default : DirectoryOf(id),
         Attributes: id == Self && _dice.Chance(0.1) ? MemberAttributes.Witness : MemberAttributes.None);
 
-    private LogPosition GenerateLast() => _isYoung && _dice.Chance(0.8) ? default : new LogPosition(_dice.OneOf(1, 2, 2, 2, 3), _dice.Between(1, 4));
+    private LogPosition GenerateLast() => _isNewCluster && _dice.Chance(0.8) ? default : new LogPosition(_dice.OneOf(1, 2, 2, 2, 3), _dice.Between(1, 4));
 
     private RecoveryNotice? GeneratePeer()
     {
@@ -131,7 +131,7 @@ internal sealed class LossProperty
             case < 16: AskForVote(); break;
             case 16: ReceiveFromLeader(); break;
             case 17: ReceiveFromWitness(); break;
-            case 18: AskBack(); break;
+            case 18: PollNodeFromPeer(); break;
             default: Contradict(); break;
         }
     }
@@ -156,7 +156,7 @@ internal sealed class LossProperty
     private void TimeOut()
     {
         _node.Wait();
-        bool asks = _reason != RecoveryReason.None && _node.Now >= _boundUntil && (_mayCampaign || IsSound);
+        bool asks = _reason != RecoveryReason.None && _node.Now >= _protectsLeaderUntil && (_mayCampaign || IsNeitherAbandonedNorStale);
         ulong[] questions = [.. _node.Output.Sent<RecoveryNotice>().Where(sent => sent.Message.Step == RecoveryStep.Report).Select(sent => sent.Message.Id)];
         Same("the peers that are asked after an election timeout", asks ? Raft.Peers.Length : 0, questions.Length);
         if (asks)
@@ -192,9 +192,9 @@ internal sealed class LossProperty
         MemberStatus[] all = _poll.Statuses();
         bool waits = _reason != RecoveryReason.None && !KnowsLeader && !_isAbandoned;
         if (waits && _acceptance != RecoveryStage.LossOrdered) Decide(all);
-        NodeId[] missing = !waits || !IsSound || _reason == RecoveryReason.None ? []
+        NodeId[] missing = !waits || !IsNeitherAbandonedNorStale || _reason == RecoveryReason.None ? []
             : _acceptance is null ? _poll.Missing(all)
-            : [.. all.Where(status => !status.IsThere && status.Held > _last).Select(status => status.Member.Id)];
+            : [.. all.Where(status => !status.IsResponding && status.Held > _last).Select(status => status.Member.Id)];
         SameList("the missing members", missing, Raft.MissingMembers);
         return missing;
     }
@@ -204,7 +204,7 @@ internal sealed class LossProperty
         if (_acceptance is null)
         {
             bool isEmpty = PollRecord.IsQuorum(all, status => status is { HasNoLeader: true, Notice: { Reason: RecoveryReason.None, Last.Index: 0 } });
-            if (isEmpty && IsSound && !Raft.Membership.IsInitial)
+            if (isEmpty && IsNeitherAbandonedNorStale && !Raft.Membership.IsInitial)
             {
                 Report(RecoveryStage.Ended);
                 _reason = RecoveryReason.None;
@@ -214,13 +214,13 @@ internal sealed class LossProperty
             if (!PollRecord.IsMajorityLost(all)) return;
             if (_reported.Add(RecoveryStage.MajorityLost)) Report(RecoveryStage.MajorityLost);
             bool haveAllSpoken = all.All(status => status is { HasNoLeader: true, Notice.Reason: RecoveryReason.None or RecoveryReason.UnsyncedLost });
-            if (!haveAllSpoken || !IsSound || !(_mayCampaign || Raft.Membership.IsVoter(Self))) return;
+            if (!haveAllSpoken || !IsNeitherAbandonedNorStale || !(_mayCampaign || Raft.Membership.IsVoter(Self))) return;
         }
 
         LogPosition held = PollRecord.Longest(all);
         if (held > PollRecord.Longest(all.Where(status => status.MayLead)))
         {
-            if (_reported.Add(RecoveryStage.HeldByLearner)) _due.Add(new RecoveryEvent(RecoveryStage.HeldByLearner, _reason, _last, held));
+            if (_reported.Add(RecoveryStage.HeldByLearner)) _expectedEvents.Add(new RecoveryEvent(RecoveryStage.HeldByLearner, _reason, _last, held));
         }
         else if (_acceptance is null)
         {
@@ -234,11 +234,11 @@ internal sealed class LossProperty
         double share = _dice.OneOf(0, 0.5, 1);
         NodeId[] named = [.. Enumerable.Range(1, _peers.Length).Where(_ => _dice.Chance(share)).Select(number => new NodeId((uint)number))];
         MemberStatus[] all = _poll.Statuses();
-        MemberStatus[] kept = [.. all.Where(status => status is { MayLead: true, IsThere: true })];
+        MemberStatus[] kept = [.. all.Where(status => status is { MayLead: true, IsResponding: true })];
         LogPosition longest = kept.Select(status => status.Notice.Last).DefaultIfEmpty().Max();
         MemberStatus[] atRisk = [.. all.Where(status => !named.Contains(status.Member.Id) && (status.Age is null || status.Notice.Last > longest))];
-        bool isOpen = _reason != RecoveryReason.None && IsSound;
-        if (IsSound && _dice.Chance(0.3)) Same("whether an order would be followed", isOpen && atRisk.Length == 0, Raft.WouldAcceptLoss(named));
+        bool isOpen = _reason != RecoveryReason.None && IsNeitherAbandonedNorStale;
+        if (IsNeitherAbandonedNorStale && _dice.Chance(0.3)) Same("whether an order would be followed", isOpen && atRisk.Length == 0, Raft.WouldAcceptLoss(named));
         LossAnswer response = default;
         _node.Pass(() => response = Raft.AcceptLoss(_node.Now, named));
         LossOutcome due = !isOpen ? LossOutcome.NothingToAccept : atRisk.Length > 0 ? LossOutcome.WouldGiveUpMore : LossOutcome.Accepted;
@@ -290,7 +290,7 @@ internal sealed class LossProperty
         SameList("what is told of a witness", due, _node.Output.Events.OfType<WitnessEvent>());
     }
 
-    private void AskBack()
+    private void PollNodeFromPeer()
     {
         var question = new RecoveryNotice(Raft.Term, RecoveryStep.Report, 0, default, RecoveryReason.Damaged, KnowsLeader: false, MayLead: true);
         _node.Pass(() => Raft.OnRecoveryNotice(Leader, question, _node.Now));
@@ -304,17 +304,17 @@ internal sealed class LossProperty
         var request = new AppendRequest(Raft.Term + 1, new LogPosition(3, Raft.CommitIndex), CommitIndex: 0, Round: 0, EntryCount: 0);
         _node.Pass(() => Raft.OnAppendRequest(Leader, request, [], _node.Now));
         (_isAbandoned, _leaderContactAt) = (true, _node.Now);
-        _due.Add(new RecoveryEvent(RecoveryStage.Abandoned, _reason, new LogPosition(2, Raft.CommitIndex), request.Previous));
+        _expectedEvents.Add(new RecoveryEvent(RecoveryStage.Abandoned, _reason, new LogPosition(2, Raft.CommitIndex), request.Previous));
         Compare();
     }
 
     private void Report(RecoveryStage stage) =>
-        _due.Add(new RecoveryEvent(stage, _reason, _last, _acceptance is not null && _last > Required ? _last : Required));
+        _expectedEvents.Add(new RecoveryEvent(stage, _reason, _last, _acceptance is not null && _last > Required ? _last : Required));
 
     private void Compare()
     {
-        SameList("what is told", _due, _node.Output.Events.OfType<RecoveryEvent>().Where(happened => happened.Stage != RecoveryStage.MembersMissing));
-        _due.Clear();
+        SameList("what is told", _expectedEvents, _node.Output.Events.OfType<RecoveryEvent>().Where(happened => happened.Stage != RecoveryStage.MembersMissing));
+        _expectedEvents.Clear();
         Same("why the node recovers, and whether it counts", (_reason, Counts), (Raft.Recovery, Raft.Counts));
     }
 }

@@ -76,8 +76,8 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
     public NodeId[] Missing(MemberStatus[] all)
     {
         if (Asked - _askedBeforeLeader < SilentQuestions) return [];
-        if (IsQuorum(all, status => status is { IsThere: true, Notice.Reason: RecoveryReason.None })) return [];
-        return [.. all.Where(status => !status.IsThere && (status.Member.IsVoter || IsMajorityLost(all))).Select(status => status.Member.Id)];
+        if (IsQuorum(all, status => status is { IsResponding: true, Notice.Reason: RecoveryReason.None })) return [];
+        return [.. all.Where(status => !status.IsResponding && (status.Member.IsVoter || IsMajorityLost(all))).Select(status => status.Member.Id)];
     }
 
     /// <param name="Member">The member.</param>
@@ -90,7 +90,7 @@ internal sealed class PollRecord(Member[] members, Func<RecoveryNotice> own)
 
         public bool HasNoLeader => IsFresh && !Notice.KnowsLeader;
 
-        public bool IsThere => Age < SilentQuestions;
+        public bool IsResponding => Age < SilentQuestions;
 
         public bool MayLead => Member.IsVoter && Notice.MayLead;
     }

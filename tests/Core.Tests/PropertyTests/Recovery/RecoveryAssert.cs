@@ -10,14 +10,14 @@ internal static class RecoveryAssert
         if (!isKept) throw new XunitException($"broken: {promise}");
     }
 
-    public static void Same<T>(string what, T due, T found)
+    public static void Same<T>(string what, T expected, T found)
     {
-        if (!EqualityComparer<T>.Default.Equals(due, found)) throw new XunitException($"{what}: {found}, and due is {due}");
+        if (!EqualityComparer<T>.Default.Equals(expected, found)) throw new XunitException($"{what}: {found}, and due is {expected}");
     }
 
-    public static void SameList<T>(string what, IEnumerable<T> due, IEnumerable<T> found)
+    public static void SameList<T>(string what, IEnumerable<T> expected, IEnumerable<T> found)
     {
-        if (due.SequenceEqual(found)) return;
-        throw new XunitException($"{what}: [{string.Join(", ", found)}], and due is [{string.Join(", ", due)}]");
+        if (expected.SequenceEqual(found)) return;
+        throw new XunitException($"{what}: [{string.Join(", ", found)}], and due is [{string.Join(", ", expected)}]");
     }
 }

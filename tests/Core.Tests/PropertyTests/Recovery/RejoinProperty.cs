@@ -30,8 +30,8 @@ internal sealed class RejoinProperty
     private readonly int _snapshotIndex;
     private readonly bool _isAgreedWitness;
     private readonly double _omittedShare;
-    private readonly List<NodeEvent> _dueEvents = [];
-    private readonly List<(NodeId To, RecoveryStep Step, LogPosition Last)> _dueNotices = [];
+    private readonly List<NodeEvent> _expectedEvents = [];
+    private readonly List<(NodeId To, RecoveryStep Step, LogPosition Last)> _expectedNotices = [];
     private Entry[] _log;
     private long _committed;
     private RecoveryReason _reason;
@@ -44,14 +44,14 @@ internal sealed class RejoinProperty
 
     /// <summary>The applied index from which the state may be exposed, or null if no state may be exposed yet.</summary>
     private long? _shownFrom;
-    private LeaderTerm _reign;
+    private LeaderTerm _leaderTerm;
 
     private RejoinProperty(TestDice dice)
     {
         _dice = dice;
         _tree = new LogTree(dice);
-        _reign = GenerateLeaderTerm(dice.Between(1, LogTree.Terms));
-        _log = _tree.GeneratePath(termMax: _reign.Term);
+        _leaderTerm = GenerateLeaderTerm(dice.Between(1, LogTree.Terms));
+        _log = _tree.GeneratePath(termMax: _leaderTerm.Term);
         _snapshotIndex = dice.Chance(0.5) ? 0 : dice.Between(0, _log.Length);
         long remembered = dice.Chance(0.4) ? 0 : dice.Between(_snapshotIndex, _log.Length);
         _committed = Math.Max(_snapshotIndex, remembered);
@@ -64,7 +64,7 @@ internal sealed class RejoinProperty
         if (dice.Chance(_omittedShare)) (_log, _lacksData) = (LogTree.WithoutData(_log), _log.Length > _snapshotIndex);
         RaftLog log = LogTree.LogOf(_log, _snapshotIndex);
         var raft = new RaftNode(
-            Self, MembersWith(isNamed, isKnown), Options, new HardState(_reign.Term, NodeId.None), log, dice.Fork(), TimeSpan.Zero, SnapshotAt(log.Base),
+            Self, MembersWith(isNamed, isKnown), Options, new HardState(_leaderTerm.Term, NodeId.None), log, dice.Fork(), TimeSpan.Zero, SnapshotAt(log.Base),
             recovery: _reason, directory: StampOf(Self), listed: MembersWith(isListed, isKnown: false), committed: remembered);
         _node = new LoneNode(raft);
     }
@@ -77,7 +77,7 @@ internal sealed class RejoinProperty
 
     private LogPosition Committed => LogTree.At(_log, _committed);
 
-    private bool HasSeenCommitInTerm => Committed.Term == _reign.Term && _reign.Matched >= _committed;
+    private bool HasSeenCommitInTerm => Committed.Term == _leaderTerm.Term && _leaderTerm.Matched >= _committed;
 
     public static void Run(DeterministicRandom random)
     {
@@ -115,40 +115,40 @@ internal sealed class RejoinProperty
             case < 17 when !_isAbandoned: Persist(); break;
             case < 20: Contradict(); break;
             case 20 when !_isAbandoned: RequestAcceptLoss(); break;
-            case 21 when _reign.Term < LogTree.Terms: BeginTerm(); break;
+            case 21 when _leaderTerm.Term < LogTree.Terms: BeginTerm(); break;
             case 22 when _dice.Chance(0.2): Supersede(); break;
             default: _node.Pass(() => Raft.FinishPass(_node.Now)); break;
         }
 
-        if (_shownFrom is null && HasSeenCommitInTerm) _shownFrom = Math.Max(_committed, _reign.ReportedCommitted);
+        if (_shownFrom is null && HasSeenCommitInTerm) _shownFrom = Math.Max(_committed, _leaderTerm.ReportedCommitted);
         Compare();
     }
 
     private void Append()
     {
-        Entry[] log = _tree.Of(_reign.Term);
+        Entry[] log = _tree.LogOfTerm(_leaderTerm.Term);
         int behind = _dice.Between(0, _dice.Chance(0.6) ? LogTree.Shared(_log, log) : log.Length);
         Entry[] entries = log[behind..(_dice.Chance(0.5) ? log.Length : _dice.Between(behind, log.Length))];
         if (_dice.Chance(_omittedShare)) entries = LogTree.WithoutData(entries);
-        var request = new AppendRequest(_reign.Term, LogTree.At(log, behind), _dice.Between(0, log.Length), Round: 1, entries.Length);
-        Raft.Admits(_reign.Leader, _reign.Stamp, _reign.Stamp.Incarnation, MessageKind.AppendRequest, _node.Now);
-        _node.Pass(() => Raft.OnAppendRequest(_reign.Leader, request, entries, _node.Now));
-        _reign.HasContact = true;
-        _reign.ReportedCommitted = Math.Max(_reign.ReportedCommitted, request.CommitIndex);
+        var request = new AppendRequest(_leaderTerm.Term, LogTree.At(log, behind), _dice.Between(0, log.Length), Round: 1, entries.Length);
+        Raft.Admits(_leaderTerm.Leader, _leaderTerm.Stamp, _leaderTerm.Stamp.Incarnation, MessageKind.AppendRequest, _node.Now);
+        _node.Pass(() => Raft.OnAppendRequest(_leaderTerm.Leader, request, entries, _node.Now));
+        _leaderTerm.HasContact = true;
+        _leaderTerm.ReportedCommitted = Math.Max(_leaderTerm.ReportedCommitted, request.CommitIndex);
         if (!_isAbandoned) LookForGivenUp();
         foreach (LogPosition reported in entries.Select(entry => entry.Position).Prepend(request.Previous))
         {
             if (!_isAbandoned && Contradicts(reported)) Abandon(Committed, reported);
         }
 
-        if (_isAbandoned) Notice(RecoveryStep.Abandoned, Committed);
+        if (_isAbandoned) ExpectNotice(RecoveryStep.Abandoned, Committed);
         else if (behind >= _snapshotIndex && LogTree.Has(_log, request.Previous)) Take(request, entries);
     }
 
     private void LookForGivenUp()
     {
-        if (_reign.Stamp.History == History) return;
-        foreach (AcceptedLoss loss in _reign.Stamp.Losses.All)
+        if (_leaderTerm.Stamp.History == History) return;
+        foreach (AcceptedLoss loss in _leaderTerm.Stamp.Losses.All)
         {
             // Only the last position of the snapshot is known.
             LogPosition held = _log.Skip(_snapshotIndex - 1).LastOrDefault(entry => entry.Term <= loss.Term).Position;
@@ -160,7 +160,7 @@ internal sealed class RejoinProperty
     {
         if (entries is [{ Kind: EntryKind.Omitted }, ..] && !_isAgreedWitness && !_lacksData)
         {
-            _dueEvents.Add(new WitnessEvent(WitnessStage.NotAgreed, _reign.Leader));
+            _expectedEvents.Add(new WitnessEvent(WitnessStage.NotAgreed, _leaderTerm.Leader));
             return;
         }
 
@@ -171,24 +171,24 @@ internal sealed class RejoinProperty
         }
 
         long matched = request.Previous.Index + entries.Length;
-        _reign.Matched = Math.Max(_reign.Matched, matched);
+        _leaderTerm.Matched = Math.Max(_leaderTerm.Matched, matched);
         _committed = Math.Max(_committed, Math.Min(matched, request.CommitIndex));
         EndIfDue();
     }
 
     private void RunHeartbeat()
     {
-        var heartbeat = new Heartbeat(_reign.Term, _dice.Between(0, _tree.Of(_reign.Term).Length), Round: 1);
-        _node.Pass(() => Raft.OnHeartbeat(_reign.Leader, heartbeat, _node.Now));
-        _reign.HasContact = true;
+        var heartbeat = new Heartbeat(_leaderTerm.Term, _dice.Between(0, _tree.LogOfTerm(_leaderTerm.Term).Length), Round: 1);
+        _node.Pass(() => Raft.OnHeartbeat(_leaderTerm.Leader, heartbeat, _node.Now));
+        _leaderTerm.HasContact = true;
         if (_isAbandoned)
         {
-            Notice(RecoveryStep.Abandoned, Committed);
+            ExpectNotice(RecoveryStep.Abandoned, Committed);
             return;
         }
 
-        _committed = Math.Max(_committed, Math.Min(_reign.Matched, heartbeat.CommitIndex));
-        if (!Counts) Notice(RecoveryStep.Request, Last);
+        _committed = Math.Max(_committed, Math.Min(_leaderTerm.Matched, heartbeat.CommitIndex));
+        if (!Counts) ExpectNotice(RecoveryStep.Request, Last);
         EndIfDue();
     }
 
@@ -198,33 +198,33 @@ internal sealed class RejoinProperty
         if (Deliver(RecoveryStep.Target, id) is not { } target) return;
         if (Counts || id != _recoveryId)
         {
-            Notice(Counts ? RecoveryStep.Over : RecoveryStep.Request, Last);
+            ExpectNotice(Counts ? RecoveryStep.Over : RecoveryStep.Request, Last);
             return;
         }
 
-        _reign.Target ??= target.Index;
+        _leaderTerm.Target ??= target.Index;
         EndIfDue();
     }
 
     private void Contradict()
     {
         if (Deliver(RecoveryStep.Contradiction, id: 0) is not { } reported) return;
-        if (!_isAbandoned && _reign.Matched >= _committed)
-            _dueEvents.Add(new RefusedWord(_reign.Leader, ImpossibleWord.ChangedEntry, reported.Index, _reign.Matched));
-        else if (!_isAbandoned && (Contradicts(reported) || (reported.Index < _committed && Committed.Term < _reign.Term))) Abandon(Committed, reported);
-        if (_isAbandoned) Notice(RecoveryStep.Abandoned, Committed);
+        if (!_isAbandoned && _leaderTerm.Matched >= _committed)
+            _expectedEvents.Add(new RefusedWord(_leaderTerm.Leader, ImpossibleWord.ChangedEntry, reported.Index, _leaderTerm.Matched));
+        else if (!_isAbandoned && (Contradicts(reported) || (reported.Index < _committed && Committed.Term < _leaderTerm.Term))) Abandon(Committed, reported);
+        if (_isAbandoned) ExpectNotice(RecoveryStep.Abandoned, Committed);
     }
 
     /// <summary>Delivers a notice about a position in the leader's log. Some notices are stale or come from another node.</summary>
     /// <returns>The position, or null if the node must ignore the notice.</returns>
     private LogPosition? Deliver(RecoveryStep step, ulong id)
     {
-        Entry[] log = _tree.Of(_reign.Term);
+        Entry[] log = _tree.LogOfTerm(_leaderTerm.Term);
         LogPosition last = LogTree.At(log, _dice.Chance(0.3) ? Math.Min(_committed, log.Length) : _dice.Between(0, log.Length));
-        var notice = new RecoveryNotice(_reign.Term - (_dice.Chance(0.12) ? 1 : 0), step, id, last, RecoveryReason.None, KnowsLeader: true, MayLead: true);
-        NodeId from = _dice.Chance(0.12) ? new NodeId(5 - _reign.Leader.Value) : _reign.Leader;
+        var notice = new RecoveryNotice(_leaderTerm.Term - (_dice.Chance(0.12) ? 1 : 0), step, id, last, RecoveryReason.None, KnowsLeader: true, MayLead: true);
+        NodeId from = _dice.Chance(0.12) ? new NodeId(5 - _leaderTerm.Leader.Value) : _leaderTerm.Leader;
         _node.Pass(() => Raft.OnRecoveryNotice(from, notice, _node.Now));
-        return _reign.HasContact && from == _reign.Leader && notice.Term == _reign.Term ? last : null;
+        return _leaderTerm.HasContact && from == _leaderTerm.Leader && notice.Term == _leaderTerm.Term ? last : null;
     }
 
     private void Persist()
@@ -238,19 +238,19 @@ internal sealed class RejoinProperty
         _node.Pass(() => Raft.AcceptLoss(_node.Now, Three.Voters));
         if (_reason is RecoveryReason.None or RecoveryReason.Superseded) return;
         _required = Raft.IsWitness ? LogPosition.Origin : Last;
-        _dueEvents.Add(new RecoveryEvent(RecoveryStage.LossOrdered, _reason, Last, Last));
+        _expectedEvents.Add(new RecoveryEvent(RecoveryStage.LossOrdered, _reason, Last, Last));
     }
 
     private void BeginTerm()
     {
-        _reign = GenerateLeaderTerm(_reign.Term + 1);
-        _node.Pass(() => Raft.OnStaleTerm(_reign.Leader, new StaleTerm(_reign.Term), _node.Now));
+        _leaderTerm = GenerateLeaderTerm(_leaderTerm.Term + 1);
+        _node.Pass(() => Raft.OnStaleTerm(_leaderTerm.Leader, new StaleTerm(_leaderTerm.Term), _node.Now));
     }
 
     /// <summary>Simulates a peer that has seen a later incarnation of the node's directory.</summary>
     private void Supersede()
     {
-        _node.Pass(() => Raft.OnIdentityNotice(_reign.Leader, new IdentityNotice(_reign.Term, Raft.Identity, new Incarnation(2, 2), default), _node.Now));
+        _node.Pass(() => Raft.OnIdentityNotice(_leaderTerm.Leader, new IdentityNotice(_leaderTerm.Term, Raft.Identity, new Incarnation(2, 2), default), _node.Now));
         if (_reason != RecoveryReason.Superseded) (_reason, _required, _recoveryId) = (RecoveryReason.Superseded, null, 0);
     }
 
@@ -258,10 +258,10 @@ internal sealed class RejoinProperty
     {
         bool isDone = _required is { } required
             ? HasSeenCommitInTerm && Raft.DurableIndex >= _committed && Committed >= required
-            : _reign.Matched >= _reign.Target && _committed >= _reign.Target && Raft.DurableIndex >= _reign.Target;
+            : _leaderTerm.Matched >= _leaderTerm.Target && _committed >= _leaderTerm.Target && Raft.DurableIndex >= _leaderTerm.Target;
         if (!isDone || _reason is RecoveryReason.None or RecoveryReason.Superseded) return;
-        _dueEvents.Add(new RecoveryEvent(RecoveryStage.Ended, _reason, Last, _required is null ? default : Last));
-        if (_required is null) Notice(RecoveryStep.Over, Last);
+        _expectedEvents.Add(new RecoveryEvent(RecoveryStage.Ended, _reason, Last, _required is null ? default : Last));
+        if (_required is null) ExpectNotice(RecoveryStep.Over, Last);
         Same("what is written of a recovery at its end", RecoveryReason.None, _node.Batch.Recovery);
         (_reason, _required) = (RecoveryReason.None, null);
     }
@@ -271,18 +271,18 @@ internal sealed class RejoinProperty
     private void Abandon(LogPosition held, LogPosition instead)
     {
         _isAbandoned = true;
-        _dueEvents.Add(new RecoveryEvent(RecoveryStage.Abandoned, _reason, held, instead));
+        _expectedEvents.Add(new RecoveryEvent(RecoveryStage.Abandoned, _reason, held, instead));
     }
 
-    private void Notice(RecoveryStep step, LogPosition last) => _dueNotices.Add((_reign.Leader, step, last));
+    private void ExpectNotice(RecoveryStep step, LogPosition last) => _expectedNotices.Add((_leaderTerm.Leader, step, last));
 
     private void Compare()
     {
         NodeOutput output = _node.Output;
-        SameList("what is told", _dueEvents, output.Events.Where(happened => happened is RecoveryEvent or WitnessEvent or RefusedWord));
-        SameList("the notices", _dueNotices, output.Sent<RecoveryNotice>().Select(sent => (sent.To, sent.Message.Step, sent.Message.Last)));
-        _dueEvents.Clear();
-        _dueNotices.Clear();
+        SameList("what is told", _expectedEvents, output.Events.Where(happened => happened is RecoveryEvent or WitnessEvent or RefusedWord));
+        SameList("the notices", _expectedNotices, output.Sent<RecoveryNotice>().Select(sent => (sent.To, sent.Message.Step, sent.Message.Last)));
+        _expectedEvents.Clear();
+        _expectedNotices.Clear();
         foreach ((_, RecoveryNotice notice, _) in output.Sent<RecoveryNotice>())
         {
             if (notice.Step == RecoveryStep.Request) _recoveryId = notice.Id;

@@ -113,19 +113,19 @@ internal sealed class ApplierProperty
         if (stamp.Time > _time) _time = stamp.Time;
         ApplyStatus status = _applier.Apply(new Entry(_last, kind, payload, stamp), out ReadOnlySpan<byte> reply);
         if (kind == EntryKind.RegisterSession) _ids.Add(Hash(Number((long)_branch), Number(_last.Term), Number(_last.Index)));
-        ModelOutcome due = kind switch
+        ModelOutcome expected = kind switch
         {
             EntryKind.Command => _sessions.Apply(_last.Index, payload),
             EntryKind.RegisterSession => _sessions.Open(_last.Index, Number((long)_ids[^1])),
             _ => new(ModelOutcome.Applied, []),
         };
-        if (status.ToString() != due.Status || !reply.SequenceEqual(due.Reply))
-            throw Wrong($"{kind} {Convert.ToHexString(payload)} is {status} {Convert.ToHexString(reply)}, and should be {due}");
+        if (status.ToString() != expected.Status || !reply.SequenceEqual(expected.Reply))
+            throw Wrong($"{kind} {Convert.ToHexString(payload)} is {status} {Convert.ToHexString(reply)}, and should be {expected}");
         ulong state = 0;
         foreach (ModelRecord record in _records.Records.Values)
             state += Hash(Bytes(record.Key), Bytes(record.Value), Number(record.Created), Number(record.Modified), Number(record.Version));
         _chain = Hash(
-            Number((long)_chain), Number(_last.Term), Number(_last.Index), Number(_time.Ticks), Number(((long)kind << 8) + (long)status), payload, due.Reply,
+            Number((long)_chain), Number(_last.Term), Number(_last.Index), Number(_time.Ticks), Number(((long)kind << 8) + (long)status), payload, expected.Reply,
             Number((long)state));
         if (_applier.Digest != _chain) throw Wrong("the digest of what is applied is not computed as documented");
     }
@@ -152,23 +152,23 @@ internal sealed class ApplierProperty
     private void Scan()
     {
         (string prefix, string after, int limit) = (StoreModel.Text(_dice.Bytes(0, 2)), StoreModel.Text(_dice.Bytes(0, 2)), _dice.Below(5));
-        string[] due = [.. _records.Records.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(key, after) > 0)];
+        string[] expected = [.. _records.Records.Keys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal) && string.CompareOrdinal(key, after) > 0)];
         List<KeyValueRecord> page = [];
         bool hasMore = _store.View().Scan(Bytes(prefix), Bytes(after), limit, page);
-        if (hasMore != due.Length > limit || !page.Select(record => StoreModel.Text(record.Key.Span)).SequenceEqual(due.Take(limit)))
+        if (hasMore != expected.Length > limit || !page.Select(record => StoreModel.Text(record.Key.Span)).SequenceEqual(expected.Take(limit)))
             throw Wrong($"a scan of {Convert.ToHexString(Bytes(prefix))} after {Convert.ToHexString(Bytes(after))} shows other keys than the model");
     }
 
     private void Replace()
     {
-        List<int> due = [];
+        List<int> expected = [];
         foreach (ModelRecord record in _records.Records.Values)
         {
-            if (due.Count == 0 || due[^1] >= _pieceBytes) due.Add(0);
-            due[^1] += 32 + record.Key.Length + record.Value.Length;
+            if (expected.Count == 0 || expected[^1] >= _pieceBytes) expected.Add(0);
+            expected[^1] += 32 + record.Key.Length + record.Value.Length;
         }
 
-        if (!PiecesOf(_applier.Capture()).Where(piece => piece.Section == SnapshotSection.State).Select(piece => piece.Bytes.Length).SequenceEqual(due))
+        if (!PiecesOf(_applier.Capture()).Where(piece => piece.Section == SnapshotSection.State).Select(piece => piece.Bytes.Length).SequenceEqual(expected))
             throw Wrong($"a piece of the records does not end with the record that reaches {_pieceBytes} bytes");
         Applier before = _applier;
         Restore(_applier = NewApplier(_options, out _store), before.Capture());

@@ -18,10 +18,10 @@ internal static class StateShapeProperty
 
     private static readonly JsonSerializerOptions Options = JsonOptions.Strict(JsonOptions.For(null, JsonStrictness.Loose));
 
-    private static readonly Type[] Fit =
+    private static readonly Type[] Supported =
         [typeof(int), typeof(string), typeof(Guid), typeof(DayOfWeek), typeof(Point), typeof(Point?), typeof(Figure), typeof(Link)];
 
-    private static readonly (Type Type, string Path)[] Unfit =
+    private static readonly (Type Type, string Path)[] Unsupported =
     [
         (typeof(object), ""), (typeof(byte[]), ""), (typeof(int[]), ""), (typeof(ArrayList), ""), (typeof(List<int>), ""), (typeof(ImmutableStack<int>), ""),
         (typeof(ImmutableDictionary<string, int>), ""), (typeof(ImmutableSortedDictionary<Point, int>), ""), (typeof(Nameless), ""),
@@ -33,7 +33,7 @@ internal static class StateShapeProperty
         var dice = new TestDice(random);
         for (int round = 0; round < Rounds; round++)
         {
-            (Type type, string? path) = dice.OneIn(3) ? (dice.OneOf(Fit), null) : dice.OneOf(Unfit);
+            (Type type, string? path) = dice.OneIn(3) ? (dice.OneOf(Supported), null) : dice.OneOf(Unsupported);
             for (int depth = dice.Below(3); depth > 0; depth--)
             {
                 // A struct type argument would force the JIT to compile the entire collection again.

@@ -31,15 +31,15 @@ internal sealed class TallyMachine : IStateMachine, IDisposable
     {
     }
 
-    public IStateCapture Capture() => Hand([.. Bytes]);
+    public IStateCapture Capture() => OpenCopy([.. Bytes]);
 
-    public IStateRestore BeginRestore() => Hand([]);
+    public IStateRestore BeginRestore() => OpenCopy([]);
 
     public void Restore(IStateRestore restore, long appliedIndex) => (Bytes, Open) = ([.. ((Pieces)restore).Bytes], Open - 1);
 
     public void Dispose() => IsDisposed = true;
 
-    private Pieces Hand(List<byte> bytes)
+    private Pieces OpenCopy(List<byte> bytes)
     {
         Open++;
         return new Pieces(this, new Queue<byte>(bytes));

@@ -61,7 +61,7 @@ public sealed class ClientRouterTests
     {
         Open();
         Submit(1);
-        Lose();
+        CloseConnection();
         Connect();
         Assert.Equal(3, _nodes.Sent.Count(sent => sent.Kind == EntryKind.Command));
         Assert.Equal(2, _nodes.Sent.Where(sent => sent.Kind == EntryKind.Command).Select(sent => sent.Connection).Distinct().Count());
@@ -95,12 +95,12 @@ public sealed class ClientRouterTests
     public void A_command_that_was_never_sent_is_reported_as_not_applied()
     {
         Open();
-        Lose();
+        CloseConnection();
         Submit(1);
         Connect();
         _nodes.IsFull = true;
         Submit(2);
-        Lose();
+        CloseConnection();
         Pass(RequestTimeout);
         Assert.Equal([(2UL, OperationOutcome.NoLeader), (1UL, OperationOutcome.Unknown)], _nodes.Completed.OrderBy(done => done.Outcome));
     }
@@ -112,13 +112,13 @@ public sealed class ClientRouterTests
         Submit(1);
         (long connection, ulong attempt, _) = _nodes.Sent[^1];
         _router.Read(2, ReadConsistency.Linearizable, _now + RequestTimeout, _now);
-        Lose();
+        CloseConnection();
         _router.OnResult(connection, attempt, CommandStatus.Malformed, NodeId.None, default, _now);
         Assert.False(_router.OnReadResult(connection, 2, ReadStatus.Ready, _now));
         Assert.Empty(_nodes.Completed);
         Connect();
-        Assert.Equal(2, _nodes.Asked.Count);
-        Assert.True(_router.OnReadResult(_nodes.Asked[^1].Connection, 2, ReadStatus.Ready, _now));
+        Assert.Equal(2, _nodes.SentReads.Count);
+        Assert.True(_router.OnReadResult(_nodes.SentReads[^1].Connection, 2, ReadStatus.Ready, _now));
     }
 
     [Fact]
@@ -145,7 +145,7 @@ public sealed class ClientRouterTests
         {
             Respond(status);
             _router.Read(id, ReadConsistency.Eventual, _now + RequestTimeout, _now);
-            if (_nodes.Asked.Count > 0) _router.OnReadResult(_nodes.Asked[^1].Connection, _nodes.Asked[^1].Read, ReadStatus.Ready, _now);
+            if (_nodes.SentReads.Count > 0) _router.OnReadResult(_nodes.SentReads[^1].Connection, _nodes.SentReads[^1].Read, ReadStatus.Ready, _now);
             Pass(Options.LeaderlessMax / 4);
         }
 
@@ -158,7 +158,7 @@ public sealed class ClientRouterTests
         for (int node = 1; node <= 3; node++)
         {
             Connect(new NodeId((uint)node));
-            if (node < 3) Lose();
+            if (node < 3) CloseConnection();
         }
 
         _router.Read(1, ReadConsistency.Linearizable, _now + RequestTimeout, _now);
@@ -176,10 +176,10 @@ public sealed class ClientRouterTests
     {
         Open();
         _router.Read(1, ReadConsistency.Linearizable, _now + RequestTimeout, _now);
-        _router.OnReadResult(_nodes.Asked[^1].Connection, 1, ReadStatus.Stopping, _now);
+        _router.OnReadResult(_nodes.SentReads[^1].Connection, 1, ReadStatus.Stopping, _now);
         Pass(Options.ReadRetryInterval);
-        Assert.Equal(2, _nodes.Asked.Count);
-        _router.OnReadResult(_nodes.Asked[^1].Connection, 1, ReadStatus.Overloaded, _now);
+        Assert.Equal(2, _nodes.SentReads.Count);
+        _router.OnReadResult(_nodes.SentReads[^1].Connection, 1, ReadStatus.Overloaded, _now);
         Assert.Equal([(1UL, ReadStatus.Overloaded)], _nodes.Failed);
         _router.Read(2, ReadConsistency.Linearizable, _now + RequestTimeout, _now);
         Pass(RequestTimeout);
@@ -220,7 +220,7 @@ public sealed class ClientRouterTests
         _router.OnConnected(_nodes.Dialled[^1].Connection, node ?? new NodeId((uint)_nodes.Dialled[^1].Endpoint + 1), _now);
     }
 
-    private void Lose() => _router.OnClosed(_nodes.Dialled[^1].Connection, _now);
+    private void CloseConnection() => _router.OnClosed(_nodes.Dialled[^1].Connection, _now);
 
     private void Submit(ulong id) => _router.Submit(id, new CommandBuffer(1), _now + RequestTimeout, _now);
 

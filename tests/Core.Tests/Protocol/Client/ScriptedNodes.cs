@@ -14,7 +14,7 @@ internal sealed class ScriptedNodes : IClientPort
 
     public List<(long Connection, ulong Attempt, EntryKind Kind)> Sent { get; } = [];
 
-    public List<(long Connection, ulong Read)> Asked { get; } = [];
+    public List<(long Connection, ulong Read)> SentReads { get; } = [];
 
     public List<(ulong Id, OperationOutcome Outcome)> Completed { get; } = [];
 
@@ -34,7 +34,7 @@ internal sealed class ScriptedNodes : IClientPort
 
     public bool TrySendRead(long connection, ulong read)
     {
-        if (!IsFull) Asked.Add((connection, read));
+        if (!IsFull) SentReads.Add((connection, read));
         return !IsFull;
     }
 

@@ -15,7 +15,7 @@ internal sealed class ScriptedPort : ISessionPort
     public List<(ulong Id, OperationOutcome Outcome)> Completed { get; } = [];
 
     /// <summary>Supplies a synchronous response, before Send returns. Null leaves the attempt pending.</summary>
-    public Func<EntryKind, CommandStatus?>? OnTheSpot { get; set; }
+    public Func<EntryKind, CommandStatus?>? SynchronousResponse { get; set; }
 
     /// <summary>Called when an operation completes.</summary>
     public Action<ulong>? AfterCompletion { get; set; }
@@ -29,7 +29,7 @@ internal sealed class ScriptedPort : ISessionPort
     public void Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
         Sent.Add((attempt, kind, payload));
-        if (OnTheSpot?.Invoke(kind) is { } status) Respond(attempt, status, kind);
+        if (SynchronousResponse?.Invoke(kind) is { } status) Respond(attempt, status, kind);
     }
 
     public void Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)

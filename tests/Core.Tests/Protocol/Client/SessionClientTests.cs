@@ -209,14 +209,14 @@ public sealed class SessionClientTests
         Open();
         Submit(1);
         Submit(2);
-        _port.OnTheSpot = kind => kind == EntryKind.Command ? CommandStatus.SessionExpired : CommandStatus.Applied;
+        _port.SynchronousResponse = kind => kind == EntryKind.Command ? CommandStatus.SessionExpired : CommandStatus.Applied;
         _port.Respond(_port.Sent[^1].Attempt, CommandStatus.NoLeader);
         _port.Respond(_port.Sent[^2].Attempt, CommandStatus.NoLeader);
         int before = _port.Sent.Count;
         for (int i = 0; i < 100; i++) Tick(Options.RetryInterval);
         Assert.InRange(_port.Sent.Count - before, 20, 60);
         Assert.Empty(_port.Completed);
-        _port.OnTheSpot = _ => CommandStatus.Applied;
+        _port.SynchronousResponse = _ => CommandStatus.Applied;
         Tick(Options.RetryInterval * 8);
         Assert.Equal(2, _port.Completed.Count(completed => completed.Outcome == OperationOutcome.Applied));
     }
@@ -338,7 +338,7 @@ public sealed class SessionClientTests
     public void Ten_thousand_synchronous_responses_do_not_deepen_the_stack()
     {
         Open();
-        _port.OnTheSpot = _ => CommandStatus.Overloaded;
+        _port.SynchronousResponse = _ => CommandStatus.Overloaded;
         _port.AfterCompletion = id =>
         {
             if (id < 10_000) Submit(id + 1);

@@ -38,7 +38,7 @@ public sealed class MalformedBodyTests
         {
             byte[] body = new byte[random.Next(120)];
             for (int i = 0; i < body.Length; i++) body[i] = random.Chance(0.7) ? (byte)random.Next(3) : (byte)random.NextUInt64();
-            AssertTotal(RawFrame.Of((byte)random.Next(256), body));
+            AssertHandlerIsCalledOnlyOnSuccess(RawFrame.Of((byte)random.Next(256), body));
         }
     }
 
@@ -50,7 +50,7 @@ public sealed class MalformedBodyTests
         {
             byte[] bytes = new byte[random.Next(100)];
             for (int i = 0; i < bytes.Length; i++) bytes[i] = (byte)random.NextUInt64();
-            AssertTotal(bytes);
+            AssertHandlerIsCalledOnlyOnSuccess(bytes);
         }
     }
 
@@ -70,7 +70,7 @@ public sealed class MalformedBodyTests
                 if (body.Length > 0) body[at % body.Length] = to;
             }
 
-            AssertTotal(RawFrame.Of(frame[FrameFormat.KindOffset], body));
+            AssertHandlerIsCalledOnlyOnSuccess(RawFrame.Of(frame[FrameFormat.KindOffset], body));
         });
     }
 
@@ -279,7 +279,7 @@ public sealed class MalformedBodyTests
         Assert.Equal(DecodeError.InvalidField, Decode(RawFrame.Of((byte)kind, body)));
     }
 
-    private void AssertTotal(byte[] frame)
+    private void AssertHandlerIsCalledOnlyOnSuccess(byte[] frame)
     {
         var handler = new RecordingHandler();
         DecodeError error = Decode(frame, ref handler);

@@ -127,7 +127,7 @@ public sealed class AccessStateTests
 
     private static void Apply(Applier applier, AccessCommand command)
     {
-        ReadOnlyMemory<byte> payload = CallerMark.Trusted.Before(command.Encode().Span).Fill(0, 0, 0);
+        ReadOnlyMemory<byte> payload = CallerMark.Trusted.PrependTo(command.Encode().Span).Fill(0, 0, 0);
         applier.Apply(
             new Entry(new LogPosition(1, applier.AppliedIndex + 1), EntryKind.Command, payload) { Stamp = new EntryStamp(default, FeatureLevel.Third) }, out _);
         Assert.Equal(applier.AppliedIndex, applier.Access.State.Revision);

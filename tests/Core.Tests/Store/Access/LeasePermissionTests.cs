@@ -73,19 +73,19 @@ public sealed class LeasePermissionTests
         using CountedBytes start = new("services/"u8.ToArray());
         UserPermissions permissions = Writer([KeyRange.Prefix("locks/"), KeyRange.Between((ReadOnlyMemory<byte>)start.Memory, "services0"u8.ToArray())]);
         LeaseTable leases = LeaseOf(Enumerable.Range(0, keys).Select(static i => $"services/{i}").Append("locks/mine").Select(Encoding.UTF8.GetBytes));
-        int before = start.Looks;
+        int before = start.SpanReads;
         Assert.True(permissions.MayRun(command.Encode().Span, leases));
-        Assert.True(start.Looks > before);
-        return start.Looks - before;
+        Assert.True(start.SpanReads > before);
+        return start.SpanReads - before;
     }
 
     private sealed class CountedBytes(byte[] bytes) : MemoryManager<byte>
     {
-        public int Looks { get; private set; }
+        public int SpanReads { get; private set; }
 
         public override Span<byte> GetSpan()
         {
-            Looks++;
+            SpanReads++;
             return bytes;
         }
 

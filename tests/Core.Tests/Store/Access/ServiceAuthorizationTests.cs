@@ -29,7 +29,7 @@ public sealed class ServiceAuthorizationTests
     {
         AccessCommand[] setup =
         [
-            .. RootAccount.Requiring, new(AccessAction.AddUser, "ada"), new(AccessAction.AddRole, Role: Guest), new(AccessAction.GrantRole, "ada", Guest),
+            .. RootAccount.EnablingCommands, new(AccessAction.AddUser, "ada"), new(AccessAction.AddRole, Role: Guest), new(AccessAction.GrantRole, "ada", Guest),
         ];
         foreach (AccessCommand command in setup) Assert.Equal(AccessStatus.Ok, Change(command));
         (_ada, _root) = (new(CallerKind.User, State.FindUser("ada")!.LoginId), new(CallerKind.User, State.FindUser("root")!.LoginId));
@@ -221,7 +221,7 @@ public sealed class ServiceAuthorizationTests
     /// <summary>Applies a command on all replicas, and returns their common reply.</summary>
     private byte[] Send(CallerMark caller, CommandBuffer command)
     {
-        ReadOnlyMemory<byte> payload = (caller == default ? command : caller.Before(command.Span)).Fill(0, 0, 0);
+        ReadOnlyMemory<byte> payload = (caller == default ? command : caller.PrependTo(command.Span)).Fill(0, 0, 0);
         var entry = new Entry(new LogPosition(1, _replicas[0].Applier.AppliedIndex + 1), EntryKind.Command, payload)
         {
             Stamp = new EntryStamp(default, _level),

@@ -26,7 +26,7 @@ public sealed class SessionOwnerTests
         Change(new(AccessAction.GrantRole, "root", "root"));
         Change(new(AccessAction.GrantRole, "owner", "root"));
         Change(new(AccessAction.Enable));
-        Apply(EntryKind.RegisterSession, _owner.Before([]).Span.ToArray());
+        Apply(EntryKind.RegisterSession, _owner.PrependTo([]).Span.ToArray());
         Assert.True(SessionReply.TryReadSessionId(_reply, out _session));
     }
 
@@ -106,12 +106,12 @@ public sealed class SessionOwnerTests
 
     private void Change(AccessCommand command)
     {
-        Apply(EntryKind.Command, CallerMark.Trusted.Before(command.Encode().Span).Fill(0, 0, 0));
+        Apply(EntryKind.Command, CallerMark.Trusted.PrependTo(command.Encode().Span).Fill(0, 0, 0));
         Assert.True(StoreReply.TryRead(_reply)!.Succeeded);
     }
 
     private ApplyStatus Send(CallerMark caller, ulong sequence, byte[] command, ulong acknowledgedBelow = 0) =>
-        Apply(EntryKind.Command, (caller == default ? CommandBuffer.Copy(command) : caller.Before(command)).Fill(_session, sequence, acknowledgedBelow));
+        Apply(EntryKind.Command, (caller == default ? CommandBuffer.Copy(command) : caller.PrependTo(command)).Fill(_session, sequence, acknowledgedBelow));
 
     private ApplyStatus Apply(EntryKind kind, ReadOnlyMemory<byte> payload)
     {

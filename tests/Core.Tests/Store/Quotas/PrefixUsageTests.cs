@@ -50,7 +50,7 @@ public sealed class PrefixUsageTests
 
     private static void Reload(StoreDriver store)
     {
-        store.Pass(0);
+        store.AdvanceTime(0);
         (ulong digest, Quota[] quotas) = (store.Store.StateDigest, [.. store.Root.Quotas.All]);
         store.Reload();
         Assert.Equal(digest, store.Store.StateDigest);

@@ -76,7 +76,7 @@ public sealed class ArchiveKeyTests : IDisposable
         await cluster.StopNodeAsync((int)keyless.NodeId);
         await EngineCluster.UntilAsync(() => leader.Metrics.BackupRevision >= revision);
         Assert.Empty((await VerifyAsync(FirstKey)).Findings);
-        AssertNoFileIsClear();
+        AssertAllFilesAreEncrypted();
     }
 
     [Theory]
@@ -88,7 +88,7 @@ public sealed class ArchiveKeyTests : IDisposable
         (_, EmbeddedEngine follower) = await RestartFollowerAsync(cluster, hasOtherKey ? OtherKey : null);
         Assert.Contains(_firstKeyId, (await Assert.ThrowsAsync<IOException>(() => follower.BackUpNowAsync())).Message, StringComparison.Ordinal);
         Assert.True((await VerifyAsync(FirstKey)).IsSound);
-        AssertNoFileIsClear();
+        AssertAllFilesAreEncrypted();
     }
 
     [Fact]
@@ -103,7 +103,7 @@ public sealed class ArchiveKeyTests : IDisposable
         await EngineCluster.UntilAsync(() => keyless.Parts.Store.Service.Loop.Counters.Leader.IsNone || keyless.IsLeader);
         await cluster.StopNodeAsync((int)keyless.NodeId);
 
-        AssertNoFileIsClear();
+        AssertAllFilesAreEncrypted();
         await cluster.UntilLoggedAsync($"[Node {keyless.NodeId}] This node is stopping at revision");
     }
 
@@ -119,7 +119,7 @@ public sealed class ArchiveKeyTests : IDisposable
 
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
         await Assert.ThrowsAsync<IOException>(() => engine.BackUpNowAsync());
-        AssertNoFileIsClear();
+        AssertAllFilesAreEncrypted();
     }
 
     [Fact]
@@ -176,6 +176,6 @@ public sealed class ArchiveKeyTests : IDisposable
         return await archive.VerifyAsync();
     }
 
-    private void AssertNoFileIsClear() => Assert.DoesNotContain(
+    private void AssertAllFilesAreEncrypted() => Assert.DoesNotContain(
         _place.FilesOf("*.log").Concat(_place.FilesOf("*.snap")), static file => !File.ReadAllBytes(file).AsSpan().StartsWith(FileCipher.Magic));
 }

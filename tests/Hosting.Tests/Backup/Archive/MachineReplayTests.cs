@@ -94,7 +94,7 @@ public sealed class MachineReplayTests : IDisposable
         Assert.Equal((null, 3, 25), (right.Difference, right.Commands, ((Till)right.Machine).State.Refunded));
         Assert.InRange(right.ComparedRevision, right.FirstRevision + 2, right.RepliesCheckedRevision - 1);
 
-        ReplayDifference forgotten = Replay(() => new Till(keepsOldWay: false), () => new FirstTill()).Difference!;
+        ReplayDifference forgotten = Replay(() => new Till(keepsOldBehavior: false), () => new FirstTill()).Difference!;
         Assert.Equal((ReplayDifferenceKind.Reply, "12", "throws NullReferenceException"), (forgotten.Kind, forgotten.Today, forgotten.Before));
         Assert.Contains("needs version 2", Replay(() => new FirstTill()).Difference!.Today, StringComparison.Ordinal);
     }

@@ -194,13 +194,13 @@ public sealed class CallTests : IDisposable
                 context.ScheduleAt("reminder", remind.Date, new Remind());
                 return (results, true);
             });
-            AddTimer<Remind>((results, _, _) => Note(results, "reminded"));
+            AddTimer<Remind>((results, _, _) => AddResult(results, "reminded"));
             AddCall<Charge, string>((results, charge, result, _) =>
-                Note(results, $"{charge.Order} {result.Outcome} {(result.Outcome == CallOutcome.Answered ? result.Answer : result.Error)}".Trim()))
+                AddResult(results, $"{charge.Order} {result.Outcome} {(result.Outcome == CallOutcome.Answered ? result.Answer : result.Error)}".Trim()))
                     .GiveUpAfter(timeout);
             AddQuery<Results, ImmutableList<string>>((results, _) => results);
 
-            ImmutableList<string> Note(ImmutableList<string> results, string line) =>
+            ImmutableList<string> AddResult(ImmutableList<string> results, string line) =>
                 isFragile && _isBroken ? throw new KeyNotFoundException() : results.Add(line);
         }
     }

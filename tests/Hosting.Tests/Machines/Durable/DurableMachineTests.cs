@@ -83,7 +83,7 @@ public sealed class DurableMachineTests
         int node = await cluster.FollowerAsync();
         FileTally tally = cluster.Engines[node - 1]!.Tally();
         int restores = tally.Restores;
-        if (foundBy == "query") tally.FoundByQuery = new StorageDamagedException("A page is corrupted.");
+        if (foundBy == "query") tally.HealthCheckFailure = new StorageDamagedException("A page is corrupted.");
         if (foundBy == "sync") tally.SyncFailure = new IOException("The device has failed.");
         if (foundBy == "write") tally.WriteFailure = () => { tally.WriteFailure = null; return new StorageDamagedException("A page is corrupted."); };
 

@@ -95,7 +95,7 @@ public sealed class DurableReplicaTests : IDisposable
         for (int halt = 0; halt < 4; halt++)
         {
             using (var checkpoint = new MachineJob.Read(BeginCheckpoint())) checkpoint.Finish();
-            Tally.FoundByQuery = new StorageDamagedException("A page is corrupted.");
+            Tally.HealthCheckFailure = new StorageDamagedException("A page is corrupted.");
             _replica.CheckFiles(default);
             _replica.OnSaveEnded(isSaved: true);
 

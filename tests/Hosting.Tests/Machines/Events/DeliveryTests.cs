@@ -105,7 +105,7 @@ public sealed class DeliveryTests
         await cluster.StartAsync(1);
         await cluster.BuyAsync(1, 2);
         await cluster.UntilCalledAsync(1);
-        await Assert.ThrowsAsync<UnknownOutcomeException>(() => cluster.BuyAsync(Theatre.Cursed));
+        await Assert.ThrowsAsync<UnknownOutcomeException>(() => cluster.BuyAsync(Theatre.HaltingSeat));
         long index = await cluster.UntilHaltedAsync();
         sent.SetResult();
         for (int i = 0; i < 20; i++) await cluster.Any.Client.PutAsync("goes", "on");

@@ -5,7 +5,7 @@ namespace DEngine.Hosting.Tests.Handlers;
 
 internal sealed record Buy(int Seat) : ICommand<int>;
 
-/// <summary>Schedules a timer that sells a seat. The seat <see cref="Theatre.Cursed"/> halts the state machine.</summary>
+/// <summary>Schedules a timer that sells a seat. The seat <see cref="Theatre.HaltingSeat"/> halts the state machine.</summary>
 internal sealed record BuyLater(int Seat, int DelayMs) : ICommand<bool>;
 
 internal sealed record Sell(int Seat);
@@ -21,7 +21,7 @@ internal sealed record Stage(ImmutableList<int> Sales);
 /// <summary>Each sale emits two types of event, so a handler of one type has to skip the other.</summary>
 internal sealed class Theatre : ReplicatedService<Stage>
 {
-    public const int Cursed = -1;
+    public const int HaltingSeat = -1;
 
     public Theatre()
         : base(new Stage([]))
@@ -38,7 +38,7 @@ internal sealed class Theatre : ReplicatedService<Stage>
 
     private static Stage Sell(Stage stage, int seat, ApplyContext context)
     {
-        if (seat == Cursed) throw new InsufficientExecutionStackException();
+        if (seat == HaltingSeat) throw new InsufficientExecutionStackException();
         context.Emit(new Sold(seat));
         context.Emit(new Counted(stage.Sales.Count + 1));
         return new Stage(stage.Sales.Add(seat));

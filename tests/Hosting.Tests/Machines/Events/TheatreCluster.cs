@@ -99,18 +99,18 @@ internal sealed class TheatreCluster : IAsyncDisposable
 
     public async Task<Mail> UntilCalledAsync(int seat)
     {
-        await Waiting.UntilAsync(() => _calls.Any(mail => mail.Seat == seat), Evidence);
+        await Waiting.UntilAsync(() => _calls.Any(mail => mail.Seat == seat), LogText);
         return _calls.First(mail => mail.Seat == seat);
     }
 
-    public Task UntilRecordedAsync() => Waiting.UntilAsync(() => Nodes.Running.All(engine => Measure(engine, "dengine_handler_pending_events") == 0), Evidence);
+    public Task UntilRecordedAsync() => Waiting.UntilAsync(() => Nodes.Running.All(engine => Measure(engine, "dengine_handler_pending_events") == 0), LogText);
 
     /// <returns>The log index at which all members have halted.</returns>
     public async Task<long> UntilHaltedAsync()
     {
         long?[] entries = [];
         await Waiting.UntilAsync(async () =>
-            (entries = [.. (await Any.GetStateMachinesAsync()).Single().Members.Select(member => member.HaltedAt)]).All(entry => entry is not null), Evidence);
+            (entries = [.. (await Any.GetStateMachinesAsync()).Single().Members.Select(member => member.HaltedAt)]).All(entry => entry is not null), LogText);
         return entries.Distinct().Single()!.Value;
     }
 
@@ -130,7 +130,7 @@ internal sealed class TheatreCluster : IAsyncDisposable
         options.Cluster.DbRootDir = _root ?? options.Cluster.DbRootDir;
     }
 
-    private string Evidence() => string.Join('\n', LinesWith(""));
+    private string LogText() => string.Join('\n', LinesWith(""));
 
     private Task MailAsync(Sold sold, EventContext context, CancellationToken cancellationToken)
     {

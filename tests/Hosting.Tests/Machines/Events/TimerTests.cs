@@ -47,7 +47,7 @@ public sealed class TimerTests
         await using var cluster = new TheatreCluster();
         await cluster.StartAsync(3);
         await cluster.Seats.SendAsync(new BuyLater(1, DelayMs: 1000));
-        await cluster.Seats.SendAsync(new BuyLater(Theatre.Cursed, DelayMs: 0));
+        await cluster.Seats.SendAsync(new BuyLater(Theatre.HaltingSeat, DelayMs: 0));
         await cluster.Any.SkipCommandAsync(Name, await cluster.UntilHaltedAsync());
 
         await cluster.UntilCalledAsync(1);

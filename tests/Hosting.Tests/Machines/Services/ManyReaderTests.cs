@@ -100,7 +100,7 @@ public sealed class ManyReaderTests
     {
         private readonly IServiceChannel _inner = ((ServiceClient)service).Channel;
         private readonly Lock _gate = new();
-        private int _underWay;
+        private int _inFlight;
 
         public int MaxInFlight { get; private set; }
 
@@ -116,9 +116,9 @@ public sealed class ManyReaderTests
         public async Task<ServiceResponse> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
         {
             int count = read is ServiceRead.Events ? 1 : 0;
-            lock (_gate) MaxInFlight = Math.Max(MaxInFlight, _underWay += count);
+            lock (_gate) MaxInFlight = Math.Max(MaxInFlight, _inFlight += count);
             ServiceResponse response = await _inner.ReadAsync(read, consistency, cancellationToken);
-            lock (_gate) _underWay -= count;
+            lock (_gate) _inFlight -= count;
             return response;
         }
     }

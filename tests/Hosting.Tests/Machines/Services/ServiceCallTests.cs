@@ -82,7 +82,7 @@ public sealed partial class ServiceCallTests
             new ServiceCommand.Configure(1, []), new ServiceCommand.Handled("a:b", 1), new ServiceCommand.RemoveHandler("a:b"),
         ];
         Assert.All(others, other => Assert.False(MayPropose(other.Encode(shop))));
-        Assert.False(MayPropose(CallerMark.Trusted.Before(call.Encode(shop).Span)));
+        Assert.False(MayPropose(CallerMark.Trusted.PrependTo(call.Encode(shop).Span)));
         Assert.False(MayPropose(call.Encode([0xFF, 0xFF, 0xFF, 0xFF, 0])));
         Assert.False(MayPropose(CommandBuffer.Copy(call.Encode(shop).Span[..^1])));
     }

@@ -10,7 +10,7 @@ namespace DEngine.Server.Tests.Archives;
 /// </summary>
 public sealed class FirstStartTests : IDisposable
 {
-    private static readonly string[] AsInChart = ["env", "DENGINE_FIRST_START=strict"];
+    private static readonly string[] StrictMode = ["env", "DENGINE_FIRST_START=strict"];
 
     private readonly DirectoryInfo _place = Directory.CreateTempSubdirectory("dengine-first-start-");
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
@@ -45,16 +45,16 @@ public sealed class FirstStartTests : IDisposable
         if (OperatingSystem.IsWindows()) return;
         (string lineage, _) = await RunFirstClusterAsync();
         using RealCluster cluster = await RealCluster.StartAsync(3, Settings, "env", "LOG_LEVEL=info", $"DENGINE__BACKUP__LEAVE_BEHIND={lineage}");
-        await AssertCalmAsync();
+        await AssertNoAlertAsync();
         await UntilArchivedAsync(span => span.History != lineage);
 
         await cluster[3].KillAsync();
         Directory.Delete(cluster.DataOf(3), recursive: true);
         cluster.Start(3, "env", "LOG_LEVEL=info");
         await RealCluster.UntilAsync(async () => (await cluster.Run("replace", "3")).ExitCode == 0);
-        await AssertCalmAsync();
+        await AssertNoAlertAsync();
 
-        async Task AssertCalmAsync()
+        async Task AssertNoAlertAsync()
         {
             await cluster[3].UntilOutputContainsAsync("found no problems");
             Assert.Matches(@"(?m)^dengine_backup_left_behind(\{.*\})? 0$", await MetricsAsync(cluster, 3));
@@ -67,10 +67,10 @@ public sealed class FirstStartTests : IDisposable
         if (OperatingSystem.IsWindows()) return;
         (string lineage, _) = await RunFirstClusterAsync();
         using RealCluster rebuilt = new(Settings, nodes: 1);
-        await AssertRejectedAsync(rebuilt, AsInChart, $"archive.leaveBehind to \"{lineage}\"");
+        await AssertRejectedAsync(rebuilt, StrictMode, $"archive.leaveBehind to \"{lineage}\"");
 
         await RestoreAsync(rebuilt, "--if-new");
-        rebuilt.Start(1, AsInChart);
+        rebuilt.Start(1, StrictMode);
         await rebuilt.LeaderAsync();
         Assert.Contains("paid", (await rebuilt.Run("get", "order")).Out, StringComparison.Ordinal);
     }
@@ -80,11 +80,11 @@ public sealed class FirstStartTests : IDisposable
     {
         if (OperatingSystem.IsWindows()) return;
         (string lineage, long revision) = await RunFirstClusterAsync();
-        string[] exempted = [.. AsInChart, $"DENGINE__BACKUP__LEAVE_BEHIND={lineage}"];
+        string[] exempted = [.. StrictMode, $"DENGINE__BACKUP__LEAVE_BEHIND={lineage}"];
         using (RealCluster earlier = new(Settings, nodes: 1))
         {
             await RestoreAsync(earlier, "--revision", $"{revision - 1}");
-            await AssertRejectedAsync(earlier, AsInChart, $"with revision {revision - 1}");
+            await AssertRejectedAsync(earlier, StrictMode, $"with revision {revision - 1}");
             earlier.Start(1, exempted);
             await earlier.PutAsync("order", "cancelled");
             await UntilArchivedAsync(span => span.History != lineage);
@@ -101,7 +101,7 @@ public sealed class FirstStartTests : IDisposable
         await RunFirstClusterAsync();
         using RealCluster rebuilt = new(Settings, nodes: 1);
         await RestoreAsync(rebuilt, "--bump-revision", "1000");
-        rebuilt.Start(1, AsInChart);
+        rebuilt.Start(1, StrictMode);
         await rebuilt.PutAsync("order", "sent");
     }
 
@@ -110,14 +110,14 @@ public sealed class FirstStartTests : IDisposable
     {
         if (OperatingSystem.IsWindows()) return;
         using RealCluster cluster = new(Settings, nodes: 1);
-        await AssertRejectedAsync(cluster, AsInChart, "until it can list its archive");
+        await AssertRejectedAsync(cluster, StrictMode, "until it can list its archive");
         Directory.CreateDirectory(Archive);
-        cluster.Start(1, AsInChart);
+        cluster.Start(1, StrictMode);
         await cluster.PutAsync("order", "new");
 
         await cluster[1].KillAsync();
         Directory.Delete(Archive, recursive: true);
-        cluster.Start(1, AsInChart);
+        cluster.Start(1, StrictMode);
         await cluster.PutAsync("order", "paid");
     }
 

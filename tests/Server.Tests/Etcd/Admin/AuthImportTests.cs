@@ -18,7 +18,7 @@ public sealed class AuthImportTests : IDisposable
     public async Task Users_roles_and_permissions_are_imported_and_authentication_stays_enabled()
     {
         await using EmbeddedTestCluster etcd = await GatewayClient.StartClusterAsync(1);
-        await ArrivesClosedAsync(etcd.Endpoints[0]);
+        await AssertImportKeepsAuthenticationAsync(etcd.Endpoints[0]);
     }
 
     /// <summary>
@@ -29,7 +29,7 @@ public sealed class AuthImportTests : IDisposable
     public async Task Users_roles_and_permissions_are_imported_from_a_real_etcd_and_authentication_stays_enabled()
     {
         using TestedCluster etcd = await TestedCluster.StartEtcdAsync(1);
-        await ArrivesClosedAsync(etcd.Addresses[0]);
+        await AssertImportKeepsAuthenticationAsync(etcd.Addresses[0]);
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class AuthImportTests : IDisposable
     /// <returns>The exit code of a read.</returns>
     private static async Task<int> GetAsync(EmbeddedEngine engine, params string[] login) => (await RunAsync(engine, ["get", "jobs/1", .. login])).ExitCode;
 
-    private async Task ArrivesClosedAsync(string endpoint)
+    private async Task AssertImportKeepsAuthenticationAsync(string endpoint)
     {
         await FillAsync(endpoint, requiresAuthentication: true);
 

@@ -37,7 +37,7 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
         (long)(await PostAsync("/put", Of(key, value)))["revision"]!;
 
     public async ValueTask<KeyValueEntry?> GetAsync(Bytes key, ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
-        await UnlessAsync(ErrorCodes.KeyNotFound, GetAsync("/get", new(Of(key)) { ["consistency"] = NameOf(consistency) })) is { } entry
+        await NullOnErrorAsync(ErrorCodes.KeyNotFound, GetAsync("/get", new(Of(key)) { ["consistency"] = NameOf(consistency) })) is { } entry
             ? EntryOf(entry)
             : null;
 
@@ -61,7 +61,7 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
         if (keys.IsSingleKey)
         {
             query["revision"] = options?.Revision;
-            return new RangeResult(EntriesOf(await UnlessAsync(ErrorCodes.KeyNotFound, GetAsync("/get", query))), More: false, Count: null, Revision: 0);
+            return new RangeResult(EntriesOf(await NullOnErrorAsync(ErrorCodes.KeyNotFound, GetAsync("/get", query))), More: false, Count: null, Revision: 0);
         }
 
         JsonNode page = await GetAsync("/scan", With(query, options ?? new()));
@@ -108,13 +108,13 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
     }
 
     public async ValueTask<LeaseInfo?> RenewLeaseAsync(long id, CancellationToken cancellationToken = default) =>
-        await UnlessAsync(ErrorCodes.LeaseNotFound, PostAsync("/lease/keepalive", new() { ["id"] = $"{id}" })) is { } lease ? LeaseOf(lease) : null;
+        await NullOnErrorAsync(ErrorCodes.LeaseNotFound, PostAsync("/lease/keepalive", new() { ["id"] = $"{id}" })) is { } lease ? LeaseOf(lease) : null;
 
     public async ValueTask<bool> RevokeLeaseAsync(long id, CancellationToken cancellationToken = default) =>
-        await UnlessAsync(ErrorCodes.LeaseNotFound, PostAsync("/lease/revoke", new() { ["id"] = $"{id}" })) is not null;
+        await NullOnErrorAsync(ErrorCodes.LeaseNotFound, PostAsync("/lease/revoke", new() { ["id"] = $"{id}" })) is not null;
 
     public async ValueTask<LeaseInfo?> GetLeaseAsync(long id, bool withKeys = false, CancellationToken cancellationToken = default) =>
-        await UnlessAsync(ErrorCodes.LeaseNotFound, GetAsync("/lease", new() { ["id"] = id, ["keys"] = withKeys })) is { } lease ? LeaseOf(lease) : null;
+        await NullOnErrorAsync(ErrorCodes.LeaseNotFound, GetAsync("/lease", new() { ["id"] = id, ["keys"] = withKeys })) is { } lease ? LeaseOf(lease) : null;
 
     public async IAsyncEnumerable<LeaseInfo> ListLeasesAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
@@ -234,7 +234,7 @@ internal sealed class HttpFrontEnd(HttpWire wire, string? user, string? password
         };
     }
 
-    private static async Task<JsonNode?> UnlessAsync(string code, Task<JsonNode> call) => await call.OutcomeAsync() == code ? null : await call;
+    private static async Task<JsonNode?> NullOnErrorAsync(string code, Task<JsonNode> call) => await call.OutcomeAsync() == code ? null : await call;
 
     private async Task<JsonNode> GetAsync(string path, Fields query) => await CallAsync($"{path}?{Query(query)}", null, await AuthenticateAsync());
 

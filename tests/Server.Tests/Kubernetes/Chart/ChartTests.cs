@@ -27,7 +27,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         using Writer writer = await release.ConnectAsync();
         Assert.Equal(Pods.Select(pod => $"{pod}.dengine-peers.infra.svc:{release.Ports[0]}"), await writer.VotersAsync());
         await using Repeater writing = writer.Start();
-        await writing.ProgressAsync(10);
+        await writing.WaitForSuccessesAsync(10);
         (string[] before, JsonNode certificates) = ([.. Pods.Select(pod => kubelet[pod].Uid)], await CertificatesAsync(release));
 
         // Kubernetes still considers the pod ready, so the disruption budget alone would allow another one to be evicted.
@@ -36,7 +36,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         {
             await release.UntilAsync(() => Task.FromResult(kubelet.ToString().Contains("replacing dengine-", StringComparison.Ordinal)));
             await UntilJobHasLookedAsync(release, times: 5);
-            await writing.ProgressAsync(10);
+            await writing.WaitForSuccessesAsync(10);
             Assert.Equal(before[1..], kubelet.Ready.OrderBy(pod => pod.Name, StringComparer.Ordinal).Select(pod => pod.Uid));
             await kubelet.RepairAsync();
             await release.AssertSucceedsAsync(upgrade);
@@ -49,14 +49,14 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
 
         await release.LoseVolumesAsync("dengine-2");
         await release.UntilAllVoteAsync(writer);
-        await writing.ProgressAsync(10);
+        await writing.WaitForSuccessesAsync(10);
         output.WriteLine($"before the cold start: {writing}");
 
         await kubelet.FailAsync(Pods);
         foreach (string pod in Pods) await Api.DeleteAsync(release.PathOf($"pods/{pod}"));
         await kubelet.RepairAsync();
         await release.UntilAllVoteAsync(writer);
-        await writing.ProgressAsync(10);
+        await writing.WaitForSuccessesAsync(10);
 
         await writing.StopAsync();
         await writer.AssertNothingIsLostAsync();
@@ -221,13 +221,13 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         using Writer writer = new($"https://dengine:{release.Ports[0]}", release.Kubelet, release.Directory);
         await release.UntilAllVoteAsync(writer);
         await using Repeater writing = writer.Start();
-        await writing.ProgressAsync(10);
+        await writing.WaitForSuccessesAsync(10);
 
         await OrphanPodsAsync(release);
         await release.HelmAsync("install", "--take-ownership", "--set", "shortNames=true,tls.secret=dengine-tls");
 
         Assert.Equal(Pods.Select(pod => (pod, 2)), release.Kubelet.Stops.Order());
-        await writing.ProgressAsync(10);
+        await writing.WaitForSuccessesAsync(10);
         await writing.StopAsync();
         output.WriteLine($"{writing}");
         await writer.AssertNothingIsLostAsync();
@@ -241,7 +241,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await release.HelmAsync("install");
         using Writer writer = await release.ConnectAsync();
         await using Repeater writing = writer.Start();
-        await writing.ProgressAsync(10);
+        await writing.WaitForSuccessesAsync(10);
         JsonNode certificates = await CertificatesAsync(release);
 
         // These are the earlier chart's defaults: they lack every later value, and name the image of 0.5.0.
@@ -256,7 +256,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         JsonNode claim = (await Api.GetAsync(SetOf(release)))["spec"]!["volumeClaimTemplates"]![0]!;
         Assert.Equal("20Gi", (string?)claim["spec"]!["resources"]!["requests"]!["storage"]);
 
-        await writing.ProgressAsync(10);
+        await writing.WaitForSuccessesAsync(10);
         await writing.StopAsync();
         output.WriteLine($"{writing}");
         await writer.AssertNothingIsLostAsync();

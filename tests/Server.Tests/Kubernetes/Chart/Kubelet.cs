@@ -21,7 +21,7 @@ internal sealed class Kubelet : IAsyncDisposable
     {
         while (!_isEnding)
         {
-            await InTurnAsync(() => StepAsync(api, containers, space));
+            await RunExclusivelyAsync(() => StepAsync(api, containers, space));
             await Task.Delay(Pause);
         }
     });
@@ -35,14 +35,14 @@ internal sealed class Kubelet : IAsyncDisposable
     public RunningPod this[string name] => _all.Last(pod => pod.Name == name);
 
     /// <summary>Cuts the power of these pods' machines. Nothing is reported to the API server, so the pods stay ready there.</summary>
-    public Task FailAsync(params string[] pods) => InTurnAsync(() =>
+    public Task FailAsync(params string[] pods) => RunExclusivelyAsync(() =>
     {
         _down.UnionWith(pods);
         return Task.WhenAll(pods.Select(pod => this[pod].KillAsync()));
     });
 
     /// <summary>Brings all failed machines back.</summary>
-    public Task RepairAsync() => InTurnAsync(() =>
+    public Task RepairAsync() => RunExclusivelyAsync(() =>
     {
         _down.Clear();
         return Task.CompletedTask;
@@ -88,7 +88,7 @@ internal sealed class Kubelet : IAsyncDisposable
         if (stopped.IsNode) _stops.Enqueue((stopped.Name, _all.Count(pod => pod is { IsNode: true, IsReady: true })));
     }
 
-    private async Task InTurnAsync(Func<Task> work)
+    private async Task RunExclusivelyAsync(Func<Task> work)
     {
         await _turn.WaitAsync();
         try

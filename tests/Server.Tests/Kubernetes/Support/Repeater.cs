@@ -16,7 +16,7 @@ internal sealed class Repeater : IAsyncDisposable
     public Repeater(Func<int, Task> request) => _running = RunAsync(request);
 
     /// <summary>Completes when the given number of further requests have succeeded.</summary>
-    public Task ProgressAsync(int requests)
+    public Task WaitForSuccessesAsync(int requests)
     {
         int goal = _successes + requests;
         return Eventually.HoldsAsync(() => _successes >= goal || _running.IsCompleted, ToString);

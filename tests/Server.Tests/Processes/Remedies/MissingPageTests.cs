@@ -74,7 +74,7 @@ public sealed class MissingPageTests
         await RealCluster.UntilAsync(() => HasValueAsync(1, 0));
 
         await cluster[2].KillAsync();
-        Spoil(cluster, 2, ValueOf(1));
+        Corrupt(cluster, 2, ValueOf(1));
         cluster.Start(2);
 
         await RealCluster.UntilAsync(() => HasValueAsync(2, 1));
@@ -120,7 +120,7 @@ public sealed class MissingPageTests
         using RealCluster cluster = new(Settings, nodes: 1);
         await FillAsync(cluster);
         await KillAllAsync(cluster);
-        Spoil(cluster, 1, ValueOf(0));
+        Corrupt(cluster, 1, ValueOf(0));
         cluster.Start(1);
         await cluster.LeaderAsync();
         string[] save = ["snapshot", "save", cluster.DataOf(1) + ".backup"];
@@ -141,7 +141,7 @@ public sealed class MissingPageTests
         await FillAsync(cluster);
         await KillAllAsync(cluster);
         List<int> corrupted = [0, 1];
-        foreach (int number in corrupted) Spoil(cluster, 1, ValueOf(number));
+        foreach (int number in corrupted) Corrupt(cluster, 1, ValueOf(number));
         cluster.Start(1);
         await cluster.LeaderAsync();
         await using DEngineClient client = ClientOf(cluster);

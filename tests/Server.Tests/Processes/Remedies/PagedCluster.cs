@@ -63,7 +63,7 @@ internal static class PagedCluster
         Directory.GetFiles(cluster.DataOf(node), "*.page").Single(path => File.ReadAllBytes(path).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text)) >= 0);
 
     /// <summary>Overwrites the beginning of a text in its page.</summary>
-    public static void Spoil(RealCluster cluster, int node, string text)
+    public static void Corrupt(RealCluster cluster, int node, string text)
     {
         string page = PageWith(cluster, node, text);
         byte[] bytes = File.ReadAllBytes(page);

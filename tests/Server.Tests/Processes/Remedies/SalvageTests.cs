@@ -21,12 +21,12 @@ public sealed class SalvageTests : IDisposable
     [Fact]
     public async Task Salvage_loses_the_keys_of_corrupted_values_and_the_writes_that_depended_on_them()
     {
-        const string Screaming = "bell\a\u001b[2J";
+        const string KeyWithControlCharacters = "bell\a\u001b[2J";
         long lease = 0;
         await FillAsync(_corrupted, async client =>
         {
             lease = (await client.GrantLeaseAsync(TimeSpan.FromHours(1))).Id;
-            await client.PutAsync(Screaming, ValueOf(900), new PutOptions { Lease = lease });
+            await client.PutAsync(KeyWithControlCharacters, ValueOf(900), new PutOptions { Lease = lease });
             await client.PutAsync("leased", ValueOf(901), new PutOptions { Lease = lease });
         });
         await using (DEngineClient client = ClientOf(_corrupted))
@@ -36,7 +36,7 @@ public sealed class SalvageTests : IDisposable
         }
 
         await KillAllAsync(_corrupted);
-        foreach (int number in (int[])[0, 1, 900]) Spoil(_corrupted, 1, ValueOf(number));
+        foreach (int number in (int[])[0, 1, 900]) Corrupt(_corrupted, 1, ValueOf(number));
         string[] files = FilesOf(_corrupted, 1);
 
         Session plain = await SaveAsync();
@@ -77,7 +77,7 @@ public sealed class SalvageTests : IDisposable
         }
 
         await KillAllAsync(_corrupted);
-        Spoil(_corrupted, 1, ValueOf(0));
+        Corrupt(_corrupted, 1, ValueOf(0));
 
         Assert.Contains("may be lost: detached", (await SaveAsync("--salvage")).Out, StringComparison.Ordinal);
     }

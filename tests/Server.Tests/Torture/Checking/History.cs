@@ -57,7 +57,7 @@ internal sealed class History(Func<TimeSpan> clock, TextWriter file)
     }
 
     /// <summary>Records a revision that a watch has reported. Several watches report each revision, and only the first report is kept.</summary>
-    public void See(long revision, IEnumerable<Change> changes, bool followsGap = false)
+    public void RecordRevision(long revision, IEnumerable<Change> changes, bool followsGap = false)
     {
         lock (_gate)
         {

@@ -67,9 +67,9 @@ internal sealed class Script
     public void Read(CallKind kind, long revision, params Row[] rows) =>
         Call(kind, new(Outcome.Done, $"then[read {Texts.List(rows)}]", revision), Txn.Do(Txn.Get(KeyRange.All)));
 
-    public void See(Row row, bool followsGap = false) => _history.See(row.Revision, [new Change(row.Key, row)], followsGap);
+    public void See(Row row, bool followsGap = false) => _history.RecordRevision(row.Revision, [new Change(row.Key, row)], followsGap);
 
-    public void SeeAfterGap(long revision, Row row) => _history.See(revision, [new Change(row.Key, row)], followsGap: true);
+    public void SeeAfterGap(long revision, Row row) => _history.RecordRevision(revision, [new Change(row.Key, row)], followsGap: true);
 
-    public void SeeDeleted(long revision, params string[] keys) => _history.See(revision, keys.Select(key => new Change(key, null)));
+    public void SeeDeleted(long revision, params string[] keys) => _history.RecordRevision(revision, keys.Select(key => new Change(key, null)));
 }

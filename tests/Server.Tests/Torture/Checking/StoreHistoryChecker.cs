@@ -34,11 +34,11 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
     {
         (List<Call> calls, List<Observation> sightings) = history.Take();
         foreach (Call call in calls) Admit(call);
-        foreach (Observation sighting in sightings)
+        foreach (Observation observation in sightings)
         {
-            if (sighting.FollowsGap) Skip(sighting);
-            else if (TakeWriter(sighting) is { } writer) CheckWrite(writer, sighting);
-            else CheckEndOfLeases(sighting);
+            if (observation.FollowsGap) ResumeAfterGap(observation);
+            else if (TakeWriter(observation) is { } writer) CheckWrite(writer, observation);
+            else CheckEndOfLeases(observation);
         }
     }
 
@@ -69,10 +69,10 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
             throw new WrongResponseException("two writes have one revision", call, "a revision of its own", $"{_claims[call.Response.Revision]}");
     }
 
-    private void Skip(Observation sighting)
+    private void ResumeAfterGap(Observation observation)
     {
-        Model listed = Model.Empty.With(sighting.Changes);
-        foreach ((long revision, Call call) in _claims.Where(claim => claim.Key <= sighting.Revision).ToArray())
+        Model listed = Model.Empty.With(observation.Changes);
+        foreach ((long revision, Call call) in _claims.Where(claim => claim.Key <= observation.Revision).ToArray())
         {
             // Its key may have been written or deleted since, but it cannot be older.
             if (call is { Kind: CallKind.Put, Request.Success: [PutOperation put] }
@@ -82,7 +82,7 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
             tally.Add(Tally.Unjudged, "answers");
         }
 
-        _timeline.Add(new Moment(sighting.Revision, listed, null));
+        _timeline.Add(new Moment(observation.Revision, listed, null));
         tally.Add(Tally.Unjudged, "gaps in the watched history");
     }
 
@@ -90,11 +90,11 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
     /// Finds the call that wrote a revision. Every write except a plain delete first puts a value that contains the call's number. Deletes of
     /// one key with an unknown outcome are interchangeable, so the oldest is taken.
     /// </summary>
-    private Call? TakeWriter(Observation sighting)
+    private Call? TakeWriter(Observation observation)
     {
-        if (_claims.Remove(sighting.Revision, out Call? claimant)) return claimant;
-        long? named = Values.WriterOf(sighting.Changes[0].Now?.Value);
-        Call? writer = sighting.Changes is [{ Now: null, Key: var key }]
+        if (_claims.Remove(observation.Revision, out Call? claimant)) return claimant;
+        long? named = Values.WriterOf(observation.Changes[0].Now?.Value);
+        Call? writer = observation.Changes is [{ Now: null, Key: var key }]
             ? _unknown.Where(call => call is { Kind: CallKind.Delete, Request.Success: [DeleteOperation delete] } && Model.Contains(delete.Keys, key))
                 .MinBy(call => call.Began)
             : _unknown.Find(call => call.Number == named);
@@ -104,29 +104,29 @@ internal sealed class StoreHistoryChecker(History history, Tally tally)
         return writer;
     }
 
-    private void CheckWrite(Call writer, Observation sighting)
+    private void CheckWrite(Call writer, Observation observation)
     {
-        if (sighting.Revision <= writer.Floor)
-            throw new WrongResponseException("a write is ordered too early", writer, $"a revision above {writer.Floor}", $"{sighting}");
-        while (_waiting.TryPeek(out Call? earlier) && earlier.Ended < writer.Began) Check(_waiting.Dequeue(), sighting.Revision - 1);
-        (string response, List<Change> changes) = State.Run(writer.Request!, sighting.Revision);
+        if (observation.Revision <= writer.Floor)
+            throw new WrongResponseException("a write is ordered too early", writer, $"a revision above {writer.Floor}", $"{observation}");
+        while (_waiting.TryPeek(out Call? earlier) && earlier.Ended < writer.Began) Check(_waiting.Dequeue(), observation.Revision - 1);
+        (string response, List<Change> changes) = State.Run(writer.Request!, observation.Revision);
         if (writer.Response is { HasChanged: true, Text: { } text }) Compare("a write has a wrong answer", writer, response, text);
-        Compare("a write has wrong events", writer, Show(changes), Show(sighting.Changes));
+        Compare("a write has wrong events", writer, Show(changes), Show(observation.Changes));
         _leases.OnWrite(writer);
-        _timeline.Add(new Moment(sighting.Revision, State.With(changes), changes));
+        _timeline.Add(new Moment(observation.Revision, State.With(changes), changes));
         if (writer.Response.HasChanged) tally.AddChecked(writer);
     }
 
-    private void CheckEndOfLeases(Observation sighting)
+    private void CheckEndOfLeases(Observation observation)
     {
-        Change[] changes = [.. sighting.Changes.Select(change => change with { Previous = State.Find(change.Key) })];
+        Change[] changes = [.. observation.Changes.Select(change => change with { Previous = State.Find(change.Key) })];
         if (!changes.All(change => change is { Now: null, Previous.Lease: not 0 }))
-            throw new WrongResponseException("no call explains a revision", sighting, "a write that is neither refused nor applied before", Show(changes));
+            throw new WrongResponseException("no call explains a revision", observation, "a write that is neither refused nor applied before", Show(changes));
         HashSet<long> ended = [.. changes.Select(change => change.Previous!.Lease)];
-        Compare("a lease leaves keys behind", sighting, Texts.List(State.Rows.Where(row => ended.Contains(row.Lease)).Select(row => row.Key)),
+        Compare("a lease leaves keys behind", observation, Texts.List(State.Rows.Where(row => ended.Contains(row.Lease)).Select(row => row.Key)),
             Texts.List(changes.Select(change => change.Key).Order(StringComparer.Ordinal)));
-        foreach (long lease in ended) _leases.OnKeysDeleted(lease, sighting);
-        _timeline.Add(new Moment(sighting.Revision, State.With(changes), changes));
+        foreach (long lease in ended) _leases.OnKeysDeleted(lease, observation);
+        _timeline.Add(new Moment(observation.Revision, State.With(changes), changes));
         tally.Add(Tally.LeaseEnds);
     }
 

@@ -25,25 +25,25 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
         await RunAdminCommandAsync(["join", $"{spare.Id}", "--address", spare.Proxy.Address]);
         await RunAdminCommandAsync(["promote", $"{spare.Id}", "--remove", $"{leaving.Id}"]);
         cluster.Voters = cluster.Voters.Replace(leaving, spare);
-        await leaving.ProcessTurn.WaitAsync(abort);
+        await leaving.ProcessLock.WaitAsync(abort);
         await leaving.StopAsync();
-        leaving.ProcessTurn.Release();
+        leaving.ProcessLock.Release();
     }
 
     /// <summary>Performs a rolling restart that replaces the plain server with the test application, which embeds a node and a service.</summary>
-    public async Task ReleaseApplicationAsync()
+    public async Task RestartAsApplicationAsync()
     {
         cluster.RunsApplication = true;
         foreach (TortureNode node in cluster.Nodes)
         {
-            await node.ProcessTurn.WaitAsync(abort);
+            await node.ProcessLock.WaitAsync(abort);
             if (node.IsUp)
             {
                 await node.StopAsync(kills: false);
                 cluster.Start(node);
             }
 
-            node.ProcessTurn.Release();
+            node.ProcessLock.Release();
         }
     }
 
@@ -53,14 +53,14 @@ internal sealed class MemberChanges(TortureCluster cluster, CancellationToken ab
     /// </summary>
     private async Task StartEmptyAsync(TortureNode node)
     {
-        await node.DiskTurn.WaitAsync(abort);
-        await node.ProcessTurn.WaitAsync(abort);
+        await node.DiskLock.WaitAsync(abort);
+        await node.ProcessLock.WaitAsync(abort);
         await node.StopAsync();
         node.LoseData();
         cluster.Start(node);
         await TortureWait.UntilAsync($"node {node.Id} answers", async () => await node.AskAsync("/cluster?view=own") is not null, abort);
-        node.ProcessTurn.Release();
-        node.DiskTurn.Release();
+        node.ProcessLock.Release();
+        node.DiskLock.Release();
     }
 
     private async Task RunAdminCommandAsync(string[] arguments, string? rejectionIfDone = null)

@@ -23,9 +23,9 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
     };
 
     private readonly MemberChanges _members = new(cluster, abort);
-    private readonly HashSet<string> _active = [], _struck = [];
+    private readonly HashSet<string> _active = [], _lanesWithAFault = [];
 
-    public static IEnumerable<string> LanesOf(TorturePlan plan) => Kinds.Keys.Where(lane => lane != FullDisk || plan.WhyNoFullDisks is null);
+    public static IEnumerable<string> LanesOf(TorturePlan plan) => Kinds.Keys.Where(lane => lane != FullDisk || plan.FullDiskSkipReason is null);
 
     /// <summary>The faults and overlaps that a long run must have counted.</summary>
     public static IEnumerable<(string Group, string Name)> ExpectedOf(TorturePlan plan) =>
@@ -42,17 +42,17 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
             abort.ThrowIfCancellationRequested();
             lock (_active)
             {
-                if (stop.IsCancellationRequested && _struck.Contains(lane)) return;
+                if (stop.IsCancellationRequested && _lanesWithAFault.Contains(lane)) return;
             }
 
-            await BefallAsync(lane, Kinds[lane][turn++ % Kinds[lane].Length], random,
+            await InjectAsync(lane, Kinds[lane][turn++ % Kinds[lane].Length], random,
                 TimeSpan.FromSeconds(Math.Min(8, pauseMax.TotalSeconds / 2) * random.NextDouble()));
         }
     }
 
     private static string Pair(string lane, string other) => string.Join(" + ", new[] { lane, other }.Order(StringComparer.Ordinal));
 
-    private async Task BefallAsync(string lane, string kind, Random random, TimeSpan duration)
+    private async Task InjectAsync(string lane, string kind, Random random, TimeSpan duration)
     {
         int count = kind.Contains("all", StringComparison.Ordinal) ? cluster.Nodes.Count : kind.Contains("two", StringComparison.Ordinal) ? 2 : 1;
         TortureNode[] victims = (await RankVictimsAsync(random, onlyVoters: lane == Members))[..count];
@@ -78,7 +78,7 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
             {
                 foreach (string other in _active) tally.Add(Tally.Overlaps, Pair(lane, other));
                 _active.Add(lane);
-                _struck.Add(lane);
+                _lanesWithAFault.Add(lane);
             }
 
             tally.Add(Tally.Faults, kind);
@@ -98,18 +98,18 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
         TortureNode[] nodes = [.. onlyVoters ? cluster.Voters : cluster.Nodes];
         random.Shuffle(nodes);
         TortureNode? leader = random.Next(2) == 0 ? await cluster.FindLeaderAsync() : null;
-        return [.. nodes.OrderBy(node => node == leader ? 0 : node.IsUp && node.ProcessTurn.CurrentCount > 0 ? 1 : 2)];
+        return [.. nodes.OrderBy(node => node == leader ? 0 : node.IsUp && node.ProcessLock.CurrentCount > 0 ? 1 : 2)];
     }
 
     /// <summary>The nodes' locks are taken in id order, so that two faults cannot deadlock.</summary>
     private async Task WithProcessesAsync(TortureNode[] victims, Func<TortureNode, Task> harm, Func<Task> lasting, Func<TortureNode, Task> heal)
     {
-        foreach (TortureNode node in victims.OrderBy(node => node.Id)) await node.ProcessTurn.WaitAsync(abort);
+        foreach (TortureNode node in victims.OrderBy(node => node.Id)) await node.ProcessLock.WaitAsync(abort);
         TortureNode[] running = [.. victims.Where(node => node.IsUp)];
         await Task.WhenAll(running.Select(harm));
         if (running.Length > 0) await lasting();
         await Task.WhenAll(running.Select(heal));
-        foreach (TortureNode node in victims) node.ProcessTurn.Release();
+        foreach (TortureNode node in victims) node.ProcessLock.Release();
     }
 
     private async Task CutAsync(string kind, int victim, Random random, Func<Task> lasting)
@@ -133,13 +133,13 @@ internal sealed class Nemesis(TortureCluster cluster, Tally tally, Action<string
 
     private async Task FillAsync(TortureNode[] victims, long leftBytes, Func<Task> lasting)
     {
-        foreach (TortureNode node in victims) await node.DiskTurn.WaitAsync(abort);
+        foreach (TortureNode node in victims) await node.DiskLock.WaitAsync(abort);
         await Task.WhenAll(victims.Select(node => node.Volume.FillAsync(leftBytes)));
         await lasting();
         foreach (TortureNode node in victims)
         {
             node.Volume.FreeUpSpace();
-            node.DiskTurn.Release();
+            node.DiskLock.Release();
         }
     }
 }

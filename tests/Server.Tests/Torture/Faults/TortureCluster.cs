@@ -19,7 +19,7 @@ internal sealed class TortureCluster : IDisposable
     public TortureCluster(string directory, TorturePlan plan)
     {
         Archive = Directory.CreateDirectory(Path.Combine(directory, "archive")).FullName;
-        Nodes = [.. Enumerable.Range(1, 4).Select(id => new TortureNode(id, directory, hasSmallDisk: plan.WhyNoFullDisks is null))];
+        Nodes = [.. Enumerable.Range(1, 4).Select(id => new TortureNode(id, directory, hasSmallDisk: plan.FullDiskSkipReason is null))];
         Restored = new TortureNode(Nodes.Count + 1, directory, hasSmallDisk: false);
         _voters = [.. Nodes.Take(3)];
         _settings = $"""

@@ -34,10 +34,10 @@ internal sealed class TortureNode : IDisposable
     public Volume Volume { get; }
 
     /// <summary>A fault holds this while it has the process down or frozen.</summary>
-    public SemaphoreSlim ProcessTurn { get; } = new(1);
+    public SemaphoreSlim ProcessLock { get; } = new(1);
 
     /// <summary>A fault holds this while it keeps the disk full, or needs free space on it.</summary>
-    public SemaphoreSlim DiskTurn { get; } = new(1);
+    public SemaphoreSlim DiskLock { get; } = new(1);
 
     public bool IsUp => _process is not null;
 

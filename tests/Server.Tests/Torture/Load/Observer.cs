@@ -38,7 +38,7 @@ internal sealed class Observer(History history)
             await foreach (WatchBatch batch in store.WatchAsync(Requests.All, new KeyWatchOptions { FromRevision = SeenThrough + 1 }, stop))
             {
                 if (batch.Revision <= SeenThrough) continue;
-                history.See(batch.Revision, batch.Events.Select(Change.Of));
+                history.RecordRevision(batch.Revision, batch.Events.Select(Change.Of));
                 foreach (KeyEvent change in batch.Events) _recent[change.Entry.KeyText] = change.Type == KeyEventType.Put ? change.Entry : null;
             }
         }
@@ -49,7 +49,7 @@ internal sealed class Observer(History history)
             // A leader whose disk is full compacts immediately, so the model has to start again from the keys that the store returns.
             long revision = (await store.GetRangeAsync(Requests.All, new RangeOptions { CountOnly = true }, stop)).Revision;
             List<Row> rows = await store.ScanAllAsync(Requests.All, new RangeOptions { Revision = revision }, stop).Select(Row.Of).ToListAsync(stop);
-            if (compacted.CompactRevision > SeenThrough + 1) history.See(revision, rows.Select(row => new Change(row.Key, row)), followsGap: true);
+            if (compacted.CompactRevision > SeenThrough + 1) history.RecordRevision(revision, rows.Select(row => new Change(row.Key, row)), followsGap: true);
         }
     }
 }

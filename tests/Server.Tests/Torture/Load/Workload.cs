@@ -5,7 +5,7 @@ using DEngine.Server.Tests.Torture.Faults;
 namespace DEngine.Server.Tests.Torture.Load;
 
 /// <summary>All clients of a run. Each front end of each node has its own caller, so a node that hangs blocks no other node's calls.</summary>
-internal sealed class Workload(TorturePlan plan, TortureCluster cluster, TaskGroup crew, History store, History service)
+internal sealed class Workload(TorturePlan plan, TortureCluster cluster, TaskGroup tasks, History store, History service)
 {
     private const int WatchersPerFrontEnd = 2;
 
@@ -28,11 +28,11 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, TaskGro
     /// <summary>Starts the observer, which stays to the end, and gives every cold key a value.</summary>
     public async Task PrepareAsync()
     {
-        foreach (TortureNode node in cluster.Nodes) _ = With(Connect(node), link => _observer.WatchAsync(link, crew.Abort));
-        await Task.WhenAll(Enumerable.Range(0, Requests.ColdKeys).Chunk(Requests.ColdKeys / 8).Select(keys => With(Connect(), async link =>
+        foreach (TortureNode node in cluster.Nodes) _ = StartWithLink(Connect(node), link => _observer.WatchAsync(link, tasks.Abort));
+        await Task.WhenAll(Enumerable.Range(0, Requests.ColdKeys).Chunk(Requests.ColdKeys / 8).Select(keys => StartWithLink(Connect(), async link =>
         {
             KeyCaller caller = CallerOf(link);
-            foreach (int key in keys.TakeWhile(_ => !crew.Abort.IsCancellationRequested)) await caller.PutAsync(Requests.ColdKey(key));
+            foreach (int key in keys.TakeWhile(_ => !tasks.Abort.IsCancellationRequested)) await caller.PutAsync(Requests.ColdKey(key));
         })));
     }
 
@@ -49,7 +49,7 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, TaskGro
     /// <summary>Also starts the reader of events, which stays to the end.</summary>
     public Task CallServiceAsync(CancellationToken stop)
     {
-        _ = With(Connect(), link => Reader.ReadAsync(link, crew.Abort));
+        _ = StartWithLink(Connect(), link => Reader.ReadAsync(link, tasks.Abort));
         return Task.WhenAll(Routes(FrontEnd.Native, FrontEnd.Http).Select(way =>
         {
             Link link = Connect(way.Node, way.Face);
@@ -65,12 +65,12 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, TaskGro
     private IEnumerable<(TortureNode? Node, FrontEnd Face)> Routes(params FrontEnd[] frontEnds) =>
         [(null, FrontEnd.Native), (null, FrontEnd.Native), .. cluster.Nodes.SelectMany(node => frontEnds.Select(frontEnd => ((TortureNode?)node, frontEnd)))];
 
-    private Task With(Link link, Func<Link, Task> work) => crew.Start(async () =>
+    private Task StartWithLink(Link link, Func<Link, Task> work) => tasks.Start(async () =>
     {
         using (link) await work(link);
     });
 
-    private Task RepeatAsync(Link link, TortureNode? node, Func<Task<CallResponse>> call, double paceSeconds, CancellationToken stop) => With(link, async _ =>
+    private Task RepeatAsync(Link link, TortureNode? node, Func<Task<CallResponse>> call, double paceSeconds, CancellationToken stop) => StartWithLink(link, async _ =>
     {
         while (!stop.IsCancellationRequested)
         {
@@ -80,7 +80,7 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, TaskGro
         }
     });
 
-    private Task WatchAsync(FrontEnd frontEnd, Random random, CancellationToken stop) => crew.Start(async () =>
+    private Task WatchAsync(FrontEnd frontEnd, Random random, CancellationToken stop) => tasks.Start(async () =>
     {
         Watcher watcher = new(store, _observer, random);
         while (!stop.IsCancellationRequested)

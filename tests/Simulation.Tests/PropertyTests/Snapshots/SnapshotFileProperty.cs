@@ -71,7 +71,7 @@ internal sealed class SnapshotFileProperty
         {
             var test = new SnapshotFileProperty(new DeterministicRandom(random.NextUInt64()));
             test.Write();
-            byte[] bytes = test.Spoil();
+            byte[] bytes = test.Corrupt();
             VerifierModel.Check(bytes, ref test._random);
             test.Check(bytes);
         }
@@ -110,7 +110,7 @@ internal sealed class SnapshotFileProperty
     }
 
     /// <summary>Corrupts the file. Two flips in one chunk are never mistaken for one, provided that they leave its length intact.</summary>
-    private byte[] Spoil()
+    private byte[] Corrupt()
     {
         byte[] bytes = _image.ToArray();
         double chance = _random.OneOf(0, 0.15, 0.4);
@@ -135,7 +135,7 @@ internal sealed class SnapshotFileProperty
         return _random.Chance(0.1) ? [.. bytes, .. _random.Filled(_random.Between(1, 30))] : bytes;
     }
 
-    private LoadOutcome Due(int length)
+    private LoadOutcome ExpectedOutcome(int length)
     {
         bool needsProof = false;
         for (int i = 0; i < _parts.Count; i++)
@@ -168,7 +168,7 @@ internal sealed class SnapshotFileProperty
         }
 
         LoadOutcome result = Load(files, found);
-        SnapshotAssert.Same(result, Due(bytes.Length), "what a start makes of a snapshot");
+        SnapshotAssert.Same(result, ExpectedOutcome(bytes.Length), "what a start makes of a snapshot");
         int repairs = result == LoadOutcome.Loaded ? flips : 0;
         SnapshotAssert.Same((files.Repairs, syncs.Count), (repairs, Math.Min(repairs, 1)), "the number of repairs and of syncs");
         SnapshotAssert.Holds(disk.Peek(name).AsSpan().StartsWith(result == LoadOutcome.Loaded ? _image.ToArray() : bytes), "a file is repaired or left alone");

@@ -19,15 +19,15 @@ public sealed class MergeTests : IDisposable
     private static readonly ArchiveHistory Own = new(1, 1, 1);
     private static readonly ArchiveOptions Options = new();
 
-    private readonly Place _place = new();
+    private readonly Place _archive = new();
     private readonly MergePlanner _planner = new(Options);
     private ArchivePoint _tip = new(new LogPosition(1, 1), TimeSpan.FromSeconds(1), StartMs + 1000, 7);
 
-    public MergeTests() => _place.Files[ArchiveFile.Full(Own, _tip).Name] = [];
+    public MergeTests() => _archive.Files[ArchiveFile.Full(Own, _tip).Name] = [];
 
-    private ArchiveSpan Span => Assert.Single(ArchiveCatalog.Read(_place).Spans);
+    private ArchiveSpan Span => Assert.Single(ArchiveCatalog.Read(_archive).Spans);
 
-    public void Dispose() => _place.Dispose();
+    public void Dispose() => _archive.Dispose();
 
     [Fact]
     public void One_day_never_needs_more_than_60_files_and_keeps_every_entry_and_time()
@@ -36,13 +36,13 @@ public sealed class MergeTests : IDisposable
         for (int run = 0; run < 86_400 / RunEntries; run++)
         {
             Write(runs: 1);
-            filesMax = Math.Max(filesMax, _place.Files.Count);
+            filesMax = Math.Max(filesMax, _archive.Files.Count);
         }
 
         Assert.InRange(filesMax, 1, 60);
-        Assert.InRange(_place.Files.Values.Sum(static bytes => bytes.Length), 1, 86_400 * PayloadOf(86_400).Length / 4);
+        Assert.InRange(_archive.Files.Values.Sum(static bytes => bytes.Length), 1, 86_400 * PayloadOf(86_400).Length / 4);
         AssertEveryEntry(Span);
-        var finder = new PointFinder(_place, ArchiveCatalog.Read(_place));
+        var finder = new PointFinder(_archive, ArchiveCatalog.Read(_archive));
         Assert.Equal(12_345, finder.Find(new RestorePoint { At = DateTimeOffset.FromUnixTimeMilliseconds(StartMs + 12_345_500) }).Index);
     }
 
@@ -52,7 +52,7 @@ public sealed class MergeTests : IDisposable
         Write(runs: 20);
         ArchiveSpan listed = Span;
         Write(runs: 300);
-        Assert.DoesNotContain(listed.Runs, run => _place.Files.ContainsKey(run.Name));
+        Assert.DoesNotContain(listed.Runs, run => _archive.Files.ContainsKey(run.Name));
         AssertEveryEntry(listed);
     }
 
@@ -60,7 +60,7 @@ public sealed class MergeTests : IDisposable
     public void A_listing_that_has_missed_a_merged_file_and_its_runs_is_repeated()
     {
         Write(runs: 30);
-        _place.UnlistedOnce = Span.Runs[0].Name;
+        _archive.UnlistedOnce = Span.Runs[0].Name;
         Assert.Equal(_tip, Span.Last);
     }
 
@@ -70,19 +70,19 @@ public sealed class MergeTests : IDisposable
     [InlineData(Fault.ChangesMergedFiles, 0)]
     public void A_failed_merge_keeps_every_run_and_merging_catches_up_afterwards(Fault fault, int mergedFiles)
     {
-        _place.Fault = fault;
+        _archive.Fault = fault;
         Write(runs: 400);
-        _place.Fault = Fault.None;
-        IReadOnlyList<ArchiveFile> files = ArchiveCatalog.Read(_place).Files;
+        _archive.Fault = Fault.None;
+        IReadOnlyList<ArchiveFile> files = ArchiveCatalog.Read(_archive).Files;
         Assert.Equal(
             (400, mergedFiles), (files.Count(static file => file is { Kind: ArchiveFileKind.Run, Tier: 0 }), files.Count(static file => file.Tier > 0)));
         AssertEveryEntry(Span);
 
         var survey = new ArchiveJob.Survey(Own.Root, new ArchiveTip(Own, _tip), _tip, Options.Period);
-        ArchiveWork.Do(_place, survey);
+        ArchiveWork.Do(_archive, survey);
         _planner.OnListed(survey.Histories[0].RunsSinceFull, _tip.Index);
         Write(runs: (int)(Options.MergePause / Options.RunInterval) + 1);
-        Assert.InRange(_place.Files.Count, 1, 40);
+        Assert.InRange(_archive.Files.Count, 1, 40);
         AssertEveryEntry(Span);
     }
 
@@ -91,9 +91,9 @@ public sealed class MergeTests : IDisposable
     {
         Write(runs: 3);
         string unreadable = Span.Runs[1].Name;
-        _place.Files[unreadable][^1] ^= 1;
+        _archive.Files[unreadable][^1] ^= 1;
         Write(runs: 400);
-        Assert.Contains(unreadable, _place.Files.Keys);
+        Assert.Contains(unreadable, _archive.Files.Keys);
         Assert.InRange(Span.Runs.Count, 1, 60);
     }
 
@@ -111,7 +111,7 @@ public sealed class MergeTests : IDisposable
 
     private void AssertEveryEntry(ArchiveSpan span)
     {
-        var reader = new RunReader(_place);
+        var reader = new RunReader(_archive);
         foreach (ArchiveFile file in span.Runs)
         {
             ArchiveRun run = reader.Read(file);
@@ -127,12 +127,12 @@ public sealed class MergeTests : IDisposable
                 .Select(static index =>
                     new Entry(new LogPosition(1, index), EntryKind.Command, PayloadOf(index), new(TimeSpan.FromSeconds(index), FeatureLevel.Fifth)))];
             var run = new ArchiveJob.Run(Own, _tip, entries, digest: 7);
-            ArchiveWork.Do(_place, run);
+            ArchiveWork.Do(_archive, run);
             _tip = run.Last;
             _planner.Add(run.Written);
             while (_planner.Plan(Own, _tip.Time) is { } merge)
             {
-                merge.Failure = Record.Exception(() => ArchiveWork.Do(_place, merge))?.Message;
+                merge.Failure = Record.Exception(() => ArchiveWork.Do(_archive, merge))?.Message;
                 _planner.OnDone(merge, _tip.Time);
             }
         }

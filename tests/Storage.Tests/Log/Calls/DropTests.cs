@@ -105,7 +105,7 @@ public sealed class DropTests : IDisposable
     [InlineData(160, 161, 4096, "7")]
     public void The_segment_with_a_repair_is_closed_early_if_no_entry_is_needed_and_the_next_segment_fits(int entries, long dropBefore, long free, string? left)
     {
-        _bench.BeginWithFill(entries, lost: 2);
+        _bench.BeginWithRepairedGap(entries, lost: 2);
         _bench.Log.DropBefore(dropBefore);
         _bench.LeaveFree(free);
         if (left is null)
@@ -121,7 +121,7 @@ public sealed class DropTests : IDisposable
     [Fact]
     public void A_spare_segment_provides_enough_space_to_close_the_segment_with_a_repair()
     {
-        _bench.BeginWithFill(150, lost: 40);
+        _bench.BeginWithRepairedGap(150, lost: 40);
         _bench.Log.DropBefore(151);
         Assert.Equal("2 3 4 5", _bench.Segments);
         _bench.LeaveFree(0);
@@ -148,7 +148,7 @@ public sealed class DropTests : IDisposable
     [Fact]
     public void No_segment_is_closed_early_in_a_log_that_is_not_based_on_a_snapshot()
     {
-        _bench.BeginWithFill(150, lost: 2);
+        _bench.BeginWithRepairedGap(150, lost: 2);
         _bench.Commit(new PersistBatch { TruncateFrom = 1 });
         AssertNothingIsFreed();
     }
@@ -156,7 +156,7 @@ public sealed class DropTests : IDisposable
     [Fact]
     public void No_segment_is_closed_early_in_a_log_that_has_failed()
     {
-        _bench.BeginWithFill(150, lost: 2);
+        _bench.BeginWithRepairedGap(150, lost: 2);
         _bench.Log.DropBefore(151);
         DiskJournal.Failing(_bench.Disk, "write", DiskFaultKind.IoError);
         Assert.Throws<IOException>(() => _bench.Log.Write(LogBench.Entry(151)));
@@ -167,7 +167,7 @@ public sealed class DropTests : IDisposable
     public void After_the_held_back_segments_are_dropped_later_segments_wait_for_a_drop_again()
     {
         _bench.Options = LogHarness.Tiny with { RecycledSegmentsMax = 0 };
-        _bench.BeginWithFill(150, lost: 2);
+        _bench.BeginWithRepairedGap(150, lost: 2);
         _bench.Log.DropBefore(151);
         _bench.Log.GiveBack();
         _bench.Commit(LogBench.Entry(151, payloadBytes: 3000));

@@ -20,7 +20,7 @@ public sealed class InterruptedOpeningTests
     private static readonly string First = SegmentName.Of(1);
 
     /// <summary>The kinds of crash. Null is a process crash without a power loss.</summary>
-    private static readonly PowerLossPolicy?[] Ends = [null, PowerLossPolicy.LoseEverything, PowerLossPolicy.Shuffle, PowerLossPolicy.Shuffle];
+    private static readonly PowerLossPolicy?[] CrashKinds = [null, PowerLossPolicy.LoseEverything, PowerLossPolicy.Shuffle, PowerLossPolicy.Shuffle];
 
     private static readonly Dictionary<string, Action<LogBench>> Findings = new()
     {
@@ -57,7 +57,7 @@ public sealed class InterruptedOpeningTests
         var random = new DeterministicRandom(1);
         for (; operation < operations; operation++)
         {
-            foreach (PowerLossPolicy? end in Ends)
+            foreach (PowerLossPolicy? end in CrashKinds)
             {
                 using LogBench bench = Prepare(finding, isSegmentFull);
                 bench.Disk.Faults = new FaultAt(operation, new DiskFault(DiskFaultKind.CrashBefore));

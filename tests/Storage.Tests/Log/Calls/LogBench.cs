@@ -61,7 +61,7 @@ internal sealed class LogBench : IDisposable
     }
 
     /// <summary>Creates a log in which one entry was lost and then repaired.</summary>
-    public void BeginWithFill(int entries, long lost, RecoveryReason? recovery = RecoveryReason.None)
+    public void BeginWithRepairedGap(int entries, long lost, RecoveryReason? recovery = RecoveryReason.None)
     {
         BeginWithGap(entries, lost);
         Commit(new PersistBatch { Recovery = recovery, FilledThrough = entries, Fills = { StorageUnderTest.MakeEntry(1, lost, 40) } });
@@ -78,7 +78,7 @@ internal sealed class LogBench : IDisposable
     }
 
     /// <summary>Ends the process, and changes the content of the hard-state file.</summary>
-    public void ChangeCopy(HardState? vote = null, LogCompleteness? completeness = null, long? committed = null)
+    public void ChangeHardStateFile(HardState? vote = null, LogCompleteness? completeness = null, long? committed = null)
     {
         _log?.Dispose();
         using var copy = new HardStateFile(Disk);
@@ -88,7 +88,7 @@ internal sealed class LogBench : IDisposable
     }
 
     /// <summary>Returns the kinds of all records other than entries, in order.</summary>
-    public string Notes()
+    public string ControlRecordKinds()
     {
         List<RecordKind> kinds = [];
         LogInspection.Read(Disk, (in LoggedRecord record) => kinds.Add(record.Header.Kind));

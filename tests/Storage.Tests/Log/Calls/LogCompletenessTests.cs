@@ -25,7 +25,7 @@ public sealed class LogCompletenessTests : IDisposable
         _bench.Options = LogBench.MemoryFirst(boot);
         _bench.Open();
         Assert.Equal(completeness, Durable());
-        _bench.ChangeCopy(completeness: LogCompleteness.Unknown);
+        _bench.ChangeHardStateFile(completeness: LogCompleteness.Unknown);
         _bench.Open();
         Assert.Equal(completeness, Durable());
     }
@@ -49,7 +49,7 @@ public sealed class LogCompletenessTests : IDisposable
         _bench.Options = LogBench.MemoryFirst(nextBoot);
         bool isFillable = after != "Incomplete";
         Assert.Equal((isFillable, after), (_bench.Open().MayBeFilled, Durable()));
-        Assert.Equal(isFillable ? "Lost Life HardState" : "Lost Life HardState Truncate", _bench.Notes());
+        Assert.Equal(isFillable ? "Lost Life HardState" : "Lost Life HardState Truncate", _bench.ControlRecordKinds());
         Assert.Equal((isFillable, after), (_bench.Open().MayBeFilled, Durable()));
     }
 
@@ -71,17 +71,17 @@ public sealed class LogCompletenessTests : IDisposable
     {
         _bench.BeginWithGap(10, lost: 3);
         _bench.Open();
-        Assert.Equal("Lost Life HardState", _bench.Notes());
+        Assert.Equal("Lost Life HardState", _bench.ControlRecordKinds());
         LogCorruptor.Garble(_bench.Disk, 7);
         _bench.Open();
-        Assert.Equal("Lost Lost Life HardState Life", _bench.Notes());
+        Assert.Equal("Lost Lost Life HardState Life", _bench.ControlRecordKinds());
     }
 
     [Fact]
     public void A_recovering_log_records_that_a_snapshot_now_covers_its_gap()
     {
         _bench.BeginWithGap(10, lost: 3);
-        _bench.ChangeCopy(completeness: LogCompleteness.Incomplete);
+        _bench.ChangeHardStateFile(completeness: LogCompleteness.Incomplete);
         Assert.Equal(6, _bench.Open(snapshot: 5).DroppedBefore);
         Assert.Equal(6, _bench.Open().DroppedBefore);
     }
@@ -138,7 +138,7 @@ public sealed class LogCompletenessTests : IDisposable
     public void Abandoned_entries_after_a_gap_do_not_keep_a_segment_from_being_dropped(string completeness)
     {
         _bench.Begin(100);
-        _bench.ChangeCopy(completeness: Enum.Parse<LogCompleteness>(completeness));
+        _bench.ChangeHardStateFile(completeness: Enum.Parse<LogCompleteness>(completeness));
         LogCorruptor.Garble(_bench.Disk, 3);
         _bench.Open();
         LogHarness.Append(_bench.Log, 2, 3, 40);
@@ -163,7 +163,7 @@ public sealed class LogCompletenessTests : IDisposable
     {
         _bench.Options = LogBench.MemoryFirst(boot);
         _bench.Begin(10);
-        _bench.ChangeCopy(completeness: Enum.Parse<LogCompleteness>(completeness));
+        _bench.ChangeHardStateFile(completeness: Enum.Parse<LogCompleteness>(completeness));
         LogCorruptor.Garble(_bench.Disk, 3);
     }
 }

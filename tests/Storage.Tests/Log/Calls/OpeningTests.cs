@@ -125,7 +125,7 @@ public sealed class OpeningTests : IDisposable
     {
         var header = new SegmentHeader(2, 1, default, 0, 600, new LogIncarnation(0, RecoveryReason.Damaged), IsRecycled: false, default);
         new SegmentFiles(Disk, LogHarness.Tiny).Create(header).Dispose();
-        _bench.ChangeCopy(completeness: LogCompleteness.Incomplete);
+        _bench.ChangeHardStateFile(completeness: LogCompleteness.Incomplete);
         Assert.False(_bench.Open().IsNew);
     }
 
@@ -168,10 +168,10 @@ public sealed class OpeningTests : IDisposable
     {
         _bench.Open();
         _bench.Commit(new PersistBatch { HardState = new HardState(5, new NodeId(inLog)) });
-        _bench.ChangeCopy(new HardState(termInCopy, new NodeId(inCopy)));
+        _bench.ChangeHardStateFile(new HardState(termInCopy, new NodeId(inCopy)));
         var expected = new HardState(term, new NodeId(votedFor));
         Assert.Equal(expected, _bench.Open().HardState);
-        Assert.Equal((expected, notes), (_bench.Copy().Newest, _bench.Notes()));
+        Assert.Equal((expected, notes), (_bench.Copy().Newest, _bench.ControlRecordKinds()));
         Assert.False(Disk.IsLastUnsynced(".log"));
     }
 
@@ -180,7 +180,7 @@ public sealed class OpeningTests : IDisposable
     {
         _bench.Open();
         _bench.Commit(new PersistBatch { HardState = new HardState(5, new NodeId(1)) });
-        _bench.ChangeCopy(new HardState(5, new NodeId(2)));
+        _bench.ChangeHardStateFile(new HardState(5, new NodeId(2)));
         Assert.Contains("votes only once", Assert.Throws<StorageDamagedException>(() => _bench.Open()).Message, StringComparison.Ordinal);
     }
 
@@ -191,7 +191,7 @@ public sealed class OpeningTests : IDisposable
         var vote = new HardState(6, new NodeId(2));
         _bench.Open();
         _bench.Commit(LogBench.Entry(1, payloadBytes: 3400));
-        _bench.ChangeCopy(vote);
+        _bench.ChangeHardStateFile(vote);
         Disk.Truncate(First, 4096);
         Disk.Faults = new DiskJournal(Disk, _ =>
         {
@@ -274,7 +274,7 @@ public sealed class OpeningTests : IDisposable
     {
         _bench.Begin(10);
         _bench.Log.DropBefore(droppedBefore);
-        _bench.ChangeCopy(committed: inCopy);
+        _bench.ChangeHardStateFile(committed: inCopy);
         Assert.Equal(committed, _bench.Open().Committed);
     }
 
@@ -282,7 +282,7 @@ public sealed class OpeningTests : IDisposable
     public void Corruption_that_a_snapshot_covers_needs_no_recovery_and_makes_the_commit_index_unknown()
     {
         _bench.Begin(10);
-        _bench.ChangeCopy(committed: 9);
+        _bench.ChangeHardStateFile(committed: 9);
         LogCorruptor.Garble(Disk, 3);
         LogRecovery found = _bench.Open(snapshot: 5);
         Assert.Equal((RecoveryReason.None, 0, 6), (found.Recovery, found.Committed, found.DroppedBefore));

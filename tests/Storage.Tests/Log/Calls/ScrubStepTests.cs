@@ -55,7 +55,7 @@ public sealed class ScrubStepTests : IDisposable
     [Fact]
     public void A_corrupted_segment_with_a_gap_must_be_dropped_together_with_the_repairs_so_far()
     {
-        _bench.BeginWithFill(100, lost: 3, recovery: null);
+        _bench.BeginWithRepairedGap(100, lost: 3, recovery: null);
         LogCorruptor.Garble(_bench.Disk, 10);
         Assert.Equal((100, "1 2 3 4 5"), (_bench.Log.Scrub(4096).DropThrough, _bench.Segments));
     }

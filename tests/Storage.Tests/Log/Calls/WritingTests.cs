@@ -104,7 +104,7 @@ public sealed class WritingTests : IDisposable
     [InlineData(0, false, false)]
     [InlineData(1, true, false)]
     [InlineData(1, false, true)]
-    public void A_failure_writes_the_loss_marker_only_if_acknowledged_entries_are_not_synced(long boot, bool isSynced, bool isNoted)
+    public void A_failure_writes_the_loss_marker_only_if_acknowledged_entries_are_not_synced(long boot, bool isSynced, bool isMarkerWritten)
     {
         _bench.Options = LogBench.MemoryFirst(boot);
         _bench.Open();
@@ -112,7 +112,7 @@ public sealed class WritingTests : IDisposable
         if (isSynced) _bench.Log.Sync();
         DiskJournal.Failing(_bench.Disk, "write", DiskFaultKind.IoError);
         Assert.Throws<IOException>(() => _bench.Log.Write(LogBench.Entry(2)));
-        Assert.Equal(isNoted, _bench.Disk.Exists(UnsyncedLossMarker.Name));
+        Assert.Equal(isMarkerWritten, _bench.Disk.Exists(UnsyncedLossMarker.Name));
     }
 
     [Theory]
@@ -192,7 +192,7 @@ public sealed class WritingTests : IDisposable
 
     private static Action Prepare(LogBench bench, string call)
     {
-        if (call == "held back") bench.BeginWithFill(40, lost: 2);
+        if (call == "held back") bench.BeginWithRepairedGap(40, lost: 2);
         else bench.Begin(40);
         if (call is "spare" or "held back") bench.Log.DropBefore(41);
         if (call == "scrub") bench.Disk.FlipBit(SegmentName.Of(1), 570, 3);

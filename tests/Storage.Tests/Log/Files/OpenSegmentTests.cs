@@ -38,9 +38,9 @@ public sealed class OpenSegmentTests : IDisposable
     [InlineData(4096, true, 4608)]
     [InlineData(4097, true, 4609 + 4096)]
     [InlineData(14_000, false, 16384)]
-    public void The_file_grows_only_when_its_zeros_are_used_up(int bytes, bool isNote, int length)
+    public void The_file_grows_only_when_its_zeros_are_used_up(int bytes, bool isControlRecord, int length)
     {
-        _segment.Append(Bytes(bytes), isNote);
+        _segment.Append(Bytes(bytes), isControlRecord);
         Assert.Equal(length, _disk.Peek(SegmentName.Of(1)).Length);
     }
 

@@ -7,9 +7,9 @@ public sealed class UnsyncedLossMarkerTests : IDisposable
 {
     private readonly SimulatedDisk _disk = new();
     private readonly CountingLossMarker _machine = new();
-    private readonly UnsyncedLossMarker _note;
+    private readonly UnsyncedLossMarker _marker;
 
-    public UnsyncedLossMarkerTests() => _note = new UnsyncedLossMarker(_disk, _machine);
+    public UnsyncedLossMarkerTests() => _marker = new UnsyncedLossMarker(_disk, _machine);
 
     [Theory]
     [InlineData(false)]
@@ -19,7 +19,7 @@ public sealed class UnsyncedLossMarkerTests : IDisposable
         if (hasFailedBefore)
         {
             DiskJournal.Failing(_disk, "sync .", DiskFaultKind.IoError);
-            _note.Write();
+            _marker.Write();
             Assert.True(_machine.IsThere);
         }
 
@@ -29,39 +29,39 @@ public sealed class UnsyncedLossMarkerTests : IDisposable
             wasThere.Add(_machine.IsThere);
             return DiskFault.None;
         });
-        _note.Write();
+        _marker.Write();
         Assert.Equal([true, true, true], wasThere);
         Assert.Equal((false, 0), (_machine.IsThere, _disk.OpenFiles));
         LogHarness.LoseEverythingUnsynced(_disk);
-        Assert.True(_note.Exists);
+        Assert.True(_marker.Exists);
     }
 
     [Fact]
     public void A_marker_is_removed_durably()
     {
-        _note.Write();
-        _note.Remove();
+        _marker.Write();
+        _marker.Remove();
         LogHarness.LoseEverythingUnsynced(_disk);
-        Assert.False(_note.Exists);
+        Assert.False(_marker.Exists);
     }
 
     [Fact]
     public void A_marker_that_exists_only_in_memory_is_found_and_is_removed_without_changing_the_disk()
     {
         _machine.Write();
-        Assert.True(_note.Exists);
+        Assert.True(_marker.Exists);
         var journal = new DiskJournal(_disk);
-        _note.Remove();
-        Assert.Equal((false, ""), (_note.Exists, $"{journal}"));
+        _marker.Remove();
+        Assert.Equal((false, ""), (_marker.Exists, $"{journal}"));
     }
 
     [Fact]
     public void A_marker_that_cannot_be_deleted_on_a_full_disk_stays_for_the_next_startup()
     {
-        _note.Write();
+        _marker.Write();
         DiskJournal.Failing(_disk, "delete", DiskFaultKind.Full);
-        _note.Remove();
-        Assert.True(_note.Exists);
+        _marker.Remove();
+        Assert.True(_marker.Exists);
     }
 
     public void Dispose() => _disk.Dispose();

@@ -21,7 +21,7 @@ internal sealed partial class LogIncarnations
             case < 4 when Term > 0:
                 var batch = new PersistBatch();
                 for (long entries = _random.Between(1, 12); entries > 0; entries--) Append(batch);
-                _behindGap = [];
+                _afterGap = [];
                 Write(log, batch);
                 break;
             case 4 when Last.Term < Term && Last.Index > _snapshot.Index:
@@ -51,7 +51,7 @@ internal sealed partial class LogIncarnations
                 for (int i = 0; i < 8; i++) log.Scrub(100_000);
                 break;
             case 10 when _isRecovering && Term > 0:
-                if (_behindGap.Count == 0 || _random.Chance(0.5) || !TryFill(log)) EndRecovery(log);
+                if (_afterGap.Count == 0 || _random.Chance(0.5) || !TryFill(log)) EndRecovery(log);
                 break;
             case 11 when Term > 0 && _random.Chance(0.3):
                 log.Sync();
@@ -86,17 +86,17 @@ internal sealed partial class LogIncarnations
         _log.RemoveAll(entry => entry.Index >= from);
         _acknowledged = [.. _acknowledged.Where(entry => entry.Index < from)];
         _acknowledgedThrough = Math.Min(_acknowledgedThrough, from - 1);
-        _owed = [.. _owed.Where(entry => entry.Index < from)];
+        _requiredAfterRepair = [.. _requiredAfterRepair.Where(entry => entry.Index < from)];
         var batch = new PersistBatch();
         batch.Truncate(from);
         if (_random.Chance(0.5)) Append(batch);
-        _behindGap = [];
+        _afterGap = [];
         Write(log, batch);
     }
 
     private void SaveSnapshot(WriteAheadLog log)
     {
-        if (_random.Chance(0.5) && Last.Index > _snapshot.Index) Keep(Last);
+        if (_random.Chance(0.5) && Last.Index > _snapshot.Index) AddSnapshot(Last);
         long kept = _random.Chance(0.5) ? _snapshot.Index : _random.Between(_base.Index, _snapshot.Index);
         if (kept > _base.Index)
         {
@@ -111,23 +111,23 @@ internal sealed partial class LogIncarnations
     /// <summary>Restores the entries of the gap as peers would, back to where the log agrees with theirs, if they still have those entries.</summary>
     private bool TryFill(WriteAheadLog log)
     {
-        int behind = _whole.IndexOf(_behindGap[0].Position);
+        int behind = _completeLog.IndexOf(_afterGap[0].Position);
         int agreed = behind - 1;
-        while (agreed >= 0 && !_log.Contains(_whole[agreed])) agreed--;
+        while (agreed >= 0 && !_log.Contains(_completeLog[agreed])) agreed--;
         if (agreed < 0 || agreed == behind - 1) return false;
-        List<LogPosition> missing = _whole[(agreed + 1)..behind];
-        var batch = new PersistBatch { Recovery = RecoveryReason.None, FilledThrough = _behindGap[^1].Index };
+        List<LogPosition> missing = _completeLog[(agreed + 1)..behind];
+        var batch = new PersistBatch { Recovery = RecoveryReason.None, FilledThrough = _afterGap[^1].Index };
         foreach (LogPosition entry in missing) batch.Fills.Add(StorageUnderTest.MakeEntry(entry.Term, entry.Index, 40));
         _log.RemoveAll(entry => entry.Index >= missing[0].Index);
         _log.AddRange(missing);
-        _log.AddRange(_behindGap.Select(entry => entry.Position));
+        _log.AddRange(_afterGap.Select(entry => entry.Position));
 
         // A leader may have sent more by then.
         if (Last.Term < Term && _random.Chance(0.5)) Append(batch);
         Write(log, batch);
-        _behindGap = [];
+        _afterGap = [];
         _isRecovering = false;
-        foreach (LogPosition entry in _owed)
+        foreach (LogPosition entry in _requiredAfterRepair)
             Assert.True(entry.Index <= _snapshot.Index || _log.Contains(entry), $"{entry} was acknowledged, and is not there when the gap is filled (Y5)");
         return true;
     }
@@ -136,22 +136,22 @@ internal sealed partial class LogIncarnations
     private void EndRecovery(WriteAheadLog log)
     {
         var batch = new PersistBatch { Recovery = RecoveryReason.None };
-        if (_behindGap.Count > 0 || Last.Term != Term || Last == _base) Append(batch);
-        (_behindGap, _owed) = ([], []);
+        if (_afterGap.Count > 0 || Last.Term != Term || Last == _base) Append(batch);
+        (_afterGap, _requiredAfterRepair) = ([], []);
         Write(log, batch);
         _isRecovering = false;
     }
 
     private void TakeLeadersSnapshot(WriteAheadLog log)
     {
-        Keep(new LogPosition(Term, Last.Index + _random.Between(1, 30)));
+        AddSnapshot(new LogPosition(Term, Last.Index + _random.Between(1, 30)));
         _base = _snapshot;
-        (_log, _acknowledged, _behindGap) = ([], [], []);
+        (_log, _acknowledged, _afterGap) = ([], [], []);
         Write(log, new PersistBatch { TruncateFrom = 1, RestartsBehind = _snapshot.Index });
         if (_random.Chance(0.5)) Write(log, new PersistBatch { DropBefore = _snapshot.Index + 1 });
     }
 
-    private void Keep(LogPosition last)
+    private void AddSnapshot(LogPosition last)
     {
         _snapshot = last;
         _snapshots.RemoveAll(snapshot => snapshot.Last.Index >= last.Index);

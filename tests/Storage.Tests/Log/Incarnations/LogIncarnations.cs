@@ -31,11 +31,11 @@ internal sealed partial class LogIncarnations(ulong seed, bool isMemoryFirst) : 
     private List<LogPosition> _acknowledged = [];
 
     /// <summary>The entries that were last acknowledged while nothing was missing. All of them must be present after a gap is repaired.</summary>
-    private List<LogPosition> _owed = [];
+    private List<LogPosition> _requiredAfterRepair = [];
 
     /// <summary>The log as it was when nothing was missing, which is what the peers have.</summary>
-    private List<LogPosition> _whole = [];
-    private List<Entry> _behindGap = [];
+    private List<LogPosition> _completeLog = [];
+    private List<Entry> _afterGap = [];
 
     /// <summary>The predecessor of each entry when it was appended, which is the same at all times and on all nodes (L2).</summary>
     private readonly Dictionary<LogPosition, LogPosition> _precedes = [];
@@ -52,7 +52,7 @@ internal sealed partial class LogIncarnations(ulong seed, bool isMemoryFirst) : 
     private bool _acknowledgesUnsynced;
     private bool _isRecovering;
     private bool _wasCorrupted;
-    private bool _isCopyCorrupted;
+    private bool _isHardStateFileCorrupted;
     private long _acknowledgedThrough;
     private long _boot = 1;
 
@@ -68,19 +68,19 @@ internal sealed partial class LogIncarnations(ulong seed, bool isMemoryFirst) : 
     {
         try
         {
-            LiveOn();
+            RunIncarnations();
         }
-        catch (StorageDamagedException rejected) when (_isCopyCorrupted && rejected.Message.Contains(HardStateFile.Name, StringComparison.Ordinal))
+        catch (StorageDamagedException rejected) when (_isHardStateFileCorrupted && rejected.Message.Contains(HardStateFile.Name, StringComparison.Ordinal))
         {
             IsRejected = true;
         }
     }
 
-    private void LiveOn()
+    private void RunIncarnations()
     {
         for (long incarnations = _random.Between(2, 6); incarnations > 0; incarnations--)
         {
-            Live();
+            RunIncarnation();
             EndIncarnation();
             if (!_disk.HasUnsynced && _random.Chance(0.5)) Corrupt();
         }
@@ -90,7 +90,7 @@ internal sealed partial class LogIncarnations(ulong seed, bool isMemoryFirst) : 
 
     public void Dispose() => _disk.Dispose();
 
-    private void Live()
+    private void RunIncarnation()
     {
         WriteAheadLog? log = null;
         try
@@ -139,7 +139,7 @@ internal sealed partial class LogIncarnations(ulong seed, bool isMemoryFirst) : 
     {
         // A crash may have left the only segment under its temporary name.
         if (new SegmentFiles(_disk, LogHarness.Tiny).List().Count == 0) return;
-        if (_random.Chance(0.15)) Garble(HardStateFile.Name, HardStateFile.SlotBytes * _random.Next(2), HardStateFile.SlotBytes, ref _isCopyCorrupted);
+        if (_random.Chance(0.15)) Garble(HardStateFile.Name, HardStateFile.SlotBytes * _random.Next(2), HardStateFile.SlotBytes, ref _isHardStateFileCorrupted);
         if (_random.Chance(0.1))
         {
             List<long> segments = new SegmentFiles(_disk, LogHarness.Tiny).List();
@@ -188,7 +188,7 @@ internal sealed partial class LogIncarnations(ulong seed, bool isMemoryFirst) : 
         CheckOrder(positions);
         _snapshot = read.Snapshot.Last;
         if (found.Recovery == RecoveryReason.None) CheckIntact(positions, read.Log.LastIndex);
-        TakeOver(found, read.Log.Base, positions);
+        AdoptRecoveredState(found, read.Log.Base, positions);
 
         // A node does the same in its first pass.
         if (_snapshot.Index > 0) Write(log, new PersistBatch { DropBefore = _base.Index + 1 });
@@ -212,18 +212,18 @@ internal sealed partial class LogIncarnations(ulong seed, bool isMemoryFirst) : 
         if (_isRecovering || isMemoryFirst) return;
         foreach (LogPosition entry in found)
         {
-            bool isRight = _log.Contains(entry) || _whole.Contains(entry) || _cutSinceSync.Contains(entry) || _dropped.Contains(entry);
+            bool isRight = _log.Contains(entry) || _completeLog.Contains(entry) || _cutSinceSync.Contains(entry) || _dropped.Contains(entry);
             Assert.True(isRight, $"{entry} had been replaced, and is back");
         }
     }
 
-    private void TakeOver(LogRecovery found, LogPosition start, List<LogPosition> log)
+    private void AdoptRecoveredState(LogRecovery found, LogPosition start, List<LogPosition> log)
     {
-        _behindGap = [];
+        _afterGap = [];
         if (found.Behind is { Count: > 0 } behind)
         {
-            if (!_isRecovering && _log.Contains(behind[0].Position)) _whole = _log;
-            if (behind[0].Index > start.Index + 1) _behindGap = [.. behind];
+            if (!_isRecovering && _log.Contains(behind[0].Position)) _completeLog = _log;
+            if (behind[0].Index > start.Index + 1) _afterGap = [.. behind];
         }
 
         (_base, _log, _hardState) = (start, log, found.HardState);
@@ -235,14 +235,14 @@ internal sealed partial class LogIncarnations(ulong seed, bool isMemoryFirst) : 
         _cutSinceSync.Clear();
         Acknowledge();
         _promised = _hardState;
-        if (!_isRecovering) _wasCorrupted = _isCopyCorrupted = false;
+        if (!_isRecovering) _wasCorrupted = _isHardStateFileCorrupted = false;
     }
 
     private void Acknowledge()
     {
         _acknowledged = _isRecovering ? [] : [.. _log];
         _acknowledgedThrough = _isRecovering ? 0 : Last.Index;
-        if (!_isRecovering) _whole = _owed = _acknowledged;
+        if (!_isRecovering) _completeLog = _requiredAfterRepair = _acknowledged;
     }
 
     private sealed class CrashAt(long change, DiskFaultKind kind) : IDiskFaults

@@ -22,7 +22,7 @@ public sealed class StrandedSegmentTests : IDisposable
 
     public StrandedSegmentTests()
     {
-        _bench.BeginWithFill(32, lost: 2);
+        _bench.BeginWithRepairedGap(32, lost: 2);
         while (_bench.Log.SegmentCount < 3) _bench.Commit(LogBench.Entry(++_last));
         DiskJournal.Failing(_bench.Disk, "rename 2.log", DiskFaultKind.Full);
         _bench.Log.DropBefore(_last);

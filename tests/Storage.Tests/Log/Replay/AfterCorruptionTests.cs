@@ -129,7 +129,7 @@ public sealed class AfterCorruptionTests
         var log = new SparseLog();
         for (long index = 1; index <= 5; index++) log.Add(StorageUnderTest.MakeEntry(1, index));
         log.OnUnreadableRegion();
-        log.IsSeen = false;
+        log.WriterKnewAllCorruption = false;
         log.Add(StorageUnderTest.MakeEntry(2, 6));
         if (isFilled) log.Fill(StorageUnderTest.MakeEntry(1, 6));
         log.Add(StorageUnderTest.MakeEntry(3, 4));

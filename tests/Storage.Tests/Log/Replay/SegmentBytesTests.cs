@@ -136,12 +136,12 @@ public sealed class SegmentBytesTests
     [Theory]
     [InlineData(512, false)]
     [InlineData(520, true)]
-    public void A_record_after_a_bad_region_proves_corruption_only_if_that_region_had_been_synced(long syncedThrough, bool isWitness)
+    public void A_record_after_a_bad_region_proves_corruption_only_if_that_region_had_been_synced(long syncedThrough, bool provesCorruption)
     {
         using var file = new Bytes(1024);
         file.Put(640, [], syncedThrough);
         file.Put(800, [], syncedThrough);
-        TailScan expected = isWitness ? new(true, 640, 5, 848, true) : new(false, 0, 0, 848, true);
+        TailScan expected = provesCorruption ? new(true, 640, 5, 848, true) : new(false, 0, 0, 848, true);
         Assert.Equal(expected, TailScan.Run(new SegmentReader(file, 1024), LogAddress.At(1, 512), isRecycled: true));
     }
 

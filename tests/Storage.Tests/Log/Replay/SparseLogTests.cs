@@ -152,12 +152,12 @@ public sealed class SparseLogTests
             if (step == "?") log.OnUnreadableRegion();
             Action act = step.Split('=') switch
             {
-                ["?" or "unseen"] => () => log.IsSeen = false,
-                ["seen"] => () => log.IsSeen = true,
+                ["?" or "unseen"] => () => log.WriterKnewAllCorruption = false,
+                ["seen"] => () => log.WriterKnewAllCorruption = true,
                 ["end"] => log.EndFill,
                 ["life"] => () => log.BeginIncarnation(1),
                 ["forget"] => () => log.SetAsideAfterGap(1),
-                ["keep"] => log.KeepEmptied,
+                ["keep"] => log.SetAsideEmptiedEntries,
                 ["well"] => log.ForgetPieces,
                 ["clear"] => log.Clear,
                 ["cut", string from] => () => log.Truncate(EntryText.Number(from), setsAside: false),

@@ -246,7 +246,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
     private void CheckBackupWarnings()
     {
         using var disk = new SimulatedDisk();
-        (bool isOlder, bool hasNote) = (_random.Chance(0.3), _random.Chance(0.3));
+        (bool isOlder, bool hasLossMarker) = (_random.Chance(0.3), _random.Chance(0.3));
         (NodeIdentity ofLog, bool hasIdentity) = (_random.Chance(0.2) ? default : new(_random.Chance(0.3) ? 9 : Owner.Value), _random.Chance(0.9));
         for (int incarnation = 1; hasIdentity && incarnation <= (isOlder ? 2 : 1); incarnation++)
         {
@@ -263,10 +263,10 @@ internal sealed class DirectoryPartsProperty : IDisposable
             log.Write(batch);
         }
 
-        Save(new DirectoryBackup(disk, bootId: 1) { HasMachineNote = hasNote }, out string warning);
+        Save(new DirectoryBackup(disk, bootId: 1) { HasMachineNote = hasLossMarker }, out string warning);
         string due = hasIdentity && !ofLog.IsNone && ofLog != Owner ? "Files of two directories"
             : hasIdentity && isOlder ? "The log is an older copy"
-            : hasNote ? "The node ran with MemFirst" : "";
+            : hasLossMarker ? "The node ran with MemFirst" : "";
         if (!warning.StartsWith(due, StringComparison.Ordinal) || (due.Length == 0 && warning.Length > 0))
             throw new XunitException($"the backup of a directory warns \"{warning}\"; due is \"{due}\"");
     }

@@ -39,7 +39,7 @@ internal sealed class IdentityProperty : IDisposable
     public static void Run(DeterministicRandom random)
     {
         using var test = new IdentityProperty(random);
-        for (int incarnation = 0; incarnation < 8; incarnation++) test.Live();
+        for (int incarnation = 0; incarnation < 8; incarnation++) test.RunIncarnation();
     }
 
     public void Dispose() => _disk.Dispose();
@@ -78,7 +78,7 @@ internal sealed class IdentityProperty : IDisposable
         if ((_unsyncedAt ??= operation.Offset) != operation.Offset) throw Broken("is written in one copy while the other one is not synced");
     }
 
-    private void Live()
+    private void RunIncarnation()
     {
         _faults.Chance = 0;
         if (_disk.Exists(File) && _random.Chance(0.3)) InjectFault();

@@ -18,7 +18,7 @@ namespace DEngine.Storage.Tests.PropertyTests.LogFiles;
 /// </summary>
 internal sealed class VoteCopyProperty : IDisposable
 {
-    private const int HalfBytes = 256, PlaceBytes = 512;
+    private const int HalfBytes = 256, SlotBytes = 512;
     private const long LostReach = (long)int.MaxValue << 32;
     private const uint IncarnationNumber = 9;
 
@@ -88,7 +88,7 @@ internal sealed class VoteCopyProperty : IDisposable
     /// <returns>The content of each half, or null for a half that is missing or flawed.</returns>
     private Half?[] GenerateFile()
     {
-        byte[] bytes = new byte[2 * PlaceBytes];
+        byte[] bytes = new byte[2 * SlotBytes];
         var halves = new Half?[4];
         int length = _random.Chance(0.85) ? 4 : (int)_random.Between(-1, 3);
         Half half = default;
@@ -133,7 +133,7 @@ internal sealed class VoteCopyProperty : IDisposable
         if (!isWhole) due = due with { Standing = 0, Committed = 0 };
         HardState? certain = _file.Read();
         var found = new VoteCopy(_file.Newest, (byte)_file.Completeness, _file.Reach.Packed, _file.Owner.Value, _file.IncarnationNumber, _file.Committed);
-        if (found != due || certain != (isWhole ? due.Vote : null) || _file.Exists != (_disk.UsedBytes == 2 * PlaceBytes))
+        if (found != due || certain != (isWhole ? due.Vote : null) || _file.Exists != (_disk.UsedBytes == 2 * SlotBytes))
             throw Broken($"has the halves {string.Join(", ", halves)}, and is read as {found}, for certain {certain}");
 
         static Half? Newer(Half? first, Half? second) => second is null || first?.Version > second.Value.Version ? first : second;
@@ -228,11 +228,11 @@ internal sealed class VoteCopyProperty : IDisposable
     private void InjectFault(VoteCopy due)
     {
         byte[] bytes = _disk.Peek(VoteCopy.File);
-        int newest = BitConverter.ToInt64(bytes, 8) > BitConverter.ToInt64(bytes, PlaceBytes + 8) ? 0 : PlaceBytes;
+        int newest = BitConverter.ToInt64(bytes, 8) > BitConverter.ToInt64(bytes, SlotBytes + 8) ? 0 : SlotBytes;
         long roll = _random.Next(4), version = BitConverter.ToInt64(bytes, newest + 8);
-        if (roll == 0) bytes.AsSpan(newest, PlaceBytes).CopyTo(bytes.AsSpan(PlaceBytes - newest));
+        if (roll == 0) bytes.AsSpan(newest, SlotBytes).CopyTo(bytes.AsSpan(SlotBytes - newest));
         else if (roll > 1) bytes[_random.Next(bytes.Length)] ^= 16;
-        for (int at = newest; roll == 1 && at < newest + PlaceBytes; at += HalfBytes)
+        for (int at = newest; roll == 1 && at < newest + SlotBytes; at += HalfBytes)
             Encode(bytes.AsSpan(at, HalfBytes), version - 2, due with { Committed = 0 });
         using IDiskFile file = _disk.Open(VoteCopy.File);
         file.Write(0, bytes);

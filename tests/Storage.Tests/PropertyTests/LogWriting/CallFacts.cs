@@ -15,15 +15,15 @@ internal sealed class CallFacts
 
     public bool HasSegmentSyncFailed { get; set; }
 
-    public bool IsCopyRejected { get; set; }
+    public bool IsHardStateWriteRejected { get; set; }
 
-    public bool IsWritingNote { get; set; }
+    public bool IsWritingLossMarker { get; set; }
 
-    public bool HasNoteFailed { get; set; }
+    public bool HasLossMarkerFailed { get; set; }
 
     public int SegmentSyncs { get; set; }
 
-    public int CopyWrites { get; set; }
+    public int HardStateWrites { get; set; }
 
     /// <summary>The number of writes over existing content of the log.</summary>
     public int Overwrites { get; set; }

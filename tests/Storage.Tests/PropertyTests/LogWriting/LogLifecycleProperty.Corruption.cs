@@ -13,8 +13,8 @@ internal sealed partial class LogLifecycleProperty
     private readonly List<CorruptedRegion> _corruptedRegions = [];
 
     /// <summary>The record that a startup has marked as lost, and the journal's record count at that time.</summary>
-    private JournalRecord? _scar;
-    private int _scarredAt;
+    private JournalRecord? _lostRecord;
+    private int _countAtLoss;
 
     private enum CorruptionKind
     {
@@ -30,18 +30,18 @@ internal sealed partial class LogLifecycleProperty
         End,
     }
 
-    private bool HasScar => _scar?.Segment >= State.FirstSegment;
+    private bool HasLostRecord => _lostRecord?.Segment >= State.FirstSegment;
 
-    private bool HasScarOverCutEntries => HasScar && _scar is { Role: JournalRole.Entry } lost
+    private bool HasLostReplacingEntry => HasLostRecord && _lostRecord is { Role: JournalRole.Entry } lost
         && _journal.From(0).Any(record => record.Segment >= State.FirstSegment && record.Address < lost.Address && record.After.Last >= lost.Index);
 
-    private bool IsRotting => _corruptedRegions.Exists(place => place.Record.Segment >= State.FirstSegment);
+    private bool HasCorruption => _corruptedRegions.Exists(place => place.Record.Segment >= State.FirstSegment);
 
-    private JournalRecord? FindHealing() => HasScar ? _journal.From(_scarredAt).FirstOrDefault(record => record.EndsRecovery) : null;
+    private JournalRecord? FindRecoveryEnd() => HasLostRecord ? _journal.From(_countAtLoss).FirstOrDefault(record => record.EndsRecovery) : null;
 
     private void CorruptAndStart()
     {
-        if (HasScar || _isLarge) return;
+        if (HasLostRecord || _isLarge) return;
         _faults.Chance = 0;
         Sync();
         _faults.Chance = _faultChance;
@@ -55,7 +55,7 @@ internal sealed partial class LogLifecycleProperty
         {
             while (_journal.Last.Address >= place.Address)
             {
-                Spoil(_journal.Last);
+                FlipTwoBits(_journal.Last);
                 _journal.CutTo(_journal.Count - 1);
             }
 
@@ -64,8 +64,8 @@ internal sealed partial class LogLifecycleProperty
         }
         else
         {
-            Spoil(place);
-            (_scar, _scarredAt) = (place, _journal.Count);
+            FlipTwoBits(place);
+            (_lostRecord, _countAtLoss) = (place, _journal.Count);
             if (corruption.Kind == CorruptionKind.Gap)
                 _journal.Last.After = state with { Entries = state.Before(place.Index), Gap = state.Entries[(int)(place.Index - state.First)..] };
         }
@@ -107,7 +107,7 @@ internal sealed partial class LogLifecycleProperty
     }
 
     /// <summary>Flips two bits, which the checksum distinguishes from one repairable bit.</summary>
-    private void Spoil(JournalRecord record)
+    private void FlipTwoBits(JournalRecord record)
     {
         _disk.FlipBit(record.File, record.Offset + _random.Between(16, 31), (int)_random.Next(8));
         _disk.FlipBit(record.File, record.Offset + _random.Between(32, 47), (int)_random.Next(8));
@@ -127,14 +127,14 @@ internal sealed partial class LogLifecycleProperty
 
     private void CorruptRecord()
     {
-        List<JournalRecord> durable = [.. _journal.From(0).Take(_vouched).Where(record => record.Segment >= State.FirstSegment && record != _scar)];
+        List<JournalRecord> durable = [.. _journal.From(0).Take(_durable).Where(record => record.Segment >= State.FirstSegment && record != _lostRecord)];
         for (long left = _random.Next(4); left > 0 && durable.Count > 0; left--)
         {
             JournalRecord record = durable[(int)_random.Next(durable.Count)];
             if (_corruptedRegions.Exists(place => place.Record == record)) continue;
             bool isLost = record.Role != JournalRole.Header && (record.Bytes.Length > _options.MendBytesMax || _random.Chance(0.4));
             if (isLost && _random.Chance(0.2)) Unchain(record);
-            else if (isLost) Spoil(record);
+            else if (isLost) FlipTwoBits(record);
             else _disk.FlipBit(record.File, record.Offset + _random.Next(record.Bytes.Length), (int)_random.Next(8));
             _corruptedRegions.Add(new CorruptedRegion(record, isLost));
         }
@@ -145,7 +145,7 @@ internal sealed partial class LogLifecycleProperty
     /// <summary>A scrub pass repairs what it can, reports each segment with other corruption once, and removes those segments (Y4).</summary>
     private void ScrubOnePass()
     {
-        long closed = IsRotting ? 0 : _journal.Last.Segment - State.FirstSegment, cacheDrops = 0;
+        long closed = HasCorruption ? 0 : _journal.Last.Segment - State.FirstSegment, cacheDrops = 0;
         bool isAtEase = true;
         int bytesMax = Pick(512, 560, 3000, 1 << 22);
         long? firstStepEnd = _journal.From(0).FirstOrDefault(record => record.Segment == State.FirstSegment && record.End >= bytesMax)?.End;
@@ -155,7 +155,7 @@ internal sealed partial class LogLifecycleProperty
             if (left == 0) throw Broken("does not come to the end of a pass of its scrub");
             bool isFirst = step == default && closed > 0;
             if (Call(() => step = _log!.Scrub(bytesMax)) != Outcome.Done) return;
-            (isAtEase, cacheDrops) = (isAtEase && IsAtEase, cacheDrops + Seen.CacheDrops);
+            (isAtEase, cacheDrops) = (isAtEase && NoneRejected, cacheDrops + Facts.CacheDrops);
             if (isFirst && step.Bytes > firstStepEnd) throw Broken($"is to scrub {bytesMax} bytes, and reads on behind the record that reaches them");
             CheckScrubStep(step);
         }
@@ -169,11 +169,11 @@ internal sealed partial class LogLifecycleProperty
 
     private void CheckScrubStep(ScrubStep step)
     {
-        List<CorruptedRegion> repaired = _corruptedRegions.FindAll(place => Seen.Changes > 0 && LogJournal.CountWrongBits(_disk, place.Record) == 0);
+        List<CorruptedRegion> repaired = _corruptedRegions.FindAll(place => Facts.Changes > 0 && LogJournal.CountWrongBits(_disk, place.Record) == 0);
         _corruptedRegions.RemoveAll(repaired.Contains);
 
         // A rejected repair may have reached the disk anyway, and is not synced.
-        _isOver |= !IsAtEase && repaired.Count > Seen.Overwrites;
+        _isOver |= !NoneRejected && repaired.Count > Facts.Overwrites;
         if (step.Damage.Length > 0)
         {
             CorruptedRegion? lost = _corruptedRegions.Find(place => place.IsLost && step.Damage.StartsWith(place.Record.File, StringComparison.Ordinal));
@@ -181,16 +181,16 @@ internal sealed partial class LogLifecycleProperty
             lost.IsReported = true;
         }
 
-        if (!IsAtEase) return;
+        if (!NoneRejected) return;
         int reported = step.Repaired.Length == 0 ? 0 : step.Repaired.Split("; ").Length;
-        if (reported != Seen.Overwrites || reported < repaired.Count) throw Broken($"has put {repaired.Count} places right, and tells of \"{step.Repaired}\"");
+        if (reported != Facts.Overwrites || reported < repaired.Count) throw Broken($"has put {repaired.Count} places right, and tells of \"{step.Repaired}\"");
         if (_mayKeepMore) return;
         if (_journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Drop) is { } drop && drop.Term == drop.Before.FirstSegment)
             throw Broken($"writes {drop} for its scrub, which gives up nothing");
         long last = _corruptedRegions.Where(place => place.IsReported).Select(place => place.Record.Segment).DefaultIfEmpty().Max();
-        if (HasTie && _tie.From <= last && _tie.Through != NotClosed) last = Math.Max(last, _tie.Through);
+        if (HasGapSpan && _gapSpan.From <= last && _gapSpan.Through != NotClosed) last = Math.Max(last, _gapSpan.Through);
         long highest = State.Entries.LastOrDefault(entry => entry.Segment <= last)?.Index ?? 0;
-        bool mayStay = last < _journal.Last.Segment && (highest > 0 || (HasTie && _tie.From <= last && _tie.Through == NotClosed));
+        bool mayStay = last < _journal.Last.Segment && (highest > 0 || (HasGapSpan && _gapSpan.From <= last && _gapSpan.Through == NotClosed));
         if (last >= State.FirstSegment && !mayStay) throw Broken($"keeps segment {last}, which has to leave for damage, or writes on in it");
         if (step.DropThrough != (step.Damage.Length > 0 || step.EndsPass ? highest : 0))
             throw Broken($"has damaged segments up to {last} with entries up to {highest}, and its scrub says {step}");
@@ -198,7 +198,7 @@ internal sealed partial class LogLifecycleProperty
 
     private void Inspect()
     {
-        if (IsRotting || HasScar || _watch.HasLeftover || _watch.CountFiles(".log") != _log!.SegmentCount) return;
+        if (HasCorruption || HasLostRecord || _watch.HasLeftover || _watch.CountFiles(".log") != _log!.SegmentCount) return;
         List<JournalRecord> due = [.. _journal.From(0).Where(record => record.Segment >= State.FirstSegment && record.Role != JournalRole.Header)];
         int count = 0;
         LogInspection found = LogInspection.Read(_disk, (in LoggedRecord record) =>

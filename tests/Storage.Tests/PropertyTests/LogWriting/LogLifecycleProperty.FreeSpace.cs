@@ -11,7 +11,7 @@ internal sealed partial class LogLifecycleProperty
     /// The range of segments from the one with a gap (a lost entry) to the one in which the gap was closed, or the default if there is no gap.
     /// The log may drop these segments only all together.
     /// </summary>
-    private (long From, long Through) _tie;
+    private (long From, long Through) _gapSpan;
 
     /// <summary>
     /// Whether the log may keep more segments than the model expects. A startup has found that an entry is lost which had replaced earlier
@@ -23,21 +23,21 @@ internal sealed partial class LogLifecycleProperty
     /// Whether the log must, or may, write a drop record at the next request for space. That is the case after it has closed a segment early,
     /// but had no space for the drop record.
     /// </summary>
-    private (bool Must, bool May) _owesDrop;
+    private (bool Must, bool May) _pendingDrop;
 
     /// <summary>The size of a new segment, as a drop estimates it.</summary>
     private long SuccessorBytes => JournalRecord.HeaderBytes + Math.Min(_options.SegmentBytes, _options.ZeroAheadBytes);
 
     private long NewFileBytes => Math.Min(_options.SegmentBytes, JournalRecord.HeaderBytes + _options.ZeroAheadBytes);
 
-    private bool HasTie => _tie.From >= State.FirstSegment;
+    private bool HasGapSpan => _gapSpan.From >= State.FirstSegment;
 
     /// <summary>Whether closed segments can be dropped only together with the open one.</summary>
-    private bool IsHeldBack => HasTie && _tie.From < _tie.Through && _tie.Through == _journal.Last.Segment;
+    private bool IsHeldBack => HasGapSpan && _gapSpan.From < _gapSpan.Through && _gapSpan.Through == _journal.Last.Segment;
 
     private void CloseGap()
     {
-        if (_tie.Through == NotClosed) _tie.Through = _journal.Last.Segment;
+        if (_gapSpan.Through == NotClosed) _gapSpan.Through = _journal.Last.Segment;
     }
 
     private void GenerateFreeBytes() => _watch.FreeBytes = _random.Chance(0.3) ? long.MaxValue
@@ -45,7 +45,7 @@ internal sealed partial class LogLifecycleProperty
 
     private long GenerateDrop()
     {
-        long least = State.RestsBefore, next = State.Next;
+        long least = State.CoveredBefore, next = State.Next;
         if (least > State.First) return least;
         return _random.Next(10) switch
         {
@@ -68,7 +68,7 @@ internal sealed partial class LogLifecycleProperty
             if (entry.Index >= index) first = Math.Min(first, entry.Segment);
         }
 
-        return _tie.From >= state.FirstSegment && _tie.From < first && first <= _tie.Through ? _tie.From : first;
+        return _gapSpan.From >= state.FirstSegment && _gapSpan.From < first && first <= _gapSpan.Through ? _gapSpan.From : first;
     }
 
     /// <summary>Checks that a drop removes exactly the segments that nothing needs.</summary>
@@ -85,13 +85,13 @@ internal sealed partial class LogLifecycleProperty
         JournalRecord before = _journal[_before.Count - 1];
         JournalRecord? drop = _journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Drop);
         bool isNews = index > before.After.First, freesSpace = FirstToKeep(before.After, index, before.Segment) > before.After.FirstSegment;
-        if (drop is null ? isNews || (freesSpace && !_mayKeepMore) : drop.Index != index || (IsAtEase && !isNews && !freesSpace))
+        if (drop is null ? isNews || (freesSpace && !_mayKeepMore) : drop.Index != index || (NoneRejected && !isNews && !freesSpace))
             throw Broken($"is told that entries before {index} are not needed, and writes {drop?.ToString() ?? "nothing"}");
         if (!isAlone) return;
-        Vouch();
+        RecordDurable();
         if (!_watch.HasRejected) CheckSegmentFiles();
-        if (drop is null || !IsAtEase) return;
-        if (drop.Segment != before.Segment && before.End + drop.Bytes.Length <= NoteLimit) throw Broken("closes a segment that has room for a drop");
+        if (drop is null || !NoneRejected) return;
+        if (drop.Segment != before.Segment && before.End + drop.Bytes.Length <= ControlRecordLimit) throw Broken("closes a segment that has room for a drop");
 
         // A large segment without needed entries is dropped when free space is low, if its successor fits next to it.
         bool isWorthIt = drop.End > 2 * SuccessorBytes && _watch.FreeBytes < 4L * _options.SegmentBytes && _watch.FreeBytes > 2 * SuccessorBytes;
@@ -117,10 +117,10 @@ internal sealed partial class LogLifecycleProperty
         if (Call(_log!.GiveBack) != Outcome.Done) return;
         bool hasWritten = _journal.Count > _before.Count, hasDropped = State.FirstSegment > state.FirstSegment;
         bool isSure = !_mayKeepMore && !_watch.HasStrayFile;
-        if (isSure && (hasWritten ? !closesEarly && !(_owesDrop.May && canDrop) : IsAtEase && (closesEarly || (_owesDrop.Must && canDrop))))
+        if (isSure && (hasWritten ? !closesEarly && !(_pendingDrop.May && canDrop) : NoneRejected && (closesEarly || (_pendingDrop.Must && canDrop))))
             throw Broken($"errs in whether it gives up segments that a gap holds back, with {_watch.FreeBytes} bytes free");
-        if (hasWritten) _owesDrop = (_journal.Last.Role == JournalRole.Header && !hasDropped, !IsAtEase);
-        if (!IsAtEase) return;
+        if (hasWritten) _pendingDrop = (_journal.Last.Role == JournalRole.Header && !hasDropped, !NoneRejected);
+        if (!NoneRejected) return;
         if (isSure && hasWritten && !hasDropped) throw Broken("closes a segment early, and gives up none");
         CheckSegmentFiles();
         if (!_watch.HasStrayFile && _watch.CountFiles(".old") > 0) throw Broken("is asked for room, and keeps a segment for later use");

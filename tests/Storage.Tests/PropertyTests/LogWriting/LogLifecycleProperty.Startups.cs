@@ -23,7 +23,7 @@ internal sealed partial class LogLifecycleProperty
     private void Stop(PowerLossPolicy? powerLoss)
     {
         _log!.Dispose();
-        if (_log.SegmentCount > 0 || (_disk.OpenFiles > 0 && !Seen.HasCrashed)) throw Broken("is closed, and has segments or open files");
+        if (_log.SegmentCount > 0 || (_disk.OpenFiles > 0 && !Facts.HasCrashed)) throw Broken("is closed, and has segments or open files");
         if (_random.Chance(0.05)) ExpectUnusable();
         _log = null;
         if (powerLoss is { } policy)
@@ -37,7 +37,7 @@ internal sealed partial class LogLifecycleProperty
             if (_random.Chance(0.5)) _disk.DropUnwritten();
         }
 
-        _isOver |= !_journal.TryFindEnd(_disk) || IsRotting || State.IsHalfFilled;
+        _isOver |= !_journal.TryFindEnd(_disk) || HasCorruption || State.IsHalfFilled;
         if (powerLoss is not null) _journal.OnSynced();
         _hasLost |= _journal.Count < _acknowledged && State.BootId != 0;
         _acknowledged = Math.Min(_acknowledged, _journal.Count);
@@ -67,19 +67,19 @@ internal sealed partial class LogLifecycleProperty
         _watch = new WatchedLogDisk(_disk, _journal, _options) { FreeBytes = _watch.FreeBytes };
         LogState before = State;
         VoteCopy? copy = VoteCopy.Read(_disk);
-        bool mayHaveLost = before.BootId != 0 && (before.BootId != _bootId || _machine.IsThere || _disk.Exists(WatchedLogDisk.Note));
-        bool isCorrupted = corruption.Kind != CorruptionKind.None || (HasScar && FindHealing() is null);
+        bool mayHaveLost = before.BootId != 0 && (before.BootId != _bootId || _machine.IsThere || _disk.Exists(WatchedLogDisk.LossMarker));
+        bool isCorrupted = corruption.Kind != CorruptionKind.None || (HasLostRecord && FindRecoveryEnd() is null);
         bool lacks = isCorrupted && !(corruption.Kind == CorruptionKind.Needless && before.Recovery == RecoveryReason.None);
         bool isNew = _journal.Count <= 1 && corruption.Kind == CorruptionKind.None;
-        _mayKeepMore = HasScarOverCutEntries;
-        LogPosition snapshot = corruption.Snapshot ?? new LogPosition(0, before.RestsBefore - 1);
+        _mayKeepMore = HasLostReplacingEntry;
+        LogPosition snapshot = corruption.Snapshot ?? new LogPosition(0, before.CoveredBefore - 1);
         List<Entry> entries = [];
         LogRecovery found = default;
         _log = new WriteAheadLog(_watch, _options);
         _faults.Chance = corruption.Kind == CorruptionKind.None ? _faultChance / 2 : 0;
         if (Call(() => found = _log.Open(entries.Add, snapshot)) != Outcome.Done) return;
         (_watch.IsRunning, _faults.Chance) = (true, _faultChance);
-        Vouch();
+        RecordDurable();
 
         RecoveryReason reason = lacks ? RecoveryReason.Damaged
             : before.Recovery == RecoveryReason.None && mayHaveLost ? RecoveryReason.UnsyncedLost
@@ -90,11 +90,11 @@ internal sealed partial class LogLifecycleProperty
         CheckContent(found, entries);
         if (copy is { } reported) CheckTrustInCopy(found, reported, before, isCorrupted, mayHaveLost);
         CheckStartupWrites(before, corruption, isCorrupted);
-        (_hasLost, _mayBeFilled, _committed, _owesDrop) = (false, found.MayBeFilled, (found.Committed, found.Committed), default);
+        (_hasLost, _mayBeFilled, _committed, _pendingDrop) = (false, found.MayBeFilled, (found.Committed, found.Committed), default);
         _completeness = !found.MayBeFilled ? VoteCopy.Incomplete : State.BootId == 0 ? VoteCopy.MayBeRepaired : VoteCopy.MayBeRepairedInMemory;
-        if (_before.Count > 0) CheckCopy();
-        long closedIn = FindHealing()?.Segment ?? (found.Pieces?.Count > 0 ? NotClosed : _journal.Last.Segment);
-        _tie = HasScar ? (_scar!.Segment, closedIn) : corruption.Kind == CorruptionKind.End ? (corruption.Place!.Segment, closedIn) : default;
+        if (_before.Count > 0) CheckHardStateFile();
+        long closedIn = FindRecoveryEnd()?.Segment ?? (found.Pieces?.Count > 0 ? NotClosed : _journal.Last.Segment);
+        _gapSpan = HasLostRecord ? (_lostRecord!.Segment, closedIn) : corruption.Kind == CorruptionKind.End ? (corruption.Place!.Segment, closedIn) : default;
     }
 
     private void CheckContent(LogRecovery found, List<Entry> entries)
@@ -103,9 +103,9 @@ internal sealed partial class LogLifecycleProperty
         if (entries.Count != held.Length || entries.Where((entry, i) => !held[i].Holds(entry)).Any())
             throw Broken($"has entries {State.First} to {State.Last}, and gives back {string.Join(' ', entries.Select(entry => entry.Position))}");
 
-        bool restsRight = Math.Max(1, found.DroppedBefore) == State.RestsBefore;
+        bool restsRight = Math.Max(1, found.DroppedBefore) == State.CoveredBefore;
         if (found.HardState != State.Vote || !restsRight || found.LastPosition != (entries.Count > 0 ? entries[^1].Position : default))
-            throw Broken($"has {State.Vote} and a snapshot of what precedes {State.RestsBefore}, and starts with {found}");
+            throw Broken($"has {State.Vote} and a snapshot of what precedes {State.CoveredBefore}, and starts with {found}");
     }
 
     /// <summary>
@@ -134,11 +134,11 @@ internal sealed partial class LogLifecycleProperty
         if (corruption.Kind != CorruptionKind.None && State.Gap is not null && VoteCopy.Read(_disk)?.Standing == VoteCopy.Incomplete)
             throw Broken("does not write down that it ends before its gap");
         byte[] places = _disk.Peek(VoteCopy.File);
-        if (Math.Max(BitConverter.ToInt64(places, 32), BitConverter.ToInt64(places, 512 + 32)) > _journal.Last.EndAddress && IsAtEase)
+        if (Math.Max(BitConverter.ToInt64(places, 32), BitConverter.ToInt64(places, 512 + 32)) > _journal.Last.EndAddress && NoneRejected)
             throw Broken("has a place in its copy that says that it goes further than it does");
         CheckSegmentFiles();
         if (_machine.IsThere) throw Broken("has started, and leaves its note of a loss with the machine");
-        if (!IsAtEase) return;
+        if (!NoneRejected) return;
         if (_disk.Shown().Count != _watch.CountFiles(".log") + 1) throw Broken($"has started, and leaves {string.Join(", ", _disk.Shown())}");
         if (State.BootId != 0 && _watch.IsCopyUnsynced) throw Broken("acknowledges what is not synced before its copy vouches for the record that says so");
     }

@@ -54,7 +54,7 @@ internal sealed partial class LogLifecycleProperty
     private long GenerateDropAndCut(PersistBatch batch)
     {
         if (_random.Chance(0.1)) batch.DropBefore = GenerateDrop();
-        long first = Math.Max(State.RestsBefore, batch.DropBefore ?? 0), next = Math.Max(State.Next, first);
+        long first = Math.Max(State.CoveredBefore, batch.DropBefore ?? 0), next = Math.Max(State.Next, first);
         if (!_random.Chance(0.15)) return next;
         _term++;
         if (_random.Chance(0.25))
@@ -75,7 +75,7 @@ internal sealed partial class LogLifecycleProperty
         if (isAlone && _random.Chance(_isLarge ? 0.9 : 0.4))
         {
             long end = _isLarge ? (uint)_watch.DurableReach + UnsyncedReachBytes
-                : Pick(_options.SegmentBytes - NoteBytes, _disk.LengthOf(_journal.Last.File) - NoteBytes, (2 * SuccessorBytes) - JournalRecord.HeadBytes);
+                : Pick(_options.SegmentBytes - ReserveBytes, _disk.LengthOf(_journal.Last.File) - ReserveBytes, (2 * SuccessorBytes) - JournalRecord.HeadBytes);
             long fitting = end + Pick(0, 0, 8, -8) - _journal.Last.End - JournalRecord.HeadBytes;
             if (fitting >= 0) length = fitting;
         }
@@ -144,24 +144,24 @@ internal sealed partial class LogLifecycleProperty
     private void CheckCost(PersistBatch batch, bool mayWriteCopy, bool hadLeftover)
     {
         JournalRecord before = _journal[_before.Count - 1], first = _journal[_before.Count];
-        bool isNote = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
+        bool isControl = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
         if (first.Role == JournalRole.Header)
         {
             // The log reserves a record for a truncation, even if an entry implies it.
             long bytes = _journal.Last.End - first.End + (batch is { TruncateFrom: not null, EntryCount: > 0 } ? JournalRecord.HeadBytes : 0);
-            if (before.Role == JournalRole.Header || before.End + bytes <= (isNote ? NoteLimit : _options.SegmentBytes - NoteBytes))
+            if (before.Role == JournalRole.Header || before.End + bytes <= (isControl ? ControlRecordLimit : _options.SegmentBytes - ReserveBytes))
                 throw Broken($"closes a segment at {before.End}, where {bytes} bytes more have room");
             return;
         }
 
-        if (!IsAtEase) return;
-        if ((Seen.SegmentSyncs > 0 && !hadLeftover) || (Seen.CopyWrites > 0 && !mayWriteCopy)) throw Broken("syncs, or writes its copy, for a plain batch");
-        if (!_watch.HasRejected && _journal.Last.End + (isNote ? 0 : NoteBytes) <= _before.FileBytes && _disk.LengthOf(before.File) != _before.FileBytes)
+        if (!NoneRejected) return;
+        if ((Facts.SegmentSyncs > 0 && !hadLeftover) || (Facts.HardStateWrites > 0 && !mayWriteCopy)) throw Broken("syncs, or writes its copy, for a plain batch");
+        if (!_watch.HasRejected && _journal.Last.End + (isControl ? 0 : ReserveBytes) <= _before.FileBytes && _disk.LengthOf(before.File) != _before.FileBytes)
             throw Broken("makes a file longer that has room, so that the next sync has its length to write");
     }
 
     /// <summary>The offset up to which control records certainly fit in the segment in which the call began.</summary>
-    private long NoteLimit => Math.Max(_options.SegmentBytes, _watch.HasRejected ? 0 : _before.FileBytes);
+    private long ControlRecordLimit => Math.Max(_options.SegmentBytes, _watch.HasRejected ? 0 : _before.FileBytes);
 
     private void CheckRejection(PersistBatch batch)
     {
@@ -176,16 +176,16 @@ internal sealed partial class LogLifecycleProperty
         bool isUnsynced = _journal.Durable < _journal.Count;
         Outcome outcome = Call(_log!.Sync);
         if (outcome != Outcome.Done) return outcome;
-        Vouch();
-        if (isUnsynced && IsAtEase && _watch.HasLeftover) throw Broken("makes a part of a refused write durable (D7)");
-        CheckCopy();
+        RecordDurable();
+        if (isUnsynced && NoneRejected && _watch.HasLeftover) throw Broken("makes a part of a refused write durable (D7)");
+        CheckHardStateFile();
         return outcome;
     }
 
     /// <summary>Checks that the hard-state file matches the log after a sync (D4, D10, D11).</summary>
-    private void CheckCopy()
+    private void CheckHardStateFile()
     {
-        if (_watch.IsCopyUncertain || Seen.IsCopyRejected) return;
+        if (_watch.IsCopyUncertain || Facts.IsHardStateWriteRejected) return;
         VoteCopy reported = VoteCopy.Read(_disk) ?? throw Broken("has a copy of its vote that cannot be read");
         byte completeness = State.Recovery != RecoveryReason.None ? _completeness ?? reported.Standing
             : State.BootId == 0 ? VoteCopy.Intact : VoteCopy.IntactInMemory;
@@ -201,20 +201,20 @@ internal sealed partial class LogLifecycleProperty
         Outcome outcome = Call(_log!.Finish, mayBeRejected: true);
         _isFinishing = false;
         if (outcome != Outcome.Done) return;
-        Vouch();
+        RecordDurable();
         JournalRecord? incarnation = _journal.From(_before.Count).FirstOrDefault(record => record.Role == JournalRole.Life);
-        if (incarnation is null || State.BootId != 0 || incarnation.SyncedThrough != incarnation.Address || (IsAtEase && _watch.IsCopyUnsynced))
+        if (incarnation is null || State.BootId != 0 || incarnation.SyncedThrough != incarnation.Address || (NoneRejected && _watch.IsCopyUnsynced))
             throw Broken("has finished, and does not say durably that everything before is synced");
-        CheckCopy();
+        CheckHardStateFile();
     }
 
     /// <summary>Writes a series of control records, which may exceed the space that a segment reserves for them.</summary>
-    private void UseUpNotes()
+    private void UseUpControlReserve()
     {
         bool drops = _random.Chance(0.5);
         for (long left = _random.Between(10, 20); left > 0 && _log is not null; left--)
         {
-            if (drops && State.Gap is null) Drop(Math.Max(State.First + 1, State.RestsBefore));
+            if (drops && State.Gap is null) Drop(Math.Max(State.First + 1, State.CoveredBefore));
             else Write(new PersistBatch { TruncateFrom = State.Next });
         }
     }

@@ -13,7 +13,7 @@ namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 /// </summary>
 internal sealed partial class LogLifecycleProperty : IDisposable
 {
-    private const int NoteBytes = 16 * JournalRecord.HeadBytes, UnsyncedReachBytes = 1 << 20;
+    private const int ReserveBytes = 16 * JournalRecord.HeadBytes, UnsyncedReachBytes = 1 << 20;
 
     private readonly SimulatedDisk _disk;
     private readonly RandomDiskFaults _faults;
@@ -32,7 +32,7 @@ internal sealed partial class LogLifecycleProperty : IDisposable
     private bool _isOver;
 
     /// <summary>The number of journal records that the log has reported as durable.</summary>
-    private int _vouched;
+    private int _durable;
 
     /// <summary>The number of journal records, and the length of the last segment's file, when the call began.</summary>
     private (int Count, long FileBytes) _before;
@@ -58,9 +58,9 @@ internal sealed partial class LogLifecycleProperty : IDisposable
 
     private LogState State => _journal.State;
 
-    private CallFacts Seen => _watch.Call;
+    private CallFacts Facts => _watch.Call;
 
-    private bool IsAtEase => Seen.Rejections == 0;
+    private bool NoneRejected => Facts.Rejections == 0;
 
     public static void Run(DeterministicRandom random)
     {
@@ -97,24 +97,24 @@ internal sealed partial class LogLifecycleProperty : IDisposable
             case < 33:
                 GenerateFreeBytes();
                 break;
-            case < 38 when !IsRotting:
+            case < 38 when !HasCorruption:
                 if (roll < 35) Finish();
                 if (_log is not null) Stop();
                 break;
-            case < 43 when !IsRotting:
+            case < 43 when !HasCorruption:
                 CorruptAndStart();
                 break;
             case < 45:
                 CorruptRecord();
                 break;
             case < 46:
-                UseUpNotes();
+                UseUpControlReserve();
                 break;
             case < 47:
                 Inspect();
                 break;
             default:
-                if (IsRotting && _random.Chance(0.2)) ScrubOnePass();
+                if (HasCorruption && _random.Chance(0.2)) ScrubOnePass();
                 else Write(GenerateBatch());
                 break;
         }
@@ -137,11 +137,11 @@ internal sealed partial class LogLifecycleProperty : IDisposable
         }
         catch (SimulatedCrashException)
         {
-            Seen.HasCrashed = true;
+            Facts.HasCrashed = true;
             Stop();
             return Outcome.Ended;
         }
-        catch (DiskFullException) when (mayBeRejected && !Seen.HasFailed && !IsAtEase)
+        catch (DiskFullException) when (mayBeRejected && !Facts.HasFailed && !NoneRejected)
         {
             outcome = Outcome.Rejected;
         }
@@ -152,8 +152,8 @@ internal sealed partial class LogLifecycleProperty : IDisposable
             return Outcome.Ended;
         }
 
-        if (Seen.HasFailed) throw Broken("does not tell that its device has failed (D6)");
-        if (Seen.HasUnsyncedName && IsAtEase) throw Broken("returns before its directory is synced");
+        if (Facts.HasFailed) throw Broken("does not tell that its device has failed (D6)");
+        if (Facts.HasUnsyncedName && NoneRejected) throw Broken("returns before its directory is synced");
         CheckNewRecords();
         return outcome;
     }
@@ -164,12 +164,12 @@ internal sealed partial class LogLifecycleProperty : IDisposable
     /// </summary>
     private void CheckFailure(IOException error, bool mayBeRejected)
     {
-        if (mayBeRejected ? !(Seen.HasFailed || Seen.IsCopyRejected) : !Seen.HasFailed && IsAtEase) throw Broken($"fails without a cause: {error.Message}");
+        if (mayBeRejected ? !(Facts.HasFailed || Facts.IsHardStateWriteRejected) : !Facts.HasFailed && NoneRejected) throw Broken($"fails without a cause: {error.Message}");
         if (mayBeRejected && error is DiskFullException) throw Broken("calls a failure of its device a lack of room (D6)");
-        bool isOwed = State.BootId != 0 && _journal.Durable < _journal.Count && (_watch.IsRunning || Seen.HasSegmentSyncFailed);
-        bool isNeedless = State.BootId == 0 || (_watch.IsRunning && _vouched == _journal.Count);
+        bool isOwed = State.BootId != 0 && _journal.Durable < _journal.Count && (_watch.IsRunning || Facts.HasSegmentSyncFailed);
+        bool isNeedless = State.BootId == 0 || (_watch.IsRunning && _durable == _journal.Count);
         if (_machine.Writes > (isNeedless ? 0 : 1) || (isOwed && _machine.Writes == 0)) throw Broken($"notes {_machine.Writes} times that entries may be lost");
-        bool isNoted = Seen.HasNoteFailed ? _machine.IsThere : !_machine.IsThere && _disk.Exists(WatchedLogDisk.Note) && !Seen.HasUnsyncedName;
+        bool isNoted = Facts.HasLossMarkerFailed ? _machine.IsThere : !_machine.IsThere && _disk.Exists(WatchedLogDisk.LossMarker) && !Facts.HasUnsyncedName;
         if (_machine.Writes > 0 && !isNoted) throw Broken("has its note of a loss neither durable on a disk that takes it, nor else with the machine");
 
         // After Finish, the only valid call is Dispose.
@@ -202,7 +202,7 @@ internal sealed partial class LogLifecycleProperty : IDisposable
         {
             JournalRecord record = _journal[number];
             if (record.Role == JournalRole.Header) continue;
-            long known = Math.Max((record.Segment << 32) + JournalRecord.HeaderBytes, _journal[(_watch.IsRunning ? _vouched : _before.Count) - 1].EndAddress);
+            long known = Math.Max((record.Segment << 32) + JournalRecord.HeaderBytes, _journal[(_watch.IsRunning ? _durable : _before.Count) - 1].EndAddress);
             if (record.SyncedThrough < known || record.SyncedThrough > _journal[_journal.Durable - 1].EndAddress)
                 throw Broken($"says in {record} that it is durable up to {record.SyncedThrough:x}");
             JournalRecord last = _journal[_before.Count - 1];
@@ -212,10 +212,10 @@ internal sealed partial class LogLifecycleProperty : IDisposable
         }
     }
 
-    private void Vouch()
+    private void RecordDurable()
     {
         if (_journal.Durable < _journal.Count) throw Broken("reports as durable what it has not synced");
-        _vouched = _journal.Count;
+        _durable = _journal.Count;
     }
 
     private T Pick<T>(params ReadOnlySpan<T> choices) => choices[(int)_random.Next(choices.Length)];

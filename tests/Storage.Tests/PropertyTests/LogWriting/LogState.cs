@@ -25,7 +25,7 @@ internal sealed record LogState
     public bool IsHalfFilled { get; init; }
 
     /// <summary>The index before which a snapshot covers all entries.</summary>
-    public long RestsBefore { get; init; } = 1;
+    public long CoveredBefore { get; init; } = 1;
 
     public long FirstSegment { get; init; } = 1;
 
@@ -36,7 +36,7 @@ internal sealed record LogState
 
     public long Last => First + Entries.Length - 1;
 
-    public long Next => Math.Max(Last + 1, RestsBefore);
+    public long Next => Math.Max(Last + 1, CoveredBefore);
 
     public LogState After(JournalRecord record) => record.Role switch
     {
@@ -48,14 +48,14 @@ internal sealed record LogState
             First = Math.Min(First, record.Index),
             Entries = Before(record.Index),
             Gap = null,
-            RestsBefore = record.Term > 0 ? record.Term + 1 : RestsBefore,
+            CoveredBefore = record.Term > 0 ? record.Term + 1 : CoveredBefore,
         },
-        JournalRole.Restart => this with { First = record.Index, Entries = [record], Gap = null, RestsBefore = record.Index },
+        JournalRole.Restart => this with { First = record.Index, Entries = [record], Gap = null, CoveredBefore = record.Index },
         JournalRole.Drop => this with
         {
             First = Math.Max(First, record.Index),
             Entries = Array.FindAll(Entries, entry => entry.Index >= record.Index),
-            RestsBefore = Math.Max(RestsBefore, record.Index),
+            CoveredBefore = Math.Max(CoveredBefore, record.Index),
             FirstSegment = record.Term,
         },
         JournalRole.Life => this with

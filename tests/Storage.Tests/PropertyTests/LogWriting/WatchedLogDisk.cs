@@ -14,7 +14,7 @@ namespace DEngine.Storage.Tests.PropertyTests.LogWriting;
 /// </summary>
 internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, WriteAheadLogOptions options) : IDisk
 {
-    public const string Note = "wal-unsynced-lost";
+    public const string LossMarker = "wal-unsynced-lost";
 
     private readonly List<Handle> _handles = [];
     private byte[] _header = [];
@@ -84,7 +84,7 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
     public void SyncDirectory()
     {
         if (!Call.HasUnsyncedName && Call.Rejections == 0) throw Broken("syncs a directory in which no name has changed");
-        Change(DiskOperationKind.SyncDirectory, Call.IsWritingNote ? Note : "", disk.SyncDirectory);
+        Change(DiskOperationKind.SyncDirectory, Call.IsWritingLossMarker ? LossMarker : "", disk.SyncDirectory);
         (Call.HasUnsyncedName, Call.HasUnsyncedSegmentName, Call.HasUnsyncedBreak) = (false, false, false);
     }
 
@@ -142,7 +142,7 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
         else if (handle.Segment > 0 && (handle.Segment << 32) + offset < journal.Last.EndAddress) Call.Overwrites++;
         if (!isCopy) return;
         (_copyReach, IsCopyUnsynced, IsCopyUncertain) = (BitConverter.ToInt64(bytes[32..]), true, false);
-        Call.CopyWrites++;
+        Call.HardStateWrites++;
     }
 
     private void Sync(Handle handle)
@@ -171,8 +171,8 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
 
     private void BeforeChange(DiskOperationKind kind, string name)
     {
-        if (Call.HasFailed && name != Note) throw Broken($"goes on after its device has failed: {kind} of {name} (D6)");
-        Call.IsWritingNote |= name == Note;
+        if (Call.HasFailed && name != LossMarker) throw Broken($"goes on after its device has failed: {kind} of {name} (D6)");
+        Call.IsWritingLossMarker |= name == LossMarker;
         Call.Changes++;
     }
 
@@ -184,10 +184,10 @@ internal sealed class WatchedLogDisk(SimulatedDisk disk, LogJournal journal, Wri
         Call.HasFailed |= error is not DiskFullException || isSegmentSync || (isSync && IsRunning);
 
         // A failure to create the marker because it already exists is the log's own fault, and not a device error.
-        Call.HasNoteFailed |= name == Note && !(kind == DiskOperationKind.Create && disk.Exists(Note));
+        Call.HasLossMarkerFailed |= name == LossMarker && !(kind == DiskOperationKind.Create && disk.Exists(LossMarker));
         if (error is not DiskFullException) return;
         Call.Rejections++;
-        Call.IsCopyRejected |= name == VoteCopy.File;
+        Call.IsHardStateWriteRejected |= name == VoteCopy.File;
         IsCopyUncertain |= name == VoteCopy.File;
         HasRejected = true;
         HasStrayFile |= kind == DiskOperationKind.Delete && SegmentOf(name) == 0;

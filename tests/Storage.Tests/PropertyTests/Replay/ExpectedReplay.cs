@@ -116,7 +116,7 @@ internal sealed class ExpectedReplay
         return first;
     }
 
-    private static bool HasEmptySector(LogPart record) => record.Shown.Index().GroupBy(item => (record.Offset + item.Index) / LogBytes.SectorBytes)
+    private static bool HasEmptySector(LogPart record) => record.OnDisk.Index().GroupBy(item => (record.Offset + item.Index) / LogBytes.SectorBytes)
         .Any(sector => sector.All(item => item.Item == 0));
 
     private void TakeHeader(List<LogPart> segment)
@@ -170,8 +170,8 @@ internal sealed class ExpectedReplay
             }
 
             List<LogPart> sound = segment.FindAll(part => part.Address > End && part.WrongBits == 0);
-            List<LogPart> witnesses = sound.FindAll(part => part.SyncedThrough > End);
-            bool wasDurable = isClosed || witnesses.Count > 0 || (isLast ? End < _reach : sound.Count > 0);
+            List<LogPart> syncProofs = sound.FindAll(part => part.SyncedThrough > End);
+            bool wasDurable = isClosed || syncProofs.Count > 0 || (isLast ? End < _reach : sound.Count > 0);
             if (TryRepair(record, mayBeTorn: isLast && !wasDurable, isRecycled)) continue;
             if (!wasDurable)
             {
@@ -185,8 +185,8 @@ internal sealed class ExpectedReplay
                 return;
             }
 
-            string witness = witnesses.Count > 0 ? $"the record at offset {witnesses[0].Offset} shows" : isLast ? "hard-state shows" : "a later segment shows";
-            Report(End, $"{Range(witnesses)} cannot be read ({witness}");
+            string witness = syncProofs.Count > 0 ? $"the record at offset {syncProofs[0].Offset} shows" : isLast ? "hard-state shows" : "a later segment shows";
+            Report(End, $"{Range(syncProofs)} cannot be read ({witness}");
             long segmentEnd = isEndNamed ? segment[^1].Address + segment[^1].Length : header.Address + _files[header.Sequence].Length;
             PassOver(sound.Count > 0 ? sound[0].Address : segmentEnd, (sound.Count > 0 ? sound[0] : next[0]).Previous);
         }
@@ -216,8 +216,8 @@ internal sealed class ExpectedReplay
         foreach (LogPart part in segment.Where(part => part.Address >= End))
         {
             if (part.WrongBits == 0) end = part.Offset + part.Length;
-            else if (part.Shown.Length >= LogBytes.RecordBytes && part.Shown.AsSpan(8, 8).SequenceEqual(part.Written.AsSpan(8, 8))
-                && part.Shown.AsSpan(0, 8).ContainsAnyExcept((byte)0)) end = part.Offset + 8;
+            else if (part.OnDisk.Length >= LogBytes.RecordBytes && part.OnDisk.AsSpan(8, 8).SequenceEqual(part.Written.AsSpan(8, 8))
+                && part.OnDisk.AsSpan(0, 8).ContainsAnyExcept((byte)0)) end = part.Offset + 8;
         }
 
         long used = Math.Max(end, (_files[End >> 32].AsSpan().LastIndexOfAnyExcept((byte)0) + 8) & ~7);
@@ -240,7 +240,7 @@ internal sealed class ExpectedReplay
 
     private void Repair(LogPart part)
     {
-        int at = part.Written.AsSpan().CommonPrefixLength(part.Shown);
+        int at = part.Written.AsSpan().CommonPrefixLength(part.OnDisk);
         if (at < part.Length) Repairs.Add(new ByteRepair(part.Sequence, part.Offset + at, part.Written[at]));
     }
 

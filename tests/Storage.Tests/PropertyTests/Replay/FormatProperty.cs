@@ -42,7 +42,7 @@ internal static class FormatProperty
             for (int count = dice.Between(1, 3); count > 0; count--)
             {
                 (var kind, int at) = ((RecordKind)dice.Between(1, 8), buffer.Length);
-                Entry entry = LogBytes.Note(dice.Bits(), dice.Bits());
+                Entry entry = LogBytes.ControlContent(dice.Bits(), dice.Bits());
                 if (dice.Chance(0.7)) entry = new Entry(entry.Position, EntryKind.Command, dice.Bytes(dice.Below(30)), new EntryStamp((ulong)dice.Bits()));
                 if (entry.Kind == 0) buffer.Append(kind, entry.Index, entry.Term);
                 else buffer.Append(kind, entry);

@@ -43,7 +43,7 @@ internal sealed class GeneratedSegments
                     break;
                 case 7 when _state.Entries.Length > 0:
                     _nextEntry = dice.Among(_state.Entries).Index;
-                    Add(RecordKind.Truncate, LogBytes.Note(_nextEntry, 0), _state with { Entries = Before(_nextEntry), Next = _nextEntry });
+                    Add(RecordKind.Truncate, LogBytes.ControlContent(_nextEntry, 0), _state with { Entries = Before(_nextEntry), Next = _nextEntry });
                     _term++;
                     break;
                 case 8:
@@ -57,13 +57,13 @@ internal sealed class GeneratedSegments
                     Drop();
                     break;
                 case 14 or 15:
-                    Live(dice.OneOf(RecoveryReason.None, RecoveryReason.None, RecoveryReason.UnsyncedLost, RecoveryReason.Damaged));
+                    AddIncarnation(dice.OneOf(RecoveryReason.None, RecoveryReason.None, RecoveryReason.UnsyncedLost, RecoveryReason.Damaged));
                     break;
                 case 16 when _state.Entries is [.., var last]:
                     Add(RecordKind.Fill, last, _state);
                     break;
                 case > 16:
-                    Mark();
+                    MarkRegionAsLost();
                     break;
                 default:
                     break;
@@ -88,9 +88,9 @@ internal sealed class GeneratedSegments
         {
             List<LogPart> parts = Parts.FindAll(part => part.Sequence == header.Sequence);
             LogPart last = parts[^1];
-            byte[] bytes = new byte[last.Offset + last.Shown.Length + (header.IsFull || last.Shown.Length < last.Length ? 0 : _dice.OneOf(0, 8, 48, 200))];
+            byte[] bytes = new byte[last.Offset + last.OnDisk.Length + (header.IsFull || last.OnDisk.Length < last.Length ? 0 : _dice.OneOf(0, 8, 48, 200))];
             if (header.IsRecycled) bytes.AsSpan().Fill(0xA5);
-            foreach (LogPart part in parts) part.Shown.CopyTo(bytes, part.Offset);
+            foreach (LogPart part in parts) part.OnDisk.CopyTo(bytes, part.Offset);
             using IDiskFile file = disk.Create(SegmentName.Of(header.Sequence));
             file.Write(0, bytes);
             files[header.Sequence] = bytes;
@@ -137,12 +137,12 @@ internal sealed class GeneratedSegments
         Add(index > _state.Next ? RecordKind.Restart : RecordKind.Entry, entry, after);
     }
 
-    private void Vote(HardState vote) => Add(RecordKind.HardState, LogBytes.Note(vote.VotedFor.Value, vote.Term), _state with { Vote = vote });
+    private void Vote(HardState vote) => Add(RecordKind.HardState, LogBytes.ControlContent(vote.VotedFor.Value, vote.Term), _state with { Vote = vote });
 
-    private void Live(RecoveryReason recovery)
+    private void AddIncarnation(RecoveryReason recovery)
     {
         var incarnation = new LogIncarnation(_dice.Below(2), recovery);
-        Add(RecordKind.Life, LogBytes.Note(incarnation.BootId, (long)recovery), _state with { Incarnation = incarnation });
+        Add(RecordKind.Life, LogBytes.ControlContent(incarnation.BootId, (long)recovery), _state with { Incarnation = incarnation });
     }
 
     /// <summary>Restarts the log after a newer snapshot, or from the first entry, as after the loss of the only snapshot.</summary>
@@ -150,7 +150,7 @@ internal sealed class GeneratedSegments
     {
         long snapshot = _dice.Chance(0.2) ? 0 : _dice.Between(_state.RestsBefore, _nextEntry + 3);
         WriterState after = _state with { Entries = [], Next = 1, RestsBefore = snapshot > 0 ? snapshot + 1 : _state.RestsBefore };
-        Add(RecordKind.Truncate, LogBytes.Note(1, snapshot), after);
+        Add(RecordKind.Truncate, LogBytes.ControlContent(1, snapshot), after);
         (_nextEntry, _term) = (snapshot + 1, _term + 1);
         if (snapshot > 0) return;
         _keptFrom = Math.Min(_keptFrom, End >> 32);
@@ -163,7 +163,7 @@ internal sealed class GeneratedSegments
         long index = _dice.Chance(0.4) ? _nextEntry : _dice.Between(_state.RestsBefore, _nextEntry);
         Entry[] kept = Array.FindAll(_state.Entries, entry => entry.Index >= index);
         long firstNeeded = Math.Max(_firstNeeded, Math.Min(_keptFrom, kept.Length > 0 ? _segmentOfEntry[kept[0].Index] : End >> 32));
-        Add(RecordKind.Drop, LogBytes.Note(index, firstNeeded), _state with { Entries = kept, Next = Math.Max(_state.Next, index), RestsBefore = index });
+        Add(RecordKind.Drop, LogBytes.ControlContent(index, firstNeeded), _state with { Entries = kept, Next = Math.Max(_state.Next, index), RestsBefore = index });
         long firstGone = _dice.OneOf(1, firstNeeded - 1, firstNeeded, firstNeeded);
         Parts.RemoveAll(part => part.Sequence >= firstGone && part.Sequence < firstNeeded);
         _firstNeeded = firstNeeded;
@@ -174,7 +174,7 @@ internal sealed class GeneratedSegments
     {
         if (_state.Next != _nextEntry) return;
         _firstNeeded = End >> 32;
-        Add(RecordKind.Drop, LogBytes.Note(0, _firstNeeded), _state with { Entries = [], RestsBefore = _nextEntry });
+        Add(RecordKind.Drop, LogBytes.ControlContent(0, _firstNeeded), _state with { Entries = [], RestsBefore = _nextEntry });
         Parts.RemoveAll(part => part.Sequence < _firstNeeded);
     }
 
@@ -182,7 +182,7 @@ internal sealed class GeneratedSegments
     /// Simulates a startup that has overwritten an unreadable record with a lost record, or an unreadable header with a guessed one. A leader then
     /// sends a new log. The replacement stores where the log ended at that time, and that end may since have been lost too.
     /// </summary>
-    private void Mark()
+    private void MarkRegionAsLost()
     {
         LogPart part = _dice.Among(Parts.FindAll(part => part.Sequence >= _firstNeeded));
         long end = End + (_dice.Chance(0.6) ? 0 : LogBytes.RecordBytes * _dice.Between(1, 6));
@@ -193,12 +193,12 @@ internal sealed class GeneratedSegments
         }
         else
         {
-            Entry mark = LogBytes.Note(end, part.Chain) with { Payload = new byte[part.Length - LogBytes.RecordBytes] };
+            Entry mark = LogBytes.ControlContent(end, part.Chain) with { Payload = new byte[part.Length - LogBytes.RecordBytes] };
             part.Rewrite(LogBytes.Record(part.Address, part.Previous, part.Address, RecordKind.Lost, mark));
         }
 
         _synced = OpenedAt = End;
-        Live(RecoveryReason.Damaged);
+        AddIncarnation(RecoveryReason.Damaged);
         Vote(_state.Vote);
         StartOver();
     }

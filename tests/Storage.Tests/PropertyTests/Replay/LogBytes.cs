@@ -45,7 +45,7 @@ internal static class LogBytes
         return Seal(bytes, address);
     }
 
-    public static Entry Note(long index, long term) => new(new LogPosition(term, index), 0, default);
+    public static Entry ControlContent(long index, long term) => new(new LogPosition(term, index), 0, default);
 
     /// <summary>Writes the checksum into the bytes. Bytes at the beginning of a segment are treated as a header.</summary>
     public static byte[] Seal(byte[] bytes, long address)

@@ -59,7 +59,7 @@ internal sealed class LogIncarnationsProperty(TestDice dice, SimulatedDisk disk)
         catch (Exception wrong) when (wrong is XunitException or StorageDamagedException)
         {
             string what = wrong is XunitException ? wrong.Message : $"ROT a log is refused, and its copy of the vote is sound: {wrong.Message}";
-            throw new XunitException($"{what}. After: {string.Join("; ", _node.Story)}");
+            throw new XunitException($"{what}. After: {string.Join("; ", _node.EventLog)}");
         }
     }
 
@@ -79,7 +79,7 @@ internal sealed class LogIncarnationsProperty(TestDice dice, SimulatedDisk disk)
         {
             disk.Create(name).Dispose();
             disk.Poke(name, 0, bytes);
-            _node.Story.Add($"{name} stays");
+            _node.EventLog.Add($"{name} stays");
         }
 
         return files.Length == 0 && !_node.IsHalfFilled;
@@ -97,7 +97,7 @@ internal sealed class LogIncarnationsProperty(TestDice dice, SimulatedDisk disk)
             hit.Add(places[at]);
             disk.FlipBit(places[at].File, places[at].Offset + dice.Between(16, 31), dice.Below(8));
             disk.FlipBit(places[at].File, places[at].Offset + dice.Between(32, 47), dice.Below(8));
-            _node.Story.Add($"{places[at].Role} {places[at].Position} at {places[at].Address >> 32}/{places[at].Offset} is lost");
+            _node.EventLog.Add($"{places[at].Role} {places[at].Position} at {places[at].Address >> 32}/{places[at].Offset} is lost");
         }
 
         return hit;
@@ -107,12 +107,12 @@ internal sealed class LogIncarnationsProperty(TestDice dice, SimulatedDisk disk)
     {
         var truth = new DiskTruth(disk, _options.MendBytesMax);
         List<DiskRegion> places = truth.Log[truth.Dropped.Count()..];
-        bool losesSnapshot = _node.RestsBefore > 1 && !_wasCorrupted && dice.Chance(0.1);
+        bool losesSnapshot = _node.DroppedBefore > 1 && !_wasCorrupted && dice.Chance(0.1);
         List<DiskRegion> lost = losesSnapshot ? [] : Corrupt(truth.Log).FindAll(places.Contains);
         LogPosition snapshot = losesSnapshot ? default : _node.Snapshot;
         List<Entry> entries = [];
         LogRecovery found = log.Open(entries.Add, snapshot);
-        _node.Story.Add($"a start from {snapshot}: {found.Recovery}, up to {found.LastPosition}");
+        _node.EventLog.Add($"a start from {snapshot}: {found.Recovery}, up to {found.LastPosition}");
 
         // Processes the result as a node does.
         long restsOn = Math.Max(found.DroppedBefore, entries.Count > 0 && found.Recovery == RecoveryReason.None ? entries[0].Index : 0) - 1;
@@ -143,7 +143,7 @@ internal sealed class LogIncarnationsProperty(TestDice dice, SimulatedDisk disk)
             log.Sync();
         }
 
-        if (losesSnapshot) (_lostSnapshot, _node.RestsBefore) = (_node.Snapshot.Index, 1);
+        if (losesSnapshot) (_lostSnapshot, _node.DroppedBefore) = (_node.Snapshot.Index, 1);
         bool mayBeFilled = found.MayBeFilled && !isDiscarded && !isMissing;
         _node.LostEnd = !mayBeFilled ? null : _node.IsRecovering ? _node.LostEnd : _node.Last;
         _node.HasGap = found.Recovery != RecoveryReason.None && (_node.HasGap || found.MayBeFilled);

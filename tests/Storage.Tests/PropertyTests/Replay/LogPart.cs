@@ -29,7 +29,7 @@ internal sealed class LogPart(long address, byte[] written, WriterState after)
     public byte[] Written { get; private set; } = written;
 
     /// <summary>The bytes on the disk. They are shorter than the written ones if the file is truncated.</summary>
-    public byte[] Shown { get; private set; } = written;
+    public byte[] OnDisk { get; private set; } = written;
 
     public int WrongBits { get; private set; }
 
@@ -57,12 +57,12 @@ internal sealed class LogPart(long address, byte[] written, WriterState after)
 
     public long GuessedAt => Number(80);
 
-    public void Rewrite(byte[] bytes) => Shown = Written = bytes;
+    public void Rewrite(byte[] bytes) => OnDisk = Written = bytes;
 
     /// <summary>Sets the bytes on the disk. Several wrong bits are made an even number, which CRC-32C never mistakes for one flipped bit.</summary>
-    public void Show(byte[] bytes)
+    public void SetOnDisk(byte[] bytes)
     {
-        (Shown, WrongBits) = (bytes, bytes.Length < Length ? 2 : 0);
+        (OnDisk, WrongBits) = (bytes, bytes.Length < Length ? 2 : 0);
         for (int at = 0; at < bytes.Length; at++) WrongBits += BitOperations.PopCount((uint)(bytes[at] ^ Written[at]));
         if (WrongBits > 1 && WrongBits % 2 == 1) bytes[0] ^= 1;
     }

@@ -56,7 +56,7 @@ internal sealed class LogStartupChecker(LoggingNode node, List<DiskRegion> place
         {
             // A gap may have been closed by some of the fill records, or dropped.
             bool mayGoOn = node.IsHalfFilled
-                || (node.IsRecovering && node.Log.Count == 0 && node.RestsBefore > node.Snapshot.Index && node.AfterGap is not null);
+                || (node.IsRecovering && node.Log.Count == 0 && node.DroppedBefore > node.Snapshot.Index && node.AfterGap is not null);
             if (mayGoOn ? !log.Take(node.Log.Count).SequenceEqual(node.Log) : !log.SequenceEqual(node.Log))
                 throw Wrong($"has lost nothing, and gives back {Text(log)} for {Text(node.Log)}");
             if (isWhole == node.IsRecovering) throw Wrong($"has lost nothing, and its recovery is {found.Recovery}");

@@ -20,7 +20,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
     private long _term = 1;
     private long _committed;
 
-    public List<string> Story { get; } = [];
+    public List<string> EventLog { get; } = [];
 
     /// <summary>The entries after the snapshot.</summary>
     public List<LogPosition> Log { get; set; } = [];
@@ -50,7 +50,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
     public bool IsHalfFilled { get; set; }
 
     /// <summary>The index before which entries have been dropped for a snapshot.</summary>
-    public long RestsBefore { get; set; } = 1;
+    public long DroppedBefore { get; set; } = 1;
 
     public LogPosition Last => Log.Count > 0 ? Log[^1] : Snapshot;
 
@@ -99,7 +99,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
         _term++;
         if (dice.Chance(0.5)) return null;
         Vote = new HardState(_term, new NodeId((uint)dice.Below(3)));
-        Story.Add("vote");
+        EventLog.Add("vote");
         return new PersistBatch { HardState = Vote };
     }
 
@@ -114,7 +114,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
             batch.Add(new Entry(Last, EntryKind.Command, payload));
         }
 
-        Story.Add($"entries {Log[matched]} to {Last}");
+        EventLog.Add($"entries {Log[matched]} to {Last}");
         (LostEnd, AfterGap, HasGap) = (null, null, false);
         return batch;
     }
@@ -130,24 +130,24 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
 
     private PersistBatch? Drop()
     {
-        if (RestsBefore > Snapshot.Index) return null;
-        RestsBefore = dice.Chance(0.6) ? Snapshot.Index + 1 : dice.Between(RestsBefore, Snapshot.Index + 1);
-        Story.Add($"drop before {RestsBefore}");
-        return new PersistBatch { DropBefore = RestsBefore };
+        if (DroppedBefore > Snapshot.Index) return null;
+        DroppedBefore = dice.Chance(0.6) ? Snapshot.Index + 1 : dice.Between(DroppedBefore, Snapshot.Index + 1);
+        EventLog.Add($"drop before {DroppedBefore}");
+        return new PersistBatch { DropBefore = DroppedBefore };
     }
 
     private PersistBatch? Install()
     {
         TakeSnapshot(OfLeader(Snapshot.Index + Matched() + dice.Between(1, 3)));
-        (Log, LostEnd, AfterGap, HasGap, RestsBefore) = ([], null, null, false, Snapshot.Index);
-        Story.Add("restart");
+        (Log, LostEnd, AfterGap, HasGap, DroppedBefore) = ([], null, null, false, Snapshot.Index);
+        EventLog.Add("restart");
         return new PersistBatch { TruncateFrom = 1, RestartsBehind = Snapshot.Index };
     }
 
     private void TakeSnapshot(LogPosition last)
     {
         (Snapshot, _committed) = (last, Math.Max(_committed, last.Index));
-        Story.Add($"snapshot {last}");
+        EventLog.Add($"snapshot {last}");
     }
 
     /// <summary>Repairs at least one entry, starting where the log differs from the one that was lost.</summary>
@@ -161,7 +161,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
         if (IsHalfFilled) end = dice.Between(from + 1, end);
         var batch = new PersistBatch { FilledThrough = behind[^1].Index };
         batch.Fills.AddRange(whole[from..end].Select(entry => new Entry(entry, EntryKind.Command, payload)));
-        Story.Add($"fills {whole[from]} to {whole[end - 1]}");
+        EventLog.Add($"fills {whole[from]} to {whole[end - 1]}");
         Log = IsHalfFilled ? whole[..end] : whole;
         return IsHalfFilled ? batch : EndRecovery(batch);
     }
@@ -169,7 +169,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
     private PersistBatch EndRecovery(PersistBatch batch)
     {
         (IsRecovering, LostEnd, AfterGap, HasGap, batch.Recovery) = (false, null, null, false, RecoveryReason.None);
-        Story.Add("recovered");
+        EventLog.Add("recovered");
         return batch;
     }
 }

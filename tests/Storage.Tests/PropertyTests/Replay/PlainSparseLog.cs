@@ -11,14 +11,14 @@ internal sealed class PlainSparseLog
 {
     private readonly SortedList<long, (LogPosition Position, long? TermBefore)> _table = [];
     private readonly List<LogPosition[]> _aside = [];
-    private List<LogPosition[]> _emptiedOf = [];
+    private List<LogPosition[]> _piecesBeforeEmptying = [];
 
     /// <summary>The range of indexes at which the table is known to match the writer's log.</summary>
     private (long From, long Through) _current = (1, 0);
     private bool _isFillOpen;
 
     /// <summary>Whether the writer knew of all corruption, so that the entire table matches its log.</summary>
-    public bool IsSeen { get; set; } = true;
+    public bool IsCorruptionKnown { get; set; } = true;
 
     public bool IsEndKnown { get; private set; } = true;
 
@@ -31,7 +31,7 @@ internal sealed class PlainSparseLog
         CutAt(entry.Index);
         _table[entry.Index] = (entry, KnownTermBefore(entry.Index));
         _current = (IsCurrent(entry.Index - 1) ? _current.From : StartOfPiece(entry.Index), entry.Index);
-        (IsEndKnown, _emptiedOf) = (true, []);
+        (IsEndKnown, _piecesBeforeEmptying) = (true, []);
     }
 
     public void Fill(LogPosition entry)
@@ -45,9 +45,9 @@ internal sealed class PlainSparseLog
     {
         if (from > _current.Through + 1) EndFill();
         if (setsAside) _aside.AddRange(Pieces(from));
-        else if (from == 1) _emptiedOf = Pieces(from);
+        else if (from == 1) _piecesBeforeEmptying = Pieces(from);
         CutAt(from);
-        if (!IsSeen && !IsCurrent(from - 1)) MarkEndUnknown();
+        if (!IsCorruptionKnown && !IsCurrent(from - 1)) MarkEndUnknown();
         else (_current.Through, IsEndKnown) = (from - 1, true);
     }
 
@@ -60,7 +60,7 @@ internal sealed class PlainSparseLog
     public void EndFill()
     {
         long next = _table.Keys.FirstOrDefault(index => index > _current.Through);
-        if (_isFillOpen && IsSeen && next > 0 && KnownTermBefore(next) is { } term)
+        if (_isFillOpen && IsCorruptionKnown && next > 0 && KnownTermBefore(next) is { } term)
         {
             _table[next] = (_table[next].Position, _table[next].TermBefore ?? term);
             for (; IsJoined(next); next++) _current.Through = next;
@@ -69,7 +69,7 @@ internal sealed class PlainSparseLog
         _isFillOpen = false;
     }
 
-    public void BeginIncarnation(long first) => _current = IsSeen ? (first, first + Intact(first).Length - 1) : (long.MaxValue, 0);
+    public void BeginIncarnation(long first) => _current = IsCorruptionKnown ? (first, first + Intact(first).Length - 1) : (long.MaxValue, 0);
 
     public void Drop(long before) => Remove(index => index < before);
 
@@ -82,8 +82,8 @@ internal sealed class PlainSparseLog
 
     public void KeepEmptied()
     {
-        _aside.AddRange(_emptiedOf);
-        _emptiedOf = [];
+        _aside.AddRange(_piecesBeforeEmptying);
+        _piecesBeforeEmptying = [];
     }
 
     public void ForgetPieces() => _aside.Clear();
@@ -127,7 +127,7 @@ internal sealed class PlainSparseLog
 
     private bool IsCurrent(long index) => _current.From <= index && index <= _current.Through;
 
-    private long? KnownTermBefore(long index) => IsSeen || IsCurrent(index - 1) ? At(_table.Keys.LastOrDefault(lower => lower < index))?.Term : null;
+    private long? KnownTermBefore(long index) => IsCorruptionKnown || IsCurrent(index - 1) ? At(_table.Keys.LastOrDefault(lower => lower < index))?.Term : null;
 
     private bool IsJoined(long index) =>
         At(index) is { } entry && At(index - 1) is { } before && (before.Term == entry.Term || before.Term == _table[index].TermBefore);

@@ -68,7 +68,7 @@ internal static class SegmentProperty
             LogPart cut = dice.Among(parts.FindAll(part => part.Sequence == last));
             int kept = 8 * dice.OneOf(0, 1, dice.Below(cut.Length / 8), (cut.Length / 8) - 1);
             parts.RemoveAll(part => part.Address > cut.Address || (part == cut && kept == 0 && !cut.IsHeader));
-            cut.Show(cut.Written[..kept]);
+            cut.SetOnDisk(cut.Written[..kept]);
         }
 
         return dice.Chance(0.8) ? WriteAheadLogOptions.MendBytesMaxDefault : dice.OneOf(length, length - 8);
@@ -95,6 +95,6 @@ internal static class SegmentProperty
                 break;
         }
 
-        part.Show(bytes);
+        part.SetOnDisk(bytes);
     }
 }

@@ -61,7 +61,7 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
                 See(dice.Chance(0.1));
                 break;
             case < 17:
-                See(!_plain.IsSeen);
+                See(!_plain.IsCorruptionKnown);
                 break;
             case 17 or 18:
                 Do("end of fills", 0, log.EndFill, _plain.EndFill);
@@ -76,7 +76,7 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
                 Do("gap given up", _first, () => log.SetAsideAfterGap(_first), () => _plain.ForgetAfterGap(_first));
                 break;
             case 22:
-                Do("keep emptied", 0, log.KeepEmptied, _plain.KeepEmptied);
+                Do("keep emptied", 0, log.SetAsideEmptiedEntries, _plain.KeepEmptied);
                 break;
             case 23 when dice.Chance(0.4):
                 Do("forget pieces", 0, log.ForgetPieces, _plain.ForgetPieces);
@@ -98,7 +98,7 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
     private void See(bool isSeen)
     {
         _story.Add((isSeen ? "seen" : "unseen", 0, 0));
-        log.IsSeen = _plain.IsSeen = isSeen;
+        log.WriterKnewAllCorruption = _plain.IsCorruptionKnown = isSeen;
     }
 
     private void Add(long index)
@@ -111,7 +111,7 @@ internal sealed class SparseLogProperty(TestDice dice, SparseLog log)
     private Entry Make(string what, long index)
     {
         _story.Add((what, dice.Between(1, 4), index));
-        return LogBytes.Note(index, _story[^1].Term);
+        return LogBytes.ControlContent(index, _story[^1].Term);
     }
 
     private void Ask(int question)

@@ -20,7 +20,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
         Files.BeginReceive(_id);
         Files.Receive(_bytes);
         Assert.Equal("Sync Rename SyncDirectory", Changes(() => Assert.Equal(SnapshotCheck.Whole, Files.FinishReceive(Restore()))));
-        AssertNoneIsComing(Name(20));
+        AssertNoTransferInProgress(Name(20));
     }
 
     [Theory]
@@ -38,7 +38,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
             _ => (Encode(20, 3, out SnapshotId endless, hasEnd: false), endless),
         };
         Assert.Equal(SnapshotCheck.Wrong, Receive(id, bytes));
-        AssertNoneIsComing();
+        AssertNoTransferInProgress();
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
         Files.BeginReceive(_id);
         Fail(DiskOperationKind.Create, DiskFaultKind.Full);
         Assert.Throws<DiskFullException>(() => Files.BeginReceive(_id with { Checksum = 1 }));
-        AssertNoneIsComing();
+        AssertNoTransferInProgress();
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
         Files.Receive(_bytes);
         Assert.Equal(_bytes, Disk.Peek(SnapshotName.Part(_id)));
         Files.DropReceivedBefore(21);
-        AssertNoneIsComing();
+        AssertNoTransferInProgress();
     }
 
     [Fact]
@@ -147,7 +147,7 @@ public sealed class SnapshotReceivingTests : SnapshotDirectory
         Assert.Equal(100, Files.Read(_id, 0, new byte[100]));
     }
 
-    private void AssertNoneIsComing(params string[] names)
+    private void AssertNoTransferInProgress(params string[] names)
     {
         Assert.Equal(names, Disk.Shown());
         Assert.Equal(0, Disk.OpenFiles);

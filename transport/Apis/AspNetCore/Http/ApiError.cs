@@ -17,7 +17,7 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     public EventPosition? KeptAfter { get; init; }
 
     /// <inheritdoc cref="DEngineException.IsConfiguredQuota"/>
-    public bool IsOfOwnQuota { get; init; }
+    public bool IsConfiguredQuota { get; init; }
 
     /// <summary>Whether the same request is likely to succeed a moment later.</summary>
     public bool IsWorthRetrying => Status == StatusCodes.Status429TooManyRequests;
@@ -47,7 +47,7 @@ internal sealed record ApiError(int Status, string Code, string Message, LeaderI
     public static ApiError From(Exception exception) => exception switch
     {
         ApiException e => e.Error,
-        DEngineException e => From(e) with { IsOfOwnQuota = e.IsConfiguredQuota },
+        DEngineException e => From(e) with { IsConfiguredQuota = e.IsConfiguredQuota },
         BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } => TooLarge("the request body exceeds the maximum request size"),
         BadHttpRequestException e => new ApiError(e.StatusCode, ErrorCodes.InvalidRequest, e.Message),
         StorageDamagedException e => NotReady($"this node cannot read a stored value; retry on another node: {e.Message}"),

@@ -38,8 +38,8 @@ internal sealed partial class EndUserErrorMiddleware(ILogger logger, bool showsD
         // The end user would mistake these codes for a problem with their own credentials.
         if (detailed.Status is StatusCodes.Status401Unauthorized or StatusCodes.Status403Forbidden)
             detailed = new ApiError(StatusCodes.Status500InternalServerError, "internal", detailed.Message);
-        bool isVisitors = error is InvalidRequestException { IsConfidential: false }
+        bool isEndUserError = error is InvalidRequestException { IsConfidential: false }
             && detailed.Status is StatusCodes.Status400BadRequest or StatusCodes.Status413PayloadTooLarge;
-        return showsDetails || isVisitors ? detailed : detailed with { Message = PublicMessageFor(detailed.Status), Leader = null };
+        return showsDetails || isEndUserError ? detailed : detailed with { Message = PublicMessageFor(detailed.Status), Leader = null };
     }
 }

@@ -13,7 +13,7 @@ namespace DEngine.Server.Http;
 internal sealed class EntryJson(bool wantsBase64) : IItemFormat
 {
     /// <summary>The approximate size of an entry's property names and numbers.</summary>
-    private const int FactsBytes = 160;
+    private const int MetadataBytes = 160;
 
     /// <summary>
     /// The size of the segments in which a value is written. Given a long text in one piece, the writer would request a buffer of three times its length.
@@ -29,7 +29,7 @@ internal sealed class EntryJson(bool wantsBase64) : IItemFormat
 
     /// <summary>Estimates an item's size with its values in base64. Only text with many escapes is longer.</summary>
     public long BytesOf(ItemOutline item) =>
-        (item.Change.Previous is null ? 1 : 2) * (FactsBytes + (2L * item.Change.Entry.Key.Length)) + ((item.ValueBytes + (long)item.PreviousBytes) * 4 / 3);
+        (item.Change.Previous is null ? 1 : 2) * (MetadataBytes + (2L * item.Change.Entry.Key.Length)) + ((item.ValueBytes + (long)item.PreviousBytes) * 4 / 3);
 
     public void Write(IBufferWriter<byte> output, KeyEvent item)
     {

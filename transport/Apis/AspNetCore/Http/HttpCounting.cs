@@ -33,7 +33,7 @@ internal sealed class HttpCounting(NodeHandle node, IEnumerable<string> routes)
 
     /// <summary>Maps an error to an outcome. A missing key counts as success, because the other front ends do not treat it as an error.</summary>
     public static RequestOutcome OutcomeOf(ApiError error) =>
-        error == ApiError.KeyNotFound() ? RequestOutcome.Ok : error.IsOfOwnQuota ? RequestOutcome.Quota : RequestOutcomes.OfCode(error.Code);
+        error == ApiError.KeyNotFound() ? RequestOutcome.Ok : error.IsConfiguredQuota ? RequestOutcome.Quota : RequestOutcomes.OfCode(error.Code);
 
     private static RequestOutcome OutcomeOf(int status) => status switch
     {

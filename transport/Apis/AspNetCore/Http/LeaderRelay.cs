@@ -20,7 +20,7 @@ internal static class LeaderRelay
     /// <param name="view">This node's view of the cluster.</param>
     /// <param name="json">The body of the request.</param>
     /// <exception cref="UnknownOutcomeException">The leader may have received the request, but did not respond.</exception>
-    public static async Task<bool> TryAsync(HttpContext context, ClusterView view, string json)
+    public static async Task<bool> TryRelayAsync(HttpContext context, ClusterView view, string json)
     {
         if (context.Request.Headers[Header] != "leader" || view.Leader is not { } leader || leader.NodeId == view.NodeId) return false;
         if (!NodeAddress.TryParse(leader.Address, out NodeAddress address)) return false;

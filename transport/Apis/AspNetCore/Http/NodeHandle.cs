@@ -35,7 +35,7 @@ internal sealed class NodeHandle : IDisposable
     public CancellationToken Stopping => _stopping.Token;
 
     /// <summary>Publishes the node's components. Call it only once.</summary>
-    public void Set(NodeParts parts)
+    public void SetParts(NodeParts parts)
     {
         Activity.Start(parts.View);
         parts.View.Metrics.Requests.StartSampling(parts.Authentication.UserOf);

@@ -80,7 +80,7 @@ internal sealed partial class NodeHttp : IHttpApi
     public void Attach(NodeParts parts)
     {
         _limits.Heap = _tlsMemory.Heap = parts.Store.Service.Loop.Heap;
-        _node.Set(parts);
+        _node.SetParts(parts);
     }
 
     /// <inheritdoc cref="NodeHandle.SetStopping"/>

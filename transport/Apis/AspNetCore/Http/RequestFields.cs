@@ -108,21 +108,21 @@ internal sealed record HttpRequestLimits(int KeyBytesMax, int ValueBytesMax, Byt
     /// <summary>
     /// The budget for etcd API responses that are buffered whole. Their readers may stall for a long time, and must not use up the budget for requests.
     /// </summary>
-    public ByteBudget GatheredMemory { get; init; } = Memory;
+    public ByteBudget BufferedResponseMemory { get; init; } = Memory;
 
     /// <summary>The size limit of one response that is buffered whole.</summary>
-    public long GatheredBytesMax { get; init; } = ResponseSizeLimit.MessageBytesMax;
+    public long BufferedResponseBytesMax { get; init; } = ResponseSizeLimit.MessageBytesMax;
 
     /// <inheritdoc cref="MemoryPlan.WindowBytesOf"/>
     public long WindowBytes { get; init; }
 
-    public HeldConnections Held { get; } = new();
+    public HeldConnections HeldConnections { get; } = new();
 
     /// <summary>Shrinks the limits for responses under memory pressure. Null while the node is starting.</summary>
     public HeapAccount? Heap
     {
         get => ResponsePool.Heap;
-        set => GatheredMemory.Heap = ResponsePool.Heap = value;
+        set => BufferedResponseMemory.Heap = ResponsePool.Heap = value;
     }
 
     public static HttpRequestLimits Of(DEngineOptions options) =>
@@ -130,9 +130,9 @@ internal sealed record HttpRequestLimits(int KeyBytesMax, int ValueBytesMax, Byt
         {
             Transactions = new TxnRules(options.Limits.MaxKeyBytes, options.Limits.MaxValueBytes, options.Limits.MaxTxnOps),
             ResponsePool = new ResponseMemoryPool(MemoryPlan.BuffersOf(options).StreamedBytes),
-            GatheredMemory = new ByteBudget(MemoryPlan.BuffersOf(options).GatheredBytes),
+            BufferedResponseMemory = new ByteBudget(MemoryPlan.BuffersOf(options).GatheredBytes),
             WindowBytes = MemoryPlan.WindowBytesOf(options),
-            GatheredBytesMax = ResponseSizeLimit.BytesOf(options),
+            BufferedResponseBytesMax = ResponseSizeLimit.BytesOf(options),
         };
 
     /// <summary>

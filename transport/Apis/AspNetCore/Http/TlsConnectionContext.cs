@@ -44,7 +44,7 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
     private readonly CancellationTokenSource _closed = new();
     private readonly Task _running;
     private volatile ConnectionAbortedException? _abortReason;
-    private long _wideShare;
+    private long _wideReservedBytes;
 
     /// <param name="connection">A connection whose handshake is complete.</param>
     /// <param name="wideMemory">
@@ -54,7 +54,7 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
     public TlsConnectionContext(TlsConnection connection, ByteBudget? wideMemory)
     {
         (_connection, _wideMemory) = (connection, wideMemory);
-        _output = new Pipe(connection.IsHttp2 && wideMemory?.TryHold(ref _wideShare, WideBytes) == true ? WideBuffers : Buffers);
+        _output = new Pipe(connection.IsHttp2 && wideMemory?.TryHold(ref _wideReservedBytes, WideBytes) == true ? WideBuffers : Buffers);
         (LocalEndPoint, RemoteEndPoint) = (connection.Socket.LocalEndPoint, connection.Socket.RemoteEndPoint);
         Transport = new DuplexPipe(_input.Reader, _output.Writer);
         ConnectionClosed = _closed.Token;
@@ -83,7 +83,7 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
         await _input.Reader.CompleteAsync().ConfigureAwait(false);
         await _output.Writer.CompleteAsync().ConfigureAwait(false);
         await _running.ConfigureAwait(false);
-        _wideMemory?.Release(ref _wideShare);
+        _wideMemory?.Release(ref _wideReservedBytes);
         await _connection.Stream.DisposeAsync().ConfigureAwait(false);
         _closed.Dispose();
         await base.DisposeAsync().ConfigureAwait(false);
@@ -148,7 +148,7 @@ internal sealed class TlsConnectionContext : DefaultConnectionContext, ITlsConne
     private async ValueTask WriteAsync(ReadOnlySequence<byte> bytes)
     {
         if (bytes.IsEmpty) return;
-        int bytesMax = _wideShare > 0 ? WideWriteBytes : RecordBytes;
+        int bytesMax = _wideReservedBytes > 0 ? WideWriteBytes : RecordBytes;
         byte[] record = ArrayPool<byte>.Shared.Rent(bytesMax);
         while (!bytes.IsEmpty)
         {

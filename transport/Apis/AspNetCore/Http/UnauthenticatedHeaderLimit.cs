@@ -20,7 +20,7 @@ internal sealed class UnauthenticatedHeaderLimit(ConnectionContext connection, C
     private ReadOnlySequence<byte> _buffer;
     private long _requests;
     private long _headBytes;
-    private long _share;
+    private long _reservedBytes;
 
     /// <param name="next">
     /// The next step of the connection pipeline. The connection's transport must be a <see cref="JsonRejectionWriter"/>, which knows
@@ -36,7 +36,7 @@ internal sealed class UnauthenticatedHeaderLimit(ConnectionContext connection, C
     {
         if (authentication.IsUnauthenticated) return ReadCountedAsync(cancellationToken);
         (_buffer, _headBytes) = (default, 0);
-        memory.Release(ref _share);
+        memory.Release(ref _reservedBytes);
         return _input.ReadAsync(cancellationToken);
     }
 
@@ -69,7 +69,7 @@ internal sealed class UnauthenticatedHeaderLimit(ConnectionContext connection, C
         }
         finally
         {
-            memory.Release(ref _share);
+            memory.Release(ref _reservedBytes);
         }
     }
 
@@ -78,7 +78,7 @@ internal sealed class UnauthenticatedHeaderLimit(ConnectionContext connection, C
         if (_requests != _output.Requests)
         {
             (_requests, _headBytes) = (_output.Requests, 0);
-            memory.Release(ref _share);
+            memory.Release(ref _reservedBytes);
         }
 
         ReadResult read = await _input.ReadAsync(cancellationToken).ConfigureAwait(false);
@@ -90,7 +90,7 @@ internal sealed class UnauthenticatedHeaderLimit(ConnectionContext connection, C
     private void Count(long consumedBytes, long unendedBytes)
     {
         _headBytes += consumedBytes;
-        if (!memory.TryHold(ref _share, _headBytes + unendedBytes))
+        if (!memory.TryHold(ref _reservedBytes, _headBytes + unendedBytes))
             connection.Abort(new ConnectionAbortedException("Too many large unauthenticated requests."));
     }
 }

@@ -25,7 +25,7 @@ internal sealed class ActivityRing : IDisposable
     private Timer? _timer;
 
     /// <summary>An ID that changes at each restart, when the time and the counters start over.</summary>
-    public string Run { get; } = Guid.NewGuid().ToString("N");
+    public string RunId { get; } = Guid.NewGuid().ToString("N");
 
     public long NowMs => Environment.TickCount64 - _startedAt;
 
@@ -45,7 +45,7 @@ internal sealed class ActivityRing : IDisposable
         }
     }
 
-    public ActivitySample[] From(long atMs)
+    public ActivitySample[] SamplesSince(long atMs)
     {
         lock (_lock) return [.. _samples.Where(sample => sample.AtMs >= atMs)];
     }

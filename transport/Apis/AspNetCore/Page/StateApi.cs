@@ -25,7 +25,7 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
     public async Task StateAsync(HttpContext context)
     {
         QueryText query = new(context.Request.QueryString.Value, "run", "from");
-        long from = query.FindNumber("from") is { } asked && query.FindText("run") == node.Activity.Run ? asked : 0;
+        long from = query.FindNumber("from") is { } asked && query.FindText("run") == node.Activity.RunId ? asked : 0;
         NodeParts parts = node.Require();
         EngineStatus status = await parts.View.GetStatusAsync(context.RequestAborted).ConfigureAwait(false);
         JsonElement? ofLeader = status.Role != NodeRole.Leader && ClusterApi.LeaderOf(status) is { } leader
@@ -46,10 +46,10 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
             json.WriteBoolean("monitoring_port"u8, isMonitoringPort);
             WriteUse(json, parts);
             WriteViews(json, parts, isMonitoringPort ? null : Callers.Of(context));
-            json.WriteString("run"u8, activity.Run);
+            json.WriteString("run"u8, activity.RunId);
             json.WriteNumber("now_ms"u8, activity.NowMs);
             json.WritePropertyName("samples"u8);
-            JsonSerializer.Serialize(json, activity.From(from), PageJson.Default.ActivitySampleArray);
+            JsonSerializer.Serialize(json, activity.SamplesSince(from), PageJson.Default.ActivitySampleArray);
         }).ConfigureAwait(false);
     }
 

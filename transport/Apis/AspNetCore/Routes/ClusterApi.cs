@@ -61,7 +61,7 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
     {
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.NodeId, RequestFields.NodeId, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        if (await LeaderRelay.TryAsync(context, node.Require().View, $"{{\"node_id\":{body.NodeId}}}").ConfigureAwait(false)) return;
+        if (await LeaderRelay.TryRelayAsync(context, node.Require().View, $"{{\"node_id\":{body.NodeId}}}").ConfigureAwait(false)) return;
         MembershipAdmin admin = await RequireLeaderAsync(context, "replace a member").ConfigureAwait(false);
         await admin.ReplaceMemberAsync(Callers.AdministratorOf(context), body.NodeId, context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, body.NodeId, static (json, id) => json.WriteNumber("node_id"u8, id)).ConfigureAwait(false);
@@ -71,7 +71,7 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
     public async Task UpgradeAsync(HttpContext context)
     {
         _ = await RequestReader.ReadAsync(context, RequestFields.None, RequestFields.None, limits, limits.BodyBytesMax).ConfigureAwait(false);
-        if (await LeaderRelay.TryAsync(context, node.Require().View, "{}").ConfigureAwait(false)) return;
+        if (await LeaderRelay.TryRelayAsync(context, node.Require().View, "{}").ConfigureAwait(false)) return;
         MembershipAdmin admin = await RequireLeaderAsync(context, "raise the feature level").ConfigureAwait(false);
         UpgradeOutcome outcome = await admin.UpgradeAsync(Callers.AdministratorOf(context), context.RequestAborted).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, outcome, static (json, outcome) =>

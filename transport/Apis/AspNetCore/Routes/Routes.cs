@@ -46,8 +46,8 @@ internal static class Routes
         routes.ForStore("/role/services", HttpMethods.Get, RoleApi.ShowAsync);
         routes.ForStore("/role/services/grant", HttpMethods.Post, roles.GrantAsync);
         routes.ForStore("/role/services/revoke", HttpMethods.Post, roles.RevokeAsync);
-        routes.ForUsers("/cluster", Check(cluster.ClusterAsync, IsCrowded));
-        routes.ForRoot(TopApi.Path, Check(new TopApi(node).TopAsync, IsCrowded), isAuthorizedAgainByLeader: false);
+        routes.ForUsers("/cluster", HealthCheckRoute(cluster.ClusterAsync, IsCrowded));
+        routes.ForRoot(TopApi.Path, HealthCheckRoute(new TopApi(node).TopAsync, IsCrowded), isAuthorizedAgainByLeader: false);
         routes.ForRoot("/defrag", Post(keys.DefragmentAsync), isAuthorizedAgainByLeader: false);
         routes.ForRoot("/transfer", AdminRoute(cluster.TransferAsync));
         routes.ForRoot("/snapshot", Get(snapshots.SnapshotAsync), isAuthorizedAgainByLeader: false);
@@ -75,31 +75,31 @@ internal static class Routes
         routes.ForUsers(ServiceApi.EventsRoute, Get(services.ReadEventsAsync));
         routes.ForAnyone(
             "/lock", NotImplemented("the HTTP API does not support locks; use 'dengine lock', or a /txn that puts a key with a lease if it is absent"));
-        AddPage(routes, node, limits);
+        AddWebUi(routes, node, limits);
         return new(routes.Routes);
     }
 
     /// <summary>Returns the routes of the optional port for metrics and health checks. That port has no authentication, so its web UI shows no keys.</summary>
     public static Dictionary<string, HttpRoute> MonitoringPort(NodeHandle node, HttpRequestLimits limits)
     {
-        Dictionary<string, HttpRoute> routes = Monitoring(node, new ClusterApi(node, limits), hangsUp: () => true);
+        Dictionary<string, HttpRoute> routes = Monitoring(node, new ClusterApi(node, limits), closesConnection: () => true);
         foreach (string path in WebUiFiles.Paths)
-            routes.Add(path, Check(WebUiFiles.ServeAsync, hangsUp: () => true));
-        routes.Add("/ui/state", Check(new StateApi(node, isMonitoringPort: true).StateAsync, hangsUp: () => true));
+            routes.Add(path, HealthCheckRoute(WebUiFiles.ServeAsync, closesConnection: () => true));
+        routes.Add("/ui/state", HealthCheckRoute(new StateApi(node, isMonitoringPort: true).StateAsync, closesConnection: () => true));
         return routes;
     }
 
     /// <summary>Returns the routes for metrics and health checks, for any port that serves them.</summary>
-    public static Dictionary<string, HttpRoute> Monitoring(NodeHandle node, ClusterApi cluster, Func<bool> hangsUp) => new()
+    public static Dictionary<string, HttpRoute> Monitoring(NodeHandle node, ClusterApi cluster, Func<bool> closesConnection) => new()
     {
-        ["/metrics"] = Check(context => MetricsAsync(context, node), hangsUp),
-        ["/healthz"] = Check(cluster.HealthAsync, hangsUp),
-        ["/readyz"] = Check(cluster.ReadyAsync, hangsUp),
-        ["/primary"] = Check(cluster.PrimaryAsync, hangsUp),
-        ["/replica"] = Check(cluster.ReplicaAsync, hangsUp),
+        ["/metrics"] = HealthCheckRoute(context => MetricsAsync(context, node), closesConnection),
+        ["/healthz"] = HealthCheckRoute(cluster.HealthAsync, closesConnection),
+        ["/readyz"] = HealthCheckRoute(cluster.ReadyAsync, closesConnection),
+        ["/primary"] = HealthCheckRoute(cluster.PrimaryAsync, closesConnection),
+        ["/replica"] = HealthCheckRoute(cluster.ReplicaAsync, closesConnection),
     };
 
-    private static void AddPage(RouteTable routes, NodeHandle node, HttpRequestLimits limits)
+    private static void AddWebUi(RouteTable routes, NodeHandle node, HttpRequestLimits limits)
     {
         StateApi state = new(node, isMonitoringPort: false);
         BrowseApi browse = new(node, limits);
@@ -118,11 +118,11 @@ internal static class Routes
 
     /// <summary>
     /// Creates a health check route. Health checks have a few reserved connection slots, which they must release after one response. The slot that a connection
-    /// holds is not known here, so <paramref name="hangsUp"/> decides whether to close it.
+    /// holds is not known here, so <paramref name="closesConnection"/> decides whether to close it.
     /// </summary>
-    private static HttpRoute Check(Func<HttpContext, Task> handler, Func<bool> hangsUp) => Get(context =>
+    private static HttpRoute HealthCheckRoute(Func<HttpContext, Task> handler, Func<bool> closesConnection) => Get(context =>
     {
-        if (hangsUp())
+        if (closesConnection())
             context.Response.Headers.Connection = "close";
         return handler(context);
     });

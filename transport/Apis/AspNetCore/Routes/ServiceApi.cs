@@ -46,7 +46,7 @@ internal sealed class ServiceApi(NodeHandle node, HttpRequestLimits limits)
     {
         QueryText query = new(context.Request.QueryString.Value, "after", "wait_secs");
         TimeSpan wait = TimeSpan.FromSeconds(query.FindNumber("wait_secs", 0, ServiceRead.WaitMsMax / 1000) ?? 0);
-        using IDisposable? place = wait > TimeSpan.Zero ? limits.Held.Take(context, node.Require().View, node.Require().Authentication) : null;
+        using IDisposable? place = wait > TimeSpan.Zero ? limits.HeldConnections.Take(context, node.Require().View, node.Require().Authentication) : null;
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
         EventPosition after = query.FindText("after") switch
         {
@@ -113,14 +113,14 @@ internal sealed class ServiceApi(NodeHandle node, HttpRequestLimits limits)
     private async Task WriteReadAsync(HttpContext context, ReadOnlyMemory<byte> json)
     {
         long held = 0;
-        if (!limits.GatheredMemory.TryHold(ref held, json.Length)) throw new ApiException(ApiError.NoCapacity);
+        if (!limits.BufferedResponseMemory.TryHold(ref held, json.Length)) throw new ApiException(ApiError.NoCapacity);
         try
         {
             await WriteAsync(context, json).ConfigureAwait(false);
         }
         finally
         {
-            limits.GatheredMemory.Release(ref held);
+            limits.BufferedResponseMemory.Release(ref held);
         }
     }
 

@@ -36,9 +36,9 @@ internal sealed class WatchApi(NodeHandle node, HttpRequestLimits limits)
             WithProgress = true,
         };
         NodeParts parts = node.RequireReady();
-        NameHistory(context, parts.View.History);
+        CheckAndSetHistoryHeader(context, parts.View.History);
 
-        using IDisposable place = limits.Held.Take(context, parts.View, parts.Authentication);
+        using IDisposable place = limits.HeldConnections.Take(context, parts.View, parts.Authentication);
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
         if (lastSeen is { } seen && seen > parts.View.Metrics.AppliedIndex)
             await ConfirmHistoryAsync(client, keys, seen, ending.Token).ConfigureAwait(false);
@@ -46,7 +46,7 @@ internal sealed class WatchApi(NodeHandle node, HttpRequestLimits limits)
         await stream.RunAsync(keys, options).ConfigureAwait(false);
     }
 
-    private static void NameHistory(HttpContext context, HistoryId history)
+    private static void CheckAndSetHistoryHeader(HttpContext context, HistoryId history)
     {
         if (!history.IsFormed) return;
         string name = $"{history.Root:x16}-{history.Branch:x16}";

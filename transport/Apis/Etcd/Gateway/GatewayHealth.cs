@@ -20,7 +20,7 @@ internal static class GatewayHealth
     /// <summary>Reports readiness. With <c>?serializable=true</c>, it reports only liveness, which needs no leader.</summary>
     private static async Task HealthAsync(HttpContext context, EtcdNode node)
     {
-        string? reason = await WhyNotAsync(node, needsLeader: context.Request.Query["serializable"] != "true", context.RequestAborted).ConfigureAwait(false);
+        string? reason = await FindProblemAsync(node, needsLeader: context.Request.Query["serializable"] != "true", context.RequestAborted).ConfigureAwait(false);
         await GatewayResponses.SendAsync(context, StatusOf(reason), json =>
         {
             json.WriteString("health"u8, reason is null ? "true" : "false");
@@ -30,7 +30,7 @@ internal static class GatewayHealth
 
     private static async Task LiveAsync(HttpContext context, EtcdNode node)
     {
-        string? reason = await WhyNotAsync(node, needsLeader: false, context.RequestAborted).ConfigureAwait(false);
+        string? reason = await FindProblemAsync(node, needsLeader: false, context.RequestAborted).ConfigureAwait(false);
         context.Response.StatusCode = StatusOf(reason);
         context.Response.ContentType = "text/plain; charset=utf-8";
         string text = reason is not null ? $"[-]serializable_read failed: {reason}\n"
@@ -42,7 +42,7 @@ internal static class GatewayHealth
     private static int StatusOf(string? reason) => reason is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
 
     /// <returns>The reason why the node is unhealthy, or null if it is healthy.</returns>
-    private static async Task<string?> WhyNotAsync(EtcdNode node, bool needsLeader, CancellationToken cancellationToken)
+    private static async Task<string?> FindProblemAsync(EtcdNode node, bool needsLeader, CancellationToken cancellationToken)
     {
         if (node.Handle.Parts is not { } parts) return needsLeader ? node.Handle.Progress.Reason : null;
         if (needsLeader && node.Stopping.IsCancellationRequested) return "This node is stopping.";

@@ -55,5 +55,5 @@ internal static class GatewayPaths
     /// <summary>
     /// Returns whether a call holds its connection while it waits for other clients. Keepalives are excluded, so that watches cannot crowd them out.
     /// </summary>
-    public static bool Waits(IMethod method) => method.Name is "Watch" or "Observe" or "Lock" or "Campaign";
+    public static bool IsLongWaiting(IMethod method) => method.Name is "Watch" or "Observe" or "Lock" or "Campaign";
 }

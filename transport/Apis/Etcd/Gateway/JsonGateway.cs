@@ -160,13 +160,13 @@ internal sealed class JsonGateway
         /// </summary>
         private IDisposable? TakeSlot(HttpContext context, IMethod method)
         {
-            if (!GatewayPaths.Waits(method) || node.Handle.Parts is not { } parts) return null;
+            if (!GatewayPaths.IsLongWaiting(method) || node.Handle.Parts is not { } parts) return null;
 
             // Resolving the caller marks the connection as authenticated if its token is valid.
             _ = Callers.OfEtcd(context, parts.Authentication);
             return context.Features.Get<ConnectionAuthentication>() is { IsUnauthenticated: true }
                 ? null
-                : node.Limits.Held.Take(context, parts.View, parts.Authentication);
+                : node.Limits.HeldConnections.Take(context, parts.View, parts.Authentication);
         }
     }
 }

@@ -19,7 +19,7 @@ internal sealed class LongJson
     /// <summary>The positions in the text at which the items of each list are inserted.</summary>
     private readonly List<(int Position, StreamedResponse.StoredField Stored)> _gaps = [];
 
-    private LongJson(StreamedResponse lists, IMessage message, ReadOnlySpan<byte> before, ReadOnlySpan<byte> behind)
+    private LongJson(StreamedResponse lists, IMessage message, ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
     {
         _text.Write(before);
         using Utf8JsonWriter json = new(_text, ApiResponse.WriterOptions);
@@ -39,7 +39,7 @@ internal sealed class LongJson
         });
         json.WriteEndObject();
         json.Flush();
-        _text.Write(behind);
+        _text.Write(after);
     }
 
     /// <summary>Sends the response of a unary call.</summary>
@@ -85,7 +85,7 @@ internal sealed class LongJson
     private sealed class Format(ItemMessage type, bool isExact) : IItemFormat
     {
         /// <summary>The approximate size of an entry's property names and numbers.</summary>
-        private const int FactsBytes = 160;
+        private const int MetadataBytes = 160;
 
         private readonly ArrayBufferWriter<byte> _outline = new();
 
@@ -93,7 +93,7 @@ internal sealed class LongJson
 
         public long BytesOf(ItemOutline item)
         {
-            if (!isExact) return FactsBytes + Base64.GetMaxEncodedToUtf8Length(type.SizeOf(item));
+            if (!isExact) return MetadataBytes + Base64.GetMaxEncodedToUtf8Length(type.SizeOf(item));
             _outline.ResetWrittenCount();
             Write(_outline, item.Change);
             return _outline.WrittenCount + ValueBytes(item.ValueBytes) + ValueBytes(item.PreviousBytes);

@@ -55,7 +55,7 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
     {
         EtcdCall call = node.Enter(context, mayWatch: true);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, node.Stopping);
-        using MemoryShare memory = new(_ => node.Limits.GatheredMemory, context.GetHttpContext());
+        using MemoryShare memory = new(_ => node.Limits.BufferedResponseMemory, context.GetHttpContext());
         await foreach (KeyValueEntry? seen in ObserverOf(call, request).ObserveAsync(ending.Token).ConfigureAwait(false))
         {
             if (seen is not { } leader) continue;

@@ -24,14 +24,14 @@ internal sealed class BufferedResponseMemory(EtcdNode node, ServerCallContext co
     {
         _bytes += bytes;
         if (_bytes <= ByteBudget.FreeBytes) return;
-        long bytesMax = node.Limits.GatheredBytesMax;
+        long bytesMax = node.Limits.BufferedResponseBytesMax;
         if (_bytes > bytesMax)
             throw EtcdErrors.Own(StatusCode.ResourceExhausted,
                 $"the response would exceed {bytesMax >> 20} MiB; request fewer keys by using a lower limit or a narrower range");
         if (_share is null)
         {
             HttpContext http = context.GetHttpContext();
-            http.Response.RegisterForDispose(_share = new MemoryShare(_ => node.Limits.GatheredMemory, http));
+            http.Response.RegisterForDispose(_share = new MemoryShare(_ => node.Limits.BufferedResponseMemory, http));
             http.Features.Set(this);
         }
 

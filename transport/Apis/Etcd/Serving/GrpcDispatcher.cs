@@ -191,7 +191,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         await method(context).ConfigureAwait(false);
         if (context.Features.Get<IServerCallContextFeature>()?.ServerCallContext
             is { Status: { StatusCode: StatusCode.Unknown, DebugException: { } fault } } call)
-            Explain(fault, call, context);
+            SetFaultStatus(fault, call, context);
 
         // A unary response that holds memory is flushed here, because the library leaves it unflushed, and its memory is released when the request ends. An
         // error is not flushed, because it has only headers, which must end the stream.
@@ -210,7 +210,7 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
     /// <summary>
     /// Gives an exception from outside a handler the status that it would get inside one. The library would only report "Exception was thrown by handler".
     /// </summary>
-    private void Explain(Exception fault, ServerCallContext call, HttpContext context)
+    private void SetFaultStatus(Exception fault, ServerCallContext call, HttpContext context)
     {
         if (context.RequestAborted.IsCancellationRequested) return;
         call.Status = EtcdErrors.From(fault, node, context).Status;

@@ -99,7 +99,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
             {
                 try
                 {
-                    RequestNotes notes = Note(request, context);
+                    RequestNotes notes = RecordKey(request, context);
                     TResponse response = await handler!(request, context).ConfigureAwait(false);
                     notes.Bytes += ((IMessage)response).CalculateSize();
                     if (context.GetHttpContext().Features.Get<StreamedResponse>() is not { } streamed) return response;
@@ -117,7 +117,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
             Method<TRequest, TResponse> method, Grpc.Core.ServerStreamingServerMethod<TRequest, TResponse>? handler) =>
             methods.AddServerStreamingMethod(
                 ProtoReader.Guard(method, PartsMax), [], (_, request, responses, context) =>
-                    StreamAsync(() => handler!(request, EtcdCounting.Counted(responses, Note(request, context)), context), context));
+                    StreamAsync(() => handler!(request, EtcdCounting.Counted(responses, RecordKey(request, context)), context), context));
 
         public override void AddMethod<TRequest, TResponse>(
             Method<TRequest, TResponse> method, Grpc.Core.DuplexStreamingServerMethod<TRequest, TResponse>? handler) =>
@@ -125,7 +125,7 @@ internal sealed class GrpcMethods : IEndpointRouteBuilder, IServiceMethodProvide
                 ProtoReader.Guard(method, PartsMax), [], (_, requests, responses, context) =>
                     StreamAsync(() => handler!(requests, responses, context), context));
 
-        private static RequestNotes Note(object request, ServerCallContext context)
+        private static RequestNotes RecordKey(object request, ServerCallContext context)
         {
             RequestNotes notes = RequestNotes.Of(context.GetHttpContext())!;
             notes.Key = EtcdCounting.KeyOf(request);

@@ -23,7 +23,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
     private const int UnauthenticatedCallsMax = 512;
 
     /// <summary>On a small node, the shared unauthenticated calls are also limited to the node's call limit divided by this number.</summary>
-    private const int UnauthenticatedCallsShare = 4;
+    private const int UnauthenticatedCallsDivisor = 4;
 
     /// <summary>The half-open streams that every authenticated connection may have, in addition to the shared <see cref="HalfOpenCallsMax"/>.</summary>
     private const int HalfOpenFreeCalls = 16;
@@ -85,7 +85,7 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
         /// <param name="nodeCallsMax">The node's limit on all calls, authenticated or not.</param>
         public bool TryBeginUnauthenticated(int weight, long nodeCallsMax) =>
             callLimits._unauthenticated.Add(ref _unauthenticatedCalls.Value, weight) <= Math.Min(
-                UnauthenticatedCallsMax, nodeCallsMax / UnauthenticatedCallsShare) || Close();
+                UnauthenticatedCallsMax, nodeCallsMax / UnauthenticatedCallsDivisor) || Close();
 
         /// <summary>Registers a stream that renews leases. Returns false if the connection already has one open.</summary>
         public bool TryBeginFirstKeepAlive() => !Interlocked.Exchange(ref _hasKeepAlive, true);

@@ -37,11 +37,11 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
         while (_pending.Count > 0)
         {
             (ISymbol member, CallPath path) = _pending.Dequeue();
-            Reach(_texts.InGenerated(member), path);
+            Reach(_texts.CalleesOfGenerated(member), path);
             foreach (IOperation operation in CodeOf(member).SelectMany(code => code.Walk(IsSkipped)))
             {
                 yield return (operation, path);
-                Reach(Callees(operation).Concat(_implicit.In(operation)).Concat(_texts.In(operation)), path);
+                Reach(Callees(operation).Concat(_implicit.CalleesOf(operation)).Concat(_texts.CalleesOf(operation)), path);
                 Reach(Equality.Of(operation)?.OwnMethods("Equals") ?? [], path);
             }
         }
@@ -75,8 +75,8 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
         IInvocationOperation call => dispatch.Targets(call.TargetMethod, call.Instance).Concat(Callbacks(call)),
         IMethodReferenceOperation reference => dispatch.Targets(reference.Method, reference.Instance),
         IObjectCreationOperation creation => Callbacks(creation).Prepend(creation.Constructor),
-        IPropertyReferenceOperation reference => Accessors(reference).Concat(Initialized(reference)),
-        IFieldReferenceOperation reference => Initialized(reference),
+        IPropertyReferenceOperation reference => Accessors(reference).Concat(FieldsToCheck(reference)),
+        IFieldReferenceOperation reference => FieldsToCheck(reference),
         _ => [],
     };
 
@@ -84,7 +84,7 @@ internal sealed class CallGraph(ProjectIndex project, SharedFields fields, Loggi
     /// Returns a long-lived field whose initial value must be checked because the field is read. A command's initializers are not checked, because its proposer
     /// ran them.
     /// </summary>
-    private IEnumerable<ISymbol> Initialized(IMemberReferenceOperation reference)
+    private IEnumerable<ISymbol> FieldsToCheck(IMemberReferenceOperation reference)
     {
         if (!SharedFields.IsLongLived(reference.Member) || !SharedFields.IsRead(reference)) return [];
         fields.OnRead(reference.Member);

@@ -24,7 +24,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
     {
         var project = new ProjectIndex(context.Compilation, context.CancellationToken);
         var state = SavedTypes.OfStates(project);
-        IEnumerable<Diagnostic> diagnostics = EntryPoints.In(project, state)
+        IEnumerable<Diagnostic> diagnostics = EntryPoints.FindAll(project, state)
             .GroupBy(static entryPoint => (entryPoint.Kind, entryPoint.Purpose), static entryPoint => entryPoint.Method)
             .SelectMany(entryPoints => Check(project, state, entryPoints.Key.Kind, entryPoints.Key.Purpose, entryPoints, HasCultures(context.Options)))
             .Concat(ServiceHandlers.NeverAdded(project));

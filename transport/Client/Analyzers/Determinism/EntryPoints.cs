@@ -32,7 +32,7 @@ internal enum Purpose
 /// <summary>Finds the methods of a project that the engine runs on a replica.</summary>
 internal static class EntryPoints
 {
-    public static IEnumerable<(IMethodSymbol Method, MachineKind Kind, Purpose Purpose)> In(ProjectIndex project, SavedTypes state)
+    public static IEnumerable<(IMethodSymbol Method, MachineKind Kind, Purpose Purpose)> FindAll(ProjectIndex project, SavedTypes state)
     {
         foreach ((IMethodSymbol method, MachineKind kind) in OfCommands(project)) yield return (method, kind, Purpose.Command);
         foreach (IMethodSymbol query in ServiceHandlers.Queries(project)) yield return (query, MachineKind.VersionedJson, Purpose.Query);

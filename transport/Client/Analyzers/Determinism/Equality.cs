@@ -131,7 +131,7 @@ internal sealed class Equality
         // A set or dictionary finds its keys by its own comparer. Only the values of a dictionary are compared by Equals.
         if (method.ContainingType.WithoutBuilder() is not INamedTypeSymbol { Arity: > 0 } collection) return null;
         if (collection.IsSetOrDictionary()) return collection.Arity == 2 && method.Name is "ContainsValue" or "Contains" ? collection.TypeArguments[1] : null;
-        bool takesPlaces = method.OriginalDefinition.Parameters.All(static parameter => parameter.Type.IsInteger());
-        return takesPlaces ? null : collection.TypeArguments[0];
+        bool takesIndexes = method.OriginalDefinition.Parameters.All(static parameter => parameter.Type.IsInteger());
+        return takesIndexes ? null : collection.TypeArguments[0];
     }
 }

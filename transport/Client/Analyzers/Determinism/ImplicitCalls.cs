@@ -8,11 +8,11 @@ namespace DEngine.Analyzers.Determinism;
 /// <summary>Finds the members that C# runs although the code does not name them, such as an operator, or Dispose at the end of a using.</summary>
 internal sealed class ImplicitCalls(ProjectIndex project, Dispatch dispatch)
 {
-    public IEnumerable<ISymbol?> In(IOperation operation) => operation switch
+    public IEnumerable<ISymbol?> CalleesOf(IOperation operation) => operation switch
     {
         IObjectCreationOperation creation => Construction(creation.Type, creation.Initializer),
         IWithOperation { Type: { IsRecord: true, IsReferenceType: true } record } => CopyConstructors(record),
-        { Kind: Operations.CollectionExpression, Type: { } type } => Filling(type, operation),
+        { Kind: Operations.CollectionExpression, Type: { } type } => CollectionExpressionCalls(type, operation),
         { Kind: Operations.Spread } => Enumeration(operation.ChildOperations.First().WithoutConversions().Type),
         IArgumentOperation { Parameter: { Type.Name: "IEnumerable" } parameter } argument when parameter.IsIn("System") =>
             Enumeration(argument.Value.WithoutConversions().Type),
@@ -81,7 +81,7 @@ internal sealed class ImplicitCalls(ProjectIndex project, Dispatch dispatch)
         select constructor;
 
     /// <summary>Returns what a collection expression calls: the builder that its type names, or otherwise a constructor and an Add for each item.</summary>
-    private IEnumerable<ISymbol?> Filling(ITypeSymbol type, IOperation collection)
+    private IEnumerable<ISymbol?> CollectionExpressionCalls(ITypeSymbol type, IOperation collection)
     {
         if (type is not INamedTypeSymbol named || !type.IsInSource(project.Compilation)) return [];
         if (type.GetAttributes().FirstOrDefault(static attribute => attribute.AttributeClass?.Name == "CollectionBuilderAttribute") is { } builder)

@@ -6,14 +6,14 @@ namespace DEngine.Analyzers.Determinism;
 /// <summary>Finds the members that run when a value of one of the project's types is converted to text.</summary>
 internal sealed class TextCalls(Dispatch dispatch, Logging logging)
 {
-    public IEnumerable<ISymbol> In(IOperation operation)
+    public IEnumerable<ISymbol> CalleesOf(IOperation operation)
     {
         ITypeSymbol?[] printed = [.. TypesPrintedBy(operation).Where(static type => type?.IsIn("System") == false)];
         return printed.Length == 0 || logging.IsOnlyObserved(operation) ? [] : printed.SelectMany(Printing);
     }
 
     /// <summary>Returns what a compiler-generated member calls. A record's ToString prints its public members.</summary>
-    public IEnumerable<ISymbol?> InGenerated(ISymbol member) => member switch
+    public IEnumerable<ISymbol?> CalleesOfGenerated(ISymbol member) => member switch
     {
         IMethodSymbol { IsImplicitlyDeclared: true, Name: "ToString" } => dispatch.MethodsOf(member.ContainingType, "PrintMembers"),
         IMethodSymbol { IsImplicitlyDeclared: true, Name: "PrintMembers" } => member.ContainingType.GetMembers().OfType<IPropertySymbol>()

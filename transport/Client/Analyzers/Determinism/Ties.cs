@@ -20,7 +20,7 @@ internal sealed class Ties(ProjectIndex project, Logging logging)
         // Items of a set and keys of a dictionary are never equal.
         IOperation? key = sort.Selected();
         if (key is IParameterReferenceOperation or ITupleOperation or IPropertyReferenceOperation { Property.Name: "Key" or "Id" }) return Risk.None;
-        return key is not null && IsShared(key) && ShowsMoreThanKey(sort, key.Member(), new(SymbolEqualityComparer.Default)) ? Risk.Likely : Risk.Possible;
+        return key is not null && MayHaveDuplicates(key) && UsesMoreThanKey(sort, key.Member(), new(SymbolEqualityComparer.Default)) ? Risk.Likely : Risk.Possible;
     }
 
     /// <summary>Returns the member that a value is stored in, by an assignment or as a record's parameter.</summary>
@@ -31,7 +31,7 @@ internal sealed class Ties(ProjectIndex project, Logging logging)
         return (place?.ContainingType, place?.Name);
     }
 
-    private bool IsShared(IOperation key) => key.Type is { TypeKind: TypeKind.Enum } or { SpecialType: SpecialType.System_Boolean }
+    private bool MayHaveDuplicates(IOperation key) => key.Type is { TypeKind: TypeKind.Enum } or { SpecialType: SpecialType.System_Boolean }
         || (key.Member() is { } member && (Quantities.Any(name => member.Name.EndsWith(name, StringComparison.Ordinal)) || HoldsTimeOfCommand(member)));
 
     /// <summary>Returns whether the member stores a command's time, which is the same for commands that arrive together.</summary>
@@ -43,22 +43,22 @@ internal sealed class Ties(ProjectIndex project, Logging logging)
     /// Returns whether the code uses more of the sorted items than their key. Ties do not matter to code that takes only the key, as in <c>MaxBy(bid =>
     /// bid.Price).Price</c>.
     /// </summary>
-    private bool ShowsMoreThanKey(IOperation items, ISymbol? key, HashSet<ISymbol> followed)
+    private bool UsesMoreThanKey(IOperation items, ISymbol? key, HashSet<ISymbol> followed)
     {
         if (SymbolEqualityComparer.Default.Equals(items.Member(), key) && key is not null) return false;
         if (items.StoredIn() is { } variable)
         {
             return followed.Add(variable) && project.UsesOf(variable, items)
-                .Any(use => !use.IsAssigned() && !logging.IsOnlyObserved(use) && ShowsMoreThanKey(use, key, followed));
+                .Any(use => !use.IsAssigned() && !logging.IsOnlyObserved(use) && UsesMoreThanKey(use, key, followed));
         }
 
         return items.Consumer() switch
         {
             IIsPatternOperation { Pattern: IConstantPatternOperation or INegatedPatternOperation } => false,
             IBinaryOperation { RightOperand.ConstantValue: { HasValue: true, Value: null } } => false,
-            IConditionalAccessOperation access when access.Operation == items => ShowsMoreThanKey(access.WhenNotNull, key, followed),
+            IConditionalAccessOperation access when access.Operation == items => UsesMoreThanKey(access.WhenNotNull, key, followed),
             IInvocationOperation query when key is not null && SymbolEqualityComparer.Default.Equals(query.Selected()?.Member(), key) => false,
-            { } next when next.Receiver() == items => ShowsMoreThanKey(next, key, followed),
+            { } next when next.Receiver() == items => UsesMoreThanKey(next, key, followed),
             _ => true,
         };
     }

@@ -26,7 +26,7 @@ internal static class ZoneUse
 
         bool? hasOffset = HasOffset(call);
         Risk risk = hasOffset == keepsOffset ? Risk.None
-            : keepsOffset && (hasOffset == false || (!method.Name.EndsWith("Exact", StringComparison.Ordinal) && IsOfCaller(TextOf(call)))) ? Risk.Likely
+            : keepsOffset && (hasOffset == false || (!method.Name.EndsWith("Exact", StringComparison.Ordinal) && IsFromCommand(TextOf(call)))) ? Risk.Likely
             : Risk.Possible;
         return Finding.Of(Hazard.AssumedZone, method.ShortName(), risk);
     }
@@ -44,8 +44,8 @@ internal static class ZoneUse
     /// <summary>
     /// Returns whether a string is part of a command. A caller can send any string, whereas a string in the state may always include its offset.
     /// </summary>
-    private static bool IsOfCaller(IOperation? text) => text is not null
+    private static bool IsFromCommand(IOperation? text) => text is not null
         && (text is IParameterReferenceOperation { Parameter: { Ordinal: 1, ContainingSymbol: IMethodSymbol { Name: "Apply", IsOverride: true } } }
             || text.Type?.AllInterfaces.Any(static interfaceType => interfaceType.IsNamed("DEngine.ICommand")) == true
-            || IsOfCaller(text.Receiver()));
+            || IsFromCommand(text.Receiver()));
 }

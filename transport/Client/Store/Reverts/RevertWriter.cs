@@ -42,7 +42,7 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
     /// <returns>The batch's keys that were skipped, or null if nothing was left to write.</returns>
     public async Task<List<RevertChange>?> WriteNextAsync(CancellationToken cancellationToken)
     {
-        if (_batch.Count == 0) Fill();
+        if (_batch.Count == 0) FillBatch();
         if (_batch.Count == 0) return null;
         for (int attempt = 1; ; attempt++)
         {
@@ -61,10 +61,10 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
 
     public void Dispose() => _changes.Dispose();
 
-    private static Txn StepOf(RevertChange change) => Txn.If(Txn.Revision(KeyRange.Key(change.Key)).Is(change.Revision))
+    private static Txn TransactionFor(RevertChange change) => Txn.If(Txn.Revision(KeyRange.Key(change.Key)).Is(change.Revision))
         .Then(change.Action == RevertAction.Delete ? Txn.Delete(KeyRange.Key(change.Key)) : Txn.Put(change.Key, change.Value));
 
-    private void Fill()
+    private void FillBatch()
     {
         for (long bytes = 0; (_next ??= _changes.MoveNext() ? _changes.Current : null) is { } change; _next = null)
         {
@@ -80,7 +80,7 @@ internal sealed class RevertWriter(IKeyValueClient client, IEnumerable<RevertCha
         TxnResult result;
         try
         {
-            result = await client.CommitAsync(Txn.Do(_batch.Select(StepOf)), null, cancellationToken).ConfigureAwait(false);
+            result = await client.CommitAsync(Txn.Do(_batch.Select(TransactionFor)), null, cancellationToken).ConfigureAwait(false);
         }
         catch (DEngineException error) when (error is not UnknownOutcomeException)
         {

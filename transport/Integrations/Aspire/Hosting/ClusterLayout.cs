@@ -18,7 +18,7 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
     private const string PortsFile = "ports";
 
     private readonly Lock _gate = new();
-    private string? _keptDirectory;
+    private string? _persistentDirectory;
     private RunDirectory? _temporary;
 
     public IReadOnlyList<int> Ports { get; private set; } = firstPort is { } first ? [.. Enumerable.Range(first, nodes)] : FreePorts(nodes);
@@ -29,7 +29,7 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
     /// <exception cref="DistributedApplicationException">The directory belongs to a cluster with a different node count or different ports.</exception>
     public void KeepIn(string directory)
     {
-        _keptDirectory = directory;
+        _persistentDirectory = directory;
         string file = Path.Combine(directory, PortsFile);
         if (!File.Exists(file)) return;
         int[] kept = [.. File.ReadLines(file)
@@ -73,7 +73,7 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
     {
         lock (_gate)
         {
-            string directory = _keptDirectory ?? (_temporary ??= new RunDirectory()).Path, ports = Path.Combine(directory, PortsFile);
+            string directory = _persistentDirectory ?? (_temporary ??= new RunDirectory()).Path, ports = Path.Combine(directory, PortsFile);
             Directory.CreateDirectory(directory);
             if (!File.Exists(ports)) File.WriteAllLines(ports, Ports.Select(static port => port.ToString(CultureInfo.InvariantCulture)));
             return directory;

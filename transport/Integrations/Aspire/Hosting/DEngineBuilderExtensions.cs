@@ -139,13 +139,13 @@ public static class DEngineBuilderExtensions
     private static IResourceBuilder<ExecutableResource> AddServer(IResourceBuilder<DEngineResource> cluster, int node)
     {
         (IDistributedApplicationBuilder application, ClusterLayout layout) = (cluster.ApplicationBuilder, cluster.Resource.Layout);
-        string brought = Path.Combine(AppContext.BaseDirectory, "dengine-server", "dengine.dll"), runtime =
+        string bundledServer = Path.Combine(AppContext.BaseDirectory, "dengine-server", "dengine.dll"), runtime =
             Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
         IResourceBuilder<ExecutableResource> process = application.AddExecutable(
-            $"{cluster.Resource.Name}-{node}", File.Exists(brought) ? runtime : "dengine", application.AppHostDirectory);
+            $"{cluster.Resource.Name}-{node}", File.Exists(bundledServer) ? runtime : "dengine", application.AppHostDirectory);
         return AsNode(process, cluster.Resource, node).WithArgs(context =>
         {
-            if (process.Resource.Command == runtime) context.Args.Add(brought);
+            if (process.Resource.Command == runtime) context.Args.Add(bundledServer);
             foreach (string argument in (string[])["start", "--config", layout.WriteConfiguration(node)]) context.Args.Add(argument);
         });
     }

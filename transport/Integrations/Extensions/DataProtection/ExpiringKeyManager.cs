@@ -7,12 +7,12 @@ namespace DEngine.Extensions.DataProtection;
 /// </summary>
 internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyManager
 {
-    private const int KeysInRowMax = 5;
-    private const int RowGapMs = 60_000;
+    private const int ConsecutiveKeysMax = 5;
+    private const int CountResetMs = 60_000;
 
     private readonly Lock _gate = new();
-    private int _keysInRow;
-    private long _rowEndsAt;
+    private int _consecutiveKeys;
+    private long _countResetsAt;
     private CancellationTokenSource? _cached;
     private IReadOnlyCollection<IKey>? _forNextLoad;
 
@@ -29,7 +29,7 @@ internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyMan
     {
         get
         {
-            lock (_gate) return _keysInRow >= KeysInRowMax && Environment.TickCount64 < _rowEndsAt;
+            lock (_gate) return _consecutiveKeys >= ConsecutiveKeysMax && Environment.TickCount64 < _countResetsAt;
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed class ExpiringKeyManager(XmlKeyManager inner) : IDeletableKeyMan
     public IKey CreateNewKey(DateTimeOffset activationDate, DateTimeOffset expirationDate)
     {
         long now = Environment.TickCount64;
-        lock (_gate) (_keysInRow, _rowEndsAt) = (now < _rowEndsAt ? _keysInRow + 1 : 1, now + RowGapMs);
+        lock (_gate) (_consecutiveKeys, _countResetsAt) = (now < _countResetsAt ? _consecutiveKeys + 1 : 1, now + CountResetMs);
         return inner.CreateNewKey(activationDate, expirationDate);
     }
 

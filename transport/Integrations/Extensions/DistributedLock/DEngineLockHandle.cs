@@ -8,11 +8,11 @@ namespace DEngine;
 /// </summary>
 public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
 {
-    private readonly LockContender _place;
+    private readonly LockContender _contender;
     private readonly Loss _loss;
     private volatile bool _isDisposed;
 
-    internal DEngineLockHandle(LockContender place) => (_place, _loss) = (place, new Loss(place.Loss));
+    internal DEngineLockHandle(LockContender contender) => (_contender, _loss) = (contender, new Loss(contender.Loss));
 
     /// <summary>
     /// Gets a token that is canceled when the lock is lost, because its lease could not be renewed in time or its key was deleted. Disposing the handle does
@@ -29,10 +29,10 @@ public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
     }
 
     /// <summary>Gets the fencing token, which is greater than that of every caller that requested the lock earlier.</summary>
-    public long FencingNumber => _place.CreateRevision;
+    public long FencingNumber => _contender.CreateRevision;
 
     /// <summary>Gets a transaction condition that is true only while this handle holds the lock. Pass it to <see cref="Txn.If"/> to guard a write.</summary>
-    public TxnCondition IsHeld => _place.HasKey;
+    public TxnCondition IsHeld => _contender.HasKey;
 
     /// <summary>
     /// Releases the lock. This method never throws, and waits for at most 5 seconds. During an outage, the release continues in the background.
@@ -41,7 +41,7 @@ public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
     {
         _isDisposed = true;
         _loss.Detach();
-        return _place.DisposeAsync();
+        return _contender.DisposeAsync();
     }
 
     /// <inheritdoc cref="DisposeAsync"/>

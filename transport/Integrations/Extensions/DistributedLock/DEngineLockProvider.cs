@@ -32,7 +32,7 @@ public sealed class DEngineLockProvider(IKeyValueClient client, string prefix = 
     private readonly KeyLockOptions _lease = new() { TimeToLive = timeToLive };
 
     /// <inheritdoc/>
-    public IDistributedLock CreateLock(string name) => Admitting(name, 1);
+    public IDistributedLock CreateLock(string name) => CreateQueuedLock(name, 1);
 
     /// <summary>Creates a distributed semaphore with the specified name.</summary>
     /// <param name="name">The name of the semaphore, which can be any string.</param>
@@ -41,7 +41,7 @@ public sealed class DEngineLockProvider(IKeyValueClient client, string prefix = 
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(maxCount, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(maxCount, HoldersMax);
-        return Admitting(name, maxCount);
+        return CreateQueuedLock(name, maxCount);
     }
 
     /// <inheritdoc/>
@@ -50,7 +50,7 @@ public sealed class DEngineLockProvider(IKeyValueClient client, string prefix = 
         // Writers' keys have a digit after the tilde, so they form the range that sorts before the readers' keys.
         string queue = QueueOf(name);
         string readers = queue + "~read.";
-        return new QueuedReaderWriterLock(new QueuedLock(_client, _lease, name, readers, KeyRange.Between(queue, readers), 1), Admitting(name, 1));
+        return new QueuedReaderWriterLock(new QueuedLock(_client, _lease, name, readers, KeyRange.Between(queue, readers), 1), CreateQueuedLock(name, 1));
     }
 
     /// <summary>
@@ -64,7 +64,7 @@ public sealed class DEngineLockProvider(IKeyValueClient client, string prefix = 
     /// <summary>
     /// Creates a lock for up to <paramref name="maxCount"/> holders. The count is part of the key, so that the web UI can distinguish holders from waiters.
     /// </summary>
-    private QueuedLock Admitting(string name, int maxCount)
+    private QueuedLock CreateQueuedLock(string name, int maxCount)
     {
         string queue = QueueOf(name);
         return new QueuedLock(_client, _lease, name, $"{queue}~{maxCount}.", KeyRange.Prefix(queue), maxCount);

@@ -39,43 +39,43 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
         using var timeoutSource = new CancellationTokenSource(timeout, TimerThread.Shared);
 
         // A lock with a unique name is acquired immediately. It provides the lease, the retry after an unknown outcome, and the notification of a loss.
-        LockContender place =
+        LockContender contender =
             (await LockContender.AcquireAsync(store, $"{placePrefix}{Guid.NewGuid():N}", default, lease, Timeout.InfiniteTimeSpan, cancellationToken))!;
         bool isHeld = false;
         try
         {
-            using var aborted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, place.Loss.Ending);
-            isHeld = await WaitForTurnAsync(place, timeoutSource.Token, aborted.Token);
-            return isHeld ? new DEngineLockHandle(place) : null;
+            using var aborted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, contender.Loss.Ending);
+            isHeld = await WaitForTurnAsync(contender, timeoutSource.Token, aborted.Token);
+            return isHeld ? new DEngineLockHandle(contender) : null;
         }
         catch (OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            return place.Loss.Ending.IsCancellationRequested ? throw PlaceLost() : null;
+            return contender.Loss.Ending.IsCancellationRequested ? throw QueueKeyLostError() : null;
         }
         finally
         {
-            if (!isHeld) await Call.After(place.DisposeAsync().AsTask());
+            if (!isHeld) await Call.After(contender.DisposeAsync().AsTask());
         }
     }
 
     /// <summary>
     /// Waits until this caller holds the lock. The timeout cancels only the wait for others, never a read, so a free lock is acquired with any timeout.
     /// </summary>
-    private async Call<bool> WaitForTurnAsync(LockContender place, CancellationToken timeout, CancellationToken aborted)
+    private async Call<bool> WaitForTurnAsync(LockContender contender, CancellationToken timeout, CancellationToken aborted)
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(timeout, aborted);
         while (true)
         {
             try
             {
-                (TxnResponse older, long revision) = await ReadOlderAsync(place, aborted);
+                (TxnResponse older, long revision) = await ReadOlderAsync(contender, aborted);
                 aborted.ThrowIfCancellationRequested();
                 if (older.Entries.Count < maxCount && !older.More) return true;
                 if (timeout.IsCancellationRequested) return false;
 
                 // No slot can become free until one of the keys directly ahead is deleted, so a release makes only the next waiters read again.
-                await place.WaitForAnyDeletionAsync(older.Entries, revision, waiting.Token);
+                await contender.WaitForAnyDeletionAsync(older.Entries, revision, waiting.Token);
             }
             catch (DEngineException error) when (TransientErrors.IsTransientForCurrentRead(error) && !timeout.IsCancellationRequested)
             {
@@ -84,26 +84,26 @@ internal sealed class QueuedLock(IKeyValueClient store, KeyLockOptions lease, st
         }
     }
 
-    private async Call<(TxnResponse Older, long Revision)> ReadOlderAsync(LockContender place, CancellationToken aborted)
+    private async Call<(TxnResponse Older, long Revision)> ReadOlderAsync(LockContender contender, CancellationToken aborted)
     {
         var nearest = new RangeOptions { OrderBy = RangeOrder.CreateRevision, Descending = true, KeysOnly = true, Limit = maxCount };
-        Txn read = Txn.If(place.HasKey).Then(Txn.Get(rivals, nearest with { MaxCreateRevision = place.CreateRevision - 1 }));
-        TxnResult seen = await new StoreCaller(store).CommitAsync(read, Consistency.Linearizable, aborted);
+        Txn read = Txn.If(contender.HasKey).Then(Txn.Get(rivals, nearest with { MaxCreateRevision = contender.CreateRevision - 1 }));
+        TxnResult result = await new StoreCaller(store).CommitAsync(read, Consistency.Linearizable, aborted);
 
         // A cluster may be configured to ignore the consistency.
-        if (seen.Revision < place.CreateRevision)
+        if (result.Revision < contender.CreateRevision)
             throw new NotReadyException($"The node has not yet applied the request for the lock \"{name}\". Retry the operation.");
-        if (!seen.Succeeded) throw PlaceLost();
-        foreach (KeyValueEntry rival in seen.Responses[0].Entries)
+        if (!result.Succeeded) throw QueueKeyLostError();
+        foreach (KeyValueEntry rival in result.Responses[0].Entries)
         {
             if (rival.Lease != 0) continue;
             throw new InvalidRequestException(
                 $"The key \"{rival.KeyText}\" has no lease, and would block the lock \"{name}\" forever. Delete it, or use a dedicated prefix for locks.");
         }
 
-        return (seen.Responses[0], seen.Revision);
+        return (result.Responses[0], result.Revision);
     }
 
-    private KeyLockLostException PlaceLost() =>
+    private KeyLockLostException QueueKeyLostError() =>
         new($"Failed to acquire the lock \"{name}\": the waiter's lease expired or was revoked, or its key was deleted. Retry the operation.");
 }

@@ -76,7 +76,7 @@ internal sealed partial class ClientSettingsReader(IConfiguration configuration)
     {
         Setting list = SettingOf(endpoints, Form.List);
         if (list.HasEndpoints || list.Layer >= 0) Add(list);
-        _listLayer = Math.Max(_listLayer, _layers.LastToBegin(endpoints));
+        _listLayer = Math.Max(_listLayer, _layers.LastLayerWithFirstElement(endpoints));
         foreach (IConfigurationSection child in endpoints.GetChildren())
         {
             // A single value takes precedence over the elements of its own layer.

@@ -27,7 +27,7 @@ internal sealed class ConfigurationLayers
         IsKnown(layer) && _layers[layer].Provider.TryGet(_layers[layer].Prefix + path, out string? value) ? value : null;
 
     /// <summary>Returns the latest layer that gives a list its first element, not counting the layers that override single elements.</summary>
-    public int LastToBegin(IConfigurationSection list) => _layers.FindLastIndex(layer =>
+    public int LastLayerWithFirstElement(IConfigurationSection list) => _layers.FindLastIndex(layer =>
         !OverridesElements(layer.Provider) && layer.Provider.TryGet($"{layer.Prefix}{list.Path}:0", out string? first) && !string.IsNullOrEmpty(first));
 
     /// <summary>Returns whether a layer holds environment variables or command-line arguments, which people use to change single elements of a list.</summary>

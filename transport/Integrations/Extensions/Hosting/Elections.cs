@@ -34,7 +34,7 @@ internal sealed partial class Elections(IServiceProvider root)
             ? KeyNames.Folder(given)
             : KeyNames.Subfolder("leaders/", root.GetRequiredService<IHostEnvironment>().ApplicationName);
         string election = KeyNames.Subfolder(folder, service.Type.ToString()).TrimEnd('/');
-        if (!root.GetRequiredService<ServiceFences>().Reaches(new Fence(0))) LogUnfenced(service.Log, service.Type.Name);
+        if (!root.GetRequiredService<ServiceFences>().IsClientFenced(new Fence(0))) LogUnfenced(service.Log, service.Type.Name);
         for (Exception? last = null; !stoppingToken.IsCancellationRequested;)
         {
             try

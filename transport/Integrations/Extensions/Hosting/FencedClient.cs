@@ -63,16 +63,16 @@ internal sealed class FencedClient(DEngineClient client, KeyLeadership? election
         ReadConsistency? consistency = null, CancellationToken cancellationToken = default) =>
         client.ScanAsync(prefix, after, limit, consistency, cancellationToken);
 
-    private static NoLeaderException Deposed() => new(
+    private static NoLeaderException LeadershipLostError() => new(
         "The write was rejected because this instance has lost leadership. This client belongs to a leader service, or to a task that the service started.");
 
     private async Call<TxnResult> WriteAsync(Txn transaction, CancellationToken cancellationToken)
     {
         // This is checked locally too, because a restored cluster may still have the key of an election that is over.
-        if (election!.Lost.IsCancellationRequested) throw Deposed();
+        if (election!.Lost.IsCancellationRequested) throw LeadershipLostError();
         TxnResult fenced = await Call.Of(client.CommitAsync(Txn.If(election.IsHeld).Then(transaction), null, cancellationToken));
         return fenced.Succeeded
             ? fenced.Responses[0].Nested! with { StoreRevision = fenced.StoreRevision, AreValuesUnavailable = fenced.AreValuesUnavailable }
-            : throw Deposed();
+            : throw LeadershipLostError();
     }
 }

@@ -20,7 +20,7 @@ internal sealed class ServiceFences(IServiceProvider root)
     /// Identifies the root scope in a container such as Autofac, which passes a new provider to each factory: a scoped service is the same object only within
     /// one scope. Null in the built-in container, whose providers can be compared, and which may forbid scoped services in its root.
     /// </summary>
-    private readonly Leadership? _ofRoot = root.GetService<IServiceProvider>() == root ? null : root.GetService<Leadership>();
+    private readonly Leadership? _rootScopeMarker = root.GetService<IServiceProvider>() == root ? null : root.GetService<Leadership>();
 
     /// <summary>
     /// Marks the calling async flow as a leader service. Tasks and timers that the service starts keep the fence after it has ended, which is when they need it
@@ -32,7 +32,7 @@ internal sealed class ServiceFences(IServiceProvider root)
     public Fence? For(IServiceProvider provider) => _current.Value is { } current && !IsRoot(provider) ? current() : null;
 
     /// <summary>Returns whether the application's client gets a fence, even if it is wrapped in a decorator.</summary>
-    public bool Reaches(Fence fence)
+    public bool IsClientFenced(Fence fence)
     {
         bool isAskedFor = false;
         _current.Value = () =>
@@ -46,5 +46,5 @@ internal sealed class ServiceFences(IServiceProvider root)
         return isAskedFor;
     }
 
-    private bool IsRoot(IServiceProvider provider) => provider == root || (_ofRoot is not null && provider.GetService<Leadership>() == _ofRoot);
+    private bool IsRoot(IServiceProvider provider) => provider == root || (_rootScopeMarker is not null && provider.GetService<Leadership>() == _rootScopeMarker);
 }

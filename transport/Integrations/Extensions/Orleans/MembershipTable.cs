@@ -127,7 +127,7 @@ internal sealed partial class MembershipTable(
             MembershipTableData table = ToTable(await read().ConfigureAwait(false));
             if (table.Version.Version >= seenBefore)
             {
-                Note(table.Version);
+                RecordVersion(table.Version);
                 return table;
             }
 
@@ -136,16 +136,16 @@ internal sealed partial class MembershipTable(
         }
     }
 
-    private async Task<bool> WriteAsync(MembershipEntry entry, TableVersion version, TxnCondition[] ofRow, CancellationToken cancellationToken)
+    private async Task<bool> WriteAsync(MembershipEntry entry, TableVersion version, TxnCondition[] rowConditions, CancellationToken cancellationToken)
     {
-        Txn write = Txn.If([HasTag(VersionKey, version.VersionEtag), .. ofRow])
+        Txn write = Txn.If([HasTag(VersionKey, version.VersionEtag), .. rowConditions])
             .Then(Put(VersionKey, version.Version, TableJson.Default.Int32), Put(RowOf(entry.SiloAddress), SiloRow.Of(entry), TableJson.Default.SiloRow));
         bool isWritten = await CommitAsync(write, cancellationToken).ConfigureAwait(false);
-        if (isWritten) Note(version);
+        if (isWritten) RecordVersion(version);
         return isWritten;
     }
 
-    private void Note(TableVersion version)
+    private void RecordVersion(TableVersion version)
     {
         lock (_gate) _highestVersion = Math.Max(_highestVersion, version.Version);
     }

@@ -108,10 +108,10 @@ internal sealed class SqlHandlerRunner : IDisposable
         _own.Run("SAVEPOINT command");
         _functions.Enter(context);
         _runner.Begin();
-        if (_rules.Set.HasChangeCounters) ChangeCounters.Reset(_connection, _own);
-        var database = new DatabaseWriter(_connection, _rules.Set.AcceptsOrdinarySql ? _runner : _legacyRunner, _rules.Set, _timeLimit, scope);
+        if (_rules.ActiveRules.HasChangeCounters) ChangeCounters.Reset(_connection, _own);
+        var database = new DatabaseWriter(_connection, _rules.ActiveRules.AcceptsOrdinarySql ? _runner : _legacyRunner, _rules.ActiveRules, _timeLimit, scope);
         Exception? failure = null;
-        _timeLimit.Start(scope, _rules.Set);
+        _timeLimit.Start(scope, _rules.ActiveRules);
         try
         {
             handler(database);
@@ -128,13 +128,13 @@ internal sealed class SqlHandlerRunner : IDisposable
         failure ??= flushFailure ?? FindDeferredViolation();
 
         // A rollback to the savepoint of the flush changes no data, and makes FTS5 discard what it still holds in memory.
-        if (failure is not null || (_rules.Set.LoadsFullTextState && (scope == SqlScope.Migration || _fullTextTables!.Exists(FullTextIndexes.CountsRows))))
+        if (failure is not null || (_rules.ActiveRules.LoadsFullTextState && (scope == SqlScope.Migration || _fullTextTables!.Exists(FullTextIndexes.CountsRows))))
         {
             _own.Run(failure is null ? "ROLLBACK TO flush" : "ROLLBACK TO command");
             _isFullTextStateLoaded = false;
         }
 
-        bool affectsStatistics = _runner.HasAnalyzed || (scope == SqlScope.Migration && _rules.Set.AcceptsOrdinarySql);
+        bool affectsStatistics = _runner.HasAnalyzed || (scope == SqlScope.Migration && _rules.ActiveRules.AcceptsOrdinarySql);
         if (affectsStatistics && failure is null) Statistics.Store(_connection);
         _own.Run("RELEASE command");
         if (affectsStatistics)
@@ -148,7 +148,7 @@ internal sealed class SqlHandlerRunner : IDisposable
 
     private void UseRules(RuleSet rules)
     {
-        _rules.Set = rules;
+        _rules.ActiveRules = rules;
         if (rules.IsCurrent && !_recordedRules.IsCurrent)
         {
             _connection.Run(RuleSet.RecordSql);

@@ -88,7 +88,7 @@ internal sealed class WriteConnection : IDisposable
 
     public long SizeInBytes => Space.CommittedBytes;
 
-    public long FreePageBytes => Locally(() => _own.SelectNumber("PRAGMA freelist_count")) * PageBytes;
+    public long FreePageBytes => RunWithRollbackOnFailure(() => _own.SelectNumber("PRAGMA freelist_count")) * PageBytes;
 
     private long CurrentBytes => _own.SelectNumber("PRAGMA page_count") * PageBytes;
 
@@ -134,9 +134,9 @@ internal sealed class WriteConnection : IDisposable
         Write(() => _connection.Run($"PRAGMA incremental_vacuum({pages})"), requestsTruncation: true);
     }
 
-    public long ReadNewestReceiptNumber() => Locally(() => _connection.SelectNumber($"SELECT coalesce(max(number), 0) FROM {ReceiptTable}"));
+    public long ReadNewestReceiptNumber() => RunWithRollbackOnFailure(() => _connection.SelectNumber($"SELECT coalesce(max(number), 0) FROM {ReceiptTable}"));
 
-    public byte[]? ReadReceipt(long number) => Locally(() =>
+    public byte[]? ReadReceipt(long number) => RunWithRollbackOnFailure(() =>
     {
         // A restart reads thousands of receipts, so the statement is prepared only once.
         sqlite3_stmt select = _own.Get($"SELECT bytes FROM {ReceiptTable} WHERE number = ?1");
@@ -153,7 +153,7 @@ internal sealed class WriteConnection : IDisposable
         _connection.Dispose();
     }
 
-    /// <summary>Runs a command, or migrations if there is a new version. Unlike <see cref="Locally"/>, it allocates no closure.</summary>
+    /// <summary>Runs a command, or migrations if there is a new version. Unlike <see cref="RunWithRollbackOnFailure"/>, it allocates no closure.</summary>
     private Exception? Apply(in ApplyContext context, bool shrinks, Action<DatabaseWriter> handler, int? newVersion)
     {
         try
@@ -173,7 +173,7 @@ internal sealed class WriteConnection : IDisposable
     }
 
     /// <summary>Adds a last change to the open transaction, or to a new one, and commits it.</summary>
-    private void Write(Action change, bool requestsTruncation = false) => Locally(() =>
+    private void Write(Action change, bool requestsTruncation = false) => RunWithRollbackOnFailure(() =>
     {
         Begin();
         change();
@@ -225,7 +225,7 @@ internal sealed class WriteConnection : IDisposable
         }
     }
 
-    private T Locally<T>(Func<T> work)
+    private T RunWithRollbackOnFailure<T>(Func<T> work)
     {
         try
         {

@@ -43,11 +43,11 @@ internal static class SchemaRules
         }
 
         using var own = new OwnStatements(copy);
-        var rules = new WriteRules(new CurrentTimeGuard(copy, own)) { Set = new RuleSet(IsCurrent: true) };
+        var rules = new WriteRules(new CurrentTimeGuard(copy, own)) { ActiveRules = new RuleSet(IsCurrent: true) };
         rules.Register(copy);
         HashSet<string> withTriggers = new(created.Where(static item => item.Type == "trigger").Select(static item => item.Table), failed.Comparer);
         foreach (SchemaObject item in created.Where(item => item.Type == "table" || (item.Type == "view" && withTriggers.Contains(item.Name))))
-            problems.AddRange(FindInUse(copy, rules, item).Select(problem => Describe(item, problem)));
+            problems.AddRange(FindProblemsByCompiling(copy, rules, item).Select(problem => Describe(item, problem)));
         return [.. problems.Distinct()];
 
         void Fail(SchemaObject item, string error)
@@ -91,7 +91,7 @@ internal static class SchemaRules
     }
 
     /// <summary>SQLite compiles a table's defaults and triggers only as part of a statement that writes the table.</summary>
-    private static IEnumerable<string> FindInUse(SqliteConnection copy, WriteRules rules, SchemaObject table)
+    private static IEnumerable<string> FindProblemsByCompiling(SqliteConnection copy, WriteRules rules, SchemaObject table)
     {
         string name = Connections.Quote(table.Name);
         if (table.IsVirtual) return Missing([FindError(() => copy.Run($"SELECT * FROM {name}('a')"))]);

@@ -31,7 +31,7 @@ internal sealed class WriteRules(CurrentTimeGuard timeGuard)
     public IEnumerable<string> WrittenTables => _writtenTables.Order(StringComparer.Ordinal);
 
     /// <summary>Gets or sets the rules for the running entry.</summary>
-    public RuleSet Set { get; set; }
+    public RuleSet ActiveRules { get; set; }
 
     /// <summary>Gets or sets the record of the running migration, or null if none is kept.</summary>
     public MigrationChanges? Changes { get; set; }
@@ -100,7 +100,7 @@ internal sealed class WriteRules(CurrentTimeGuard timeGuard)
             $"{WriteConnection.ReceiptTable} is reserved for DEngine.",
         raw.SQLITE_SELECT or raw.SQLITE_FUNCTION or raw.SQLITE_RECURSIVE => null,
         raw.SQLITE_TRANSACTION or raw.SQLITE_SAVEPOINT => "Transactions and savepoints are not allowed. Every command and migration is already atomic."
-            + (Set.AcceptsOrdinarySql || _scope != SqlScope.Migration ? "" : RuleSet.AfterUpgrade("a migration can contain BEGIN and COMMIT")),
+            + (ActiveRules.AcceptsOrdinarySql || _scope != SqlScope.Migration ? "" : RuleSet.AfterUpgrade("a migration can contain BEGIN and COMMIT")),
         raw.SQLITE_ATTACH or raw.SQLITE_DETACH => "ATTACH is not allowed, because other databases are not replicated.",
 
         // Creating any temporary object inserts a row into the schema of the database "temp".

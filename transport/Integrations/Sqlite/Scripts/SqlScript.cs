@@ -9,7 +9,7 @@ internal sealed class SqlScript
     private readonly List<ScriptStatement> _statements = [];
 
     /// <summary>The highest position that is written as <c>IN (?1)</c>.</summary>
-    private int _singleItemList;
+    private int _highestSingleItemListPosition;
     private int _positions;
     private string? _firstName;
 
@@ -46,7 +46,7 @@ internal sealed class SqlScript
                 $"A parameter in the SQL has no value. The SQL uses {_positions} arguments, as ?1, ?2 and so on or as ?, and the call has {arguments.Length}.");
 
         // An array of objects cannot be told from separate arguments, so it is rejected only in the pattern IN (?1).
-        if (arguments.Length > Math.Max(_positions, 1) && (arguments.GetType() != typeof(object[]) || (_singleItemList == _positions && _positions > 0)))
+        if (arguments.Length > Math.Max(_positions, 1) && (arguments.GetType() != typeof(object[]) || (_highestSingleItemListPosition == _positions && _positions > 0)))
             throw new ArgumentException(
                 $"The SQL uses {_positions} of {arguments.Length} arguments, because C# passes each element of an array as a separate argument. "
                 + NamedValues.ListAdvice);
@@ -67,7 +67,7 @@ internal sealed class SqlScript
                 if (isList) throw new InvalidOperationException($"A positional parameter cannot be a list. {NamedValues.ListAdvice}");
                 parameter = new Parameter(ReadPosition(token), Name: null, IsList: false);
                 if (i > 1 && i + 1 < tokens.Count && tokens[i - 2].Is("IN") && tokens[i - 1].Is('(') && tokens[i + 1].Is(')'))
-                    _singleItemList = Math.Max(_singleItemList, parameter.Position);
+                    _highestSingleItemListPosition = Math.Max(_highestSingleItemListPosition, parameter.Position);
             }
             else
             {

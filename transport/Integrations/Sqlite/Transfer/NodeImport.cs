@@ -50,7 +50,7 @@ internal static class NodeImport
         ConfigurationResult configuration = ConfigurationLoader.Check(provider.GetRequiredService<IOptions<DEngineOptions>>().Value);
         ClusterOptions cluster = (configuration.Options ?? throw new ConfigurationException(configuration.Mistakes)).Cluster;
         string path = Path.GetFullPath(Path.Combine(cluster.DbRootDir, cluster.NodeId.ToString(CultureInfo.InvariantCulture)));
-        return FirstStart.WhyNot(cluster, path) is not { } reason ? path : throw new IOException(
+        return FirstStart.FindReasonNotToFormCluster(cluster, path) is not { } reason ? path : throw new IOException(
             $"Nothing was imported: {reason}. An import needs a voter of a new cluster, with an empty data directory. "
             + "If the file has already been imported, start this node without the import.");
     }

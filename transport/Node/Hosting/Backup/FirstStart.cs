@@ -17,7 +17,7 @@ internal readonly record struct FirstStart(long DateMs, long Revision)
 
     /// <summary>Checks, without opening the data directory, whether the node would form a new cluster from an empty directory.</summary>
     /// <returns>The reason why it would not, or null if it would.</returns>
-    public static string? WhyNot(ClusterOptions cluster, string directory) =>
+    public static string? FindReasonNotToFormCluster(ClusterOptions cluster, string directory) =>
         !cluster.Bootstrap ? "cluster.bootstrap is false, so the cluster already exists"
         : !IsFounder(cluster) ? $"node {cluster.NodeId} is a learner or a witness, and starts empty"
         : HasData(directory) ? $"{directory} already contains data" : null;

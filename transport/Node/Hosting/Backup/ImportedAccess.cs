@@ -45,7 +45,7 @@ internal sealed class ImportedAccess
     /// <summary>Enables authentication. Adds the root user, without a password, if it does not exist.</summary>
     public void RequireAuthentication()
     {
-        foreach (AccessCommand command in RootAccount.Requiring) Apply(command);
+        foreach (AccessCommand command in RootAccount.EnablingCommands) Apply(command);
     }
 
     public void CopyTo(ImportedStore store) => store.Access = _state;

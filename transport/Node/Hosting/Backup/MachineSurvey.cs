@@ -19,12 +19,12 @@ internal sealed class MachineSurvey
     public IEnumerable<string> Names => _parts.Select(static part => part.Name);
 
     /// <summary>One line for each state machine whose code has a version, or has commands to apply.</summary>
-    public IEnumerable<string> Needs => _parts.Select(static part => part.Need).OfType<string>();
+    public IEnumerable<string> CodeRequirements => _parts.Select(static part => part.CodeRequirement).OfType<string>();
 
     /// <summary>Warnings about adopted states that the backup does not contain, and about pending work with external side effects.</summary>
-    public IEnumerable<string> Warnings => _parts.Select(static part => part.Adoption).Append(Work).OfType<string>();
+    public IEnumerable<string> Warnings => _parts.Select(static part => part.AdoptionWarning).Append(PendingWorkWarning).OfType<string>();
 
-    private string? Work => _parts.Select(static part => part.Work).OfType<string>().ToArray() is [_, ..] work
+    private string? PendingWorkWarning => _parts.Select(static part => part.PendingWorkWarning).OfType<string>().ToArray() is [_, ..] work
         ? $"this state may contain pending work with external side effects, which the old cluster may already have done: {string.Join("; ", work)}. "
             + "The application runs this work at startup. "
             + $"For a restore drill, or to inspect the state first, start the application with {FieldPaths.HoldHandlers} = true (DENGINE__HANDLERS__HOLD=true)"
@@ -53,17 +53,17 @@ internal sealed class MachineSurvey
 
         public string Name => name;
 
-        public string? Need => _commands == 0
+        public string? CodeRequirement => _commands == 0
             ? version == 0 ? null : $"\"{name}\" needs version {version} of its code, or a later version that can read its state."
             : $"\"{name}\" needs {(version == 0 ? "the code that the cluster ran" : $"version {version} of its code")}"
                 + $"{(_oldestVersion < version ? $", including the code paths for version {_oldestVersion} and later" : "")}: "
                 + $"the application applies {Count(_commands, "command")} when it starts.";
 
-        public string? Adoption => _adoptedAt == 0 ? null
+        public string? AdoptionWarning => _adoptedAt == 0 ? null
             : $"a node's state of \"{name}\" was adopted at entry {_adoptedAt}, and the log does not contain that state. "
                 + $"Unless replaying the commands reproduces it, \"{name}\" will halt. A restore point after the next full backup contains that state";
 
-        public string? Work
+        public string? PendingWorkWarning
         {
             get
             {

@@ -100,9 +100,9 @@ internal static partial class OfflineBackups
         target.DeleteScratchFolder();
         change.Commit();
         ILogger log = new SafeLoggerFactory(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
-        if (content.WhyNoStart is { } reason) RestoredWithWarning(log, target.FullPath, $"no node can start from it: {reason}");
+        if (content.StartupFailureReason is { } reason) RestoredWithWarning(log, target.FullPath, $"no node can start from it: {reason}");
         if ((FreeSpaceWarning(target) ?? WarningOfPages(target)) is { } warning) RestoredWithWarning(log, target.FullPath, warning);
-        foreach (string need in content.Machines.Needs) RestoredMachine(log, target.FullPath, need);
+        foreach (string need in content.Machines.CodeRequirements) RestoredMachine(log, target.FullPath, need);
         foreach (string ofMachines in content.Machines.Warnings) RestoredWithWarning(log, target.FullPath, ofMachines);
         return content.Verifier.Last.Index + bumpRevision;
     }

@@ -49,11 +49,11 @@ internal sealed class OfflineDirectory : IDisposable
     public static void MakeForOwnerOfParent(string path)
     {
         if (Path.GetDirectoryName(path) is not { } parent) return;
-        FileOwner? owner = FileOwner.ToKeep(parent);
+        FileOwner? owner = FileOwner.FindOwnerToPreserve(parent);
         if (Directory.Exists(path) && !(owner is not null && IsJustMadeByRoot(path))) return;
         MakeForOwnerOfParent(parent);
         RealDisk.MakeDirectory(path);
-        FileOwner.ToKeep(parent)?.ApplyTo(path);
+        FileOwner.FindOwnerToPreserve(parent)?.ApplyTo(path);
     }
 
     /// <summary>
@@ -125,7 +125,7 @@ internal sealed class OfflineDirectory : IDisposable
             });
         }
 
-        return DirectoryChange.FinishRecover(Disk, Keep);
+        return DirectoryChange.FinishRecover(Disk, MoveToKeptFolder);
     }
 
     /// <summary>Returns the only snapshot that a restore or a recovery has left, or null if there is none.</summary>
@@ -177,7 +177,7 @@ internal sealed class OfflineDirectory : IDisposable
     /// </summary>
     private static void RejectLinksOfOtherUser(string directory)
     {
-        if (FileOwner.ToKeep(directory) is null
+        if (FileOwner.FindOwnerToPreserve(directory) is null
             || new DirectoryInfo(directory).EnumerateFileSystemInfos().FirstOrDefault(static entry => entry.LinkTarget is not null) is null) return;
         throw new IOException(
             $"{directory} belongs to another user and contains a symbolic link, which this command does not follow when it runs as root. Nothing was changed. "
@@ -200,7 +200,7 @@ internal sealed class OfflineDirectory : IDisposable
         Disk.Owner?.ApplyTo(KeptPath);
     }
 
-    private void Keep(IReadOnlyList<string> names)
+    private void MoveToKeptFolder(IReadOnlyList<string> names)
     {
         MakeKeptFolder();
         foreach (string name in names) File.Move(Path.Combine(FullPath, name), Path.Combine(KeptPath, name), overwrite: true);

@@ -37,7 +37,7 @@ internal sealed class SnapshotContent
     /// The reason why no state can be built from the file although all of its chunks are readable. It is null if the state was built, or if a chunk
     /// is unreadable. The application's code would not change this result.
     /// </summary>
-    public string? WhyNoStart { get; private set; }
+    public string? StartupFailureReason { get; private set; }
 
     /// <summary>The number of keys, or null if the file is corrupted.</summary>
     public long? Keys { get; private set; }
@@ -108,7 +108,7 @@ internal sealed class SnapshotContent
         }
         catch (InvalidDataException unusable)
         {
-            Problems = [WhyNoStart = unusable.Message];
+            Problems = [StartupFailureReason = unusable.Message];
         }
     }
 

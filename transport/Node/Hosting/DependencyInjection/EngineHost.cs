@@ -80,7 +80,7 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
 
     public IHealthCheck CreateHealthCheck() => new EngineHealthCheck(this);
 
-    public Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken) => Engine.Parts.Handlers.Hold is not null ? Task.CompletedTask
+    public Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken) => Engine.Parts.Handlers.PauseMessage is not null ? Task.CompletedTask
         : new LeaderService(Engine.Parts.Tenures, service.Type.Name, (term, tenure) => service.RunAsync(new Fence(term), tenure), StopTimeout)
             .RunAsync(stoppingToken);
 

@@ -59,7 +59,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
         try
         {
             if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is not var (term, left) || !tenures.Services.TryAdd(over.Task)) return null;
-            Task kept = KeepAsync(tenure, term, left).AsTask();
+            Task kept = RenewUntilEndAsync(tenure, term, left).AsTask();
             Task ended = LeaderRuns.RunUntilAsync(kept, ending => run(term, ending)).AsTask();
             await kept.ConfigureAwait(false);
             await ended.WaitAsync(stopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -76,7 +76,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
     }
 
     /// <summary>Renews a tenure until it ends.</summary>
-    private async Call<bool> KeepAsync(CancellationTokenSource tenure, long term, TimeSpan left)
+    private async Call<bool> RenewUntilEndAsync(CancellationTokenSource tenure, long term, TimeSpan left)
     {
         while (await Call.After(Task.Delay(PauseWithin(left), TimerThread.Shared, tenure.Token)))
         {
@@ -111,7 +111,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
         TimeSpan nextAt = TimeSpan.Zero;
         while (!hung.IsCompleted && !IsOver(stoppingToken))
         {
-            if (tenures.View.IsLeader && _clock.Now >= nextAt && await IsDueAsync(stoppingToken).ConfigureAwait(false))
+            if (tenures.View.IsLeader && _clock.Now >= nextAt && await ShouldRunHereAsync(stoppingToken).ConfigureAwait(false))
             {
                 LeaderServiceLog.GivesAway(tenures.Context.Log, tenures.Context.NodeId, name);
                 await tenures.StepDownAsync(stoppingToken).ConfigureAwait(false);
@@ -128,7 +128,7 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
         LeaderServiceLog.EndedLate(tenures.Context.Log, tenures.Context.NodeId, name);
     }
 
-    private async Task<bool> IsDueAsync(CancellationToken stoppingToken)
+    private async Task<bool> ShouldRunHereAsync(CancellationToken stoppingToken)
     {
         bool isDue = await tenures.RenewServiceAsync(this, stoppingToken).ConfigureAwait(false) is not null;
         tenures.OnServiceEnded(this);

@@ -48,7 +48,7 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
                 _stopsWatching.Token.ThrowIfCancellationRequested();
                 if (storage.FindFault() is not { } fault)
                 {
-                    if (await EndsForLostFileAsync().ConfigureAwait(false)) return;
+                    if (await TryStopForLostFileAsync().ConfigureAwait(false)) return;
                     UpdateIdentity();
                     quota.Check(loop.Counters, context.Clock.Now);
                     continue;
@@ -61,7 +61,7 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
         catch (OperationCanceledException)
         {
             // The node is stopping. Check once more, so that a loss within the last second is not mistaken for a clean shutdown.
-            if (storage.FindFault() is null && !await EndsForLostFileAsync().ConfigureAwait(false)) UpdateIdentity();
+            if (storage.FindFault() is null && !await TryStopForLostFileAsync().ConfigureAwait(false)) UpdateIdentity();
         }
     }
 
@@ -69,10 +69,10 @@ internal sealed class DirectoryWatch(NodeContext context, EngineStorage storage,
     /// If another program has removed or replaced a file, reports a fatal error and returns true. That program may have done the same on every node, which
     /// leaves the last copy of the state in memory, so the node first tries to write a snapshot.
     /// </summary>
-    private async Task<bool> EndsForLostFileAsync()
+    private async Task<bool> TryStopForLostFileAsync()
     {
         if (storage.FindLostFile() is not { } file) return false;
-        string unnoted = storage.TryNoteLostFile() ? "" : " Do not start the node on this directory again.";
+        string unnoted = storage.TryWriteLostLogMarker() ? "" : " Do not start the node on this directory again.";
         try
         {
             long applied = await loop.CallAsync(static (node, now) =>

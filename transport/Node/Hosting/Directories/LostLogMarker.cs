@@ -9,7 +9,7 @@ namespace DEngine.Engine;
 internal static class LostLogMarker
 {
     public const string Name = "log-was-taken-away";
-    public const string What = "Another program deleted, renamed or replaced a file of the log while the node was writing to it";
+    public const string Description = "Another program deleted, renamed or replaced a file of the log while the node was writing to it";
     public const string WhatToDo =
         "Prevent that program from modifying the data directory. "
         + "If the other nodes are healthy, run 'dengine reset' for this node, start it, and run 'dengine replace'. Otherwise, see 'dengine recover'.";
@@ -33,6 +33,6 @@ internal static class LostLogMarker
     public static void ThrowIfIn(string directory)
     {
         if (File.Exists(Path.Combine(directory, Name)))
-            throw new IOException($"{What}, so {directory} may be missing writes that the node acknowledged. {WhatToDo}");
+            throw new IOException($"{Description}, so {directory} may be missing writes that the node acknowledged. {WhatToDo}");
     }
 }

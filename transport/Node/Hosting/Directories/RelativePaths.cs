@@ -23,7 +23,7 @@ internal sealed partial class RelativePaths(string working, string? program, str
     public static void Log(ILogger log, DEngineOptions options, EngineServices services)
     {
         // A process whose working directory was deleted can still use absolute paths.
-        if (!IsRelative(options.Cluster.ConfiguredDbRootDir) && OthersIn(options).Count == 0) return;
+        if (!IsRelative(options.Cluster.ConfiguredDbRootDir) && OtherRelativePathsIn(options).Count == 0) return;
         new RelativePaths(Environment.CurrentDirectory, services.OwnsProcess ? null : AppContext.BaseDirectory, services.ContentRoot).Log(log, options);
     }
 
@@ -31,7 +31,7 @@ internal sealed partial class RelativePaths(string working, string? program, str
     {
         string? mismatch = FindMismatch();
         if (options.Storage.Log != LogStorageKind.Memory && IsRelative(options.Cluster.ConfiguredDbRootDir)) LogDataDirectory(log, options, mismatch);
-        if (mismatch is not null && OthersIn(options) is { Count: > 0 } others)
+        if (mismatch is not null && OtherRelativePathsIn(options) is { Count: > 0 } others)
         {
             string paths = string.Join(", ", others.Select(other => $"{other.Setting} is {Path.GetFullPath(other.Path, working)}"));
             LogOtherPaths(log, options.Cluster.NodeId, working, mismatch, paths);
@@ -40,7 +40,7 @@ internal sealed partial class RelativePaths(string working, string? program, str
 
     private static bool IsRelative(string? path) => !string.IsNullOrWhiteSpace(path) && !Path.IsPathRooted(path);
 
-    private static List<(string Setting, string Path)> OthersIn(DEngineOptions options)
+    private static List<(string Setting, string Path)> OtherRelativePathsIn(DEngineOptions options)
     {
         PathExpansion expansion = new(Environment.GetEnvironmentVariable);
         (string Setting, string? Path)[] paths =

@@ -29,5 +29,5 @@ internal readonly record struct ClientBuffers(long PendingWriteBytes)
     /// <summary>The total size of the other buffers, which shrink under memory pressure.</summary>
     public long ShrinkingBytes => WithLoans(StreamedBytes) + GatheredBytes + TlsBytes + WithLoans(NativeBytes) + (NativeBytes / 2);
 
-    private static long WithLoans(long streamedBytes) => streamedBytes + (streamedBytes / ResponseMemoryPool.LenderShare);
+    private static long WithLoans(long streamedBytes) => streamedBytes + (streamedBytes / ResponseMemoryPool.LenderDivisor);
 }

@@ -9,7 +9,7 @@ internal sealed partial class DescriptorWait(ILogger log, uint node)
 
     private int _waiting;
 
-    public void Until(IOException rejection, Func<bool> tryAgain)
+    public void WaitUntil(IOException rejection, Func<bool> tryAgain)
     {
         if (Interlocked.Increment(ref _waiting) == 1) Waits(log, node, rejection.Message);
         try

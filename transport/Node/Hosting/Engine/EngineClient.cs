@@ -83,7 +83,7 @@ internal sealed class EngineClient(StoreService service, RequestContext context)
     public ValueTask<ReadResult> GetAsync(ReadOnlyMemory<byte> key, ResponseScope scope, ReadConsistency? consistency, CancellationToken cancellationToken)
     {
         Requests.CheckKey(key.Span);
-        return service.QueryInAsync(_context, StoreRequest.Get(key), scope, consistency, static read => read, cancellationToken);
+        return service.QueryInScopeAsync(_context, StoreRequest.Get(key), scope, consistency, static read => read, cancellationToken);
     }
 
     /// <summary>

@@ -33,7 +33,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     private volatile string? _missing;
     private volatile ValueWait _valueWait;
     private volatile LoneHalt? _loneHalt;
-    private Role _shown = Role.Follower;
+    private Role _lastLoggedRole = Role.Follower;
     private (NodeId Leader, long Term) _followed;
     private bool _isSnapshotRejected;
 
@@ -129,7 +129,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     private void OnRoleChange(RoleChange change)
     {
         Role role = change.To == Role.PreCandidate ? Role.Follower : change.To;
-        if (role != _shown || (role == Role.Candidate && change.From == Role.Candidate)) ShowChange(role, change.Term);
+        if (role != _lastLoggedRole || (role == Role.Candidate && change.From == Role.Candidate)) ShowChange(role, change.Term);
         if (role == Role.Follower && !change.Leader.IsNone && _followed != (change.Leader, change.Term))
             EngineLog.Follows(_roles, node, change.Leader.Value, change.Term);
         _followed = (change.Leader, change.Term);
@@ -328,8 +328,8 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
 
     private void ShowChange(Role role, long term)
     {
-        EngineLog.RoleChanged(_roles, node, _shown.ToString(), role.ToString(), term);
+        EngineLog.RoleChanged(_roles, node, _lastLoggedRole.ToString(), role.ToString(), term);
         if (role == Role.Leader) EngineLog.BecameLeader(_roles, node, term);
-        _shown = role;
+        _lastLoggedRole = role;
     }
 }

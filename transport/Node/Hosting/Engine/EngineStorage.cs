@@ -38,7 +38,7 @@ internal sealed class EngineStorage : IDisposable
     private readonly PageFiles _pages;
     private readonly Stopwatch _sinceOpened = Stopwatch.StartNew();
     private TimeSpan _protection;
-    private TimeSpan _remembered;
+    private TimeSpan _persistedProtection;
     private volatile StrongBox<AuthRequirement>? _authRequirement;
     private StrongBox<AuthRequirement>? _persistedAuthRequirement;
 
@@ -92,15 +92,15 @@ internal sealed class EngineStorage : IDisposable
     public string? FindLostFile() => (_disk as RealDisk)?.FindLostFile(static name => !name.StartsWith("snapshot-", StringComparison.Ordinal));
 
     /// <inheritdoc cref="LostLogMarker.TryWrite"/>
-    public bool TryNoteLostFile() => _disk is RealDisk disk && LostLogMarker.TryWrite(disk);
+    public bool TryWriteLostLogMarker() => _disk is RealDisk disk && LostLogMarker.TryWrite(disk);
 
     /// <summary>
     /// Makes the storage wait for a free file descriptor from now on. A lack of descriptors fails startup, whereas a running node waits for them.
     /// </summary>
     public void WaitForDescriptors(DescriptorWait wait)
     {
-        (_disk as RealDisk)?.WaitForDescriptors(wait.Until);
-        (Reader as FasterKeyValueStore)?.WaitForDescriptors(wait.Until);
+        (_disk as RealDisk)?.WaitForDescriptors(wait.WaitUntil);
+        (Reader as FasterKeyValueStore)?.WaitForDescriptors(wait.WaitUntil);
     }
 
     /// <summary>The persisted state that was read at startup.</summary>
@@ -171,9 +171,9 @@ internal sealed class EngineStorage : IDisposable
     {
         TimeSpan before = TimeSpan.FromMilliseconds(Incarnation.ProtectedMs);
         TimeSpan binding = _sinceOpened.Elapsed < before && before > _protection ? before : _protection;
-        if (binding == _remembered) return;
+        if (binding == _persistedProtection) return;
         DirectoryIdentity.OnLogOpened(_disk, (uint)binding.TotalMilliseconds);
-        _remembered = binding;
+        _persistedProtection = binding;
     }
 
     /// <summary>
@@ -304,8 +304,8 @@ internal sealed class EngineStorage : IDisposable
             }
 
             bool isFaster = options.Storage.Log == LogStorageKind.Faster;
-            if (isFaster && WriteAheadLog.IsIn(disk)) throw OtherKind(disk, "a write-ahead log", "wal", "faster");
-            if (!isFaster && FasterLogStorage.IsIn(disk)) throw OtherKind(disk, "a log on FASTER", "faster", "wal");
+            if (isFaster && WriteAheadLog.IsIn(disk)) throw CreateWrongLogKindError(disk, "a write-ahead log", "wal", "faster");
+            if (!isFaster && FasterLogStorage.IsIn(disk)) throw CreateWrongLogKindError(disk, "a log on FASTER", "faster", "wal");
             DirectoryLife incarnation = BeginIncarnation(disk, options, directory, services);
             ILogStorage log = isFaster
                 ? new FasterLogStorage(
@@ -415,7 +415,7 @@ internal sealed class EngineStorage : IDisposable
     /// Creates the error for a directory whose log is of another kind than the configured one. A node that started a new log next to the existing one would
     /// forget its votes.
     /// </summary>
-    private static IOException OtherKind(RealDisk disk, string found, string foundName, string askedName) => new(
+    private static IOException CreateWrongLogKindError(RealDisk disk, string found, string foundName, string askedName) => new(
         $"{disk.DirectoryPath} contains {found}, but {FieldPaths.StorageLog} is \"{askedName}\". Nothing has been changed. To keep using the existing log, set "
         + $"{FieldPaths.StorageLog} = \"{foundName}\". To switch, stop this node, give it an empty {FieldPaths.DbRootDir}, and let it rejoin as a new member.");
 }

@@ -28,9 +28,9 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     private const int BudgetPerConnection = 128 << 10, BudgetPerTlsConnection = 256 << 10;
 
     /// <summary>The budget divided by this number is available for calls beyond one on each connection.</summary>
-    private const int CallsShare = 4;
+    private const int CallsDivisor = 4;
 
-    private const int PendingWritesShare = 64;
+    private const int PendingWritesDivisor = 64;
 
     /// <summary>
     /// The number of queues that are each limited to <see cref="PendingWriteBytesOf"/>: long requests and short requests that wait for the event loop, the
@@ -47,17 +47,17 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     /// The heap limit divided by one of these numbers is left to the garbage collector, the runtime and small buffers of a constant size. A node that
     /// shares the heap with an application leaves less, because it lowers its own data limit when the application needs the memory.
     /// </summary>
-    private const int HeadroomShare = 8, SharedHeadroomShare = 20;
+    private const int HeadroomDivisor = 8, SharedHeadroomDivisor = 20;
 
-    private const int WindowsShare = 8;
+    private const int WindowsDivisor = 8;
 
-    private const int CacheShare = 8, IndexShare = 16, DataShareMin = 8;
+    private const int CacheDivisor = 8, IndexDivisor = 16, MinDataDivisor = 8;
 
     /// <summary>The fraction of the heap that an embedded node's store may use while the application uses almost none.</summary>
     private const double EmbeddedDataShare = 0.7;
 
     /// <summary>An embedded node that installs a snapshot expects the cluster's data to be at most the heap limit divided by this number.</summary>
-    private const int EmbeddedMemberShare = 3;
+    private const int EmbeddedMemberDivisor = 3;
 
     private static readonly StorageOptions StorageDefaults = new();
 
@@ -76,9 +76,9 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     /// <summary>Values go to pages when a snapshot is written, so a node without a disk or without snapshots keeps them in memory.</summary>
     public bool HasPages => options.Storage is { StateMachine: StateMachineKind.Paged, Log: not LogStorageKind.Memory } && options.Snapshot.Enable;
 
-    public long FasterMemoryBytes => WithinShare(options.Storage.FasterMemoryBytes, StorageDefaults.FasterMemoryBytes, Math.Max(4 << 20, Bytes / CacheShare));
+    public long FasterMemoryBytes => WithinShare(options.Storage.FasterMemoryBytes, StorageDefaults.FasterMemoryBytes, Math.Max(4 << 20, Bytes / CacheDivisor));
 
-    public long FasterIndexBytes => WithinShare(options.Storage.FasterIndexBytes, StorageDefaults.FasterIndexBytes, Bytes / IndexShare);
+    public long FasterIndexBytes => WithinShare(options.Storage.FasterIndexBytes, StorageDefaults.FasterIndexBytes, Bytes / IndexDivisor);
 
     public MemoryBudget Budget
     {
@@ -89,12 +89,12 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
             budget = budget with { Heap = PlanHeap(budget) };
             if (SharesHeap) return budget with { DataBytes = budget.Heap.DataBytes };
             if (HasPages) return budget with { DataFactorAlone = 2 };
-            return isFaster ? budget with { DataBytes = Math.Max(budget.DataBytes - FasterMemoryBytes - FasterIndexBytes, Bytes / DataShareMin) } : budget;
+            return isFaster ? budget with { DataBytes = Math.Max(budget.DataBytes - FasterMemoryBytes - FasterIndexBytes, Bytes / MinDataDivisor) } : budget;
         }
     }
 
     /// <summary>The limit on the size of pending writes (W), from which the limits of all queues are derived.</summary>
-    public long PendingWriteBytes => Math.Min(options.Backpressure.MaxPendingWriteBytes, ServerBytesOf(options, heapBytes) / PendingWritesShare);
+    public long PendingWriteBytes => Math.Min(options.Backpressure.MaxPendingWriteBytes, ServerBytesOf(options, heapBytes) / PendingWritesDivisor);
 
     private long Bytes => SharesHeap ? heapBytes / 2 : ServerBytesOf(options, heapBytes);
 
@@ -107,7 +107,7 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     /// Returns the maximum size of the entries in flight to one peer, which the leader holds a second time as frames. It equals the default
     /// <see cref="PendingWriteBytes"/> for this heap, up to <see cref="PeerWindowBytesMax"/>.
     /// </summary>
-    public static long PeerWindowBytesOf(long heapBytes) => Math.Min(PeerWindowBytesMax, DefaultBytesOf(heapBytes) / PendingWritesShare);
+    public static long PeerWindowBytesOf(long heapBytes) => Math.Min(PeerWindowBytesMax, DefaultBytesOf(heapBytes) / PendingWritesDivisor);
 
     /// <summary>Returns how many clients may be connected, if the limit on open files allows it. An explicitly configured value is kept.</summary>
     public static int ConnectionsOf(DEngineOptions options) => options.Limits.HasMaxConnections ? options.Limits.MaxConnections
@@ -120,10 +120,10 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
     public static long CallsOf(DEngineOptions options) => ConnectionsOf(options)
         + (options.Watch.HasMaxWatcherCount
             ? options.Watch.MaxWatcherCount
-            : Math.Min(options.Watch.MaxWatcherCount, ServerBytesOf(options) / CallsShare / CallBytes));
+            : Math.Min(options.Watch.MaxWatcherCount, ServerBytesOf(options) / CallsDivisor / CallBytes));
 
     /// <summary>Returns the total number of bytes that all HTTP/2 connections with large flow-control windows may send ahead.</summary>
-    public static long WindowBytesOf(DEngineOptions options) => ServerBytesOf(options) / WindowsShare;
+    public static long WindowBytesOf(DEngineOptions options) => ServerBytesOf(options) / WindowsDivisor;
 
     private static long ServerBytesOf(DEngineOptions options) => ServerBytesOf(options, HeapBytes);
 
@@ -149,13 +149,13 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
         ClientBuffers buffers = new(PendingWriteBytes);
         return new HeapPlan
         {
-            UsableBytes = heapBytes - (heapBytes / (SharesHeap ? SharedHeadroomShare : HeadroomShare)),
+            UsableBytes = heapBytes - (heapBytes / (SharesHeap ? SharedHeadroomDivisor : HeadroomDivisor)),
             FixedBytes = budget.HistoryBytes + deletions + (Queues * PendingWriteBytes) + (ReserveCalls * CallBytes) + buffers.FixedBytes,
             PeerInboxBytes = PeerQueues * PendingWriteBytes,
             BytesPerPeer = PeerWindowBytesOf(heapBytes),
             BufferBytes = log + historyBurst + caches + budget.ViewBytes + buffers.ShrinkingBytes,
             DataBytes = SharesHeap ? (long)(heapBytes * EmbeddedDataShare) : budget.DataBytes,
-            IncomingStoreBytes = (SharesHeap ? heapBytes / EmbeddedMemberShare : budget.DataBytes) + budget.BurstBytes,
+            IncomingStoreBytes = (SharesHeap ? heapBytes / EmbeddedMemberDivisor : budget.DataBytes) + budget.BurstBytes,
         };
     }
 }

@@ -188,7 +188,7 @@ internal sealed class NodeBuilder
         NodeLoopOptions options = EngineSettings.ToLoop(Options) with { HandOverTimeout = Services.HandOverTimeout, SharesHeap = memory.SharesHeap };
         var stalls = new StallLog(_context.Log, _context.NodeId, Services.StateMachines.Keys);
         var loop = new NodeLoop(start, ports with { Archive = archive?.Archiver }, options, SystemRandom.Next()) { OnStall = stalls.OnStall };
-        Services.RunningCalls!.OnLoop = () => loop.HangingCall is { } call ? stalls.Describe(call) : null;
+        Services.RunningCalls!.DescribeCallOnLoop = () => loop.HangingCall is { } call ? stalls.Describe(call) : null;
         loop.OnSynced += Metrics.CountSync;
         return loop;
     }
@@ -200,7 +200,7 @@ internal sealed class NodeBuilder
         {
             Advise = _context.Advise,
             ReplaceEmptyAfterSeconds = Options.Cluster.ReplaceEmptyAfterSeconds,
-            WhyStalled = () => membersLog.Leading.WhyStalled,
+            WhyStalled = () => membersLog.LeaderEvents.WhyStalled,
             ValueWaitNow = () => observer.ValueWait,
         };
 
@@ -238,7 +238,7 @@ internal sealed class NodeBuilder
         new()
     {
         Identity = identity with { ConnectedAs = _network.Value.ConnectedAs },
-        Clients = new ClientServices(service.Loop, _storage.Reader, service.Encoded.MaySubmit, asked => service.Reads.Of(asked))
+        Clients = new ClientServices(service.Loop, _storage.Reader, service.EncodedRequestLimits.MaySubmit, asked => service.Reads.Of(asked))
         {
             Members = _board.ForClients,
             HasStore = service.Store is not null,

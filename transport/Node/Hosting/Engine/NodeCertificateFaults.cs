@@ -37,7 +37,7 @@ internal sealed record NodeCertificateFaults(string? Trust, string? Time, string
     /// can therefore still renew its certificate. A certificate outside its validity period is useless, so any certificate that is within its own may replace
     /// it.
     /// </summary>
-    public string? FindAddedTo(NodeCertificateFaults present) => present.Time is not null && Time is null
+    public string? FindNewFaultComparedWith(NodeCertificateFaults present) => present.Time is not null && Time is null
         ? null
         : new[] { (Trust, present.Trust), (Time, present.Time), (Usage, present.Usage), (Host, present.Host) }
             .Select(((string? Next, string? Present) kind) => kind.Present is null ? kind.Next : null).FirstOrDefault(fault => fault is not null);

@@ -163,12 +163,12 @@ internal sealed class NodeCondition(
             ? "its log or a snapshot was corrupted or lost"
             : "they had not been flushed to disk when the power or the disk failed")
         + "), "
-        + (leader() is null ? $"and is waiting for a leader to bring it up to date.{GapRepairNote}{Missing}"
+        + (leader() is null ? $"and is waiting for a leader to bring it up to date.{GapRepairNote}{MissingMembersAdvice}"
             : $"and the leader is bringing it up to date. {LagProblem ?? WhyBehind}".TrimEnd());
 
     private string GapRepairNote => counters.Lag.Stage == LagStage.FillsGap ? $" {StageText.DescribeLag(LagStage.FillsGap, counters)}" : "";
 
-    private string Missing => leader() is null && missing() is { } silent
+    private string MissingMembersAdvice => leader() is null && missing() is { } silent
         ? $" No leader can be elected without node {silent}, which has not responded for a long time. Start it or, if it is permanently lost, see "
             + "`dengine accept-loss`."
         : "";
@@ -182,7 +182,7 @@ internal sealed class NodeCondition(
         + "others the entries that it can read. If a node's log reports missing or corrupted files, put back intact copies and restart that node. If a node "
         + "cannot be brought back, or if all nodes are running and the problem persists, run `dengine accept-loss --endpoints HOST:PORT --yes` against a "
         + "majority of the voters, one at a time, to continue with the remaining data. Acknowledged writes may then be lost, so first use `--dry-run` and copy "
-        + "the data directories." + Missing;
+        + "the data directories." + MissingMembersAdvice;
 
     private DiskPressure Pressure => (DiskPressure)counters[NodeNumber.DiskPressure];
 

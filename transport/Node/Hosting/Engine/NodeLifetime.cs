@@ -85,7 +85,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     /// Stops accepting connections. This is done before HTTP is drained, because a client whose connection is refused knows that it has sent nothing, whereas a
     /// client whose connection is closed does not.
     /// </summary>
-    public Task StopAcceptingAsync() => EndAsync(Port.StopAcceptingAsync, ComponentStopTimeout);
+    public Task StopAcceptingAsync() => RunStopStepAsync(Port.StopAcceptingAsync, ComponentStopTimeout);
 
     private void LogStart(IReadOnlyList<string> notices)
     {
@@ -130,7 +130,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     {
         // Run the stop on the thread pool even if it was requested during startup.
         await stop.Requested.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        await EndAsync(StopOnceAsync, Timeout.InfiniteTimeSpan).ConfigureAwait(false);
+        await RunStopStepAsync(StopOnceAsync, Timeout.InfiniteTimeSpan).ConfigureAwait(false);
         stop.OnStopped();
     }
 
@@ -138,31 +138,31 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     {
         EngineLog.Stopping(context.Log, context.NodeId);
         Task servicesEnded = Tenures.Services.CloseAsync();
-        if (!stop.HasFailed) await EndAsync(() => servicesEnded, Tenures.Services.StopTimeout + ComponentStopTimeout).ConfigureAwait(false);
+        if (!stop.HasFailed) await RunStopStepAsync(() => servicesEnded, Tenures.Services.StopTimeout + ComponentStopTimeout).ConfigureAwait(false);
 
         // End the watches first, because draining HTTP would wait for their streams.
         Watches?.Dispose();
         if (Http is not null) await StopAcceptingAsync().ConfigureAwait(false);
-        await EndAsync(DrainHttpAsync, ComponentStopTimeout).ConfigureAwait(false);
+        await RunStopStepAsync(DrainHttpAsync, ComponentStopTimeout).ConfigureAwait(false);
         board.Close();
         await Task.WhenAny(_dispatching, Task.Delay(context.Services.HandOverTimeout)).ConfigureAwait(false);
-        await EndAsync(Directory.StopAsync, ComponentStopTimeout + DirectoryWatch.RescueTimeout).ConfigureAwait(false);
+        await RunStopStepAsync(Directory.StopAsync, ComponentStopTimeout + DirectoryWatch.RescueTimeout).ConfigureAwait(false);
         await StopAcceptingAsync().ConfigureAwait(false);
-        if (Archive is not null) await EndAsync(Archive.FlushAsync, ComponentStopTimeout).ConfigureAwait(false);
+        if (Archive is not null) await RunStopStepAsync(Archive.FlushAsync, ComponentStopTimeout).ConfigureAwait(false);
         if (_isStarted && !stop.HasFailed && storage.Machines.All.Count > 0) await WaitForCheckpointAsync().ConfigureAwait(false);
-        await EndAsync(Loop.StopAsync, context.Services.HandOverTimeout + LoopStopTimeout).ConfigureAwait(false);
+        await RunStopStepAsync(Loop.StopAsync, context.Services.HandOverTimeout + LoopStopTimeout).ConfigureAwait(false);
         Loop.ReleaseCallers(Service.Unapplied.Peek());
         Archive?.WarnOfUnarchivedWrites();
         storage.Machines.EndEvents();
-        await EndAsync(CloseHttpAsync, ComponentStopTimeout).ConfigureAwait(false);
-        await EndAsync(() => Port.DisposeAsync().AsTask(), ComponentStopTimeout).ConfigureAwait(false);
-        await EndAsync(() => Network.DisposeAsync().AsTask(), ComponentStopTimeout).ConfigureAwait(false);
-        await EndAsync(Authentication.CloseAuditAsync, ComponentStopTimeout).ConfigureAwait(false);
-        Task closing = EndAsync(CloseStorageAsync, Timeout.InfiniteTimeSpan);
+        await RunStopStepAsync(CloseHttpAsync, ComponentStopTimeout).ConfigureAwait(false);
+        await RunStopStepAsync(() => Port.DisposeAsync().AsTask(), ComponentStopTimeout).ConfigureAwait(false);
+        await RunStopStepAsync(() => Network.DisposeAsync().AsTask(), ComponentStopTimeout).ConfigureAwait(false);
+        await RunStopStepAsync(Authentication.CloseAuditAsync, ComponentStopTimeout).ConfigureAwait(false);
+        Task closing = RunStopStepAsync(CloseStorageAsync, Timeout.InfiniteTimeSpan);
         if (await Task.WhenAny(closing, Task.Delay(Loop.StorageReleased.IsCompleted ? ComponentStopTimeout : TimeSpan.Zero)).ConfigureAwait(false) != closing)
-            LogLeftBehind();
+            LogAbandonedThread();
         EngineLog.Stopped(context.Log, context.NodeId, context.Metrics.LastIndex, context.Metrics.DurableIndex);
-        await EndAsync(() => Task.Run(context.Metrics.Dispose), ComponentStopTimeout).ConfigureAwait(false);
+        await RunStopStepAsync(() => Task.Run(context.Metrics.Dispose), ComponentStopTimeout).ConfigureAwait(false);
         SafeLoggerFactory.Flush(context.Services.LoggerFactory);
     }
 
@@ -189,7 +189,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         }
     }
 
-    private void LogLeftBehind()
+    private void LogAbandonedThread()
     {
         if (context.Services.RunningCalls?.Blocked is { } call) EngineLog.CallHangs(context.Log, context.NodeId, call, context.DataDirectory);
         else EngineLog.DiskHangs(context.Log, context.NodeId, context.DataDirectory);
@@ -215,7 +215,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     /// Runs one step of the shutdown with a timeout, and only logs a failure. A component that fails to stop must not keep the others open, and the directory
     /// locked.
     /// </summary>
-    private async Task EndAsync(Func<Task> end, TimeSpan timeout)
+    private async Task RunStopStepAsync(Func<Task> end, TimeSpan timeout)
     {
         try
         {

@@ -109,8 +109,8 @@ internal static class NodeOpener
 
             // An empty directory is checked before it is opened, because a restore would not write into it afterwards.
             FirstStartCheck? check = services.IsFirstStartStrict && options.Backup.To is not null ? new(options, services, LogOf(services)) : null;
-            bool isEmpty = check is not null && FirstStart.WhyNot(options.Cluster, EngineStorage.DirectoryOf(options)) is null;
-            if (isEmpty) check!.ThrowIfLater(FirstStart.Empty);
+            bool isEmpty = check is not null && FirstStart.FindReasonNotToFormCluster(options.Cluster, EngineStorage.DirectoryOf(options)) is null;
+            if (isEmpty) check!.ThrowIfArchiveIsNewer(FirstStart.Empty);
 
             // Recovery reads and applies the whole log, so it must not run on the caller's thread, which may be a UI thread.
             storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -120,8 +120,8 @@ internal static class NodeOpener
                     "start", null, "logins", $"that {OpenSsl.Needed("verifying credentials")}", "authentication only with OpenSSL")]);
             }
 
-            NodeEncryption.ThrowIfTooEarly(options.Backup, storage.Recovery.Members);
-            if (check is not null && !isEmpty && FirstStart.Of(options.Cluster, storage.Recovery) is { } start) check.ThrowIfLater(start);
+            NodeEncryption.ThrowIfLevelTooLow(options.Backup, storage.Recovery.Members);
+            if (check is not null && !isEmpty && FirstStart.Of(options.Cluster, storage.Recovery) is { } start) check.ThrowIfArchiveIsNewer(start);
             storage.BeginLeaderProtection(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);
             return new NodeBuilder(options, services, storage).Build(listener, http);
         }

@@ -66,7 +66,7 @@ internal sealed class NodeReadiness(
         catch (OperationCanceledException cancelled) when (cancellationToken.IsCancellationRequested)
         {
             throw new OperationCanceledException(
-                $"Node {context.NodeId} was not ready in time. {condition.WhyWaiting ?? reason ?? Behind()}", cancelled, cancellationToken);
+                $"Node {context.NodeId} was not ready in time. {condition.WhyWaiting ?? reason ?? DescribeLag()}", cancelled, cancellationToken);
         }
     }
 
@@ -83,11 +83,11 @@ internal sealed class NodeReadiness(
 
             // Check this after catching up, which may have brought the entry that removes this node's vote.
             if (condition.WhyNoVote is { } voteless) return new Readiness(null, voteless);
-            return view.Leader is { } leader ? new Readiness(leader, null) : new Readiness(null, condition.WhyWaiting ?? Behind());
+            return view.Leader is { } leader ? new Readiness(leader, null) : new Readiness(null, condition.WhyWaiting ?? DescribeLag());
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new Readiness(null, condition.WhyWaiting ?? Behind());
+            return new Readiness(null, condition.WhyWaiting ?? DescribeLag());
         }
         catch (DEngineException rejected)
         {
@@ -95,7 +95,7 @@ internal sealed class NodeReadiness(
         }
     }
 
-    private string Behind() => view.IsLeader
+    private string DescribeLag() => view.IsLeader
         ? "This node is the leader, but a majority did not confirm its leadership in time, or it has not yet applied all committed entries."
         : $"This node has applied the log up to entry {context.Metrics.AppliedIndex}, and has not caught up with what its leader has committed. "
             + (condition.WhyBehind ?? "Unless the node is partitioned, the leader is sending it entries or preparing a snapshot for it.");

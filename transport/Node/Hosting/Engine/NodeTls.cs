@@ -99,7 +99,7 @@ internal sealed partial class NodeTls
     /// Returns why a new certificate must not replace the current one, or null if it may. Nodes often share their files, so a renewal that other nodes reject
     /// would disconnect all of them at the same time.
     /// </summary>
-    private string? ValidateReload(CertificateSet present, CertificateSet next) => FaultsOf(next).FindAddedTo(FaultsOf(present)) is { } fault
+    private string? ValidateReload(CertificateSet present, CertificateSet next) => FaultsOf(next).FindNewFaultComparedWith(FaultsOf(present)) is { } fault
         ? $"the certificate {(next.CertificateFile is { } file ? $"in {file}" : "given in code")} {fault}"
         : null;
 

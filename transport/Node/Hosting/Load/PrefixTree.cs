@@ -80,7 +80,7 @@ internal sealed class PrefixTree
         List<PrefixTally> named = [];
         for (double share = ShareMin; ; share *= 1.5, named.Clear())
         {
-            _ = Name("", measure, share * total, named);
+            _ = CollectRows("", measure, share * total, named);
             if (named.Count <= prefixesMax) break;
         }
 
@@ -100,10 +100,10 @@ internal sealed class PrefixTree
         where T : class, new() => CollectionsMarshal.GetValueRefOrAddDefault(children.GetAlternateLookup<ReadOnlySpan<char>>(), name, out _) ??= new T();
 
     /// <returns>How much of this prefix's measure the listed rows account for.</returns>
-    private double Name(string prefix, Func<Tally, double> measure, double least, List<PrefixTally> named)
+    private double CollectRows(string prefix, Func<Tally, double> measure, double least, List<PrefixTally> named)
     {
         if (measure(Total) < least) return 0;
-        double explained = Prefixes.Sum(child => child.Value.Name(prefix + child.Key, measure, least, named));
+        double explained = Prefixes.Sum(child => child.Value.CollectRows(prefix + child.Key, measure, least, named));
 
         // If a longer prefix is listed, a row for this prefix would mostly repeat it and hide this prefix's own keys, so the large keys get their own rows.
         if (explained > 0)

@@ -54,13 +54,13 @@ internal sealed partial class LogQueue
 
     /// <summary>Waits until the messages queued so far have been written, or the timeout expires.</summary>
     /// <param name="timeout">The maximum time to wait.</param>
-    /// <param name="insists">If false, returns immediately while the logger has not yet written a message for which an earlier flush timed out.</param>
-    public void Flush(TimeSpan timeout, bool insists)
+    /// <param name="waitsAfterEarlierTimeout">If false, returns immediately while the logger has not yet written a message for which an earlier flush timed out.</param>
+    public void Flush(TimeSpan timeout, bool waitsAfterEarlierTimeout)
     {
         long until = Environment.TickCount64 + (long)timeout.TotalMilliseconds;
         lock (_gate)
         {
-            if (Thread.CurrentThread == _writer || (!insists && _written < _overdue)) return;
+            if (Thread.CurrentThread == _writer || (!waitsAfterEarlierTimeout && _written < _overdue)) return;
             for (long last = _added; _written < last;)
             {
                 if (until - Environment.TickCount64 is > 0 and var left && Monitor.Wait(_gate, (int)left)) continue;

@@ -23,7 +23,7 @@ internal sealed class SafeLoggerFactory(ILoggerFactory loggers) : ILoggerFactory
     /// <summary>Waits, for a limited time, until the messages queued so far have been written.</summary>
     public static void Flush(ILoggerFactory? loggers)
     {
-        if (loggers is not null) LogQueue.Of(loggers).Flush(FinalFlushTimeout, insists: true);
+        if (loggers is not null) LogQueue.Of(loggers).Flush(FinalFlushTimeout, waitsAfterEarlierTimeout: true);
     }
 
     public ILogger CreateLogger(string categoryName) =>
@@ -70,8 +70,8 @@ internal sealed class SafeLoggerFactory(ILoggerFactory loggers) : ILoggerFactory
                     logger.Log(logLevel, eventId, new PlainLogState(plain, state as IEnumerable<KeyValuePair<string, object?>> ?? []),
                         exception, (_, _) => plain);
             });
-            if (logLevel == LogLevel.Critical) queue.Flush(FinalFlushTimeout, insists: true);
-            else if (!NodeThread.IsCurrent) queue.Flush(FlushTimeout, insists: false);
+            if (logLevel == LogLevel.Critical) queue.Flush(FinalFlushTimeout, waitsAfterEarlierTimeout: true);
+            else if (!NodeThread.IsCurrent) queue.Flush(FlushTimeout, waitsAfterEarlierTimeout: false);
         }
     }
 }

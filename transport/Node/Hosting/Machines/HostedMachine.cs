@@ -61,7 +61,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     /// The value that <see cref="ServiceCore.Restores"/> had when a reader last made the node publish its clock. If the two differ, a snapshot has
     /// been restored since, and the clock must be published again before a query uses it.
     /// </summary>
-    public int ClockedRestores { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    public int RestoresAtLastClockUpdate { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>
     /// The state machine's current availability. Each change creates a new object, so a reader can tell whether the state machine was available throughout its

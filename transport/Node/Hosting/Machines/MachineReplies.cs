@@ -8,7 +8,7 @@ using DEngine.Threads;
 namespace DEngine.StateMachines;
 
 /// <summary>Interprets the outcomes of the commands that are proposed to one state machine as bytes.</summary>
-internal sealed class MachineReplies(HostedMachine machine, LegacyRejectionCauses released) : IReplyInterpreter<ReadOnlyMemory<byte>>
+internal sealed class MachineReplies(HostedMachine machine, LegacyRejectionCauses legacyCauses) : IReplyInterpreter<ReadOnlyMemory<byte>>
 {
     public ReplyForm<ReadOnlyMemory<byte>> Form => field ??= new(static reply => reply.ToArray()) { Machine = machine.Name, Interpreter = this };
 
@@ -29,7 +29,7 @@ internal sealed class MachineReplies(HostedMachine machine, LegacyRejectionCause
     public async Call<bool> ThrowCauseAsync(RequestContext context, CommandBuffer command, OperationOutcome outcome, CancellationToken cancellationToken)
     {
         if (outcome == OperationOutcome.Overloaded) return false;
-        DEngineException? cause = await released.FindCauseAsync(machine, command.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false);
+        DEngineException? cause = await legacyCauses.FindCauseAsync(machine, command.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false);
         return cause is null ? false : throw cause;
     }
 }

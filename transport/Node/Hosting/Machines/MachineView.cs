@@ -66,7 +66,7 @@ internal sealed class MachineView
         (string name, MachineCalls calls) = (_status.Name, handlers.Find(_status.Name)!.Calls);
         details = details with
         {
-            AreHandlersHeld = handlers.Hold is not null,
+            AreHandlersHeld = handlers.PauseMessage is not null,
             TimerCount = timers.Count,
             Timers = new PrintableList<StateMachineTimer>(timers.InOrderAt(_time).Take(timersMax).Select(Describe)),
             Events = log.Events.IsEmpty
@@ -123,7 +123,7 @@ internal sealed class MachineView
     public static DateTimeOffset DateOf(PendingTimer dated) =>
         dated.Due < DateTimeOffset.MaxValue - DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch + dated.Due : DateTimeOffset.MaxValue;
 
-    private static ByteExcerpt Cut(ReadOnlyMemory<byte> json) => new(json[..Math.Min(json.Length, RecentCommands.CommandBytesMax)].ToArray(), json.Length);
+    private static ByteExcerpt ToExcerpt(ReadOnlyMemory<byte> json) => new(json[..Math.Min(json.Length, RecentCommands.CommandBytesMax)].ToArray(), json.Length);
 
     private static StateMachineFailure Describe(FailedCommand failed) => new()
     {
@@ -131,21 +131,21 @@ internal sealed class MachineView
         Date = DateTimeOffset.FromUnixTimeMilliseconds(failed.DateMs),
         Key = failed.Command.Key,
         Message = failed.Command.Message is "" ? null : failed.Command.Message,
-        Command = Cut(failed.Command.Json),
+        Command = ToExcerpt(failed.Command.Json),
         Outcome = failed.Command.Outcome,
-        Answer = failed.Command.Body.IsEmpty ? null : Cut(failed.Command.Body),
+        Answer = failed.Command.Body.IsEmpty ? null : ToExcerpt(failed.Command.Body),
         Error = failed.Error,
     };
 
     private StateMachineTimer Describe(PendingTimer timer) =>
-        new(timer.Key, timer.IsDated ? timer.LeftAt(_time) : timer.Due - _time.Elapsed, timer.Message is "" ? null : timer.Message, Cut(timer.Json))
+        new(timer.Key, timer.IsDated ? timer.LeftAt(_time) : timer.Due - _time.Elapsed, timer.Message is "" ? null : timer.Message, ToExcerpt(timer.Json))
         {
             Date = timer.IsDated ? DateOf(timer) : null,
         };
 
     private StateMachineCall Describe(PendingCall call, CallRunner? runner)
     {
-        var replicated = new StateMachineCall(call.Id.Key, call.Message, Cut(call.Json), _time.Elapsed - call.MadeAt.Elapsed);
+        var replicated = new StateMachineCall(call.Id.Key, call.Message, ToExcerpt(call.Json), _time.Elapsed - call.MadeAt.Elapsed);
         return runner?.Describe(call.Id, replicated) ?? replicated;
     }
 
@@ -197,7 +197,7 @@ internal sealed class MachineView
             IsRegistered = _registered.Contains(handler.Id),
             IsBlocking = log.Blocker == handler,
             Position = current?.Position,
-            Event = current is null ? null : Cut(current.Json),
+            Event = current is null ? null : ToExcerpt(current.Json),
             IsStuck = health.IsStuck,
             Failures = failure?.Attempts ?? 0,
             LastFailure = failure?.Error,

@@ -24,14 +24,14 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
     /// <summary>
     /// Describes the call that the event loop is running. The function returns null if there is no such call, and is itself null until the event loop exists.
     /// </summary>
-    public Func<string?>? OnLoop { get; set; }
+    public Func<string?>? DescribeCallOnLoop { get; set; }
 
     /// <summary>The call that a timed-out wait is probably blocked on, or null if no state machine call has been running for long.</summary>
     public string? Blocked
     {
         get
         {
-            lock (_gate) return OnLoop?.Invoke() ?? _running.Find(static running => running.Time >= CheckInterval)?.Name;
+            lock (_gate) return DescribeCallOnLoop?.Invoke() ?? _running.Find(static running => running.Time >= CheckInterval)?.Name;
         }
     }
 

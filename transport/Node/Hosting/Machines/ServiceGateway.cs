@@ -25,7 +25,7 @@ namespace DEngine.StateMachines;
 [SuppressMessage("Design", "CA1031", Justification = "The application's handlers, constructors and converters may throw anything, "
     + "and that harms only their caller.")]
 internal sealed class ServiceGateway(
-    NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineAdmin admin, LegacyRejectionCauses released)
+    NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineAdmin admin, LegacyRejectionCauses legacyCauses)
 {
     private const int ThrownLengthMax = 1000;
 
@@ -282,7 +282,7 @@ internal sealed class ServiceGateway(
             if ((machine.Service!.RejectionOfName(call) ?? machine.Service.RejectionOfJson(call)) is { } error) throw error.ToException();
         }
 
-        DEngineException? cause = await released
+        DEngineException? cause = await legacyCauses
             .FindCauseAsync(machine, call.Encode(machine.Prefix).Span.ToArray(), rejected.Outcome, cancellationToken).ConfigureAwait(false);
         return cause is null ? new ServiceResponse.Result(default) : throw cause;
     }

@@ -21,7 +21,7 @@ internal sealed class DataLossAdmin(NodeContext context, LoopCalls loop, NodeCon
         return response.Outcome switch
         {
             LossOutcome.Accepted when !request.Allows(cost) && !request.IsDryRun =>
-                throw new InvalidRequestException(LossAcceptance.WhyNotEmptied(context.NodeId)),
+                throw new InvalidRequestException(LossAcceptance.DescribeEmptyStoreRejection(context.NodeId)),
             LossOutcome.Accepted => new LossAcceptance
             {
                 NodeId = context.NodeId,

@@ -38,7 +38,7 @@ public sealed record LossAcceptance
     /// <summary>Gets a description of what happened, which data is lost, and what to do next.</summary>
     public string Message => IsDryRun ? Preview : $"{Outcome} {Cost}";
 
-    internal static string WhyNotEmptied(uint node) =>
+    internal static string DescribeEmptyStoreRejection(uint node) =>
         $"Accepting the loss would delete every key, so nothing was changed: corruption has left node {node} with no data, and it knows of no node that has "
         + $"more. {AlternativesAdvice} To continue with an empty store anyway, add `--empty-store` to the command "
         + "(over HTTP, \"empty_store\": true; in an application, AcceptEmptyStoreAsync).";
@@ -55,14 +55,14 @@ public sealed record LossAcceptance
     private string Cost => EmptiesStore ? "Data loss: every key is lost." : $"Data loss: any write after revision {LongestIndex} is lost.";
 
     private string Outcome => LongestNodeId == NodeId
-        ? $"Node {NodeId} continues with its log, which ends at entry {LastIndex}. It is the longest known log.{Behind}"
+        ? $"Node {NodeId} continues with its log, which ends at entry {LastIndex}. It is the longest known log.{DiscardedEntriesNote}"
         : $"Node {NodeId} is waiting for node {LongestNodeId}, which has the longest known log: that log ends at entry {LongestIndex}, "
             + $"and the log of node {NodeId} ends at entry {LastIndex}. Start node {LongestNodeId} if it is down. "
             + "If it is also recovering, accept the loss on that node too; if it has lost nothing, it becomes the leader automatically. "
             + $"Only if its log is permanently lost, repeat this command with `--give-up {LongestNodeId}` after it has been unreachable "
-            + "for a few seconds." + Behind;
+            + "for a few seconds." + DiscardedEntriesNote;
 
-    private string Behind => ReadableIndex > LongestIndex
+    private string DiscardedEntriesNote => ReadableIndex > LongestIndex
         ? $" The disk of node {NodeId} has entries up to {ReadableIndex} after the corrupted part. No node could connect them to a log, so they are discarded. "
             + "If you need them, copy its data directory now."
         : "";

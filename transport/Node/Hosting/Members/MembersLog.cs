@@ -39,7 +39,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
 
     public bool IsMemFirst { get; init; }
 
-    public LeaderEventLog Leading { get; } = new(self, loggers);
+    public LeaderEventLog LeaderEvents { get; } = new(self, loggers);
 
     /// <summary>The reason why this node is not yet a member at its address, or cannot be elected. Null if no reason is known. Thread-safe.</summary>
     public string? WhyNotJoined => _whyNotJoined;
@@ -60,7 +60,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     /// <summary>Handles an event of the node. Call it only on the event loop.</summary>
     public void OnEvent(NodeEvent happened)
     {
-        Leading.OnEvent(happened);
+        LeaderEvents.OnEvent(happened);
         switch (happened)
         {
             case RoleChange change:

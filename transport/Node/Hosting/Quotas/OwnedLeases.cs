@@ -11,7 +11,7 @@ namespace DEngine.Quotas;
 internal static class OwnedLeases
 {
     /// <summary>The maximum number of leases that one request revokes, so that it completes within a client's timeout.</summary>
-    private const int PieceMax = 4096;
+    private const int LeasesPerRequestMax = 4096;
 
     /// <summary>The maximum number of concurrent revocations, which leaves space in the node's write queue for other clients.</summary>
     private const int BatchMax = 256;
@@ -37,11 +37,11 @@ internal static class OwnedLeases
         long[] ids =
         [
             .. root.Leases.From(fromId)
-                .Where(lease => !lease.IsImplicit && lease.Owner == (owner ?? "")).Select(static lease => lease.Id).Take(PieceMax + 1),
+                .Where(lease => !lease.IsImplicit && lease.Owner == (owner ?? "")).Select(static lease => lease.Id).Take(LeasesPerRequestMax + 1),
         ];
         IKeyValueClient client = store.ClientFor(caller);
         int revoked = 0;
-        foreach (long[] batch in ids.Take(PieceMax).Chunk(BatchMax))
+        foreach (long[] batch in ids.Take(LeasesPerRequestMax).Chunk(BatchMax))
         {
             Task<bool>[] revocations = [.. batch.Select(id => client.RevokeLeaseAsync(id, cancellationToken).AsTask())];
             Task all = Task.WhenAll(revocations);
@@ -55,6 +55,6 @@ internal static class OwnedLeases
                 .ConfigureAwait(false);
         }
 
-        return (revoked, ids.Length > PieceMax ? ids[^1] : null);
+        return (revoked, ids.Length > LeasesPerRequestMax ? ids[^1] : null);
     }
 }

@@ -11,9 +11,9 @@ internal static class ResponseSizeLimit
     public const long MessageBytesMax = 512 << 20;
 
     /// <summary>Divides the budget, so that a response may be an eighth of it. It is in memory twice, as objects and as a message.</summary>
-    private const int BudgetShare = 8;
+    private const int BudgetDivisor = 8;
 
     /// <summary>Returns the size limit. However small the budget is, the limit is large enough for a page of the store and for the longest value.</summary>
     public static long BytesOf(DEngineOptions options) => Math.Clamp(
-        new MemoryPlan(options, ownsProcess: true).Budget.Bytes / BudgetShare, (2L * StoreLimits.PageBytesMax) + options.Limits.MaxValueBytes, MessageBytesMax);
+        new MemoryPlan(options, ownsProcess: true).Budget.Bytes / BudgetDivisor, (2L * StoreLimits.PageBytesMax) + options.Limits.MaxValueBytes, MessageBytesMax);
 }

@@ -39,7 +39,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     public AuditLog Audit => audit;
 
     /// <summary>There are no users below feature level 0.2. A node with an empty log is at that level too, whatever the level of its cluster.</summary>
-    private bool IsBeforeUsers => loop.Counters.Members.Level == FeatureLevel.First && !IsEnabled;
+    private bool IsLevelWithoutUsers => loop.Counters.Members.Level == FeatureLevel.First && !IsEnabled;
 
     /// <inheritdoc cref="PasswordAuthenticator.SlowHashes"/>
     public int SlowHashes => _passwords.SlowHashes;
@@ -54,7 +54,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         SummaryOf(request).ToAccessException(accessResult, caller.ClaimedName);
 
     /// <summary>Waits for the node to catch up. Returns false if that was not possible in time, in which case the node's own state has to be used.</summary>
-    public Call<bool> CatchUpAsync(CancellationToken cancellationToken) => IsBeforeUsers ? new(false) : ConfirmAsync(cancellationToken);
+    public Call<bool> CatchUpAsync(CancellationToken cancellationToken) => IsLevelWithoutUsers ? new(false) : ConfirmAsync(cancellationToken);
 
     /// <summary>Authorizes a request before it is executed. A rejection is not written to the audit log yet.</summary>
     public async Call<Admission> AdmitAsync(Caller caller, StoreRequest request, CancellationToken cancellationToken)

@@ -64,7 +64,7 @@ internal sealed partial class ClientConnection
 
     private void Begin(ClientRead read, ReadConsistency asked, bool isExempt = false)
     {
-        read.Consistency = _service.Counted(_services.ConsistencyOf(asked));
+        read.Consistency = _service.CountRead(_services.ConsistencyOf(asked));
         read.Span?.SetTag(EngineActivities.ConsistencyTag, read.Consistency.ToString());
         if (isExempt || (read.Rejection = _service.Rates.Count(Caller)) is null) PauseFor(_service.BeginRead(read));
         else DecideLocally(read, ReadStatus.Overloaded);

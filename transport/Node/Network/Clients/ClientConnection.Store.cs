@@ -71,7 +71,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     {
         if (ServiceRead.IsIn(query)) return OnServiceRead(message, query);
         if (StoreCodec.TryReadQuery(query.ToArray()) is not { } asked) return false;
-        RequestError? error = _service.Encoded.ErrorOf(asked);
+        RequestError? error = _service.EncodedRequestLimits.ErrorOf(asked);
         if (error is { Kind: not (RequestErrorKind.TooLarge or RequestErrorKind.TooManyOperations) }) return false;
         _responses.OnRequest();
         ClientRead read = RentRead(message.Id, ClientRead.QueryLimit, error is null ? query : default, default);
@@ -159,7 +159,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     private ReadStatus WriteEvents(FrameBuffer frames, ulong id, WatchBatch batch)
     {
-        StoreCodec.Write(new FieldWriter(_attachment), EventList.Fill(_service, ResponsePool!, batch));
+        StoreCodec.Write(new FieldWriter(_attachment), EventList.LoadEvents(_service, ResponsePool!, batch));
         return WriteWithAttachment(frames, new ClientWatchBatch(id), hasCapacity: true);
     }
 

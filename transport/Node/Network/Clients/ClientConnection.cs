@@ -84,7 +84,7 @@ internal sealed partial class ClientConnection : IFlushable
         _readMemory = readMemory;
         _stream = stream;
         _services = services;
-        _service = services.Served().StoreService!;
+        _service = services.WithStoreService().StoreService!;
         _options = options;
         _frameBytesMax = responseBytesMax;
         _writeBatch = WriteBatch;
@@ -234,7 +234,7 @@ internal sealed partial class ClientConnection : IFlushable
 
         // Only the key of a rejected command is needed, so only its beginning is copied.
         (command.Bytes, command.Payload) = (payload.Length, (mayPropose ? payload : payload[..Math.Min(payload.Length, RejectedBytesKept)]).ToArray());
-        if (!mayPropose) Reject(command, _service.Encoded.RejectionOf(kind, payload) ?? Rejection.Unreadable);
+        if (!mayPropose) Reject(command, _service.EncodedRequestLimits.RejectionOf(kind, payload) ?? Rejection.Unreadable);
         else if (_service.Access.IsEnabled) PauseFor(AdmitAsync(command, kind));
         else Submit(command, kind, command.Payload);
     }
@@ -368,7 +368,7 @@ public sealed record ClientServices(
     /// <summary>
     /// Returns these services, with a request service for gets and scans added if they have none. That service's audit records are never read.
     /// </summary>
-    internal ClientServices Served() => StoreService is not null ? this : this with
+    internal ClientServices WithStoreService() => StoreService is not null ? this : this with
     {
         StoreService = new StoreService(Loop, Store, new MonotonicClock(),
             new RequestErrors(TimeSpan.Zero, static () => null, static () => null, static () => null), new AuditLog(node: 0)),

@@ -14,8 +14,8 @@ internal sealed class DeletedUsers : IDisposable
     private readonly AccessGate _access;
     private readonly PortConnectionSlots _slots;
     private readonly Timer _timer;
-    private AccessState? _seen;
-    private AccessState? _swept;
+    private AccessState? _stateAtLastCheck;
+    private AccessState? _lastSweptState;
     private bool _isStarted;
 
     public DeletedUsers(AccessGate access, PortConnectionSlots slots) => (_access, _slots, _timer) = (access, slots, new Timer(_ => Check()));
@@ -30,10 +30,10 @@ internal sealed class DeletedUsers : IDisposable
 
     private void Check()
     {
-        (AccessState? before, AccessState now) = (_seen, _access.State);
-        if (before is not null && before != _swept)
+        (AccessState? before, AccessState now) = (_stateAtLastCheck, _access.State);
+        if (before is not null && before != _lastSweptState)
             _slots.Close(owner => owner.User is { } name && before.FindUser(name) is null && now.FindUser(name) is null);
-        (_swept, _seen) = (before, now);
+        (_lastSweptState, _stateAtLastCheck) = (before, now);
         _timer.Change(Interval, Timeout.InfiniteTimeSpan);
     }
 }

@@ -8,13 +8,13 @@ namespace DEngine.Network.Limits;
 public static class DescriptorLimit
 {
     /// <summary>The minimum limit. With a lower one, a node does not start.</summary>
-    public const int Least = Own + 64;
+    public const int Least = ReservedDescriptors + 64;
 
     /// <summary>
     /// The descriptors that are reserved for uses other than accepted connections: assemblies, some of which are loaded late, segments and snapshots, and the
     /// links to and from members.
     /// </summary>
-    private const int Own = 256;
+    private const int ReservedDescriptors = 256;
 
     /// <summary>The number of spare slots, as a multiple of <see cref="Spare"/>: four for the node's port, and two for the metrics port.</summary>
     private const int SpareShares = 6;
@@ -39,10 +39,10 @@ public static class DescriptorLimit
     /// <param name="wanted">The maximum number to return.</param>
     /// <param name="limit">The process's descriptor limit.</param>
     public static int Connections(int wanted, int? limit) =>
-        limit is { } files ? Math.Clamp(files - Own - (SpareShares * Spare(limit)), 1, wanted) : wanted;
+        limit is { } files ? Math.Clamp(files - ReservedDescriptors - (SpareShares * Spare(limit)), 1, wanted) : wanted;
 
     /// <summary>Returns the value for <see cref="TransportOptions.SparePlaces"/> that the limit allows.</summary>
-    public static int Spare(int? limit) => Math.Clamp(((limit ?? int.MaxValue) - Own) / (4 * SpareShares), 4, 128);
+    public static int Spare(int? limit) => Math.Clamp(((limit ?? int.MaxValue) - ReservedDescriptors) / (4 * SpareShares), 4, 128);
 
     /// <summary>Parses the soft limit, which is the first number on its line.</summary>
     internal static int? Parse(IEnumerable<string> lines)

@@ -28,7 +28,7 @@ internal sealed class PeerLink
     private readonly ITransportObserver? _observer;
     private readonly Action<NodeId, DirectoryStamp>? _onHandshake;
     private readonly FrameExchange<RealThreads> _frames;
-    private readonly SilenceDetector _watch;
+    private readonly SilenceDetector _silenceDetector;
     private readonly SemaphoreSlim _nudge = new(0, 1);
     private readonly HashSet<HandshakeStatus> _rejections = [];
     private readonly Dictionary<string, int> _tlsFailures = [];
@@ -52,7 +52,7 @@ internal sealed class PeerLink
         _observer = observer;
         _onHandshake = onHandshake;
         _frames = new FrameExchange<RealThreads>(options.PeerPendingBytesMax, options.PeerPendingFramesMax);
-        _watch = new SilenceDetector(hello.Role == ConnectionRole.Heartbeats);
+        _silenceDetector = new SilenceDetector(hello.Role == ConnectionRole.Heartbeats);
     }
 
     public NodeId Peer { get; }
@@ -83,7 +83,7 @@ internal sealed class PeerLink
         _hello = _hello with { Directory = stamp };
         if (!isDue) return;
         Renew();
-        Nudge();
+        EndBackoff();
     }
 
     /// <summary>
@@ -104,18 +104,18 @@ internal sealed class PeerLink
         if (addresses.SequenceEqual(before)) return;
         _addresses = addresses;
         if (!addresses.Contains(_address) || (addresses[0] != _address && addresses[0] != before[0])) Renew();
-        Nudge();
+        EndBackoff();
     }
 
     /// <summary>Copies a frame for sending, or drops it. Call it only on the event loop.</summary>
     public void Append(ReadOnlySpan<byte> frame)
     {
-        _watch.OnFrame(frame);
+        _silenceDetector.OnFrame(frame);
         _frames.Append(frame);
     }
 
     /// <inheritdoc cref="SilenceDetector.OnMessageReceived"/>
-    public void OnMessageReceived(MessageKind kind) => _watch.OnMessageReceived(kind);
+    public void OnMessageReceived(MessageKind kind) => _silenceDetector.OnMessageReceived(kind);
 
     /// <summary>Makes the sending task send the appended frames. Call it only on the event loop.</summary>
     public void Flush() => _frames.Flush();
@@ -131,10 +131,10 @@ internal sealed class PeerLink
     /// peer's address, that address is dialed again, because either that process has disappeared without closing the connection, or the new one is a copy that
     /// runs elsewhere. Thread-safe.
     /// </summary>
-    public void OnSeen(in DirectoryStamp seenStamp)
+    public void OnInboundConnection(in DirectoryStamp seenStamp)
     {
         if (_serverHello is { } serverHello && serverHello.Directory.Incarnation != seenStamp.Incarnation) Renew();
-        Nudge();
+        EndBackoff();
     }
 
     /// <summary>Closes the connection, so that a new one is made with a new handshake. Thread-safe.</summary>
@@ -151,7 +151,7 @@ internal sealed class PeerLink
         }
     }
 
-    private void Nudge()
+    private void EndBackoff()
     {
         try
         {
@@ -254,7 +254,7 @@ internal sealed class PeerLink
     {
         using var sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _sending = sending;
-        _watch.Begin(hasReceipts);
+        _silenceDetector.Begin(hasReceipts);
         if (!_frames.TryOpen(handshakeNumber)) return;
         _observer?.OnPeerConnected(Peer, _address);
         _wasReported = _wasLookupReported = false;
@@ -271,7 +271,7 @@ internal sealed class PeerLink
                 await _frames.WaitAsync().ConfigureAwait(false);
                 while (_frames.TryTake(out ReadOnlyMemory<byte> frames))
                 {
-                    _watch.OnSending(frames.Length);
+                    _silenceDetector.OnSending(frames.Length);
                     await stream.WriteAsync(frames, sending.Token).ConfigureAwait(false);
                 }
             }
@@ -295,7 +295,7 @@ internal sealed class PeerLink
     {
         while (await ticks.WaitForNextTickAsync().ConfigureAwait(false))
         {
-            if (_watch.Tick() is not { } silentTicks) continue;
+            if (_silenceDetector.Tick() is not { } silentTicks) continue;
             string reason = $"the connection was open, but no data got through for {(ticks.Period * silentTicks).TotalSeconds:0.#} s (the node is frozen, "
                 + "its thread pool is blocked, or a proxy or the network is dropping traffic)";
             _silence = reason;
@@ -318,7 +318,7 @@ internal sealed class PeerLink
             while (await stream.ReadAsync(bytes.AsMemory(length)).ConfigureAwait(false) is > 0 and var count && hasReceipts)
             {
                 length = (length + count) % bytes.Length;
-                if (length == 0) _watch.OnReceipt(Receipt.Read(bytes));
+                if (length == 0) _silenceDetector.OnReceipt(Receipt.Read(bytes));
             }
         }
         catch (Exception error) when (TcpSockets.IsConnectionGone(error))

@@ -29,7 +29,7 @@ public sealed class PeerNetwork(
     /// A second link to each peer that has been sent a heartbeat or a heartbeat response. On that link, those messages do not wait for entries or
     /// snapshots.
     /// </summary>
-    private volatile PeerLink[] _ahead = [];
+    private volatile PeerLink[] _heartbeatLinks = [];
     private DirectoryStamp _directory = own.Directory;
     private bool _isStarted;
     private long _droppedBefore;
@@ -47,17 +47,17 @@ public sealed class PeerNetwork(
     public void SetDirectory(in DirectoryStamp stamp)
     {
         _directory = stamp;
-        foreach (PeerLink link in _links.Concat(_ahead)) link.SetDirectory(stamp);
+        foreach (PeerLink link in _links.Concat(_heartbeatLinks)) link.SetDirectory(stamp);
     }
 
     /// <inheritdoc/>
     public void SetRoutes(IReadOnlyList<PeerRoute> routes)
     {
-        PeerLink[] before = [.. _links, .. _ahead];
+        PeerLink[] before = [.. _links, .. _heartbeatLinks];
         _links = [.. routes.Select(LinkFor)];
-        _ahead = [.. _ahead.Where(link => Find(link.Peer) is not null)];
-        foreach (PeerLink link in _ahead) link.SetAddresses(Find(link.Peer)!.Addresses);
-        foreach (PeerLink gone in before.Except(_links).Except(_ahead))
+        _heartbeatLinks = [.. _heartbeatLinks.Where(link => Find(link.Peer) is not null)];
+        foreach (PeerLink link in _heartbeatLinks) link.SetAddresses(Find(link.Peer)!.Addresses);
+        foreach (PeerLink gone in before.Except(_links).Except(_heartbeatLinks))
         {
             Interlocked.Add(ref _droppedBefore, gone.DroppedFrames);
             gone.Stop();
@@ -82,29 +82,29 @@ public sealed class PeerNetwork(
     public void SendAhead(NodeId target, ReadOnlySpan<byte> frame)
     {
         if (Find(target) is not { IsConnected: true } link) return;
-        PeerLink ahead = Find(_ahead, target) ?? OpenAhead(link);
+        PeerLink ahead = Find(_heartbeatLinks, target) ?? OpenHeartbeatLink(link);
         (ahead.IsConnected && ahead.RespondingIncarnation == link.RespondingIncarnation ? ahead : link).Append(frame);
     }
 
     /// <inheritdoc/>
     public void Flush()
     {
-        foreach (PeerLink link in _ahead) link.Flush();
+        foreach (PeerLink link in _heartbeatLinks) link.Flush();
         foreach (PeerLink link in _links) link.Flush();
     }
 
     /// <summary>Reports that a peer has connected to this node and presented its directory stamp, so it can be dialed now. Thread-safe.</summary>
     public void OnPeerSeen(NodeId peer, DirectoryStamp said)
     {
-        Find(peer)?.OnSeen(said);
-        Find(_ahead, peer)?.OnSeen(said);
+        Find(peer)?.OnInboundConnection(said);
+        Find(_heartbeatLinks, peer)?.OnInboundConnection(said);
     }
 
     /// <inheritdoc cref="TcpPortServices.OnPeerMessage"/>
     internal void OnPeerMessage(NodeId peer, MessageKind kind)
     {
         Find(peer)?.OnMessageReceived(kind);
-        Find(_ahead, peer)?.OnMessageReceived(kind);
+        Find(_heartbeatLinks, peer)?.OnMessageReceived(kind);
     }
 
     /// <summary>Returns the first address at which a peer is dialed, or null if there is no route to it. Thread-safe.</summary>
@@ -137,13 +137,13 @@ public sealed class PeerNetwork(
 
             // Reconnect the second link too, because it takes the same network path. It cannot detect the silence itself if it carries only
             // responses, and the peer is too old to report how many bytes it has received.
-            OnSilent = (_, _) => Find(_ahead, route.Peer)?.Renew(),
+            OnSilent = (_, _) => Find(_heartbeatLinks, route.Peer)?.Renew(),
         };
         link.SetAddresses(route.Addresses);
         return link;
     }
 
-    private PeerLink OpenAhead(PeerLink mainLink)
+    private PeerLink OpenHeartbeatLink(PeerLink mainLink)
     {
         var link = new PeerLink(HelloTo(mainLink.Peer) with { Role = ConnectionRole.Heartbeats }, options, observer: null, onHandshake: null)
         {
@@ -151,7 +151,7 @@ public sealed class PeerNetwork(
             OnSilent = (address, reason) => observer.OnPeerLost(mainLink.Peer, address, $"for heartbeats, {reason}"),
         };
         link.SetAddresses(mainLink.Addresses);
-        _ahead = [.. _ahead, link];
+        _heartbeatLinks = [.. _heartbeatLinks, link];
         _running.Add(RunAsync(link));
         return link;
     }

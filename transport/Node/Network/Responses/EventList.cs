@@ -33,7 +33,7 @@ internal sealed class EventList(ResponseScope scope, WatchRequest watch, IReadOn
     /// <summary>Returns the batch with its events loaded, for a front end that sends it as one frame.</summary>
     /// <exception cref="RevisionCompactedException">The events have been compacted.</exception>
     /// <exception cref="IOException">A value cannot be read.</exception>
-    public static WatchBatch Fill(StoreService service, ResponseMemoryPool pool, WatchBatch batch)
+    public static WatchBatch LoadEvents(StoreService service, ResponseMemoryPool pool, WatchBatch batch)
     {
         if (batch.Unread is not { } unread) return batch;
         List<KeyEvent> read = new(unread.Count);

@@ -18,7 +18,7 @@ internal sealed class ResponseMemoryPool(long bytesMax)
     public const int PieceBytesMax = 64 << 10;
 
     /// <summary>The <see cref="Lender"/> gets the limit divided by this number, in addition to the limit.</summary>
-    public const int LenderShare = 4;
+    public const int LenderDivisor = 4;
 
     /// <summary>A share up to this size does not wait behind larger ones.</summary>
     private const int ShortBytesMax = 128 << 10;
@@ -34,7 +34,7 @@ internal sealed class ResponseMemoryPool(long bytesMax)
     /// How long a share is protected from waiting responses, which is enough for an active client to read a value. Without it, responses that do not fit in the
     /// pool together would read their values again for each piece.
     /// </summary>
-    private static readonly TimeSpan Turn = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ShareProtectionTime = TimeSpan.FromMilliseconds(50);
 
     private static readonly TimeSpan CapacityPollInterval = TimeSpan.FromMilliseconds(2);
 
@@ -60,7 +60,7 @@ internal sealed class ResponseMemoryPool(long bytesMax)
     public int PieceBytes => (long)Volatile.Read(ref _untakenPieces) * PieceBytesMax < Lender.BytesMax ? PieceBytesMax : PieceBytesMin;
 
     /// <summary>The budget from which every <see cref="ResponseMemoryLoan"/> of the front end borrows.</summary>
-    public ByteBudget Lender { get; } = new(bytesMax / LenderShare);
+    public ByteBudget Lender { get; } = new(bytesMax / LenderDivisor);
 
     /// <inheritdoc cref="ByteBudget.Heap"/>
     public HeapAccount? Heap
@@ -107,7 +107,7 @@ internal sealed class ResponseMemoryPool(long bytesMax)
         {
             while (true)
             {
-                if (TryTake(bytes, Turn) is { } share) return share;
+                if (TryTake(bytes, ShareProtectionTime) is { } share) return share;
                 await Task.Delay(CapacityPollInterval, cancellationToken).ConfigureAwait(false);
             }
         }
@@ -145,7 +145,7 @@ internal sealed class ResponseMemoryPool(long bytesMax)
 
     private bool TryFree(long bytes, TimeSpan turn)
     {
-        while (_heldBytes + bytes > Lender.BytesMax * LenderShare && _oldestFirst.First?.Value is { } oldest)
+        while (_heldBytes + bytes > Lender.BytesMax * LenderDivisor && _oldestFirst.First?.Value is { } oldest)
         {
             if (Stopwatch.GetElapsedTime(oldest.TakenAt) < turn) return false;
             Remove(oldest);

@@ -12,7 +12,7 @@ internal sealed class SortedRangeList(ResponseScope scope, RangeQuery query, Can
     /// <summary>
     /// A window after the first has this many items, or this fraction of the store's keys if that is more, so that a list of any length needs only a few scans.
     /// </summary>
-    private const int WindowItemsMin = 1 << 16, WindowShare = 16;
+    private const int WindowItemsMin = 1 << 16, WindowDivisor = 16;
 
     private readonly ResponseMemoryPool _pool = scope.Pool;
 
@@ -48,7 +48,7 @@ internal sealed class SortedRangeList(ResponseScope scope, RangeQuery query, Can
     private ReadOnlyMemory<byte> NextWindow(PublishedRoot root, Row? last, int position)
     {
         // One item more than the limit shows that there are more, without a second scan.
-        int countMax = position == 0 ? Query.Options.Limit + 1 : (int)Math.Max(WindowItemsMin, root.Count / WindowShare);
+        int countMax = position == 0 ? Query.Options.Limit + 1 : (int)Math.Max(WindowItemsMin, root.Count / WindowDivisor);
         PriorityQueue<long, Rank> lastOnTop =
             new(Comparer<Rank>.Create((left, right) => Order(root, right, left) is not 0 and var order ? order : right.Place.CompareTo(left.Place)));
         foreach ((int place, Row row) in FilteredRecords(root, Query.Keys, descending: false).Index())

@@ -93,7 +93,7 @@ internal abstract class StoredList(ResponseScope scope, long revision)
             using IEnumerator<Item> items = Items(root).GetEnumerator();
             while (output.Count < countMax)
             {
-                if (!items.MoveNext()) throw Gone(root);
+                if (!items.MoveNext()) throw CreateCompactedError(root);
                 long next = bytesOf(OutlineOf(root, items.Current));
                 if (bytes + next > bytesMax && output.Count == 0) return next;
                 if (bytes + next > bytesMax) break;
@@ -136,7 +136,7 @@ internal abstract class StoredList(ResponseScope scope, long revision)
     /// Creates the error for a revision that is no longer available. The caller of a range may not have specified a revision, so it must not be told that one
     /// has been compacted. It gets an error that makes it retry instead.
     /// </summary>
-    private DEngineException Gone(PublishedRoot root)
+    private DEngineException CreateCompactedError(PublishedRoot root)
     {
         if (!NeedsTrees) return new RevisionCompactedException(Math.Max(root.Header.CompactRevision, revision + 1));
         scope.Service.OnResponseCompacted?.Invoke(revision);
@@ -147,7 +147,7 @@ internal abstract class StoredList(ResponseScope scope, long revision)
     {
         try
         {
-            return View.TryRead(read, out T result) == StoreStatus.Ok ? result : throw Gone(scope.Service.Store!.Newest);
+            return View.TryRead(read, out T result) == StoreStatus.Ok ? result : throw CreateCompactedError(scope.Service.Store!.Newest);
         }
         catch (ObjectDisposedException closed)
         {

@@ -37,7 +37,7 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRejected,
     {
         ReadStatus.Overloaded => new OverloadedException("Too many reads are waiting on this node."),
         ReadStatus.Stopping => new NotReadyException(Stopped),
-        _ => NotTaken("read"),
+        _ => CreateNotAcceptedError("read"),
     };
 
     /// <param name="rejection">The rejection of a write.</param>
@@ -58,7 +58,7 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRejected,
                 + "majority. A leader service may write only while its node is the leader. Let the service exit.", leader());
         }
 
-        return rejection.IsNoLeader() ? NotTaken("write") : Rejection() ?? rejection.ToException(leader());
+        return rejection.IsNoLeader() ? CreateNotAcceptedError("write") : Rejection() ?? rejection.ToException(leader());
     }
 
     /// <inheritdoc cref="Of(Protocol.Messages.Rejection, long, CancellationToken)" path="/param"/>
@@ -75,7 +75,7 @@ internal sealed class RequestErrors(TimeSpan timeout, Func<string?> whyRejected,
         $"The leader processed the write, but this node did not apply it within {timeout.TotalSeconds:0.###} s, because it lags behind the leader or is "
         + "stopping. The write may have taken effect. Read the current state on another node before you retry it.");
 
-    private DEngineException NotTaken(string what)
+    private DEngineException CreateNotAcceptedError(string what)
     {
         if (Rejection() is { } rejection) return rejection;
         LeaderInfo? known = leader();

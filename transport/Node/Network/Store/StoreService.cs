@@ -66,7 +66,7 @@ internal sealed class StoreService
     public KeyValueRequests Limits { get; init; } = new(KeyValueLimits.MaxKeyBytes, KeyValueLimits.DefaultValueBytesMax);
 
     /// <summary>The same limits as <see cref="Limits"/>, for requests that arrive already encoded.</summary>
-    public RequestLimits Encoded => field ??= new RequestLimits(Limits.Rules);
+    public RequestLimits EncodedRequestLimits => field ??= new RequestLimits(Limits.Rules);
 
     public ReadRule Reads { get; init; } = new(ReadConsistency.Linearizable, AllowsOverride: true);
 
@@ -120,16 +120,16 @@ internal sealed class StoreService
     /// <param name="cancellationToken">Cancels the wait.</param>
     public Call<T> QueryAsync<T>(
         in RequestContext context, in StoreRequest request, ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
-        QueryInAsync(context, request, (ResponseScope?)request.Query?.Memory, asked, resultOf, cancellationToken);
+        QueryInScopeAsync(context, request, (ResponseScope?)request.Query?.Memory, asked, resultOf, cancellationToken);
 
     /// <summary>Executes a get or a query for a front end that streams its response. Entries that exceed the scope's memory stay in the store.</summary>
-    public Call<T> QueryInAsync<T>(
+    public Call<T> QueryInScopeAsync<T>(
         in RequestContext context, in StoreRequest request, ResponseScope? scope,
         ReadConsistency? asked, Func<ReadResult, T> resultOf, CancellationToken cancellationToken) =>
         Rates.Count(context) is { } rejection ? Rates.RejectAsync<T>(rejection, DelayedRejections.BytesOf(request), cancellationToken)
         : new PendingQuery<T>(
             this, context.Caller, request with { StaysLocal = context.ReadsOwnWrites && asked == ReadConsistency.Eventual },
-            Counted(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken)
+            CountRead(Reads.Of(asked, context.InsistsOnConsistency)), resultOf, cancellationToken)
         {
             IsCounted = context.CountedAs is not null,
             Scope = scope,
@@ -146,7 +146,7 @@ internal sealed class StoreService
         if (Store is not { } store || !Loop.Admits(consistency) || !store.TryGetWithoutView(key.Span, out found)) return false;
         if (Access.State is { IsEnabled: true } accessState
             && (!Admission.Of(accessState, context.Caller, StoreRequest.Get(key)).IsAllowed || Rates.Count(context) is not null)) return false;
-        if (context.CountedAs is null) Counted(consistency);
+        if (context.CountedAs is null) CountRead(consistency);
         else Requests.RecordSynchronousGet(consistency, key, found?.Value.Length ?? 0);
         return true;
     }
@@ -169,7 +169,7 @@ internal sealed class StoreService
 
     /// <summary>Completes when the published state is recent enough for a read with the given consistency. The caller then performs the read itself.</summary>
     public Call<bool> ConfirmAsync(ReadConsistency consistency, CancellationToken cancellationToken) =>
-        Loop.Admits(Counted(consistency)) ? new(true) : WaitForLoopAsync(consistency, cancellationToken);
+        Loop.Admits(CountRead(consistency)) ? new(true) : WaitForLoopAsync(consistency, cancellationToken);
 
     /// <summary>
     /// Completes when this node has applied everything that was committed at the time of the call. It does not use the read lease, because a lease can remain
@@ -177,7 +177,7 @@ internal sealed class StoreService
     /// </summary>
     public Call<bool> CatchUpAsync(CancellationToken cancellationToken) => WaitForLoopAsync(ReadConsistency.Linearizable, cancellationToken);
 
-    public ReadConsistency Counted(ReadConsistency consistency)
+    public ReadConsistency CountRead(ReadConsistency consistency)
     {
         Interlocked.Increment(ref ReadCounts[(int)consistency]);
         return consistency;
@@ -274,7 +274,7 @@ internal sealed class StoreService
         new PendingQuery<bool>(this, Caller.Trusted, default, consistency, static _ => true, cancellationToken).Begin();
 
     private Call<T> Submit<T>(in RequestContext context, CallerMark mark, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken) =>
-        new PendingWrite<T>(this, context, mark == default ? command : mark.Before(command.Span), form, cancellationToken).Submit();
+        new PendingWrite<T>(this, context, mark == default ? command : mark.PrependTo(command.Span), form, cancellationToken).Submit();
 
     private async Call<T> AdmitAndExecuteAsync<T>(RequestContext context, CommandBuffer command, ReplyForm<T> form, CancellationToken cancellationToken)
     {

@@ -25,7 +25,7 @@ internal enum HeapUse
 internal sealed class HeapAccount(HeapPlan plan)
 {
     /// <summary>Flow-control windows get at most the clients' memory divided by this number, because a connection works without a wide one.</summary>
-    private const int WindowsShare = 4;
+    private const int WindowsDivisor = 4;
 
     /// <summary>Dividing the heap allocates, so it does not happen in every pass.</summary>
     private static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(50);
@@ -123,7 +123,7 @@ internal sealed class HeapAccount(HeapPlan plan)
         for (int use = 0; use < _held.Length; use++)
         {
             long held = Volatile.Read(ref _held[use]);
-            long guaranteed = Math.Min(held, (HeapUse)use == HeapUse.Windows ? shares.ClientBytes / WindowsShare : shares.ReservedBytes);
+            long guaranteed = Math.Min(held, (HeapUse)use == HeapUse.Windows ? shares.ClientBytes / WindowsDivisor : shares.ReservedBytes);
             above[use] = Volatile.Read(ref _evictors[use]) is null ? 0 : held - guaranteed;
             allAbove += above[use];
             excess += guaranteed + above[use];
@@ -146,6 +146,6 @@ internal sealed class HeapAccount(HeapPlan plan)
     {
         HeapShares shares = _shares;
         long excess = HeldBytes - shares.ClientBytes;
-        return use == HeapUse.Windows ? Math.Max(excess, useBytes - (shares.ClientBytes / WindowsShare)) : Math.Min(excess, useBytes - shares.ReservedBytes);
+        return use == HeapUse.Windows ? Math.Max(excess, useBytes - (shares.ClientBytes / WindowsDivisor)) : Math.Min(excess, useBytes - shares.ReservedBytes);
     }
 }

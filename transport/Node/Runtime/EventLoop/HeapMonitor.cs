@@ -20,16 +20,16 @@ internal sealed class HeapMonitor(MachineManager machines)
     private const long ReserveBytesMin = 20 << 20;
 
     /// <summary>Garbage alone triggers a collection only when usage has grown by 1/N of the heap since the last full collection.</summary>
-    private const int GrowthShare = 32;
+    private const int GrowthDivisor = 32;
 
     /// <summary>Once a quarter of the heap is in use, states are measured again whenever usage has grown by 1/N of the heap.</summary>
-    private const int MeasureShare = 16;
+    private const int MeasureDivisor = 16;
 
     /// <summary>A full heap stops counting as full when its live data is 1/N of the heap below the threshold.</summary>
-    private const int ReliefShare = 16;
+    private const int ReliefDivisor = 16;
 
     /// <summary>While the heap is full, collections take at most 1/N of the time.</summary>
-    private const int TimeShare = 10;
+    private const int TimeDivisor = 10;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(10), PauseMin = TimeSpan.FromSeconds(1);
 
@@ -62,17 +62,17 @@ internal sealed class HeapMonitor(MachineManager machines)
         GCMemoryInfo full = SharedHeap.LastFullCollection();
         if (_lastFull != (_lastFull = full.Index))
         {
-            _collectAgainAt = now + TimeSpan.FromTicks(Math.Max(PauseMin.Ticks, TimeShare * (now - (_askedAt ?? now)).Ticks));
+            _collectAgainAt = now + TimeSpan.FromTicks(Math.Max(PauseMin.Ticks, TimeDivisor * (now - (_askedAt ?? now)).Ticks));
             (_askedAt, _usedBytes) = (null, UsedAfter(GC.GetGCMemoryInfo()));
         }
 
         // A full heap stays full until its live data is well below the threshold. A snapshot frees the in-memory log, and that alone must not
         // make the node accept commands again.
-        bool isFull = full.PromotedBytes > FullBytes - (machines.FullHeapBytes > 0 ? _heapBytes / ReliefShare : 0);
+        bool isFull = full.PromotedBytes > FullBytes - (machines.FullHeapBytes > 0 ? _heapBytes / ReliefDivisor : 0);
         machines.FullHeapBytes = isFull ? _heapBytes : 0;
 
         // Only a collection shows that a state has shrunk, or how much of a heap that looks full is garbage.
-        if (_askedAt is not null || !(isFull ? now >= _collectAgainAt : _usedBytes > Math.Max(FullBytes, UsedAfter(full) + (_heapBytes / GrowthShare)))) return;
+        if (_askedAt is not null || !(isFull ? now >= _collectAgainAt : _usedBytes > Math.Max(FullBytes, UsedAfter(full) + (_heapBytes / GrowthDivisor)))) return;
         _askedAt = now;
         SharedHeap.BeginFullCollection();
     }
@@ -83,7 +83,7 @@ internal sealed class HeapMonitor(MachineManager machines)
     {
         _usedBytes = UsedAfter(GC.GetGCMemoryInfo());
         _usedBytesAtMeasure = Math.Min(_usedBytesAtMeasure, _usedBytes);
-        if (_usedBytes < Math.Max(_heapBytes / 4, _usedBytesAtMeasure + (_heapBytes / MeasureShare))) return;
+        if (_usedBytes < Math.Max(_heapBytes / 4, _usedBytesAtMeasure + (_heapBytes / MeasureDivisor))) return;
         _usedBytesAtMeasure = _usedBytes;
         machines.MeasureSmallStates(_heapBytes);
     }

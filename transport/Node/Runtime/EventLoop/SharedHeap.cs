@@ -15,7 +15,7 @@ internal sealed class SharedHeap : IDisposable
     private const long FreeBytesMin = 2 << 20;
 
     private const long BudgetBytesMin = 16 << 20;
-    private const int Oldest = 2;
+    private const int OldestGeneration = 2;
 
     private static readonly TimeSpan ResultInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(10), PauseMax = TimeSpan.FromMinutes(10);
@@ -50,13 +50,13 @@ internal sealed class SharedHeap : IDisposable
     }
 
     public static void BeginFullCollection() =>
-        ThreadPool.UnsafeQueueUserWorkItem(static _ => GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false), null);
+        ThreadPool.UnsafeQueueUserWorkItem(static _ => GC.Collect(OldestGeneration, GCCollectionMode.Forced, blocking: false), null);
 
     public void Dispose() => Interlocked.Decrement(ref _nodes);
 
     public void OnPass(TimeSpan now)
     {
-        if (_collections != (_collections = GC.CollectionCount(Oldest))) _awaited = (_memory.DataBytes, now);
+        if (_collections != (_collections = GC.CollectionCount(OldestGeneration))) _awaited = (_memory.DataBytes, now);
         if (_awaited is { } awaited && now >= awaited.LookAt) _awaited = TryMeasure(awaited.DataBytes) ? null : awaited with { LookAt = now + ResultInterval };
         if (_rejections != (_rejections = _memory.Rejections) || !IsCrowdedOut) _pause = PauseMin;
         if (now - _forcedAt < _pause || !IsCrowdedOut) return;

@@ -16,14 +16,14 @@ internal sealed class StallWatcher(TimeSpan threshold, Func<TimeSpan> gcPauses, 
     private (MachineCall Call, TimeSpan Took) _longest;
     private MachineCall _reported;
     private TimeSpan _gcPausesSeen;
-    private (long Steps, TimeSpan At, bool IsReported) _seen;
+    private (long Steps, TimeSpan At, bool IsReported) _lastHangCheck;
 
     /// <summary>The call that has been reported as hanging and has not returned since, or null if there is none. Thread-safe.</summary>
     public MachineCall? Hanging
     {
         get
         {
-            lock (_checkLock) return _seen.IsReported && _seen.Steps == Volatile.Read(ref _steps) ? _reported : null;
+            lock (_checkLock) return _lastHangCheck.IsReported && _lastHangCheck.Steps == Volatile.Read(ref _steps) ? _reported : null;
         }
     }
 
@@ -67,10 +67,10 @@ internal sealed class StallWatcher(TimeSpan threshold, Func<TimeSpan> gcPauses, 
 
             // The copy of the call is consistent only if the loop did not advance while it was read.
             Interlocked.MemoryBarrier();
-            if (steps != _seen.Steps || steps != Volatile.Read(ref _steps)) _seen = (steps, now, false);
-            if (steps % 2 == 0 || _seen.IsReported || now - _seen.At < threshold) return;
-            (_seen.IsReported, _reported) = (true, call);
-            report(StallOf(StallCause.StateMachineHangs, now - _seen.At, call));
+            if (steps != _lastHangCheck.Steps || steps != Volatile.Read(ref _steps)) _lastHangCheck = (steps, now, false);
+            if (steps % 2 == 0 || _lastHangCheck.IsReported || now - _lastHangCheck.At < threshold) return;
+            (_lastHangCheck.IsReported, _reported) = (true, call);
+            report(StallOf(StallCause.StateMachineHangs, now - _lastHangCheck.At, call));
         }
     }
 

@@ -17,7 +17,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
     private readonly Lock _gate = new();
     private readonly Operation _read = new();
     private readonly Operation _write = new();
-    private Memory<byte> _space;
+    private Memory<byte> _readBuffer;
     private ReadOnlyMemory<byte> _unsent;
 
     /// <summary>
@@ -92,9 +92,9 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
         lock (_gate)
         {
             if (_isClosed) _read.Fail(Closed());
-            _space = buffer;
+            _readBuffer = buffer;
             _read.IsWaiting = !_isClosed;
-            isReady = BecomesReady();
+            isReady = TryMarkQueued();
         }
 
         if (isReady) poller.OnReady(this);
@@ -132,7 +132,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
             _hasEnded |= (events & Epoll.Ended) != 0;
             _mayRead |= (events & (Epoll.Readable | Epoll.Ended)) != 0;
             _mayWrite |= (events & (Epoll.Writable | Epoll.Ended)) != 0;
-            (reads, writes) = (BecomesReady(), _mayWrite && _write.IsWaiting);
+            (reads, writes) = (TryMarkQueued(), _mayWrite && _write.IsWaiting);
         }
 
         if (writes) Write();
@@ -151,7 +151,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
             count = Receive(out error);
             if (count < 0 && error is null) return;
             _read.IsWaiting = false;
-            _space = default;
+            _readBuffer = default;
         }
 
         if (error is null) _read.Complete(count);
@@ -197,7 +197,7 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
     private static IOException Closed() => new("the connection has been closed");
 
     /// <summary>Returns whether the stream must be added to the poller's ready queue, which contains it at most once. The caller must hold the lock.</summary>
-    private bool BecomesReady() => !_isQueued && (_isQueued = _mayRead && _read.IsWaiting);
+    private bool TryMarkQueued() => !_isQueued && (_isQueued = _mayRead && _read.IsWaiting);
 
     private void Write()
     {
@@ -220,11 +220,11 @@ internal sealed class PolledStream(Socket socket, Poller poller, long id) : Stre
     private int Receive(out Exception? error)
     {
         error = null;
-        if (_space.IsEmpty) return 0;
+        if (_readBuffer.IsEmpty) return 0;
         try
         {
-            int count = socket.Receive(_space.Span, SocketFlags.None, out SocketError status);
-            _mayRead = _hasEnded || count == _space.Length;
+            int count = socket.Receive(_readBuffer.Span, SocketFlags.None, out SocketError status);
+            _mayRead = _hasEnded || count == _readBuffer.Length;
             error = status is SocketError.Success or SocketError.WouldBlock ? null : new SocketException((int)status);
             return status == SocketError.Success ? count : -1;
         }

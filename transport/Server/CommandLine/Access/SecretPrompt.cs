@@ -16,20 +16,20 @@ internal static class SecretPrompt
         if (terminal.AskSecret is not { } ask || !mayAsk)
         {
             using StreamReader input = new(terminal.In, Encoding.UTF8, leaveOpen: true);
-            if (input.ReadLine() is not { Length: > 0 } line) throw WrongUse("the password is missing: provide it as one line on standard input");
-            if (PasswordText.IsMisread(line)) throw WrongUse($"the password on standard input {PasswordText.Misread}; save its file as UTF-8");
+            if (input.ReadLine() is not { Length: > 0 } line) throw UsageError("the password is missing: provide it as one line on standard input");
+            if (PasswordText.IsMisread(line)) throw UsageError($"the password on standard input {PasswordText.Misread}; save its file as UTF-8");
 
             // UTF-16 without a byte order mark can be mistaken for UTF-8.
             return line.Contains('\0', StringComparison.Ordinal)
-                ? throw WrongUse("the password on standard input contains a zero byte, so it may be UTF-16; save its file as UTF-8")
+                ? throw UsageError("the password on standard input contains a zero byte, so it may be UTF-16; save its file as UTF-8")
                 : line;
         }
 
-        string password = ask($"New password for {ScreenText.Quote(user)}: ") is { Length: > 0 } typed ? typed : throw WrongUse("no password was typed");
-        if (PasswordText.IsMisread(password)) throw WrongUse($"the typed password {PasswordText.Misread}; set the terminal to UTF-8");
-        return ask("Confirm the password: ") == password ? password : throw WrongUse("the passwords do not match");
+        string password = ask($"New password for {ScreenText.Quote(user)}: ") is { Length: > 0 } typed ? typed : throw UsageError("no password was typed");
+        if (PasswordText.IsMisread(password)) throw UsageError($"the typed password {PasswordText.Misread}; set the terminal to UTF-8");
+        return ask("Confirm the password: ") == password ? password : throw UsageError("the passwords do not match");
 
-        static CommandFailedException WrongUse(string message) => new(ExitCode.UsageError, $"{message}. Nothing was changed.");
+        static CommandFailedException UsageError(string message) => new(ExitCode.UsageError, $"{message}. Nothing was changed.");
     }
 
     /// <returns>The password, or null if the user canceled.</returns>

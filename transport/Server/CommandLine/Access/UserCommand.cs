@@ -58,14 +58,14 @@ internal sealed class UserCommand(Terminal terminal)
 
     private static string Quoted(ParseResult parsed, Argument<string> argument) => ScreenText.Quote(parsed.GetRequiredValue(argument));
 
-    private static CommandFailedException WrongUse(string message) => new(ExitCode.UsageError, $"{message}. Nothing was changed.");
+    private static CommandFailedException UsageError(string message) => new(ExitCode.UsageError, $"{message}. Nothing was changed.");
 
     private async Task<AccessOutput> AddAsync(StoreAuth auth, ParseResult parsed, CancellationToken cancellationToken)
     {
         (string name, string? password) = (parsed.GetRequiredValue(_nameAndPassword), parsed.GetValue(_password));
         if (password is null && name.Split(':', 2) is [var before, var behind]) (name, password) = (before, behind);
         if (!parsed.GetValue(_noPassword)) password ??= ReadPassword(parsed, name);
-        else if (password is not null) throw WrongUse("specify a password or --no-password, not both");
+        else if (password is not null) throw UsageError("specify a password or --no-password, not both");
         await auth.AddUserAsync(name, password, cancellationToken).ConfigureAwait(false);
         return AccessOutput.Done($"user {ScreenText.Quote(name)} was added");
     }

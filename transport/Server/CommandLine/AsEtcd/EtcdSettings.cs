@@ -101,13 +101,13 @@ internal sealed partial class EtcdSettings
     /// </summary>
     private void CheckDirectory()
     {
-        string directory = Options.Cluster.DbRootDir, ofEtcd = Path.Combine(directory, "member");
-        if (Directory.Exists(Path.Combine(directory, "snap")) && Directory.Exists(Path.Combine(directory, "wal"))) ofEtcd = directory;
+        string directory = Options.Cluster.DbRootDir, etcdDirectory = Path.Combine(directory, "member");
+        if (Directory.Exists(Path.Combine(directory, "snap")) && Directory.Exists(Path.Combine(directory, "wal"))) etcdDirectory = directory;
         string? state = _given["initial-cluster-state"];
-        if (Directory.Exists(ofEtcd))
+        if (Directory.Exists(etcdDirectory))
         {
             _given.Report(
-                $"{ScreenText.Quote(ofEtcd)} contains data written by etcd, which DEngine cannot read. Nothing has been changed. "
+                $"{ScreenText.Quote(etcdDirectory)} contains data written by etcd, which DEngine cannot read. Nothing has been changed. "
                 + "To keep that data, start etcd on it, run "
                 + "'dengine import --from-etcd ENDPOINT FILE' and 'dengine snapshot restore FILE --data-dir NEW/1', and specify --data-dir NEW. "
                 + "To start with an empty store, specify another directory");

@@ -68,10 +68,10 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     }
 
     /// <summary>Quotes the text, if necessary, so that a shell treats it as one word.</summary>
-    private static string WordOf(string text) =>
+    private static string QuoteForShell(string text) =>
         text.All(static sign => char.IsAsciiLetterOrDigit(sign) || "/._-:".Contains(sign)) ? text : ScreenText.Quote(text);
 
-    private static string NeedsOf(SnapshotContent content) => string.Concat(content.Machines.Needs.Select(static need => Environment.NewLine + need));
+    private static string NeedsOf(SnapshotContent content) => string.Concat(content.Machines.CodeRequirements.Select(static need => Environment.NewLine + need));
 
     private int Run(ParseResult parsed)
     {
@@ -83,7 +83,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         try
         {
             ClusterOptions? cluster = config is null ? null : DataDirectory.ClusterOf(config, terminal);
-            if (cluster is not null && parsed.GetValue(_ifNew) && FirstStart.WhyNot(cluster, DataDirectory.Of(cluster)) is { } reason)
+            if (cluster is not null && parsed.GetValue(_ifNew) && FirstStart.FindReasonNotToFormCluster(cluster, DataDirectory.Of(cluster)) is { } reason)
             {
                 terminal.Out.WriteLine($"nothing was restored: {reason}");
                 return ExitCode.Done;
@@ -101,7 +101,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
                 ? FromFile(file!, target, parsed.GetValue(_bump))
                 : FromArchive(parsed, target, task);
             terminal.Out.WriteLine(report);
-            foreach (string ofMachines in machines.Warnings) terminal.Warn(ofMachines);
+            foreach (string machineWarning in machines.Warnings) terminal.Warn(machineWarning);
             if (warning is not null) terminal.Warn(warning);
             return ExitCode.Done;
         }
@@ -159,13 +159,13 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             task.Report(share);
         });
         task.EndBar();
-        string key = parsed.GetValue(_key) is { } keyFile ? $" --archive-key {WordOf(keyFile)}" : "";
+        string key = parsed.GetValue(_key) is { } keyFile ? $" --archive-key {QuoteForShell(keyFile)}" : "";
         string where = parsed.GetValue(_config) is null ? "--data-dir DIR" : "--config FILE";
         return ($"restored revision {point.Revision} of lineage {point.History}, the state as of {PointFinder.Show(time)}, to {target.FullPath}: "
             + $"{content.Keys} keys, {content.Sessions} sessions."
             + $"{(bump == 0 ? "" : $" Revisions continue from {point.Revision + bump}.")}{NeedsOf(content)}{Environment.NewLine}"
             + $"Restore exactly this point for every other node of the new cluster, then start them:{Environment.NewLine}"
-            + $"  dengine snapshot restore --from {WordOf(location)}{key} --revision {point.Revision} --lineage {point.History}"
+            + $"  dengine snapshot restore --from {QuoteForShell(location)}{key} --revision {point.Revision} --lineage {point.History}"
             + $"{(bump == 0 ? "" : $" --bump-revision {bump}")} {where}", warning, content.Machines);
 
         string Replay()

@@ -5,7 +5,7 @@ namespace DEngine.Server.CommandLine.Cluster;
 
 internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    private string _troubles = "";
+    private string _readinessReport = "";
 
     protected override Command Define() =>
         new("cluster", "Show the members, the leader, the term and each member's replication progress") { Aliases = { "status" } };
@@ -14,7 +14,7 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
     {
         ClusterReply reply = await cluster.GetAsync("/cluster", cancellationToken).ConfigureAwait(false);
         if (await cluster.Survey!.DescribeAsync().ConfigureAwait(false) is { Length: > 0 } lines)
-            _troubles = (await cluster.Survey.MissingMajorityAsync().ConfigureAwait(false) ?? "not ready:") + lines + Environment.NewLine;
+            _readinessReport = (await cluster.Survey.MissingMajorityAsync().ConfigureAwait(false) ?? "not ready:") + lines + Environment.NewLine;
         return reply;
     }
 
@@ -74,7 +74,7 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
                     $"  a transfer has suspended the preference for another {(left + 59_999) / 60_000} min; `dengine transfer {member.Id}` ends that");
         }
 
-        Terminal.Out.Write(_troubles);
+        Terminal.Out.Write(_readinessReport);
         return ExitCode.Done;
     }
 

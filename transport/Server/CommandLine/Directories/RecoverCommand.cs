@@ -37,7 +37,7 @@ internal sealed class RecoverCommand(Terminal terminal)
         return command;
     }
 
-    private int Run(string config, bool isMeant, bool resetsRoot)
+    private int Run(string config, bool isConfirmed, bool resetsRoot)
     {
         try
         {
@@ -48,7 +48,7 @@ internal sealed class RecoverCommand(Terminal terminal)
                     + $"list only that node in initial_cluster of {config}, as a voter. Nothing was done");
             }
 
-            if (!isMeant)
+            if (!isConfirmed)
             {
                 return terminal.Fail(ExitCode.UsageError, "`dengine recover` discards every write that this node does not have. "
                     + "Stop all nodes, choose the one with the longest log, and run `dengine recover` with --yes on that node only");

@@ -32,7 +32,7 @@ internal sealed class ResetCommand(Terminal terminal)
         return command;
     }
 
-    private int Run(string? config, string? directory, bool isMeant)
+    private int Run(string? config, string? directory, bool isConfirmed)
     {
         if (config is null == directory is null)
             return terminal.Fail(ExitCode.UsageError, "specify the directory: either --config FILE or --data-dir DIR");
@@ -41,7 +41,7 @@ internal sealed class ResetCommand(Terminal terminal)
             directory ??= DataDirectory.Of(config!, terminal);
             if (!Directory.Exists(directory))
                 return terminal.Fail(ExitCode.UsageError, $"the directory {directory} does not exist, so there is nothing to reset");
-            if (!isMeant)
+            if (!isConfirmed)
             {
                 return terminal.Fail(
                     ExitCode.UsageError,

@@ -66,8 +66,8 @@ internal sealed class AuthImport(EtcdSource source, UserCredentials? credentials
 
         // etcd may hold two permissions for one range, and allows what either allows. They are merged, because here a second grant would replace the first.
         _access.AddRole(new StoreRole(name, [.. given.GroupBy(permission => (permission.Key, permission.RangeEnd), Permissions.Read)
-            .Select(ofRange => ofRange.OfType<KeyPermission>().ToArray()).Where(ofRange => ofRange.Length > 0)
-            .Select(ofRange => ofRange.Aggregate((sum, next) => sum with { Access = sum.Access | next.Access }))]));
+            .Select(rangePermissions => rangePermissions.OfType<KeyPermission>().ToArray()).Where(rangePermissions => rangePermissions.Length > 0)
+            .Select(rangePermissions => rangePermissions.Aggregate((sum, next) => sum with { Access = sum.Access | next.Access }))]));
     }
 
     private async Task CopyUserAsync(string name, CancellationToken cancellationToken)

@@ -13,7 +13,7 @@ internal sealed class GroupSignalDetector : IDisposable
 {
     private const string Program = "/bin/cat", PendingField = "ShdPnd:";
 
-    private readonly HashSet<int> _seen = [];
+    private readonly HashSet<int> _groupSignals = [];
     private Process? _witness = File.Exists("/proc/self/status") ? Start() : null;
 
     /// <summary>
@@ -28,13 +28,13 @@ internal sealed class GroupSignalDetector : IDisposable
         string[] status = _witness is null ? [] : ProcessTree.ReadOrEmpty(() => File.ReadAllLines($"/proc/{_witness.Id}/status"));
         string mask = Array.Find(status, line => line.StartsWith(PendingField, StringComparison.Ordinal))?[PendingField.Length..] ?? "0";
         ulong pending = ulong.Parse(mask, NumberStyles.HexNumber, CultureInfo.InvariantCulture);
-        if (pending == 0) return _seen;
+        if (pending == 0) return _groupSignals;
 
         // A blocked signal stays pending forever, so detecting the next one needs a new witness process.
         Dispose();
         _witness = Start();
-        _seen.UnionWith(Enumerable.Range(1, Signals.NumberMax).Where(signal => (pending & Signals.BitOf(signal)) != 0));
-        return _seen;
+        _groupSignals.UnionWith(Enumerable.Range(1, Signals.NumberMax).Where(signal => (pending & Signals.BitOf(signal)) != 0));
+        return _groupSignals;
     }
 
     public void Dispose()

@@ -17,13 +17,13 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
     private static readonly TimeSpan SuspensionTime = TimeSpan.FromMilliseconds(200);
 
     private readonly GroupSignalDetector _signalDetector = new();
-    private readonly HashSet<int> _passed = [];
+    private readonly HashSet<int> _receivedSignals = [];
 
     /// <summary>The command's process id, while it runs.</summary>
     private int? _command;
 
     /// <summary>Whether SIGINT has been received.</summary>
-    public bool WasInterrupted => _passed.Contains(Signals.Interrupt);
+    public bool WasInterrupted => _receivedSignals.Contains(Signals.Interrupt);
 
     /// <returns>The command's exit code, or null if the job was killed because the lock was lost or the supervisor died.</returns>
     /// <exception cref="Win32Exception">The command cannot be run.</exception>
@@ -44,12 +44,12 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         if (await ServeUntilAsync(exitCode).ConfigureAwait(false) && await exitCode.ConfigureAwait(false) is { } code)
         {
             // A signal to the group may end the command before this process has handled it.
-            _passed.UnionWith(_signalDetector.Collect());
+            _receivedSignals.UnionWith(_signalDetector.Collect());
             _command = null;
 
             // A command that exits by itself may intend to leave processes running. If a signal ended it, the remaining processes are unfinished work, and are
             // asked to exit.
-            if (Signals.IsSignalExitCode(code) || _passed.Any(Signals.IsTerminationRequest)) await TerminateRemainingAsync().ConfigureAwait(false);
+            if (Signals.IsSignalExitCode(code) || _receivedSignals.Any(Signals.IsTerminationRequest)) await TerminateRemainingAsync().ConfigureAwait(false);
             else supervisor.Leave();
         }
 
@@ -69,7 +69,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
 
     private async Task TerminateRemainingAsync()
     {
-        if (!_passed.Contains(Signals.Terminate) && await ServeUntilAsync(Task.Delay(CleanupTime)).ConfigureAwait(false)) SendToAll(Signals.Terminate);
+        if (!_receivedSignals.Contains(Signals.Terminate) && await ServeUntilAsync(Task.Delay(CleanupTime)).ConfigureAwait(false)) SendToAll(Signals.Terminate);
         _ = await ServeUntilAsync(Task.Delay(GraceTime)).ConfigureAwait(false);
     }
 
@@ -82,7 +82,7 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         {
             if (signals.Arrived.TryRead(out int signal))
             {
-                if (signal != Signals.Continue) Pass(signal);
+                if (signal != Signals.Continue) ForwardSignal(signal);
                 if (Signals.Suspending.Contains(signal)) await SuspendAsync(signal).ConfigureAwait(false);
             }
             else if (over.IsCompleted) return true;
@@ -92,9 +92,9 @@ internal sealed class Job(SupervisorLink supervisor, SignalQueue signals, Cancel
         return false;
     }
 
-    private void Pass(int signal)
+    private void ForwardSignal(int signal)
     {
-        _ = _passed.Add(signal);
+        _ = _receivedSignals.Add(signal);
 
         // A signal to the whole process group has reached the job already, unless the command has made a group of its own, as timeout does.
         if (_signalDetector.Take(signal) && (_command is not { } command || ProcessTree.GroupOf(command) == ProcessTree.GroupOf(0))) return;

@@ -34,16 +34,16 @@ internal static class JobStart
         // The caller leaves the group while the command starts, so that it survives if the group is killed early. It stays if the group is from outside its PID
         // namespace, because such a group has the ID 0 and could not be rejoined.
         int group = ProcessTree.GroupOf(0);
-        bool stepsOut = group > 0 && setpgid(0, 0) == 0;
+        bool leavesGroup = group > 0 && setpgid(0, 0) == 0;
         _ = posix_spawnattr_setpgroup(attributes, group);
-        _ = posix_spawnattr_setflags(attributes, (short)(SetsMask | SetsDefaultActions | (stepsOut ? SetsGroup : 0)));
+        _ = posix_spawnattr_setflags(attributes, (short)(SetsMask | SetsDefaultActions | (leavesGroup ? SetsGroup : 0)));
         int error = posix_spawnp(out int command, words[0], actions, attributes, [.. words, null], variables);
         if (error == NoProgram)
             error = posix_spawnp(out command, "/bin/sh", actions, attributes, ["sh", "-c", "exec \"$0\" \"$@\"", .. words, null], variables);
 
         // The system would treat a parent in the same session as a shell that can resume the group, so Ctrl+Z would hang a terminal that has no shell. A
         // process group leader cannot start a session, so the caller first rejoins its original group.
-        if (stepsOut) _ = setpgid(0, group);
+        if (leavesGroup) _ = setpgid(0, group);
         _ = setsid();
         Array.ForEach(variables, Marshal.FreeHGlobal);
         return error == 0 ? command : throw new Win32Exception(error);

@@ -17,8 +17,8 @@ internal abstract class MachineAdminCommand(Terminal terminal, string path, bool
 
     protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
     {
-        byte[] order = JsonSerializer.SerializeToUtf8Bytes(CreateRequest(parsed), ApiJson.Default.MachineAdminRequest);
-        ClusterReply reply = await cluster.PostAsync(path, order, cancellationToken).ConfigureAwait(false);
+        byte[] requestBody = JsonSerializer.SerializeToUtf8Bytes(CreateRequest(parsed), ApiJson.Default.MachineAdminRequest);
+        ClusterReply reply = await cluster.PostAsync(path, requestBody, cancellationToken).ConfigureAwait(false);
         return reply.Status != HttpStatusCode.NotFound ? reply : throw new CommandFailedException(ExitCode.UsageError,
             $"this endpoint does not support {path}: it is a node that runs an older release, or a monitoring port. "
                 + "Specify the main port of a newer node with --endpoints");

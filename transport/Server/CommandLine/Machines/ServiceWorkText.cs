@@ -6,7 +6,7 @@ namespace DEngine.Server.CommandLine.Machines;
 /// <summary>Prints the part of <c>machine show</c> that lists a service's pending and failed work, with the commands to run next.</summary>
 internal sealed class ServiceWorkText(TextWriter output, ResponseFields response, string machine)
 {
-    private string WithoutLeader => response.Is("handlers_are_from_leader") ? "" : " (only the leader knows their failures, and it did not respond)";
+    private string MissingLeaderRemark => response.Is("handlers_are_from_leader") ? "" : " (only the leader knows their failures, and it did not respond)";
 
     public void Print(ResponseFields events)
     {
@@ -15,7 +15,7 @@ internal sealed class ServiceWorkText(TextWriter output, ResponseFields response
         string range = events.Number("count") == 0 ? "none" : $"{events.Number("count")}, from {events.Text("oldest")} to {events.Text("newest")}";
         output.WriteLine($"events: {range}; {events.Number("bytes")} of {events.Number("bytes_max")} bytes");
         ResponseFields[] handlers = response.List("handlers");
-        output.WriteLine(handlers.Length == 0 ? "handlers: none" : $"handlers{WithoutLeader}:");
+        output.WriteLine(handlers.Length == 0 ? "handlers: none" : $"handlers{MissingLeaderRemark}:");
         foreach (ResponseFields handler in handlers) PrintHandler(handler);
         PrintFailed();
     }
@@ -58,7 +58,7 @@ internal sealed class ServiceWorkText(TextWriter output, ResponseFields response
         (ResponseFields[] handlers, ResponseFields[] calls) = (response.List("call_handlers"), response.List("calls"));
         if (handlers.Length == 0) return;
         long count = handlers.Sum(handler => handler.Number("pending"));
-        output.WriteLine(count == 0 ? "calls: none" : $"calls{WithoutLeader}: {count} pending{Listed(count, calls, "oldest")}");
+        output.WriteLine(count == 0 ? "calls: none" : $"calls{MissingLeaderRemark}: {count} pending{Listed(count, calls, "oldest")}");
         foreach (ResponseFields call in calls)
         {
             output.WriteLine($"  {call.Text("key")}  for {Span(call.Number("age_ms"))}  {MessageOf(call, "request")}");

@@ -12,7 +12,7 @@ namespace DEngine.Server.CommandLine.Quotas;
 /// </summary>
 internal sealed class QuotaSubject
 {
-    private const string KindName = "user|prefix", OfUser = "user", OfPrefix = "prefix";
+    private const string KindName = "user|prefix", UserKind = "user", PrefixKind = "prefix";
 
     private readonly Argument<string?> _kind = new(KindName)
     {
@@ -24,7 +24,7 @@ internal sealed class QuotaSubject
 
     /// <summary>Returns the prefix from the arguments <c>prefix PREFIX</c>, or null if the command was not given them.</summary>
     public static string? PrefixOf(ParseResult parsed) =>
-        parsed.CommandResult.Command.Arguments is [{ Name: KindName } kind, var name] && WordOf(parsed.CommandResult, kind) == OfPrefix
+        parsed.CommandResult.Command.Arguments is [{ Name: KindName } kind, var name] && WordOf(parsed.CommandResult, kind) == PrefixKind
             ? WordOf(parsed.CommandResult, name)
             : null;
 
@@ -46,8 +46,8 @@ internal sealed class QuotaSubject
 
     public QuotaRequest Of(ParseResult parsed) => parsed.GetValue(_kind) switch
     {
-        OfUser => new(parsed.GetValue(_name), null),
-        OfPrefix => new(null, parsed.GetValue(_name)),
+        UserKind => new(parsed.GetValue(_name), null),
+        PrefixKind => new(null, parsed.GetValue(_name)),
         _ => new(Users(parsed.CommandResult).Subject, parsed.GetValue(_prefix)),
     };
 
@@ -58,7 +58,7 @@ internal sealed class QuotaSubject
         string usage = $"specify the quota: 'dengine quota {given.Command.Name} user NAME' or 'dengine quota {given.Command.Name} prefix PREFIX'";
         (string? kind, bool hasPrefix) = (WordOf(given, _kind), given.GetResult(_prefix) is not null);
         (string? subject, List<string> logins) = Users(given);
-        if (kind is not (null or OfUser or OfPrefix)) return $"found {ScreenText.Quote(kind)}; {usage}";
+        if (kind is not (null or UserKind or PrefixKind)) return $"found {ScreenText.Quote(kind)}; {usage}";
         if (kind is null ? !hasPrefix && subject is null : WordOf(given, _name) is null) return usage;
         return logins.Count > 1 || (kind is not null && hasPrefix)
             ? $"a quota applies to one user or one prefix, and only one --user can be given for authentication; {usage}"

@@ -6,7 +6,7 @@ namespace DEngine.Server.CommandLine.KeyValue;
 
 internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    private const int PieceKeys = 10_000;
+    private const int KeysPerBatch = 10_000;
 
     private readonly Argument<string> _key = new("KEY") { Description = "The key" };
     private readonly Option<bool> _prefix = new("--prefix") { Description = "Delete all keys that begin with KEY, in one revision" };
@@ -33,7 +33,7 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
         if (!parsed.GetValue(_inPieces))
             return SendAsync(cluster, request, cancellationToken);
         return request.Prefix is not null
-            ? DeletePiecesAsync(cluster, request with { Limit = PieceKeys }, cancellationToken)
+            ? DeleteInBatchesAsync(cluster, request with { Limit = KeysPerBatch }, cancellationToken)
             : throw new CommandFailedException(ExitCode.UsageError, "delete: --in-pieces requires --prefix");
     }
 
@@ -52,7 +52,7 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
         cluster.PostAsync("/delete", JsonSerializer.SerializeToUtf8Bytes(request, ApiJson.Default.DeleteRequest), cancellationToken);
 
     /// <returns>One combined response for all batches, or the first error response.</returns>
-    private async Task<ClusterReply> DeletePiecesAsync(ClusterClient cluster, DeleteRequest request, CancellationToken cancellationToken)
+    private async Task<ClusterReply> DeleteInBatchesAsync(ClusterClient cluster, DeleteRequest request, CancellationToken cancellationToken)
     {
         (long deleted, bool isDone) = (0, false);
         try

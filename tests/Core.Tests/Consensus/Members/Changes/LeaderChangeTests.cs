@@ -129,7 +129,7 @@ public sealed class LeaderChangeTests
     public void A_membership_is_reported_when_it_takes_effect_or_is_rolled_back_but_not_for_a_directory_update()
     {
         var n1 = new ScriptedRaft("1 2 3");
-        n1.Append(2, default, 0, Naming(2, 1, "1 2 3 4l?"), Naming(2, 2, "1 2 3 4l"));
+        n1.Append(2, default, 0, MembershipEntry(2, 1, "1 2 3 4l?"), MembershipEntry(2, 2, "1 2 3 4l"));
         Assert.Equal([new MembershipEvent(MembershipStage.InEffect, Parse("1 2 3 4l?"), 1)], n1.EventsOf<MembershipEvent>());
         Assert.NotNull(n1.Raft.ProgressOf(N4));
         n1.Append(3, default, 0, Noop(3, 1));
@@ -165,7 +165,7 @@ public sealed class LeaderChangeTests
     [InlineData("1 2 3l", true)]
     [InlineData("1 2", true)]
     public void A_voter_is_a_recent_replacement_if_it_previously_had_no_vote_or_another_directory(string before, bool hasTakenPlace) =>
-        Assert.Equal(hasTakenPlace, new ScriptedRaft(before, log: [Naming(1, 1, "1 2 3")]).Raft.IsRecentReplacement(N3));
+        Assert.Equal(hasTakenPlace, new ScriptedRaft(before, log: [MembershipEntry(1, 1, "1 2 3")]).Raft.IsRecentReplacement(N3));
 
     [Theory]
     [InlineData("1 2 9", "1 2 3", false, true)]
@@ -177,7 +177,7 @@ public sealed class LeaderChangeTests
     public void A_node_may_be_a_former_member_if_an_earlier_membership_lists_it_or_a_compacted_log_seems_to_lack_a_voter(
         string before, string after, bool isCut, bool mayHaveLeft)
     {
-        var n1 = new ScriptedRaft(before, log: [Naming(1, isCut ? 2 : 1, after)], snapshot: isCut ? new LogPosition(1, 1) : default);
+        var n1 = new ScriptedRaft(before, log: [MembershipEntry(1, isCut ? 2 : 1, after)], snapshot: isCut ? new LogPosition(1, 1) : default);
         Assert.Equal(mayHaveLeft, n1.Raft.MayHaveLeft(new NodeId(9)));
     }
 

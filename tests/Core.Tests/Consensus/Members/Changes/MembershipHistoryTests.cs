@@ -11,8 +11,8 @@ public sealed class MembershipHistoryTests
 
     public MembershipHistoryTests()
     {
-        _history.Append(Naming(1, 20, "1 2"));
-        _history.Append(Naming(1, 30, "1 2 3"));
+        _history.Append(MembershipEntry(1, 20, "1 2"));
+        _history.Append(MembershipEntry(1, 30, "1 2 3"));
     }
 
     [Theory]

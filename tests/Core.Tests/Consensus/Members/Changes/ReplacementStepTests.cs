@@ -71,7 +71,7 @@ public sealed class ReplacementStepTests
     public void A_node_that_has_left_joins_at_the_address_in_the_admin_request_else_its_own_else_the_one_in_the_file(
         string listed, string? reported, string? requested, string? address)
     {
-        ScriptedRaft n1 = new ScriptedRaft("1 2 3", listed, log: [Naming(1, 1, "1 2")]).Lead();
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3", listed, log: [MembershipEntry(1, 1, "1 2")]).Lead();
         n1.Admits(3, Wiped with { Address = reported }, MessageKind.PreVoteRequest);
         Replacement replacement = requested is null ? Replacement.Of(N3, n1.Raft) : new Replacement(N3, isListed: true) { Address = requested };
         Assert.Equal(address is null ? Rejected(ReplacementReason.Unknown) : Made(MembershipTarget.Learner), Advance(n1, replacement));
@@ -83,7 +83,7 @@ public sealed class ReplacementStepTests
     [InlineData("1 2 3l", true)]
     public void Replacing_a_voter_that_responds_from_its_own_directory_is_done_if_it_was_promoted_recently_and_otherwise_rejected(string before, bool isDone)
     {
-        ScriptedRaft n1 = new ScriptedRaft(before, log: [Naming(1, 1, "1 2 3")]).Lead();
+        ScriptedRaft n1 = new ScriptedRaft(before, log: [MembershipEntry(1, 1, "1 2 3")]).Lead();
         n1.RunHeartbeat(3);
         var replacement = new Replacement(N3, isListed: false);
         Assert.Equal(Waits(ReplacementReason.NotHeard), Advance(n1, replacement));
@@ -114,7 +114,7 @@ public sealed class ReplacementStepTests
     [Fact]
     public void A_retried_request_is_done_if_the_replaced_node_has_become_the_leader()
     {
-        ScriptedRaft n1 = new ScriptedRaft("1l 2 3", log: [Naming(1, 1, "1 2 3")]).Lead();
+        ScriptedRaft n1 = new ScriptedRaft("1l 2 3", log: [MembershipEntry(1, 1, "1 2 3")]).Lead();
         Assert.Equal(Done, Advance(n1, Replacement.Of(N1, n1.Raft)));
     }
 

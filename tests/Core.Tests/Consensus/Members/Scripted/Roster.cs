@@ -41,7 +41,7 @@ internal static class Roster
 
     public static Entry Noop(long term, long index) => new(new LogPosition(term, index), EntryKind.Noop, default);
 
-    public static Entry Naming(long term, long index, string members) =>
+    public static Entry MembershipEntry(long term, long index, string members) =>
         new(new LogPosition(term, index), EntryKind.Membership, MembershipFormat.Write(Parse(members)));
 
     private static Member ParseMember(string word)

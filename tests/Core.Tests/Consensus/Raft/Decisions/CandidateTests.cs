@@ -58,7 +58,7 @@ public sealed class CandidateTests
     [InlineData(4, false, 0, Role.Follower, 4)]
     public void A_vote_counts_if_it_is_granted_to_this_directory_in_this_term(long term, bool isGranted, ulong candidate, Role role, long termAfter)
     {
-        RaftNode raft = Start().Stand().Sync().From(2, new VoteResponse(term, isGranted, new NodeIdentity(candidate))).Raft;
+        RaftNode raft = Start().BecomeCandidate().Sync().From(2, new VoteResponse(term, isGranted, new NodeIdentity(candidate))).Raft;
         Assert.Equal((role, termAfter), (raft.Role, raft.Term));
     }
 
@@ -99,7 +99,7 @@ public sealed class CandidateTests
     [InlineData(false, true, EntryKind.Noop)]
     public void A_voter_that_has_accepted_a_loss_makes_the_leader_branch_the_lineage_if_there_is_one(bool hasHistory, bool isLost, EntryKind first)
     {
-        ScriptedRaft node = Start(new() { AreNamed = hasHistory }).Stand().Sync();
+        ScriptedRaft node = Start(new() { AreDirectoriesKnown = hasHistory }).BecomeCandidate().Sync();
         node.From(2, new VoteResponse(3, true, node.Raft.Identity, node.Raft.Membership.IdentityOf(N2), isLost ? 2 : null));
         Assert.Equal(first, node.Raft.Log[4].Kind);
     }
@@ -126,7 +126,7 @@ public sealed class CandidateTests
     [Fact]
     public void A_peer_is_silent_when_it_has_owed_a_pre_candidate_a_response_for_half_a_timeout()
     {
-        ScriptedRaft node = Start(new() { AreNamed = true }).TimeOut()
+        ScriptedRaft node = Start(new() { AreDirectoriesKnown = true }).TimeOut()
             .ReceiveHandshake(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed)).Wait(500);
         Assert.False(node.Raft.IsSilent(N2, node.Now));
         Assert.True(node.Raft.IsSilent(N2, node.Now + OneTick));
@@ -149,7 +149,7 @@ public sealed class CandidateTests
     public void A_pre_candidate_considers_a_peer_wiped_if_it_runs_on_an_empty_directory_instead_of_the_known_one(
         bool isKnown, ulong directory, bool hasHistory, bool isWiped)
     {
-        ScriptedRaft node = Start(new() { AreNamed = isKnown, Directory = 1000 });
+        ScriptedRaft node = Start(new() { AreDirectoriesKnown = isKnown, Directory = 1000 });
         node.ReceiveHandshake(2, new DirectoryStamp(new NodeIdentity(directory), FirstIncarnation, hasHistory ? Formed : default));
         Assert.False(node.Raft.IsWiped(N2));
         Assert.Equal(isWiped, node.TimeOut().Raft.IsWiped(N2));

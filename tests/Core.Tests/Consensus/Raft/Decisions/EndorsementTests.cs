@@ -12,7 +12,7 @@ namespace DEngine.Core.Tests.Raft.Decisions;
 /// </summary>
 public sealed class EndorsementTests
 {
-    private static readonly RaftSetup Named = new() { AreNamed = true };
+    private static readonly RaftSetup Named = new() { AreDirectoriesKnown = true };
 
     [Theory]
     [InlineData("1 2", 4L)]

@@ -19,21 +19,21 @@ public sealed class LossDecisionTests
     [InlineData("1 2 3", "1 2 3", 1001, false)]
     public void A_recovering_node_polls_its_peers_if_it_is_a_member_or_might_campaign(string committed, string logged, ulong directory, bool asks)
     {
-        ScriptedRaft node = Start(Lost with { Members = committed, Logged = (3, logged), AreNamed = true, Directory = directory }).TimeOut();
+        ScriptedRaft node = Start(Lost with { Members = committed, Logged = (3, logged), AreDirectoriesKnown = true, Directory = directory }).TimeOut();
         Assert.Equal(asks ? [2u, 3u] : [], node.Sent.Select(letter => letter.To));
     }
 
     [Fact]
     public void A_recovering_learner_that_was_removed_does_not_poll_its_peers_because_of_a_shorter_candidate()
     {
-        ScriptedRaft node = Rested(Lost with { Members = "(1) 2 3", Logged = (2, "x1 2 3") });
+        ScriptedRaft node = StartAndWaitOneTimeout(Lost with { Members = "(1) 2 3", Logged = (2, "x1 2 3") });
         Assert.Empty(node.From(2, new PreVoteRequest(3, At(1, 2))).TimeOut().Sent);
     }
 
     [Fact]
     public void A_node_reports_that_it_may_lead_if_it_is_a_voter_and_neither_a_stale_copy_nor_abandoned()
     {
-        Assert.Equal(new RecoveryNotice(2, RecoveryStep.Answer, 7, At(2, 3), Lost.Recovery, KnowsLeader: false, MayLead: true), ReportOf(Rested(Lost)));
+        Assert.Equal(new RecoveryNotice(2, RecoveryStep.Answer, 7, At(2, 3), Lost.Recovery, KnowsLeader: false, MayLead: true), ReportOf(StartAndWaitOneTimeout(Lost)));
         Assert.True(ReportOf(Start()).KnowsLeader);
         Assert.False(ReportOf(Start(new() { Members = "(1) 2 3" })).MayLead);
         Assert.False(ReportOf(Start(new() { Recovery = RecoveryReason.Superseded })).MayLead);

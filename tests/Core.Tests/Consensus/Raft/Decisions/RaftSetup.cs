@@ -21,7 +21,7 @@ internal sealed record RaftSetup
     public (long Index, string Members)? Logged { get; init; }
 
     /// <summary>Whether the members know each other's directories and have a lineage.</summary>
-    public bool AreNamed { get; init; }
+    public bool AreDirectoriesKnown { get; init; }
 
     /// <summary>The directory that n1 runs on, or null for the one that the members know, if any.</summary>
     public ulong? Directory { get; init; }

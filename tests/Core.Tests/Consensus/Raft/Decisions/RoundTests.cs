@@ -102,7 +102,7 @@ public sealed class RoundTests
     [InlineData(4000, 500, 750)]
     public void Lease_and_tenure_are_based_on_the_shortest_protection_among_the_members(uint protectsMs, int leaseMs, int tenureMs)
     {
-        ScriptedRaft node = Leading(new() { AreNamed = true })
+        ScriptedRaft node = Leading(new() { AreDirectoriesKnown = true })
             .ReceiveHandshake(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed, ProtectsMs: protectsMs));
         node.Wait(1000).Tick().Confirmed(2);
         Assert.Equal(node.Now + Ms(leaseMs), node.Raft.LeaseUntil);
@@ -141,7 +141,7 @@ public sealed class RoundTests
     private static ScriptedRaft TunedWithPeer(uint protectsMs)
     {
         var tuned = new RaftOptions { HeartbeatInterval = Ms(1000), ElectionTimeoutMin = Ms(5000), ElectionTimeoutMax = Ms(10_000) };
-        return Leading(new() { AreNamed = true, Options = tuned })
+        return Leading(new() { AreDirectoriesKnown = true, Options = tuned })
             .ReceiveHandshake(3, new DirectoryStamp(DirectoryOf(3), FirstIncarnation, Formed, ProtectsMs: protectsMs)).Wait(5000).Tick().Confirmed(2);
     }
 

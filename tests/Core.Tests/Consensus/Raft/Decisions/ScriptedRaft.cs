@@ -36,15 +36,15 @@ internal sealed class ScriptedRaft : INetwork
     private ScriptedRaft(RaftSetup setup)
     {
         Entry[] entries = Entries(1, setup.Log);
-        if (setup.Logged is var (index, logged)) entries[index - 1] = MembersEntry(entries[index - 1].Position, logged, setup.AreNamed);
+        if (setup.Logged is var (index, logged)) entries[index - 1] = MembersEntry(entries[index - 1].Position, logged, setup.AreDirectoriesKnown);
         SnapshotId snapshot = setup.Compacted == 0 ? default : new SnapshotId(entries[setup.Compacted - 1].Position, 1000, 1);
         var log = new RaftLog(start: snapshot.Last);
         foreach (Entry entry in entries[setup.Compacted..]) log.Append(entry.Kind == EntryKind.Command ? entry with { Kind = setup.Kind } : entry);
-        ulong directory = setup.Directory ?? (setup.AreNamed ? DirectoryOf(1).Value : 0);
+        ulong directory = setup.Directory ?? (setup.AreDirectoriesKnown ? DirectoryOf(1).Value : 0);
         var stamp =
             new DirectoryStamp(new NodeIdentity(directory), FirstIncarnation with { Starts = setup.Starts }, HistoryId.None, ProtectsMs: setup.ProtectedMs);
         Raft = new RaftNode(
-            N1, MembersOf(setup.Members, setup.AreNamed, setup.IsInitial), setup.Options, new HardState(setup.Term, new NodeId(setup.VotedFor)), log,
+            N1, MembersOf(setup.Members, setup.AreDirectoriesKnown, setup.IsInitial), setup.Options, new HardState(setup.Term, new NodeId(setup.VotedFor)), log,
             new DeterministicRandom(1), Now, snapshot, setup.Snapshots, setup.Recovery, stamp, setup.Listed is null ? null : MembersOf(setup.Listed),
             setup.Committed);
         Pass();
@@ -74,7 +74,7 @@ internal sealed class ScriptedRaft : INetwork
     public static ScriptedRaft Start(RaftSetup? setup = null) => new(setup ?? new RaftSetup());
 
     /// <summary>Returns the node one election timeout after startup, when it no longer withholds its vote.</summary>
-    public static ScriptedRaft Rested(RaftSetup? setup = null) => Start(setup).Wait(1000);
+    public static ScriptedRaft StartAndWaitOneTimeout(RaftSetup? setup = null) => Start(setup).Wait(1000);
 
     /// <summary>Returns the node as a leader whose first entry, by default 3:4, is on every disk.</summary>
     public static ScriptedRaft Leading(RaftSetup? setup = null)
@@ -141,7 +141,7 @@ internal sealed class ScriptedRaft : INetwork
     }
 
     /// <summary>Makes the node a candidate whose vote is not durable yet.</summary>
-    public ScriptedRaft Stand()
+    public ScriptedRaft BecomeCandidate()
     {
         TimeOut();
         for (uint peer = 2; Raft.Role == Role.PreCandidate && peer < 10; peer++) From(peer, new PreVoteResponse(Raft.Term + 1, true, Raft.Identity));
@@ -152,7 +152,7 @@ internal sealed class ScriptedRaft : INetwork
     /// <summary>Elects the node. Its first entry is not on any disk yet.</summary>
     public ScriptedRaft Win()
     {
-        Stand().Sync();
+        BecomeCandidate().Sync();
         for (uint peer = 2; !Raft.IsLeader && peer < 10; peer++) From(peer, new VoteResponse(Raft.Term, true, Raft.Identity, KnownAs(peer)));
         Assert.True(Raft.IsLeader);
         return this;

@@ -35,7 +35,7 @@ public sealed class StartAndPassTests
 
     [Fact]
     public void A_node_on_a_directory_that_the_members_do_not_know_reports_that_it_is_replaced_at_startup() =>
-        Assert.Equal([MembershipStage.Replaced], Start(new() { AreNamed = true, Directory = 1001 }).Standings);
+        Assert.Equal([MembershipStage.Replaced], Start(new() { AreDirectoriesKnown = true, Directory = 1001 }).Standings);
 
     [Theory]
     [InlineData(RecoveryReason.UnsyncedLost, true, 3, RecoveryStage.Ended)]
@@ -71,7 +71,7 @@ public sealed class StartAndPassTests
     [InlineData(true)]
     public void A_node_that_turns_out_to_be_a_witness_ends_its_campaign(bool isCandidate)
     {
-        ScriptedRaft node = isCandidate ? Start().Stand() : Start().TimeOut();
+        ScriptedRaft node = isCandidate ? Start().BecomeCandidate() : Start().TimeOut();
         node.Raft.OnStateOpened(isCheckpoint: false, lacksData: true);
         Assert.Equal(Role.Follower, node.Pass().Raft.Role);
     }
@@ -122,7 +122,7 @@ public sealed class StartAndPassTests
     [InlineData(true, 9)]
     public void An_exclusion_ends_when_the_log_reaches_its_position_or_a_leader_that_knows_the_directory_appends(bool isKnown, long excludedAt)
     {
-        ScriptedRaft node = Start(new() { AreNamed = isKnown, Directory = 1000 });
+        ScriptedRaft node = Start(new() { AreDirectoriesKnown = isKnown, Directory = 1000 });
         Assert.Equal([MembershipStage.Replaced], node.From(3, new IdentityNotice(2, new NodeIdentity(77), default, At(2, excludedAt))).Standings);
         Assert.Equal([MembershipStage.Recognised], node.Append(2, At(2, 3), 0, Entries(4, 2)).Standings);
     }
@@ -130,10 +130,10 @@ public sealed class StartAndPassTests
     [Fact]
     public void A_log_that_has_lost_an_entry_stops_the_node_with_the_most_serious_violated_invariant()
     {
-        Assert.Contains("(C2)", BrokenByCut(Start(new() { Committed = 3 })));
-        Assert.Contains("(D1)", BrokenByCut(Start()));
-        Assert.Contains("the index that matches the leader's log does not exceed", BrokenByCut(Start().Append(2, At(2, 3), 0, Entries(4, 2))));
-        Assert.Contains("a peer's next index is at most one past the leader's last index", BrokenByCut(Leading().Propose()));
+        Assert.Contains("(C2)", ViolationAfterLosingLastEntry(Start(new() { Committed = 3 })));
+        Assert.Contains("(D1)", ViolationAfterLosingLastEntry(Start()));
+        Assert.Contains("the index that matches the leader's log does not exceed", ViolationAfterLosingLastEntry(Start().Append(2, At(2, 3), 0, Entries(4, 2))));
+        Assert.Contains("a peer's next index is at most one past the leader's last index", ViolationAfterLosingLastEntry(Leading().Propose()));
     }
 
     [Fact]
@@ -182,7 +182,7 @@ public sealed class StartAndPassTests
         Assert.All(inputs, input => Assert.Contains("the monotonic clock never goes backward", Assert.Throws<InvariantViolationException>(input).Message));
     }
 
-    private static string BrokenByCut(ScriptedRaft node)
+    private static string ViolationAfterLosingLastEntry(ScriptedRaft node)
     {
         node.Raft.Log.TruncateFrom(node.Raft.Log.LastIndex);
         return Assert.Throws<InvariantViolationException>(node.Pass).Message;

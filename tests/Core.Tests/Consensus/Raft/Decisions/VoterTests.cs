@@ -17,19 +17,19 @@ public sealed class VoterTests
     private const string NotCounting = "this node does not count toward a quorum, or is recovering";
     private const string Protecting = "this node is the leader, has recently heard from a leader, or has just started";
     private const string Behind = "the candidate's log is behind";
-    private const string Given = "this node has already voted, or the request was addressed to a different data directory";
+    private const string AlreadyVoted = "this node has already voted, or the request was addressed to a different data directory";
 
     [Theory]
     [InlineData(6, 3, 0, null)]
     [InlineData(6, 3, 3, null)]
     [InlineData(5, 3, 0, null)]
     [InlineData(5, 3, 2, null)]
-    [InlineData(5, 3, 3, Given)]
+    [InlineData(5, 3, 3, AlreadyVoted)]
     [InlineData(4, 3, 0, TermOver)]
     [InlineData(6, 2, 0, Behind)]
     public void A_pre_vote_gets_the_response_that_the_vote_would_and_changes_nothing(long term, long last, uint votedFor, string? rejection)
     {
-        ScriptedRaft node = Rested(new() { Term = 5, VotedFor = votedFor });
+        ScriptedRaft node = StartAndWaitOneTimeout(new() { Term = 5, VotedFor = votedFor });
         TimeSpan deadline = node.Raft.NextDeadline;
         node.From(2, new PreVoteRequest(term, At(2, last)));
         Assert.Equal([new PreVoteResponse(rejection is null ? term : 5, rejection is null)], node.SentTo<object>(2));
@@ -41,7 +41,7 @@ public sealed class VoterTests
     [InlineData(6, 3, 3, null)]
     [InlineData(5, 3, 0, null)]
     [InlineData(5, 3, 2, null)]
-    [InlineData(5, 3, 3, Given)]
+    [InlineData(5, 3, 3, AlreadyVoted)]
     [InlineData(4, 3, 0, TermOver)]
     [InlineData(6, 2, 0, Behind)]
     public void A_vote_waits_for_the_disk_and_restarts_the_timer_and_a_rejection_does_neither(long term, long last, uint votedFor, string? rejection)
@@ -57,12 +57,12 @@ public sealed class VoterTests
 
     [Fact]
     public void A_vote_that_is_given_again_is_not_written_again() =>
-        Assert.True(Rested(new() { VotedFor = 2 }).From(2, new VoteRequest(2, At(2, 3), false)).Written.IsEmpty);
+        Assert.True(StartAndWaitOneTimeout(new() { VotedFor = 2 }).From(2, new VoteRequest(2, At(2, 3), false)).Written.IsEmpty);
 
     [Fact]
     public void A_recovering_node_grants_neither_a_pre_vote_nor_a_vote()
     {
-        ScriptedRaft node = Rested(new() { Recovery = RecoveryReason.UnsyncedLost });
+        ScriptedRaft node = StartAndWaitOneTimeout(new() { Recovery = RecoveryReason.UnsyncedLost });
         Assert.Equal(NotCounting, RejectionReason(node.From(2, new PreVoteRequest(3, At(2, 3)))));
         Assert.Equal(NotCounting, RejectionReason(node.From(2, new VoteRequest(3, At(2, 3), false))));
     }
@@ -79,7 +79,7 @@ public sealed class VoterTests
     [InlineData(999, Protecting)]
     [InlineData(1000, null)]
     public void A_leader_is_protected_for_the_shortest_election_timeout_after_its_last_contact(int silentMs, string? rejection) =>
-        Assert.Equal(rejection, RejectionReason(Rested().ReceiveFromLeader().Wait(silentMs).From(3, new PreVoteRequest(3, At(2, 3)))));
+        Assert.Equal(rejection, RejectionReason(StartAndWaitOneTimeout().ReceiveFromLeader().Wait(silentMs).From(3, new PreVoteRequest(3, At(2, 3)))));
 
     [Theory]
     [InlineData("1 2 3", 2, 4999, Protecting)]
@@ -94,15 +94,15 @@ public sealed class VoterTests
 
     [Fact]
     public void No_vote_is_given_in_a_term_whose_leader_is_known() =>
-        Assert.Equal(Given, RejectionReason(Rested().ReceiveFromLeader().Wait(1000).From(3, new VoteRequest(2, At(2, 3), false))));
+        Assert.Equal(AlreadyVoted, RejectionReason(StartAndWaitOneTimeout().ReceiveFromLeader().Wait(1000).From(3, new VoteRequest(2, At(2, 3), false))));
 
     [Theory]
     [InlineData(1000, null)]
-    [InlineData(1001, Given)]
-    [InlineData(0, Given)]
+    [InlineData(1001, AlreadyVoted)]
+    [InlineData(0, AlreadyVoted)]
     public void A_member_grants_and_repeats_a_vote_only_if_the_request_names_its_own_directory(ulong voter, string? rejection)
     {
-        ScriptedRaft node = Rested(new() { AreNamed = true });
+        ScriptedRaft node = StartAndWaitOneTimeout(new() { AreDirectoriesKnown = true });
         var request = new VoteRequest(3, At(2, 3), false, DirectoryOf(2), new NodeIdentity(voter));
         Assert.Equal(rejection, RejectionReason(node.From(2, request)));
         Assert.Equal(rejection, RejectionReason(node.From(2, request)));
@@ -114,11 +114,11 @@ public sealed class VoterTests
         ScriptedRaft node = Start(RaftSetup.Forming);
         var request = new VoteRequest(1, LogPosition.Origin, false, DirectoryOf(2));
         Assert.Null(RejectionReason(node.From(2, request)));
-        Assert.Equal(Given, RejectionReason(node.From(2, request)));
+        Assert.Equal(AlreadyVoted, RejectionReason(node.From(2, request)));
     }
 
     [Theory]
-    [InlineData(0, Given)]
+    [InlineData(0, AlreadyVoted)]
     [InlineData(1000, null)]
     public void A_node_that_knows_of_a_cluster_does_not_help_to_form_another(ulong voter, string? rejection)
     {
@@ -131,7 +131,7 @@ public sealed class VoterTests
     [InlineData(3, 0)]
     public void A_rejected_candidate_that_is_not_a_member_also_gets_an_identity_notice(long last, int notices)
     {
-        ScriptedRaft node = Rested(new() { AreNamed = true }).From(4, new PreVoteRequest(3, At(2, last), DirectoryOf(4), DirectoryOf(1)));
+        ScriptedRaft node = StartAndWaitOneTimeout(new() { AreDirectoriesKnown = true }).From(4, new PreVoteRequest(3, At(2, last), DirectoryOf(4), DirectoryOf(1)));
         Assert.Equal(notices, node.SentTo<IdentityNotice>(4).Length);
     }
 
@@ -170,7 +170,7 @@ public sealed class VoterTests
     public void An_eligible_learner_campaigns_after_a_pre_vote_request_from_a_candidate_with_the_same_members_and_a_shorter_log(
         string members, long term, long last, int ms, ulong asked, ulong directory, bool campaigns)
     {
-        ScriptedRaft node = Start(new() { Members = members, Logged = (2, members), AreNamed = true, Directory = directory });
+        ScriptedRaft node = Start(new() { Members = members, Logged = (2, members), AreDirectoriesKnown = true, Directory = directory });
         node.Wait(ms).From(2, new PreVoteRequest(3, At(term, last), DirectoryOf(2), new NodeIdentity(asked))).TimeOut();
         Assert.Equal(campaigns ? 1 : 0, node.SentTo<PreVoteRequest>(3).Length);
     }
@@ -178,7 +178,7 @@ public sealed class VoterTests
     [Fact]
     public void A_demoted_leader_does_not_campaign_because_of_a_pre_vote_request_from_before_its_leadership()
     {
-        ScriptedRaft node = Rested().From(2, new PreVoteRequest(3, At(1, 2))).Win().Sync().Accepted(2);
+        ScriptedRaft node = StartAndWaitOneTimeout().From(2, new PreVoteRequest(3, At(1, 2))).Win().Sync().Accepted(2);
         node.Change(1, MembershipTarget.Learner).Sync().Accepted(2).Accepted(3);
         Assert.Equal(Role.Follower, node.TimeOut().Raft.Role);
     }

@@ -12,7 +12,7 @@ public sealed class AcceptedLossTests
     public void Voters_do_not_give_up_what_a_learner_holds()
     {
         Cluster cluster = AllVotersLose(2);
-        Rounds(cluster, 4);
+        ExpireVoterTimers(cluster, 4);
         for (uint id = 1; id <= 3; id++)
         {
             Assert.DoesNotContain(RecoveryStage.LossAccepted, cluster[id].Recovery);
@@ -24,9 +24,9 @@ public sealed class AcceptedLossTests
     public void An_operator_gives_up_what_a_learner_holds_and_the_learner_is_abandoned()
     {
         Cluster cluster = AllVotersLose(2);
-        Rounds(cluster, 2);
+        ExpireVoterTimers(cluster, 2);
         for (uint id = 1; id <= 3; id++) cluster[id].AcceptLoss();
-        Rounds(cluster, 4);
+        ExpireVoterTimers(cluster, 4);
         Assert.Contains(Enumerable.Range(1, 3), id => cluster[(uint)id].Raft.IsLeader);
         for (uint id = 1; id <= 3; id++) Assert.Equal(RecoveryStage.Ended, cluster[id].Recovery[^1]);
         Assert.True(cluster[4].Raft.IsAbandoned);
@@ -37,7 +37,7 @@ public sealed class AcceptedLossTests
     {
         Cluster cluster = AllVotersLose(2);
         cluster.Cut(4);
-        Rounds(cluster, 6);
+        ExpireVoterTimers(cluster, 6);
         for (uint id = 1; id <= 3; id++) Assert.DoesNotContain(RecoveryStage.LossAccepted, cluster[id].Recovery);
     }
 
@@ -47,7 +47,7 @@ public sealed class AcceptedLossTests
         Cluster cluster = AllVotersLose(2);
         cluster[4].RestartWithout(3);
         cluster.Mail.Clear();
-        Rounds(cluster, 6);
+        ExpireVoterTimers(cluster, 6);
         for (uint id = 1; id <= 3; id++) Assert.Equal(RecoveryStage.Ended, cluster[id].Recovery[^1]);
     }
 
@@ -57,7 +57,7 @@ public sealed class AcceptedLossTests
         Cluster cluster = Formed(out HistoryId before);
         for (uint id = 1; id <= 3; id++) cluster[id].RestartWithout(1);
         cluster.Mail.Clear();
-        Rounds(cluster, 6);
+        ExpireVoterTimers(cluster, 6);
         ExpectBranch(cluster, before);
     }
 
@@ -105,7 +105,7 @@ public sealed class AcceptedLossTests
     {
         var cluster = new Cluster(3);
         Member leader = cluster.Elect(1);
-        Fill(cluster, leader);
+        CommitThreeEntries(cluster, leader);
         long term = leader.Raft.Term;
         for (uint id = 1; id <= 3; id++) cluster[id].RestartWithout(3);
         cluster.Mail.Clear();
@@ -129,7 +129,7 @@ public sealed class AcceptedLossTests
     {
         var cluster = new Cluster(3, isForming: true);
         Member leader = cluster.Elect(1);
-        Fill(cluster, leader);
+        CommitThreeEntries(cluster, leader);
         history = leader.Raft.Membership.History;
         Assert.True(history.IsFormed);
         return cluster;
@@ -139,14 +139,14 @@ public sealed class AcceptedLossTests
     private static Cluster AllVotersLose(int entries)
     {
         var cluster = new Cluster(4, learners: 1);
-        Fill(cluster, cluster.Elect(1));
+        CommitThreeEntries(cluster, cluster.Elect(1));
         Assert.Equal(4, cluster[4].Raft.CommitIndex);
         for (uint id = 1; id <= 3; id++) cluster[id].RestartWithout(entries);
         cluster.Mail.Clear();
         return cluster;
     }
 
-    private static void Fill(Cluster cluster, Member leader)
+    private static void CommitThreeEntries(Cluster cluster, Member leader)
     {
         for (byte i = 0; i < 3; i++) leader.Propose(i);
         cluster.Run();
@@ -155,7 +155,7 @@ public sealed class AcceptedLossTests
     }
 
     /// <summary>Lets the timer of each voter expire, one after another.</summary>
-    private static void Rounds(Cluster cluster, int times)
+    private static void ExpireVoterTimers(Cluster cluster, int times)
     {
         for (int i = 0; i < times; i++)
         {

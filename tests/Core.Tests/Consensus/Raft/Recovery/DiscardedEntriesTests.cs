@@ -16,7 +16,7 @@ public sealed class DiscardedEntriesTests
     {
         Cluster cluster = WithLoss(out Member leader);
         LogPosition last = cluster[3].Raft.Log.Last;
-        Return(cluster, leader);
+        RestartAndReconnectN3(cluster, leader);
         Assert.True(cluster[3].Raft.IsAbandoned);
         Assert.Equal(last, cluster[3].Raft.Log.Last);
         Assert.Equal([RecoveryStage.Abandoned], cluster[3].Recovery);
@@ -31,7 +31,7 @@ public sealed class DiscardedEntriesTests
         for (byte i = 0; i < 9; i++) leader.Propose(i);
         RunHeartbeat(cluster, leader, 2);
         leader.SaveSnapshot();
-        Return(cluster, leader);
+        RestartAndReconnectN3(cluster, leader);
         Assert.True(cluster[3].Raft.IsAbandoned);
         Assert.Equal(last, cluster[3].Raft.Log.Last);
     }
@@ -43,8 +43,8 @@ public sealed class DiscardedEntriesTests
     public void An_abandoned_node_is_abandoned_again_after_a_restart()
     {
         Cluster cluster = WithLoss(out Member leader);
-        Return(cluster, leader);
-        Return(cluster, leader);
+        RestartAndReconnectN3(cluster, leader);
+        RestartAndReconnectN3(cluster, leader);
         Assert.True(cluster[3].Raft.IsAbandoned);
     }
 
@@ -54,8 +54,8 @@ public sealed class DiscardedEntriesTests
         Cluster cluster = WithLoss(out Member leader);
         RunHeartbeat(cluster, leader, 2);
         for (uint id = 1; id <= 2; id++) cluster[id].RestartWithout(1);
-        Member next = Continue(cluster, leader: 1, accepting: [1, 2]);
-        Return(cluster, next);
+        Member next = AcceptLossAndElect(cluster, leader: 1, accepting: [1, 2]);
+        RestartAndReconnectN3(cluster, next);
         Assert.True(cluster[3].Raft.IsAbandoned);
     }
 
@@ -76,8 +76,8 @@ public sealed class DiscardedEntriesTests
         cluster.Run();
         cluster[1].RestartWithout(1);
         cluster[2].RestartWithout(1);
-        Member leader = Continue(cluster, leader: 2, accepting: [1, 2]);
-        Return(cluster, leader);
+        Member leader = AcceptLossAndElect(cluster, leader: 2, accepting: [1, 2]);
+        RestartAndReconnectN3(cluster, leader);
         Assert.False(cluster[3].Raft.IsAbandoned);
         Assert.Equal(leader.Raft.Log.Last, cluster[3].Raft.Log.Last);
     }
@@ -105,9 +105,9 @@ public sealed class DiscardedEntriesTests
         cluster.Heal();
         cluster.Cut(3);
         cluster.Cut(2);
-        Member leader = Continue(cluster, leader: 5, accepting: [1]);
+        Member leader = AcceptLossAndElect(cluster, leader: 5, accepting: [1]);
         Assert.NotEqual(second.Raft.Membership.History, leader.Raft.Membership.History);
-        Return(cluster, leader);
+        RestartAndReconnectN3(cluster, leader);
         Assert.False(cluster[3].Raft.IsAbandoned);
         Assert.Equal(leader.Raft.Log.Last, cluster[3].Raft.Log.Last);
     }
@@ -189,7 +189,7 @@ public sealed class DiscardedEntriesTests
             held.RemoveWhere(entry => entry.Node == lost && !cluster[lost].Raft.Log.Contains(entry.Entry));
             foreach ((uint node, LogPosition entry) in held)
                 Assert.True(cluster[node].Raft.Log.Contains(entry), $"n{node} has replaced {entry}, which was committed");
-            Note(cluster, nodes, held);
+            RecordCommittedEntries(cluster, nodes, held);
             for (uint other = 1; other <= nodes; other++)
             {
                 if (!cluster[other].Raft.IsAbandoned || !abandoned.Add(other)) continue;
@@ -199,7 +199,7 @@ public sealed class DiscardedEntriesTests
         }
     }
 
-    private static void Note(Cluster cluster, int nodes, HashSet<(uint Node, LogPosition Entry)> held)
+    private static void RecordCommittedEntries(Cluster cluster, int nodes, HashSet<(uint Node, LogPosition Entry)> held)
     {
         for (uint id = 1; id <= nodes; id++)
         {
@@ -230,13 +230,13 @@ public sealed class DiscardedEntriesTests
         cluster.Heal();
         cluster.Cut(3);
         first.RestartWithout(3);
-        leader = Continue(cluster, leader: 2, accepting: [1]);
+        leader = AcceptLossAndElect(cluster, leader: 2, accepting: [1]);
         RunHeartbeat(cluster, leader, 1);
         return cluster;
     }
 
     /// <summary>Makes nodes accept their loss, as an operator would, and then elects a leader.</summary>
-    private static Member Continue(Cluster cluster, uint leader, uint[] accepting)
+    private static Member AcceptLossAndElect(Cluster cluster, uint leader, uint[] accepting)
     {
         foreach (uint node in accepting) cluster[node].AcceptLoss();
         cluster.Mail.Clear();
@@ -244,7 +244,7 @@ public sealed class DiscardedEntriesTests
         return cluster.Elect(leader);
     }
 
-    private static void Return(Cluster cluster, Member leader)
+    private static void RestartAndReconnectN3(Cluster cluster, Member leader)
     {
         cluster[3].Restart();
         cluster[3].Pump();

@@ -134,12 +134,12 @@ public sealed class LogRepairTests
     private static RaftLog Log(params long[] terms)
     {
         var log = new RaftLog(4);
-        foreach (Entry entry in Run(1, terms)) log.Append(entry);
+        foreach (Entry entry in EntriesFrom(1, terms)) log.Append(entry);
         return log;
     }
 
-    private static LogPiece Piece(long first, params long[] terms) => new(Run(first, terms));
+    private static LogPiece Piece(long first, params long[] terms) => new(EntriesFrom(first, terms));
 
-    private static List<Entry> Run(long first, params long[] terms) =>
+    private static List<Entry> EntriesFrom(long first, params long[] terms) =>
         [.. terms.Select((term, i) => new Entry(new LogPosition(term, first + i), EntryKind.Noop, default))];
 }

@@ -203,13 +203,13 @@ public sealed class RecoveryTests
         cluster[2].RestartWithout(1);
         cluster.Mail.Clear();
         cluster.Cut(3);
-        Rounds(cluster, 4);
+        ExpireVoterTimers(cluster, 4);
         Assert.Contains(RecoveryStage.MajorityLost, cluster[1].Recovery);
         Assert.DoesNotContain(RecoveryStage.LossAccepted, cluster[1].Recovery);
         Assert.True(cluster[1].Raft.IsRecovering && cluster[2].Raft.IsRecovering);
 
         cluster.Heal();
-        Rounds(cluster, 6);
+        ExpireVoterTimers(cluster, 6);
         Assert.Contains(RecoveryStage.LossAccepted, cluster[1].Recovery);
         Assert.Equal(RecoveryStage.Ended, cluster[1].Recovery[^1]);
         Assert.Equal(RecoveryStage.Ended, cluster[2].Recovery[^1]);
@@ -227,10 +227,10 @@ public sealed class RecoveryTests
         cluster[2].RestartWithout(1);
         cluster.Mail.Clear();
         cluster.Cut(3);
-        Rounds(cluster, 2);
+        ExpireVoterTimers(cluster, 2);
         cluster[2].AcceptLoss();
         cluster[1].AcceptLoss();
-        Rounds(cluster, 6);
+        ExpireVoterTimers(cluster, 6);
         Assert.Contains(RecoveryStage.LossOrdered, cluster[1].Recovery);
         Assert.Contains(cluster[1].RoleChanges.Concat(cluster[2].RoleChanges), change => change.To == Role.Leader);
         Assert.StartsWith(all[..^2], Cluster.Terms(cluster[1].Raft), StringComparison.Ordinal);
@@ -256,20 +256,20 @@ public sealed class RecoveryTests
         Assert.Equal(RecoveryStage.LossAccepted, cluster[1].Recovery[^1]);
         Assert.Equal(RecoveryStage.LossAccepted, cluster[2].Recovery[^1]);
         cluster.Cut(3);
-        Rounds(cluster, 12);
+        ExpireVoterTimers(cluster, 12);
         Assert.DoesNotContain(Enumerable.Range(1, 2), id => cluster[(uint)id].Raft.IsLeader);
 
         // n3 may only be frozen, so its log is not given up until the admin request names it.
         var rejected = new LossAnswer(LossOutcome.WouldGiveUpMore, new NodeId(3), cluster[3].Raft.Log.Last);
         Assert.Equal(rejected, cluster[1].Raft.AcceptLoss(cluster.Now));
         Assert.Equal(rejected, cluster[2].Raft.AcceptLoss(cluster.Now, new NodeId(1)));
-        Rounds(cluster, 6);
+        ExpireVoterTimers(cluster, 6);
         Assert.DoesNotContain(Enumerable.Range(1, 2), id => cluster[(uint)id].Raft.IsLeader);
 
         Assert.Equal([new NodeId(3)], cluster[1].Raft.MissingMembers);
         cluster[1].AcceptLoss();
         cluster[2].AcceptLoss();
-        Rounds(cluster, 6);
+        ExpireVoterTimers(cluster, 6);
         Assert.Contains(Enumerable.Range(1, 2), id => cluster[(uint)id].Raft.IsLeader);
         for (uint id = 1; id <= 2; id++)
             Assert.Equal([RecoveryStage.LossOrdered, RecoveryStage.MembersMissing, RecoveryStage.Ended], cluster[id].Recovery[^3..]);
@@ -342,7 +342,7 @@ public sealed class RecoveryTests
         TimeSpan end = cluster.Now + (cluster.Options.ElectionTimeoutMax * 2);
         while (cluster.Now < end && leader.Raft.IsLeader) RunHeartbeat(cluster, 1);
         Assert.False(leader.Raft.IsLeader);
-        Rounds(cluster, 8);
+        ExpireVoterTimers(cluster, 8);
         Assert.False(cluster[2].Raft.IsRecovering || cluster[3].Raft.IsRecovering);
     }
 
@@ -355,9 +355,9 @@ public sealed class RecoveryTests
         cluster[1].Restart();
         cluster[2].RestartWithout(1);
         cluster.Mail.Clear();
-        Rounds(cluster, 5);
+        ExpireVoterTimers(cluster, 5);
         Assert.DoesNotContain(RecoveryStage.MembersMissing, cluster[2].Recovery);
-        Rounds(cluster, 10);
+        ExpireVoterTimers(cluster, 10);
         Assert.Equal([RecoveryStage.Began, RecoveryStage.MembersMissing], cluster[2].Recovery);
         Assert.Equal([new NodeId(3)], cluster[2].Raft.MissingMembers);
         cluster.Heal();
@@ -403,7 +403,7 @@ public sealed class RecoveryTests
     }
 
     /// <summary>Lets the election timeout of each voter expire, one after another.</summary>
-    private static void Rounds(Cluster cluster, int times)
+    private static void ExpireVoterTimers(Cluster cluster, int times)
     {
         for (int i = 0; i < times; i++)
         {

@@ -16,11 +16,11 @@ public sealed class SnapshotTests
     [Fact]
     public void A_follower_that_needs_what_was_compacted_gets_a_snapshot_and_then_entries()
     {
-        Cluster cluster = Behind(out Member leader, out SnapshotId snapshot);
+        Cluster cluster = WithLaggingFollower(out Member leader, out SnapshotId snapshot);
         Assert.Equal(7, leader.Raft.Log.FirstIndex);
         cluster.Heal();
         leader.Propose(1);
-        Settle(cluster);
+        RunUntilQuiet(cluster);
         Assert.Equal([snapshot], cluster[3].Installed);
         Assert.Equal(leader.Raft.Log.Last, cluster[3].Raft.Log.Last);
         Assert.Equal(leader.Raft.CommitIndex, cluster[3].Raft.CommitIndex);
@@ -37,9 +37,9 @@ public sealed class SnapshotTests
         Member leader = cluster.Elect(1);
         SnapshotId snapshot = leader.SaveSnapshot();
         cluster.Heal();
-        Settle(cluster);
+        RunUntilQuiet(cluster);
         leader.Propose(9);
-        Settle(cluster);
+        RunUntilQuiet(cluster);
         Assert.Equal([snapshot], cluster[3].Installed);
         Assert.Equal(snapshot.Last, cluster[3].Raft.Log.Base);
         Assert.Equal("4", Cluster.Terms(cluster[3].Raft));
@@ -63,10 +63,10 @@ public sealed class SnapshotTests
     [Fact]
     public void Neither_an_older_snapshot_nor_a_repeated_one_rolls_back_committed_entries()
     {
-        Cluster cluster = Behind(out Member leader, out SnapshotId snapshot);
+        Cluster cluster = WithLaggingFollower(out Member leader, out SnapshotId snapshot);
         cluster.Heal();
         leader.Propose(1);
-        Settle(cluster);
+        RunUntilQuiet(cluster);
         Member follower = cluster[3];
         long commit = follower.Raft.CommitIndex;
         foreach (SnapshotId late in new[] { snapshot, snapshot with { Last = new LogPosition(1, 3) } })
@@ -82,7 +82,7 @@ public sealed class SnapshotTests
     [Fact]
     public void A_transfer_resumes_where_it_stopped_when_the_follower_restarts()
     {
-        Cluster cluster = Behind(out Member leader, out _);
+        Cluster cluster = WithLaggingFollower(out Member leader, out _);
         cluster.Heal();
         cluster.RunHeartbeat(1);
         Deliver(cluster, letters: 14);
@@ -90,7 +90,7 @@ public sealed class SnapshotTests
         Assert.InRange(sent, 200, 900);
         cluster[3].Restart();
         cluster.Mail.Clear();
-        Settle(cluster);
+        RunUntilQuiet(cluster);
         Assert.Single(cluster[3].Installed);
         Assert.InRange(leader.SnapshotBytesSent, Member.SnapshotBytes, Member.SnapshotBytes + 200);
     }
@@ -98,7 +98,7 @@ public sealed class SnapshotTests
     [Fact]
     public void A_follower_that_goes_silent_is_asked_again_and_not_flooded()
     {
-        Cluster cluster = Behind(out Member leader, out _);
+        Cluster cluster = WithLaggingFollower(out Member leader, out _);
         cluster.Heal();
         cluster.RunHeartbeat(1);
         Deliver(cluster, letters: 6);
@@ -111,21 +111,21 @@ public sealed class SnapshotTests
 
         Assert.InRange(leader.SnapshotBytesSent, 0, 400);
         cluster.Heal();
-        Settle(cluster);
+        RunUntilQuiet(cluster);
         Assert.Single(cluster[3].Installed);
     }
 
     [Fact]
     public void A_newer_snapshot_replaces_one_that_is_gone()
     {
-        Cluster cluster = Behind(out Member leader, out SnapshotId first);
+        Cluster cluster = WithLaggingFollower(out Member leader, out SnapshotId first);
         cluster.Heal();
         cluster.RunHeartbeat(1);
         Deliver(cluster, letters: 10);
         Assert.Equal(first, Progress(leader, 3).Transfer!.Snapshot);
         cluster.Cut(3);
         leader.Propose(5);
-        Settle(cluster);
+        RunUntilQuiet(cluster);
         SnapshotId second = leader.SaveSnapshot();
         Assert.Equal(first.Last, leader.Raft.Log.Base);
         leader.SnapshotsAreGone = true;
@@ -133,14 +133,14 @@ public sealed class SnapshotTests
         for (int i = 0; i < 8; i++) cluster.RunHeartbeat(1);
         cluster.Run();
         leader.SnapshotsAreGone = false;
-        Settle(cluster);
+        RunUntilQuiet(cluster);
         Assert.Equal(second, Assert.Single(cluster[3].Installed));
     }
 
     [Fact]
     public void Entries_after_a_snapshot_in_transit_are_retained_and_then_released()
     {
-        Cluster cluster = Behind(out Member leader, out SnapshotId first);
+        Cluster cluster = WithLaggingFollower(out Member leader, out SnapshotId first);
         cluster.Heal();
         cluster.RunHeartbeat(1);
         Deliver(cluster, letters: 8);
@@ -149,7 +149,7 @@ public sealed class SnapshotTests
         Assert.Equal(first, Progress(leader, 3).Transfer!.Snapshot);
         leader.SaveSnapshot();
         Assert.Equal(first.Last, leader.Raft.Log.Base);
-        Settle(cluster);
+        RunUntilQuiet(cluster);
         Assert.Equal(first, Assert.Single(cluster[3].Installed));
         leader.Pump();
         Assert.Equal(leader.Raft.Snapshot.Last, leader.Raft.Log.Base);
@@ -184,7 +184,7 @@ public sealed class SnapshotTests
     public void A_snapshot_transfer_keeps_to_its_rate_limit()
     {
         var policy = new SnapshotPolicy { RetainedEntries = 0, ChunkBytes = 100, WindowBytes = 1000, BytesPerSecondMax = 1000 };
-        Cluster cluster = Behind(out Member leader, out _, policy);
+        Cluster cluster = WithLaggingFollower(out Member leader, out _, policy);
         cluster.Heal();
         cluster.RunHeartbeat(1);
         cluster.Run();
@@ -228,10 +228,10 @@ public sealed class SnapshotTests
     [Fact]
     public void Bytes_that_were_read_for_an_earlier_term_are_not_sent()
     {
-        Cluster cluster = Behind(out Member leader, out SnapshotId snapshot);
+        Cluster cluster = WithLaggingFollower(out Member leader, out SnapshotId snapshot);
         leader.SnapshotReadsHang = true;
         cluster.Heal();
-        Settle(cluster);
+        RunUntilQuiet(cluster);
         var read = new SnapshotRequest.Read(new NodeId(3), leader.Raft.Term, snapshot, Offset: 0, Length: 100);
         Assert.False(leader.Raft.MaySendSnapshot(read with { Term = read.Term - 1 }, read.Length, cluster.Now));
         Assert.True(leader.Raft.MaySendSnapshot(read, read.Length, cluster.Now));
@@ -259,7 +259,7 @@ public sealed class SnapshotTests
     [Fact]
     public void A_leader_that_cannot_read_its_snapshot_hands_over()
     {
-        Cluster cluster = Behind(out Member leader, out _);
+        Cluster cluster = WithLaggingFollower(out Member leader, out _);
         leader.SnapshotReadsHang = true;
         cluster.Heal();
         for (TimeSpan passed = default; passed < cluster.Options.ElectionTimeoutMax * 3 && leader.Raft.IsLeader; passed += cluster.Options.HeartbeatInterval)
@@ -313,13 +313,13 @@ public sealed class SnapshotTests
     }
 
     /// <summary>Follower 3 has been cut off while five entries were committed, and the leader has kept none of them.</summary>
-    private static Cluster Behind(out Member leader, out SnapshotId snapshot, SnapshotPolicy? policy = null)
+    private static Cluster WithLaggingFollower(out Member leader, out SnapshotId snapshot, SnapshotPolicy? policy = null)
     {
         var cluster = new Cluster(3, snapshots: policy);
         leader = cluster.Elect(1);
         cluster.Cut(3);
         for (byte i = 0; i < 5; i++) leader.Propose(i);
-        Settle(cluster);
+        RunUntilQuiet(cluster);
         snapshot = leader.SaveSnapshot();
         return cluster;
     }
@@ -335,7 +335,7 @@ public sealed class SnapshotTests
     }
 
     /// <summary>Sends heartbeats until everything that was lost has been requested again.</summary>
-    private static void Settle(Cluster cluster)
+    private static void RunUntilQuiet(Cluster cluster)
     {
         for (TimeSpan passed = default; passed < SilenceTimeout * 3; passed += cluster.Options.HeartbeatInterval)
         {

@@ -130,7 +130,7 @@ public sealed class StaleCopyTests
     private static Cluster WithForgottenEntry(int starts)
     {
         Cluster cluster = Formed();
-        cluster[3].TakeImage();
+        cluster[3].CopyDirectory();
         cluster[3].Restart();
         cluster[3].Pump();
         cluster.RunHeartbeat(1);

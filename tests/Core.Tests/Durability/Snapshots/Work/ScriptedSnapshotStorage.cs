@@ -26,7 +26,7 @@ internal sealed class ScriptedSnapshotStorage : ISnapshotStorage
     /// <summary>Maps the number of bytes requested to the result of the read.</summary>
     public Func<int, int> OnRead { get; set; } = length => length;
 
-    public ScrubStep Found { get; set; }
+    public ScrubStep ScrubResult { get; set; }
 
     /// <summary>Returns and clears the recorded calls.</summary>
     public string TakeCalls()
@@ -44,64 +44,64 @@ internal sealed class ScriptedSnapshotStorage : ISnapshotStorage
 
     public void SetAside(SnapshotId snapshot) => throw new NotSupportedException("Only a start falls back.");
 
-    public void Remove(SnapshotId snapshot) => Note($"remove {snapshot.Last.Index}");
+    public void Remove(SnapshotId snapshot) => RecordCall($"remove {snapshot.Last.Index}");
 
     public void BeginWrite(LogPosition last, FeatureLevel level = default)
     {
         _writing = last;
-        Note($"begin {last.Index} at {level}");
+        RecordCall($"begin {last.Index} at {level}");
     }
 
-    public void Write(SnapshotSection section, ReadOnlySpan<byte> piece) => Note($"write {section} {piece.Length}");
+    public void Write(SnapshotSection section, ReadOnlySpan<byte> piece) => RecordCall($"write {section} {piece.Length}");
 
     public SnapshotId FinishWrite()
     {
-        Note("finish");
+        RecordCall("finish");
         return new SnapshotId(_writing, 100, 7);
     }
 
-    public void DropWrite() => Note("drop");
+    public void DropWrite() => RecordCall("drop");
 
     public int Read(SnapshotId snapshot, long offset, Span<byte> bytes)
     {
-        Note($"read {bytes.Length} at {offset}");
+        RecordCall($"read {bytes.Length} at {offset}");
         bytes.Fill(9);
         return OnRead(bytes.Length);
     }
 
     public ScrubStep Scrub(int bytesMax)
     {
-        Note($"scrub {bytesMax}");
-        return Found;
+        RecordCall($"scrub {bytesMax}");
+        return ScrubResult;
     }
 
     public long BeginReceive(SnapshotId snapshot)
     {
-        Note($"expect {snapshot.Last.Index}");
+        RecordCall($"expect {snapshot.Last.Index}");
         return ReceivedBefore;
     }
 
-    public void Receive(ReadOnlySpan<byte> bytes) => Note($"receive {bytes.Length}");
+    public void Receive(ReadOnlySpan<byte> bytes) => RecordCall($"receive {bytes.Length}");
 
     public SnapshotCheck FinishReceive(SnapshotRestore restore)
     {
-        Note("check");
+        RecordCall("check");
         return Check(restore);
     }
 
-    public void Keep(SnapshotId snapshot) => Note($"keep {snapshot.Last.Index}");
+    public void Keep(SnapshotId snapshot) => RecordCall($"keep {snapshot.Last.Index}");
 
-    public void DropReceivedBefore(long index) => Note($"drop parts before {index}");
+    public void DropReceivedBefore(long index) => RecordCall($"drop parts before {index}");
 
-    public void MakeRoom() => Note("make room");
+    public void MakeRoom() => RecordCall("make room");
 
-    public void Retain(int count) => Note($"retain {count}");
+    public void Retain(int count) => RecordCall($"retain {count}");
 
     public void Dispose()
     {
     }
 
-    private void Note(string call)
+    private void RecordCall(string call)
     {
         _calls.Add(call);
         if (FullAt is not null && call.StartsWith(FullAt, StringComparison.Ordinal)) throw new DiskFullException("No room.");

@@ -109,10 +109,10 @@ public sealed partial class SnapshotStepTests
     {
         _storage.FullAt = "check";
         Assert.Equal(new SnapshotResult.Stored(Sent, 100) { IsFull = true }, Do(Store(Sent, 0, 100)));
-        Assert.Equal(0, _machine.Held);
+        Assert.Equal(0, _machine.OpenCopies);
         _storage.FullAt = null;
         Assert.IsType<SnapshotResult.Received>(Do(Store(Sent, 100, 0)));
-        Assert.Equal(("check", 1), (_storage.TakeCalls(), _machine.Held));
+        Assert.Equal(("check", 1), (_storage.TakeCalls(), _machine.OpenCopies));
     }
 
     [Theory]
@@ -130,7 +130,7 @@ public sealed partial class SnapshotStepTests
         };
         SnapshotResult expected = lacksData && !mayLackData ? new SnapshotResult.NotAgreed(Sent) : new SnapshotResult.Stored(Sent, 0) { Problem = "useless" };
         Assert.Equal(expected, Do(Store(Sent, 0, 100) with { MayLackData = mayLackData }));
-        Assert.Equal(0, _machine.Held);
+        Assert.Equal(0, _machine.OpenCopies);
         Assert.Equal("retain 2, expect 20, receive 10", CallsFor(Store(Sent, 0, 10)));
     }
 

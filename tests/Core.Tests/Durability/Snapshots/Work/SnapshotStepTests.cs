@@ -49,7 +49,7 @@ public sealed partial class SnapshotStepTests : IDisposable
         Assert.Equal((true, mayUseReserve), (_work.IsSaving, _storage.MayUseReserve));
         Assert.Equal(new SnapshotResult.Saved(new SnapshotId(new LogPosition(1, 1), 100, 7)), Assert.Single(Run()));
         Assert.Equal($"{before}, {WholeSave}, retain 2, drop parts before 1", _storage.TakeCalls());
-        Assert.Equal((false, 0), (_work.IsSaving, _machine.Held));
+        Assert.Equal((false, 0), (_work.IsSaving, _machine.OpenCopies));
     }
 
     /// <summary>A peer that has lost many values requests them continuously.</summary>
@@ -105,7 +105,7 @@ public sealed partial class SnapshotStepTests : IDisposable
         _storage.FullAt = call;
         Assert.Equal(new SnapshotResult.NotSaved(), Do(Save()));
         Assert.EndsWith(", drop, make room", _storage.TakeCalls(), StringComparison.Ordinal);
-        Assert.Equal(0, _machine.Held);
+        Assert.Equal(0, _machine.OpenCopies);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed partial class SnapshotStepTests : IDisposable
         _driver.Send(0, 0, Parts.Bytes("unfit"));
         Assert.Equal(new SnapshotResult.NotSaved("It is unfit."), Do(Save()));
         Assert.EndsWith("write State 3, drop", _storage.TakeCalls(), StringComparison.Ordinal);
-        Assert.Equal(0, _machine.Held);
+        Assert.Equal(0, _machine.OpenCopies);
     }
 
     [Fact]
@@ -147,9 +147,9 @@ public sealed partial class SnapshotStepTests : IDisposable
     public void The_scrub_keeps_its_pace_and_notifies_the_node_only_of_a_snapshot_that_it_must_replace(bool isCorrupted)
     {
         Assert.Equal(TimeSpan.FromSeconds(61), _work.NextScrubAt);
-        _storage.Found = new ScrubStep(200, EndsPass: false, Damage: "somewhere", DamagedSnapshot: isCorrupted ? Sent : default);
-        Assert.Equal(_storage.Found, _work.Scrub(TimeSpan.FromSeconds(70), out SnapshotResult? result));
-        Assert.Equal(isCorrupted ? new SnapshotResult.Scrubbed(_storage.Found) : null, result);
+        _storage.ScrubResult = new ScrubStep(200, EndsPass: false, Damage: "somewhere", DamagedSnapshot: isCorrupted ? Sent : default);
+        Assert.Equal(_storage.ScrubResult, _work.Scrub(TimeSpan.FromSeconds(70), out SnapshotResult? result));
+        Assert.Equal(isCorrupted ? new SnapshotResult.Scrubbed(_storage.ScrubResult) : null, result);
         Assert.Equal(("scrub 500", TimeSpan.FromSeconds(72)), (_storage.TakeCalls(), _work.NextScrubAt));
     }
 

@@ -12,12 +12,12 @@ namespace DEngine.Etcd.Services.Keys;
 /// </summary>
 internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext context)
 {
-    private StreamedResponse? _long;
+    private StreamedResponse? _streamed;
 
     /// <summary>The revision for the header of the transaction's next operation.</summary>
     private long _revision;
 
-    private StreamedResponse Long => _long ??= new StreamedResponse(scope.Pool);
+    private StreamedResponse Streamed => _streamed ??= new StreamedResponse(scope.Pool);
 
     /// <summary>Converts an entry without copying its bytes, which the store never changes.</summary>
     public static KeyValue KeyValueOf(KeyValueEntry entry) => new()
@@ -43,7 +43,7 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     {
         if (page.Unread is not { } unread) return RangeOf(page.Entries, page.More, page.Count);
         RangeResponse rpcResponse = ReadFullRange(request, unread, page.Count);
-        _long?.AttachTo(context, isWrite: false);
+        _streamed?.AttachTo(context, isWrite: false);
         return rpcResponse;
     }
 
@@ -51,22 +51,22 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     public Rpc.TxnResponse Txn(TxnRequest request, TxnResult result, bool isWrite)
     {
         // The reply does not contain the store's revision before the transaction. The revision just below the transaction's own shows the same state.
-        _revision = Changes(result) ? result.StoreRevision - 1 : result.StoreRevision;
+        _revision = HasChanges(result) ? result.StoreRevision - 1 : result.StoreRevision;
         Rpc.TxnResponse rpcResponse = Branch(request, result);
-        _long?.AttachTo(context, isWrite);
+        _streamed?.AttachTo(context, isWrite);
         return rpcResponse;
     }
 
-    private static bool Changes(TxnResult result) =>
+    private static bool HasChanges(TxnResult result) =>
         result.Responses.Any(
-            static response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && Changes(nested)));
+            static response => response.Kind == TxnResponseKind.Put || response.Deleted > 0 || (response.Nested is { } nested && HasChanges(nested)));
 
     /// <summary>
     /// Adds a list that is read from the store as it is sent. A page that the store's limits have truncated is returned unread, and its list continues to the
     /// end of the range.
     /// </summary>
     private ListPart AddEntries(IMessage owner, int field, UnreadPage unread, long countMax = long.MaxValue) =>
-        Long.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(scope, unread.Query, context.CancellationToken), countMax);
+        Streamed.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(scope, unread.Query, context.CancellationToken), countMax);
 
     private RangeResponse ReadFullRange(RangeRequest request, UnreadPage unread, long? count)
     {

@@ -63,12 +63,12 @@ internal sealed record QueuedKey(byte[] Key, long CreateRevision, long Lease)
 
     /// <remarks>A stopping node cancels only the wait for other keys, so a lock that is free is still acquired.</remarks>
     /// <returns>True if the key is the first, or false if the queue must be read again.</returns>
-    private async Task<bool> WaitOnceAsync(EtcdCall call, LockQueue queue, CancellationToken left, CancellationToken cancellationToken)
+    private async Task<bool> WaitOnceAsync(EtcdCall call, LockQueue queue, CancellationToken disconnected, CancellationToken cancellationToken)
     {
         try
         {
             Txn look = Txn.If(Exists).Then(Txn.Get(queue.Keys, LockQueue.PredecessorOf(CreateRevision)));
-            TxnResult seen = await call.Store.CommitAsync(look, ReadConsistency.Linearizable, left).ConfigureAwait(false);
+            TxnResult seen = await call.Store.CommitAsync(look, ReadConsistency.Linearizable, disconnected).ConfigureAwait(false);
             if (!seen.Succeeded) throw new RpcException(new Status(StatusCode.Unknown, "mutex: session is expired"));
             if (seen.Responses[0].Entry is not { } predecessor) return true;
             await call.Store.WatchAsync(predecessor.Key, new KeyWatchOptions { FromRevision = seen.Revision + 1, SkipPuts = true }, cancellationToken)

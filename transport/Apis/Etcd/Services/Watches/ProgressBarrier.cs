@@ -50,7 +50,7 @@ internal sealed class ProgressBarrier
     /// <summary>
     /// Completes when a watch may send a revision. The store must have reached that revision, and the watch must have nothing earlier left to send.
     /// </summary>
-    public Task PassAsync(StreamedWatch watch, long revision)
+    public Task WaitToSendAsync(StreamedWatch watch, long revision)
     {
         lock (_gate)
         {

@@ -206,7 +206,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     /// <summary>Sends the revisions that were read, as far as a pending progress request allows. They share one turn and one flush.</summary>
     private async Task SendReadAsync()
     {
-        await progress.PassAsync(this, _unsent.Peek().Revision).ConfigureAwait(false);
+        await progress.WaitToSendAsync(this, _unsent.Peek().Revision).ConfigureAwait(false);
 
         // A header has the revision of its response's last event, not the store's, because some clients resume after it.
         ResponseHeader header = call.Header(0);
@@ -248,7 +248,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         long revision = batches.Current.Revision;
 
         // This wait must come before taking the turn, because the progress response needs the turn too.
-        await progress.PassAsync(this, revision).ConfigureAwait(false);
+        await progress.WaitToSendAsync(this, revision).ConfigureAwait(false);
         await output.TakeTurnAsync().ConfigureAwait(false);
         try
         {
@@ -295,7 +295,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     {
         long revision = Math.Min(position, call.Keys.Revision);
         if (BeginsAfter(revision)) return;
-        await progress.PassAsync(this, revision).ConfigureAwait(false);
+        await progress.WaitToSendAsync(this, revision).ConfigureAwait(false);
         await output.SendAsync(new WatchResponse { Header = call.Header(revision), WatchId = id }).ConfigureAwait(false);
     }
 }

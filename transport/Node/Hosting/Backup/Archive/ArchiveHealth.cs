@@ -16,10 +16,10 @@ internal sealed class ArchiveHealth(LoopCounters counters, string location, long
     /// <summary>How many seconds a long job that has not failed may be overdue before it is reported.</summary>
     private const long SlowSeconds = 3600;
 
-    private static readonly Type[] Needed = [typeof(ArchiveJob.Run), typeof(ArchiveJob.Gap), typeof(ArchiveJob.Full), typeof(ArchiveJob.Survey)];
+    private static readonly Type[] JobsNeededForRestore = [typeof(ArchiveJob.Run), typeof(ArchiveJob.Gap), typeof(ArchiveJob.Full), typeof(ArchiveJob.Survey)];
 
     /// <summary>The failure of a job that a restore depends on, or null if none has failed.</summary>
-    private string? Failure => Needed.Select(failureOf).FirstOrDefault(static text => text is not null);
+    private string? Failure => JobsNeededForRestore.Select(failureOf).FirstOrDefault(static text => text is not null);
 
     /// <param name="obstacle">The reason why no node writes the archive at all, or null if some node should be writing it.</param>
     /// <returns>A description of the problem, or null if there is none.</returns>

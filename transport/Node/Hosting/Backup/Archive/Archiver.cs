@@ -68,7 +68,7 @@ internal sealed class Archiver : IArchivePort, IDisposable
             try
             {
                 if (job is ArchiveJob.Full full) WriteFull(full);
-                else Do(job);
+                else RunJob(job);
             }
 #pragma warning disable CA1031 // An archive failure must not stop the node. The callback identifies the failures that concern the node's own state.
             catch (Exception error)
@@ -81,7 +81,7 @@ internal sealed class Archiver : IArchivePort, IDisposable
         }
     }
 
-    private void Do(ArchiveJob job)
+    private void RunJob(ArchiveJob job)
     {
         if (job is not ArchiveJob.Survey) _guard.Admit(job);
         ArchiveWork.Do(_archive, job);

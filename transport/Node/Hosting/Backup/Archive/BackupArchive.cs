@@ -14,7 +14,7 @@ public sealed class BackupArchive : IDisposable
     /// <summary>The maximum number of changes by which a replay may be ahead of their reader.</summary>
     private const int WaitingChangesMax = 1024;
 
-    private readonly IArchive _place;
+    private readonly IArchive _storage;
     private readonly Lazy<ArchiveReader> _reader;
     private CancellationToken _cancellation;
 
@@ -25,8 +25,8 @@ public sealed class BackupArchive : IDisposable
     public BackupArchive(string location, EngineServices? services = null)
     {
         ArgumentNullException.ThrowIfNull(location);
-        (_place, Services) = (ArchiveLocation.Open(location, services), services);
-        _reader = new(() => new ArchiveReader(_place, EncryptionKeyPath is null ? null : KeyFile.Read(EncryptionKeyPath), OnWarning),
+        (_storage, Services) = (ArchiveLocation.Open(location, services), services);
+        _reader = new(() => new ArchiveReader(_storage, EncryptionKeyPath is null ? null : KeyFile.Read(EncryptionKeyPath), OnWarning),
             LazyThreadSafetyMode.PublicationOnly);
     }
 
@@ -48,7 +48,7 @@ public sealed class BackupArchive : IDisposable
     /// </summary>
     public Action<string>? OnWarning { get; init; }
 
-    internal EncryptedArchive Files => _reader.Value.FilesUntil(_cancellation);
+    internal EncryptedArchive Files => _reader.Value.CreateCancellableView(_cancellation);
 
     internal EngineServices? Services { get; }
 
@@ -162,7 +162,7 @@ public sealed class BackupArchive : IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _place.Dispose();
+    public void Dispose() => _storage.Dispose();
 
     /// <summary>Runs work on a dedicated thread, because work on an archive blocks for a long time.</summary>
     internal static Task<T> RunAsync<T>(Func<T> work) =>

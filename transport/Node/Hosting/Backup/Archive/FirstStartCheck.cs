@@ -26,7 +26,7 @@ internal sealed partial class FirstStartCheck(DEngineOptions options, EngineServ
     /// values only to pods whose node is not running. So the pod must exit before it can receive corrected values.
     /// </summary>
     /// <exception cref="FirstStartRejectedException">The archive has a later state, or cannot be listed.</exception>
-    public void ThrowIfLater(FirstStart start)
+    public void ThrowIfArchiveIsNewer(FirstStart start)
     {
         ArchiveFile? later;
         try

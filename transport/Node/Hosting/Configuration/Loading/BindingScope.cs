@@ -9,20 +9,20 @@ namespace DEngine.Configuration.Loading;
 /// <param name="path">The field's full path, or an empty string at the top level.</param>
 internal sealed class BindingScope(ConfigurationDiagnostics ledger, string source, bool hasLines, string path)
 {
-    public ConfigurationDiagnostics Ledger { get; } = ledger;
+    public ConfigurationDiagnostics Diagnostics { get; } = ledger;
 
     public string Path { get; } = path;
 
-    public BindingScope Field(string name) => new(Ledger, source, hasLines, Path.Length == 0 ? name : $"{Path}.{name}");
+    public BindingScope Field(string name) => new(Diagnostics, source, hasLines, Path.Length == 0 ? name : $"{Path}.{name}");
 
-    public BindingScope Item(int index) => new(Ledger, source, hasLines, $"{Path}[{index}]");
+    public BindingScope Item(int index) => new(Diagnostics, source, hasLines, $"{Path}[{index}]");
 
-    public void Given(TomlPosition position) => Ledger.Given(Path, OriginAt(position));
+    public void RecordOrigin(TomlPosition position) => Diagnostics.RecordOrigin(Path, OriginAt(position));
 
     public void Report(TomlPosition position, string found, string allowed)
     {
-        Ledger.MarkUnusable(Path);
-        Ledger.Report(OriginAt(position), Path, found, allowed);
+        Diagnostics.MarkUnusable(Path);
+        Diagnostics.Report(OriginAt(position), Path, found, allowed);
     }
 
     private ConfigurationOrigin OriginAt(TomlPosition position) => new(source, hasLines ? position.Line : null);

@@ -13,7 +13,7 @@ internal static class ConfigurationBinder
         BindGiven(fields, table, target, scope, given);
         foreach (ConfigurationField<T> field in fields)
         {
-            if (field.IsRequired && !given.Contains(field.Path) && !scope.Ledger.IsIncomplete)
+            if (field.IsRequired && !given.Contains(field.Path) && !scope.Diagnostics.IsIncomplete)
                 scope.Field(field.Path).Report(table.Position, "nothing", $"{field.Range} (required)");
         }
     }

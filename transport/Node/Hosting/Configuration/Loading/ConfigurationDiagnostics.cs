@@ -27,7 +27,7 @@ internal sealed class ConfigurationDiagnostics(ConfigurationOrigin whole)
     public IReadOnlyList<ConfigurationMistake> Errors =>
         [.. _errors.OrderBy(m => m.Source == whole.Source ? 0 : 1).ThenBy(m => m.Source == whole.Source ? m.Line ?? 0 : 0)];
 
-    public void Given(string path, ConfigurationOrigin origin) => _origins[path] = origin;
+    public void RecordOrigin(string path, ConfigurationOrigin origin) => _origins[path] = origin;
 
     public bool IsGiven(string path) => _origins.ContainsKey(path);
 

@@ -67,9 +67,9 @@ internal sealed class ConfigurationField<TTarget, TValue>(
 
     public override void Bind(TTarget target, TomlValue value, BindingScope scope)
     {
-        scope.Given(value.Position);
+        scope.RecordOrigin(value.Position);
         if (value is TomlInvalid)
-            scope.Ledger.MarkUnusable(scope.Path);
+            scope.Diagnostics.MarkUnusable(scope.Path);
         else if (type.TryRead(value, scope, out TValue? read))
             set(target, read);
     }

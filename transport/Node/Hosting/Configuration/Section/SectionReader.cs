@@ -140,7 +140,7 @@ internal sealed class SectionReader
     {
         foreach ((string path, SectionSetting setting) in settings)
         {
-            _report.Name(parent + path, setting.Name);
+            _report.RecordName(parent + path, setting.Name);
             fields.First(f => f.Path == path).BindText(target, setting.Text, _report.ScopeOf(parent + path));
         }
     }
@@ -163,7 +163,7 @@ internal sealed class SectionReader
             {
                 index = members.Count;
                 members.Add(new ClusterMember());
-                _report.Name($"{FieldPaths.InitialCluster}[{index}]", name);
+                _report.RecordName($"{FieldPaths.InitialCluster}[{index}]", name);
             }
             Bind(ConfigurationSchema.MemberFields, current, members[index], $"{FieldPaths.InitialCluster}[{index}].");
             foreach ((string field, SectionSetting setting) in current) sources.AddField(key, index, field, setting.Rank);

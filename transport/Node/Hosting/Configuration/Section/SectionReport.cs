@@ -36,7 +36,7 @@ internal sealed partial class SectionReport(string? sectionPath)
 
     public void Add(string name, string found, string allowed) => _misnamed.Add(Error(name, found, allowed));
 
-    public void Name(string path, string name) => _names[path] = name;
+    public void RecordName(string path, string name) => _names[path] = name;
 
     public BindingScope ScopeOf(string path) => new(_unreadable, source: "", hasLines: false, path);
 
@@ -63,7 +63,7 @@ internal sealed partial class SectionReport(string? sectionPath)
 
     private ConfigurationMistake Translate(ConfigurationMistake error)
     {
-        bool isMissing = !_names.ContainsKey(error.Field) && error.Found is "0" or "\"\"" or "0 members" && TextAround(error.Field) is null;
+        bool isMissing = !_names.ContainsKey(error.Field) && error.Found is "0" or "\"\"" or "0 members" && FindEnclosingStringField(error.Field) is null;
         string allowed = FieldPath().Replace(error.Allowed, path => NameOf(path.Value));
         if (!_names.ContainsKey(FieldPaths.InitialCluster)) allowed = allowed.Replace(MembersType.Example, MemberAsJson, StringComparison.Ordinal);
         if (NameOf(error.Field).Contains(':', StringComparison.Ordinal))
@@ -74,7 +74,7 @@ internal sealed partial class SectionReport(string? sectionPath)
     private string NameOf(string path)
     {
         if (_names.TryGetValue(path, out string? given)) return given;
-        if (TextAround(path) is { } whole) return _names[whole] + path[whole.Length..];
+        if (FindEnclosingStringField(path) is { } whole) return _names[whole] + path[whole.Length..];
 
         string property = OptionNames.Translate(path);
         if (path.IndexOf("].", StringComparison.Ordinal) is > 0 and int end && _names.TryGetValue(path[..(end + 1)], out string? member))
@@ -85,7 +85,7 @@ internal sealed partial class SectionReport(string? sectionPath)
     }
 
     /// <summary>Returns the field that was given as a single TOML string and contains this path, or null if there is none.</summary>
-    private string? TextAround(string path) =>
+    private string? FindEnclosingStringField(string path) =>
         Array.Find([FieldPaths.InitialCluster, FieldPaths.FlushPolicy], whole => _names.ContainsKey(whole) && IsAtOrIn(path, whole));
 
     private static bool IsAtOrIn(string path, string field) =>

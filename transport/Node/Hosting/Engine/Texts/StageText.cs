@@ -14,7 +14,7 @@ internal static class StageText
     public static string DescribeStartup(StartStage stage, long done, long total) => stage switch
     {
         StartStage.Opens => "it is opening its data directory",
-        StartStage.ReadsSnapshot => $"it has read {Share(done, total)} of its snapshot",
+        StartStage.ReadsSnapshot => $"it has read {FormatProgress(done, total)} of its snapshot",
         StartStage.ReadsPages => FormattableString.Invariant($"it has read {done:N0} of {total:N0} pages"),
         StartStage.ReadsLog => FormattableString.Invariant($"it has read {done:N0} entries of its log"),
         StartStage.InstallsState => "it has read its data and is installing its state",
@@ -29,9 +29,9 @@ internal static class StageText
         LagStage.FillsGap => $"In the meantime, it is requesting the entries after {counters[NodeNumber.LastIndex]} from the other nodes.",
         LagStage.AwaitsLeader => "This node is waiting while the leader looks up the entries that it is missing, or prepares a snapshot for it.",
         LagStage.ReceivesState =>
-            $"This node is receiving a snapshot from the leader, and has received {Share(counters.Lag.ReceivedBytes, counters.Lag.StateBytes)}.",
+            $"This node is receiving a snapshot from the leader, and has received {FormatProgress(counters.Lag.ReceivedBytes, counters.Lag.StateBytes)}.",
         LagStage.BuildsState =>
-            $"This node is loading the snapshot that it received from the leader, and has read {Share(counters.Lag.BuiltBytes, counters.Lag.StateBytes)}.",
+            $"This node is loading the snapshot that it received from the leader, and has read {FormatProgress(counters.Lag.BuiltBytes, counters.Lag.StateBytes)}.",
         LagStage.RejectsState => "This node cannot use the snapshot that the leader sent, and will receive it again. The node's log says why.",
         LagStage.AppliesEntries =>
             $"This node has not caught up yet: it has applied the log up to entry {counters[NodeNumber.AppliedIndex]} of {counters.Lag.TargetIndex}.",
@@ -41,6 +41,6 @@ internal static class StageText
     /// <summary>
     /// Formats progress in MiB. The total is omitted once it is exceeded, because the size of a snapshot that was set aside is not known in advance.
     /// </summary>
-    private static string Share(long done, long total) =>
+    private static string FormatProgress(long done, long total) =>
         done > total ? FormattableString.Invariant($"{done / MiB:0.0} MiB") : FormattableString.Invariant($"{done / MiB:0.0} of {total / MiB:0.0} MiB");
 }

@@ -128,7 +128,7 @@ internal sealed class CallRunner : IHandlerRunner
 
     private async Task AttemptAsync(CallQueue queue, TriedCall tried, HandlerRun run, CancellationToken giveUp)
     {
-        Reply reply = await AskAsync(queue, tried, run).ConfigureAwait(false);
+        Reply reply = await InvokeHandlerAsync(queue, tried, run).ConfigureAwait(false);
         string? error = reply.Failure is null ? null : HandlerFailure.TextOf(reply.Failure);
         if (reply.HasOutcome)
         {
@@ -146,7 +146,7 @@ internal sealed class CallRunner : IHandlerRunner
         }
     }
 
-    private async Task<Reply> AskAsync(CallQueue queue, TriedCall tried, HandlerRun run)
+    private async Task<Reply> InvokeHandlerAsync(CallQueue queue, TriedCall tried, HandlerRun run)
     {
         PendingCall call = tried.Call;
         var attempt = new CallAttempt { Key = call.Id.Key, Date = DateTimeOffset.FromUnixTimeMilliseconds(call.MadeAt.DateMs), Number = tried.Failures + 1 };

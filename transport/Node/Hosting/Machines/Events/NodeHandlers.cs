@@ -45,7 +45,7 @@ internal sealed partial class NodeHandlers
     public bool IsLeading => _board.Current.Leader?.NodeId == _context.NodeId;
 
     /// <summary>A message that says that this node's handlers are paused and how to resume them, or null if they are not paused.</summary>
-    public string? Hold => !_context.Options.Handlers.Hold ? null
+    public string? PauseMessage => !_context.Options.Handlers.Hold ? null
         : $"Timers, event handlers, external calls and leader services are paused on node {_context.NodeId}, and their work stays pending. "
             + $"To resume them, remove {FieldPaths.HoldHandlers} and restart the node.";
 
@@ -57,7 +57,7 @@ internal sealed partial class NodeHandlers
 
     /// <summary>All problems that are waiting for an operator. A follower reports only that its handlers are paused.</summary>
     public IEnumerable<string> Problems =>
-        StuckEvents.Concat(StuckCalls).Concat(AtLeader(static machine => [machine.ProblemOfFailed])).Append(Hold).OfType<string>();
+        StuckEvents.Concat(StuckCalls).Concat(AtLeader(static machine => [machine.ProblemOfFailed])).Append(PauseMessage).OfType<string>();
 
     public MachineHandlers? Find(string name) => Machines.FirstOrDefault(machine => machine.Name == name);
 
@@ -78,7 +78,7 @@ internal sealed partial class NodeHandlers
     public void Start(StoreService service, LeaderTenures tenures, Action<Exception> onFatal)
     {
         if (Machines.Count > 0) _ = VitalTask.RunAsync(() => LogMissingAsync(service), onFatal);
-        if (Hold is { } hold)
+        if (PauseMessage is { } hold)
         {
             Held(_context.Log, _context.NodeId, hold);
             return;

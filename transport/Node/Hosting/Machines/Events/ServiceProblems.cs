@@ -11,5 +11,5 @@ internal sealed record ServiceProblems(int StuckHandlers, int FailedTimers, int 
         handlers.StuckEvents.Count() + handlers.StuckCalls.Count(),
         handlers.Machines.Sum(static machine => machine.Service.Published.FailedTimers.Count),
         handlers.Machines.Sum(static machine => machine.Service.Published.FailedResults.Count),
-        handlers is { IsLeading: true, Hold: not null });
+        handlers is { IsLeading: true, PauseMessage: not null });
 }

@@ -23,16 +23,16 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions permissio
         Comparer<ReadOnlyMemory<byte>>.Create(static (left, right) => left.Span.SequenceCompareTo(right.Span));
 
     /// <summary>Lists the keys with a prefix. Keys that have a slash after the prefix are grouped into folders.</summary>
-    public Listing<KeyRow> Keys(byte[] prefix, byte[] from) => Cut(KeysAndFolders(prefix, from), RowsMax);
+    public Listing<KeyRow> Keys(byte[] prefix, byte[] from) => TakePage(KeysAndFolders(prefix, from), RowsMax);
 
     /// <summary>Lists the changes of a key that are still in the history, from a revision backward.</summary>
     public Listing<VersionRow> History(byte[] key, long from) =>
-        Cut(VersionsOf(key).SkipWhile(record => record.ModifyRevision > from).Select(record => Describe(record, ValueBytes)), VersionsMax);
+        TakePage(VersionsOf(key).SkipWhile(record => record.ModifyRevision > from).Select(record => Describe(record, ValueBytes)), VersionsMax);
 
     public Listing<LeaseRow> Leases(long from)
     {
         bool seesAll = permissions.MayRead(KeyRange.All);
-        return Cut(root.Leases.From(from).Where(lease => seesAll || ReadableKeysOf(lease).Any()).Select(lease =>
+        return TakePage(root.Leases.From(from).Where(lease => seesAll || ReadableKeysOf(lease).Any()).Select(lease =>
         {
             LeaseInfo times = lease.ToInfo(root.Header.Clock);
             int count = seesAll ? lease.Keys.Count : ReadableKeysOf(lease).Count();
@@ -55,7 +55,7 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions permissio
             if (first.Count > RowsMax + 1) first.RemoveAt(RowsMax + 1);
         }
 
-        return Cut(first.Select(queue =>
+        return TakePage(first.Select(queue =>
         {
             LockQueueEntry[] places = [.. queue.Value.OrderBy(static place => place.Record.CreateRevision)];
             (Row holder, int waiting) = (places[0].Record, LockQueueEntry.WaitingIn(places));
@@ -64,7 +64,7 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions permissio
         }), RowsMax);
     }
 
-    private static Listing<TRow> Cut<TRow>(IEnumerable<TRow> rows, int max)
+    private static Listing<TRow> TakePage<TRow>(IEnumerable<TRow> rows, int max)
         where TRow : class
     {
         TRow[] found = [.. rows.Take(max + 1)];

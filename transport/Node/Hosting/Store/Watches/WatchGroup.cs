@@ -14,7 +14,7 @@ internal sealed class WatchGroup(KeyRange keys)
     public HashSet<OpenWatch> Watches { get; } = [];
 
     /// <returns>Whether it is the first change since <see cref="Notify"/>.</returns>
-    public bool Note(long revision, bool isDelete)
+    public bool RecordChange(long revision, bool isDelete)
     {
         bool isFirst = _puts.IsEmpty && _deletes.IsEmpty;
         ref RevisionSpan noted = ref isDelete ? ref _deletes : ref _puts;

@@ -29,7 +29,7 @@ internal sealed class WatchHub : IDisposable
     private readonly WatchLimitLog _limitLog;
     private volatile bool _isTickDue;
     private TimeSpan _nextProgressAt;
-    private long _tendedCompactRevision;
+    private long _handledCompactRevision;
     private ulong _branch;
     private long _accessRevision;
 
@@ -151,7 +151,7 @@ internal sealed class WatchHub : IDisposable
     private void KeepAheadOfCompaction(IReadOnlyCollection<OpenWatch> watches)
     {
         StoreHeader header = Newest.Header;
-        if (header.CompactRevision == _tendedCompactRevision) return;
+        if (header.CompactRevision == _handledCompactRevision) return;
         long middle = header.CompactRevision + ((header.Revision - header.CompactRevision) / 2);
         int left = EarlyProgressMax;
         foreach (OpenWatch watch in watches)
@@ -162,6 +162,6 @@ internal sealed class WatchHub : IDisposable
             watch.Wake();
         }
 
-        _tendedCompactRevision = header.CompactRevision;
+        _handledCompactRevision = header.CompactRevision;
     }
 }

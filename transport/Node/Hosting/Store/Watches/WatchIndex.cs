@@ -17,7 +17,7 @@ internal sealed class WatchIndex
     private readonly Dictionary<int, IntervalTree> _treesByPrefixHash = [];
     private readonly int[] _groupsByPrefixLength = new int[PrefixBytesMax + 1];
     private readonly List<WatchGroup> _matching = [];
-    private readonly List<WatchGroup> _noted = [];
+    private readonly List<WatchGroup> _changedGroups = [];
 
     public void Add(OpenWatch watch)
     {
@@ -55,14 +55,14 @@ internal sealed class WatchIndex
             Collect(record.KeyBytes, _matching);
             foreach (WatchGroup group in _matching)
             {
-                if (group.Note(record.ModifyRevision, record.IsTombstone)) _noted.Add(group);
+                if (group.RecordChange(record.ModifyRevision, record.IsTombstone)) _changedGroups.Add(group);
             }
 
             _matching.Clear();
         }
 
-        foreach (WatchGroup group in _noted) group.Notify();
-        _noted.Clear();
+        foreach (WatchGroup group in _changedGroups) group.Notify();
+        _changedGroups.Clear();
     }
 
     /// <summary>Adds the groups that watch a key. A group is added twice if two prefixes of the key have the same hash.</summary>

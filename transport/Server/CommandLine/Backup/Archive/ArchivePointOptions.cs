@@ -25,12 +25,12 @@ internal sealed class ArchivePointOptions
 
     public void AddTo(Command command)
     {
-        Option[] ofPoint = [_revision, _at, _history];
-        foreach (Option option in ofPoint.Prepend(From)) command.Add(option);
+        Option[] pointOptions = [_revision, _at, _history];
+        foreach (Option option in pointOptions.Prepend(From)) command.Add(option);
         TimeOption.Exclude(command, _revision, _at);
         command.Validators.Add(result =>
         {
-            if (result.GetResult(From) is null && Array.Find(ofPoint, option => result.GetResult(option) is not null) is { } given)
+            if (result.GetResult(From) is null && Array.Find(pointOptions, option => result.GetResult(option) is not null) is { } given)
                 result.AddError($"{given.Name} selects a restore point in an archive: add --from ARCHIVE");
         });
     }

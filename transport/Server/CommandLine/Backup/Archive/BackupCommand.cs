@@ -94,17 +94,17 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
 
     private int Run(ParseResult parsed)
     {
-        string within = (replays ? parsed.GetValue(_scratch) : null) ?? Path.GetTempPath();
+        string scratchParent = (replays ? parsed.GetValue(_scratch) : null) ?? Path.GetTempPath();
         try
         {
             using var task = new ArchiveTask(Terminal);
-            if (replays && !Directory.Exists(within))
+            if (replays && !Directory.Exists(scratchParent))
             {
-                throw new CommandFailedException(ExitCode.UsageError, $"the directory {within} for temporary files does not exist. "
+                throw new CommandFailedException(ExitCode.UsageError, $"the directory {scratchParent} for temporary files does not exist. "
                     + "Specify another with --scratch-dir");
             }
 
-            using ScratchFolder? scratch = replays ? new ScratchFolder(Path.Combine(within, Path.GetRandomFileName())) : null;
+            using ScratchFolder? scratch = replays ? new ScratchFolder(Path.Combine(scratchParent, Path.GetRandomFileName())) : null;
             using BackupArchive archive = ArchiveFactory.Open(parsed, task, scratch?.Path);
             return Run(archive, task, parsed);
         }
@@ -118,7 +118,7 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
         }
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
-            return Fail(ExitCode.UsageError, "failed", $"not enough disk space for the output, or for temporary files in {within}. "
+            return Fail(ExitCode.UsageError, "failed", $"not enough disk space for the output, or for temporary files in {scratchParent}. "
                 + "Free disk space, or specify another directory with --scratch-dir");
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)

@@ -129,7 +129,7 @@ internal static class LeaseCommand
 
         protected override async Task<ClusterReply> AskAsync(ClusterClient cluster, ParseResult parsed, CancellationToken cancellationToken)
         {
-            if (!IsOfMany(parsed))
+            if (!IsBulkRevoke(parsed))
                 return await cluster.PostAsync("/lease/revoke", BodyOf(parsed), cancellationToken).ConfigureAwait(false);
             string? owner = parsed.GetValue(_owner);
             OwnedLeasesResponseBody all = new(Revoked: 0, Next: null);
@@ -149,7 +149,7 @@ internal static class LeaseCommand
 
         protected override int Show(ParseResult parsed, byte[] body)
         {
-            long? count = IsOfMany(parsed) ? ReadOwned(body).Revoked : null;
+            long? count = IsBulkRevoke(parsed) ? ReadOwned(body).Revoked : null;
             Terminal.Out.WriteLine(count is null ? "revoked" : $"revoked {count} {(count == 1 ? "lease" : "leases")}");
             if (count == 0)
                 Terminal.Warn("`dengine lease list` shows the owners. The lease of a key with its own TTL is listed without an owner, and is not revoked");
@@ -158,7 +158,7 @@ internal static class LeaseCommand
 
         private static OwnedLeasesResponseBody ReadOwned(byte[] body) => JsonSerializer.Deserialize(body, ApiJson.Default.OwnedLeasesResponseBody)!;
 
-        private bool IsOfMany(ParseResult parsed) => parsed.GetValue(_owner) is not null || parsed.GetValue(_ownerless);
+        private bool IsBulkRevoke(ParseResult parsed) => parsed.GetValue(_owner) is not null || parsed.GetValue(_ownerless);
     }
 
     private sealed class ShowOne(Terminal terminal) : SingleLeaseCommand(terminal)

@@ -17,7 +17,7 @@ internal static class RevertCheck
     /// Returns how long to wait before reading the keys again. A watcher reacts immediately, but the Kubernetes garbage collector processes a queue at a
     /// limited rate, and looks up each owner first.
     /// </summary>
-    public static TimeSpan DefaultPause(bool isOfKubernetes) => TimeSpan.FromSeconds(isOfKubernetes ? 10 : 1);
+    public static TimeSpan DefaultPause(bool hasKubernetesKeys) => TimeSpan.FromSeconds(hasKubernetesKeys ? 10 : 1);
 
     /// <summary>
     /// Returns the reverted keys that have changed again. It reads them after each pause, until a read finds no more such keys than the previous one.

@@ -110,15 +110,15 @@ internal sealed class RevertCommand(Terminal terminal)
                 using RevertPlan plan = await PlanAsync(client, parsed, cancellationToken).ConfigureAwait(false);
                 report = ReportOf(parsed, plan);
                 report.ShowPlan(cancellationToken);
-                bool isOfKubernetes = RevertCheck.HasKubernetesKeys(plan);
-                if (isOfKubernetes)
+                bool hasKubernetesKeys = RevertCheck.HasKubernetesKeys(plan);
+                if (hasKubernetesKeys)
                     terminal.Warn(RevertCheck.KubernetesWarning);
                 if (parsed.GetValue(_dryRun))
                     return ExitCode.Done;
                 if (asks && plan.Count > 0 && !await AskAsync(plan, cancellationToken).ConfigureAwait(false))
                     return terminal.Fail(ExitCode.No, $"the revert was canceled, because you did not type yes. {NothingChanged}");
                 RevertResult result = await ApplyAsync(plan, report, cancellationToken).ConfigureAwait(false);
-                TimeSpan pause = parsed.GetValue(_settle) ?? RevertCheck.DefaultPause(isOfKubernetes);
+                TimeSpan pause = parsed.GetValue(_settle) ?? RevertCheck.DefaultPause(hasKubernetesKeys);
                 return report.ShowResult(result, await RevertCheck.FindUndoneAsync(plan, pause, cancellationToken).ConfigureAwait(false));
             }
         }

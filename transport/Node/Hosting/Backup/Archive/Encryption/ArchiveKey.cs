@@ -29,7 +29,7 @@ internal sealed partial class ArchiveKey
         && key.Id.Equals(found.Groups["id"].Value, StringComparison.OrdinalIgnoreCase) ? key : null;
 
     /// <summary>Returns whether a text contains a key or is a key's secret, in which case no message may quote it.</summary>
-    public static bool IsIn(string text) => Line().IsMatch(text) || (text.Length == 2 * SecretBytes && text.All(char.IsAsciiHexDigit));
+    public static bool ContainsKey(string text) => Line().IsMatch(text) || (text.Length == 2 * SecretBytes && text.All(char.IsAsciiHexDigit));
 
     /// <summary>Returns the key's line in a key file, which includes the secret.</summary>
     public string ToLine() => $"{Id}:{Convert.ToHexStringLower(_secret)}";

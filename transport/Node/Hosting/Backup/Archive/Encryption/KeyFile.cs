@@ -55,11 +55,11 @@ internal sealed class KeyFile
     });
 
     /// <summary>Returns whether a path is a regular file that contains a key, even if the rest of the file is invalid. A pipe is not read.</summary>
-    public static bool IsAt(string path)
+    public static bool IsKeyFile(string path)
     {
         try
         {
-            return TargetOf(path) is FileInfo { Exists: true, Length: > 0 and <= BytesMax } && ArchiveKey.IsIn(File.ReadAllText(path));
+            return TargetOf(path) is FileInfo { Exists: true, Length: > 0 and <= BytesMax } && ArchiveKey.ContainsKey(File.ReadAllText(path));
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException or ArgumentException)
         {
@@ -72,7 +72,7 @@ internal sealed class KeyFile
     private static KeyFile Use(string path, Func<string, KeyFile> work)
     {
         if (OpenSsl.IsMissing) throw new IOException($"{OpenSsl.Needed("Archive encryption")}.");
-        if (ArchiveKey.IsIn(path)) throw new IOException("A key was specified instead of the path of a key file. Specify the file that contains the key.");
+        if (ArchiveKey.ContainsKey(path)) throw new IOException("A key was specified instead of the path of a key file. Specify the file that contains the key.");
         if (string.IsNullOrWhiteSpace(path)) throw new IOException("The path of the key file is empty.");
         string fullPath = Path.GetFullPath(new PathExpansion(Environment.GetEnvironmentVariable).Expand(path) ?? path);
         try

@@ -47,7 +47,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     {
         // The tip is the end of what has been archived, and names the lineage. A leader that has not received it chooses its lineage after the
         // listing, so in that case every lineage is checked.
-        ArchiveHistory? present = FindPresent(survey, survey.Tip?.History)?.Tip.History;
+        ArchiveHistory? present = FindCurrentLineage(survey, survey.Tip?.History)?.Tip.History;
         SurveyedHistory[] histories = [.. survey.Histories];
         foreach ((int index, SurveyedHistory listed) in survey.Histories.Index())
         {
@@ -69,7 +69,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     /// Returns the node's own lineage. If that has no content yet, returns the cluster's latest lineage, so that starting a new lineage does not bypass the key
     /// check.
     /// </summary>
-    private static SurveyedHistory? FindPresent(ArchiveJob.Survey survey, ArchiveHistory? own)
+    private static SurveyedHistory? FindCurrentLineage(ArchiveJob.Survey survey, ArchiveHistory? own)
     {
         SurveyedHistory[] filled = [.. survey.Histories.Where(static listed => listed.Samples.Count > 0)];
         return filled.Length == 0 ? null : filled.MaxBy(listed => (listed.Tip.History == own, listed.Tip.Point.Position.Term, listed.Tip.Point.DateMs));
@@ -79,7 +79,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     {
         var survey = new ArchiveJob.Survey(history.Root, tip: null, now: default, period: default);
         ArchiveSurvey.Do(archive, survey);
-        if (FindPresent(survey, history) is { } present && FindMissingKeys(present) is { } missing)
+        if (FindCurrentLineage(survey, history) is { } present && FindMissingKeys(present) is { } missing)
         {
             if (!archive.HasKeys)
             {

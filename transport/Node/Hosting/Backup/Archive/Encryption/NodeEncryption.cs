@@ -22,7 +22,7 @@ internal static partial class NodeEncryption
         if (options.EncryptionKeyPath is not { } path || !ledger.AreUsable(FieldPaths.BackupKey)) return;
 
         // Reject a key in place of a path, because anything that displays the settings would reveal it.
-        if (ArchiveKey.IsIn(path)) ledger.ReportAcross(FieldPaths.BackupKey, "a key", $"the path of {KeyFile.Allowed}");
+        if (ArchiveKey.ContainsKey(path)) ledger.ReportAcross(FieldPaths.BackupKey, "a key", $"the path of {KeyFile.Allowed}");
         else if (options.To is null) ledger.Notice($"{FieldPaths.BackupKey}: has no effect without {FieldPaths.BackupTo}; it encrypts only the archive");
         else if (purpose != ReadingPurpose.Offline) CheckFile(path, ledger);
     }
@@ -33,7 +33,7 @@ internal static partial class NodeEncryption
     /// <see cref="LevelOf"/>.
     /// </param>
     /// <exception cref="ConfigurationException">The cluster's level is too low for a key.</exception>
-    public static void ThrowIfTooEarly(BackupOptions options, Membership? members)
+    public static void ThrowIfLevelTooLow(BackupOptions options, Membership? members)
     {
         if (options is not { To: not null, EncryptionKeyPath: not null } || members is not { IsInitial: false } || members.Level >= LevelOf(options)) return;
         throw Rejection(

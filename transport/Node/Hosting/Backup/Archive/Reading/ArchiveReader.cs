@@ -11,7 +11,7 @@ internal sealed class ArchiveReader(IArchive place, KeyFile? keys, Action<string
     private int _hasMetClearFile;
 
     /// <summary>Returns the archive's files for one operation. The result does not need to be disposed.</summary>
-    public EncryptedArchive FilesUntil(CancellationToken cancellationToken) =>
+    public EncryptedArchive CreateCancellableView(CancellationToken cancellationToken) =>
         new(new RetryingArchive(place, warn, cancellationToken), keys, "--archive-key FILE, or EncryptionKeyPath in C#") { OnClearFile = WarnOnce };
 
     private void WarnOnce(string name)

@@ -20,11 +20,11 @@ internal sealed class ReleaseComparison : IDisposable
     private readonly Func<IStateMachine> _create;
     private readonly Func<IStateMachine>? _createOld;
     private readonly ArchivedSteps _steps;
-    private readonly ReplayedCode _today;
+    private readonly ReplayedCode _current;
 
     /// <summary>The steps since the states were last found to be equal.</summary>
     private readonly List<ArchivedStep> _uncompared = [];
-    private (MachineImage Today, MachineImage Old) _same;
+    private (MachineImage Today, MachineImage Old) _lastEqualStates;
 
     /// <summary>The previous release, or null if there is none or the cluster has moved to a version that it does not support.</summary>
     private ReplayedCode? _old;
@@ -40,8 +40,8 @@ internal sealed class ReleaseComparison : IDisposable
 
     public ReleaseComparison(string name, Func<IStateMachine> create, Func<IStateMachine>? createOld, ArchivedSteps steps)
     {
-        (_name, _create, _createOld, _steps, _same) = (name, create, createOld, steps, (steps.Saved, steps.Saved));
-        _today = new ReplayedCode(name, create(), steps.Saved);
+        (_name, _create, _createOld, _steps, _lastEqualStates) = (name, create, createOld, steps, (steps.Saved, steps.Saved));
+        _current = new ReplayedCode(name, create(), steps.Saved);
         _old = createOld is null ? null : new ReplayedCode(name, createOld(), steps.Saved);
         if (_old?.Version < steps.Record.Code.Version) DropOld();
     }
@@ -53,9 +53,9 @@ internal sealed class ReleaseComparison : IDisposable
         return new ReplayResult
         {
             Difference = difference,
-            Machine = _today.Machine,
+            Machine = _current.Machine,
             FirstRevision = _steps.Saved.Index,
-            LastRevision = difference is null ? _steps.LastIndex : _today.Index,
+            LastRevision = difference is null ? _steps.LastIndex : _current.Index,
             Commands = _commands,
             ComparedRevision = _comparedIndex,
             RepliesCheckedRevision = _repliesCheckedIndex,
@@ -66,7 +66,7 @@ internal sealed class ReleaseComparison : IDisposable
     /// <summary>Disposes of the previous release's instance. The instance of the current code belongs to the caller.</summary>
     public void Dispose() => DropOld();
 
-    private static ReplayDifference At(ReplayedCode today, ReplayDifferenceKind kind, (string Today, string Before) results) => new()
+    private static ReplayDifference CreateDifference(ReplayedCode today, ReplayDifferenceKind kind, (string Today, string Before) results) => new()
     {
         Kind = kind,
         Revision = today.Index,
@@ -82,7 +82,7 @@ internal sealed class ReleaseComparison : IDisposable
     {
         if (today.Halt is not null || old?.Halt is not null)
         {
-            return At(today, ReplayDifferenceKind.Halt, (Outcome(today), old is null ? "unknown without the previous release" : Outcome(old)));
+            return CreateDifference(today, ReplayDifferenceKind.Halt, (Outcome(today), old is null ? "unknown without the previous release" : Outcome(old)));
         }
 
         if (old is null) return null;
@@ -90,8 +90,8 @@ internal sealed class ReleaseComparison : IDisposable
         if (today.DataDigest == old.DataDigest) return null;
         (string Today, string Before) events = (today.DescribeEvents(), old.DescribeEvents());
         return events.Today != events.Before
-            ? At(today, ReplayDifferenceKind.Events, events)
-            : At(today, ReplayDifferenceKind.Timers, (today.DescribeTimers(), old.DescribeTimers()));
+            ? CreateDifference(today, ReplayDifferenceKind.Events, events)
+            : CreateDifference(today, ReplayDifferenceKind.Timers, (today.DescribeTimers(), old.DescribeTimers()));
 
         static string Outcome(ReplayedCode code) => code.Halt is { } halt ? $"halts: {halt}" : code.Reply.IsEmpty ? "continues" : Excerpt(code.Reply.Span, 0);
     }
@@ -102,10 +102,10 @@ internal sealed class ReleaseComparison : IDisposable
         foreach ((int position, (ReadOnlyMemory<byte> ofToday, ReadOnlyMemory<byte> ofOld)) in today.BatchCommandReplies.Zip(old.BatchCommandReplies).Index())
         {
             if (ofToday.Span.SequenceEqual(ofOld.Span)) continue;
-            return At(today, ReplayDifferenceKind.Reply, Excerpts(ofToday.Span, ofOld.Span)) with { Command = today.CommandAt(position) };
+            return CreateDifference(today, ReplayDifferenceKind.Reply, Excerpts(ofToday.Span, ofOld.Span)) with { Command = today.CommandAt(position) };
         }
 
-        return At(today, ReplayDifferenceKind.Reply, Excerpts(today.Reply.Span, old.Reply.Span));
+        return CreateDifference(today, ReplayDifferenceKind.Reply, Excerpts(today.Reply.Span, old.Reply.Span));
     }
 
     private static (string Today, string Before) Excerpts(ReadOnlySpan<byte> today, ReadOnlySpan<byte> before)
@@ -139,8 +139,8 @@ internal sealed class ReleaseComparison : IDisposable
 
     private ReplayDifference? CheckDefaults()
     {
-        _today.CheckDefaults(_steps.Record.Code);
-        return _today.Halt is null && _old?.Halt is null ? null : CompareOutcomes(_today, _old);
+        _current.CheckDefaults(_steps.Record.Code);
+        return _current.Halt is null && _old?.Halt is null ? null : CompareOutcomes(_current, _old);
     }
 
     private ReplayDifference? Take(in ArchivedStep step)
@@ -152,16 +152,16 @@ internal sealed class ReleaseComparison : IDisposable
             DropOld();
         }
 
-        _today.Take(step);
+        _current.Take(step);
         _old?.Take(step);
         if (!step.IsSkipped) _commands += step.Step.CommandCount;
-        if (_today.Thrown is { } thrown) _suspect ??= (step.Step.Index, thrown);
+        if (_current.Thrown is { } thrown) _suspect ??= (step.Step.Index, thrown);
 
         // A different outcome is often caused by an earlier difference in the state, so look for that first.
-        if (CompareOutcomes(_today, _old) is { } difference) return Bisect() ?? difference;
+        if (CompareOutcomes(_current, _old) is { } difference) return Bisect() ?? difference;
         if (_old is null) return null;
         _uncompared.Add(step);
-        return step.Step.Kind != StepKind.Begin && (long)_uncompared.Count * StateBytesPerStep >= _today.Bytes ? CompareStates() : null;
+        return step.Step.Kind != StepKind.Begin && (long)_uncompared.Count * StateBytesPerStep >= _current.Bytes ? CompareStates() : null;
     }
 
     /// <summary>Checks the current code against what a majority of the cluster recorded.</summary>
@@ -169,13 +169,13 @@ internal sealed class ReleaseComparison : IDisposable
     {
         if (step is { Kind: StepKind.Check, Subject: not 0 })
         {
-            if ((_commands - _commandsAtHash + 1) * StateBytesPerStep < _today.Bytes) step = step with { Subject = 0 };
+            if ((_commands - _commandsAtHash + 1) * StateBytesPerStep < _current.Bytes) step = step with { Subject = 0 };
             else (_commandsAtHash, _hashedIndex) = (_commands, step.Index);
         }
 
-        _today.Take(new ArchivedStep(step, IsSkipped: false));
-        if (_today.Halt is not null) return Bisect() ?? (step.Kind == StepKind.Check ? CompareOutcomes(_today, _old) : DescribeFailedCheck(step));
-        if (step.Kind == StepKind.StateAgreed && step.Subject == _hashedIndex && step.Shape == _today.Shape) _stateCheckedIndex = step.Subject;
+        _current.Take(new ArchivedStep(step, IsSkipped: false));
+        if (_current.Halt is not null) return Bisect() ?? (step.Kind == StepKind.Check ? CompareOutcomes(_current, _old) : DescribeFailedCheck(step));
+        if (step.Kind == StepKind.StateAgreed && step.Subject == _hashedIndex && step.Shape == _current.Shape) _stateCheckedIndex = step.Subject;
         if (step.Kind == StepKind.RepliesAgreed) _repliesCheckedIndex = step.Subject;
         if (_suspect?.Index < _repliesCheckedIndex) _suspect = null;
         return null;
@@ -195,7 +195,7 @@ internal sealed class ReleaseComparison : IDisposable
             Kind = ReplayDifferenceKind.RecordedCheck,
             FirstRevision = first,
             Revision = agreed.Subject,
-            Today = $"{_today.Halt}.{replies}{(suspect is null ? "" : $" The command of revision {suspect.Value.Index} throws.")}",
+            Today = $"{_current.Halt}.{replies}{(suspect is null ? "" : $" The command of revision {suspect.Value.Index} throws.")}",
             Before = _old is null
                 ? "the log contains only digests. To find the command, set UpdatedFrom to the release that wrote these entries."
                 : "the same as the current code, so a different release wrote these entries. "
@@ -207,13 +207,13 @@ internal sealed class ReleaseComparison : IDisposable
     private ReplayDifference? CompareStates()
     {
         if (_old is null || _uncompared.Count == 0) return null;
-        if (CompareStates(_today, _old, out (MachineImage, MachineImage) saved) is { } difference)
+        if (CompareStates(_current, _old, out (MachineImage, MachineImage) saved) is { } difference)
         {
             // Bisection starts from saved states, so it cannot reproduce a difference that depends on anything else.
             return _uncompared.Count == 1 ? difference : Bisect() ?? difference with { FirstRevision = _uncompared[0].Step.Index, Command = null };
         }
 
-        (_same, _comparedIndex) = (saved, _uncompared[^1].Step.Index);
+        (_lastEqualStates, _comparedIndex) = (saved, _uncompared[^1].Step.Index);
         _uncompared.Clear();
         return null;
     }
@@ -230,9 +230,9 @@ internal sealed class ReleaseComparison : IDisposable
         if (AreSame(ofToday, ofOld)) return null;
         using var reread = new ReplayedCode(_name, _create(), ofOld);
         if (reread.Halt is { } halt)
-            return At(today, ReplayDifferenceKind.Halt, ($"halts: {halt}", Excerpt(old.DescribeState(), 0))) with { Exception = reread.Thrown };
+            return CreateDifference(today, ReplayDifferenceKind.Halt, ($"halts: {halt}", Excerpt(old.DescribeState(), 0))) with { Exception = reread.Thrown };
         bool isSame = today.Machine.ComputeDigest() is not 0 and var digest ? digest == reread.Machine.ComputeDigest() : AreSame(ofToday, reread.Save());
-        return isSame ? null : At(today, ReplayDifferenceKind.State, Excerpts(today.DescribeState(), reread.DescribeState()));
+        return isSame ? null : CreateDifference(today, ReplayDifferenceKind.State, Excerpts(today.DescribeState(), reread.DescribeState()));
     }
 
     /// <returns>The first difference, or null if the states are equal after all uncompared steps.</returns>
@@ -251,7 +251,7 @@ internal sealed class ReleaseComparison : IDisposable
 
     private ReplayDifference? CompareAfter(int count)
     {
-        using ReplayedCode today = new(_name, _create(), _same.Today), old = new(_name, _createOld!(), _same.Old);
+        using ReplayedCode today = new(_name, _create(), _lastEqualStates.Today), old = new(_name, _createOld!(), _lastEqualStates.Old);
         foreach (ArchivedStep step in _uncompared.Take(count))
         {
             today.Take(step);
