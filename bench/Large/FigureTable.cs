@@ -47,7 +47,8 @@ internal sealed class FigureTable(IReadOnlyList<NodeFigures> columns, Contenders
 
         if (smallKeys == 0) return;
         Console.WriteLine();
-        Console.WriteLine($"Memory per key is the growth of RssAnon from {KeyMemoryRun.LowerKeyCount(smallKeys):N0} to {smallKeys:N0} keys, divided by the keys added.");
+        Console.WriteLine(
+            $"Memory per key is the growth of RssAnon from {KeyMemoryRun.LowerKeyCount(smallKeys):N0} to {smallKeys:N0} keys, divided by the keys added.");
         Console.WriteLine($"It includes the key, garbage, and as much of the value's {Records.SmallValueBytes} bytes as is cached. "
             + "DEngine writes a checkpoint after 2 MiB of log here.");
     }

@@ -89,7 +89,8 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
         }
         catch (IOException rejection)
         {
-            if (!hasBeginning && (acknowledged.Index == 0 || node.IsMissingAcknowledgedData || node.HasCorruptedPage || node.Truth.Corruption != default)) return;
+            if (!hasBeginning && (acknowledged.Index == 0 || node.IsMissingAcknowledgedData || node.HasCorruptedPage || node.Truth.Corruption != default))
+                return;
             throw new ViolationException($"BAK the directory of {node.Id} has entries up to {acknowledged}, but its backup fails: {rejection.Message}");
         }
 

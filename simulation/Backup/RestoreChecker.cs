@@ -17,8 +17,8 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
     private long _clusters;
 
     /// <summary>
-    /// Checks all backups after the run has ended. A node that still has its data directory from the old cluster is also started in the cluster that is restored
-    /// from the last backup. The old cluster cannot use that node afterwards.
+    /// Checks all backups after the run has ended. A node that still has its data directory from the old cluster is also started in
+    /// the cluster that is restored from the last backup. The old cluster cannot use that node afterwards.
     /// </summary>
     public void CheckAll()
     {

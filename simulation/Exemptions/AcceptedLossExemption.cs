@@ -63,7 +63,8 @@ internal sealed class AcceptedLossExemption(SimulatedWorld world)
     /// <param name="log">The node's log.</param>
     /// <param name="last">The last position of that log when the node was elected.</param>
     public bool ExemptsLeader(RaftLog log, LogPosition last) =>
-        world.Exemptions.RecordIfApplies(Exemption.CommittedEntriesLost, _isLossInProgress && (last >= _lowestSurvivingEntry || last >= FindLastSurvivingEntry(log)));
+        world.Exemptions.RecordIfApplies(Exemption.CommittedEntriesLost,
+            _isLossInProgress && (last >= _lowestSurvivingEntry || last >= FindLastSurvivingEntry(log)));
 
     /// <summary>
     /// Returns true if the leader of <paramref name="term"/> may commit entries in place of previously committed ones. Its election was already checked, but a

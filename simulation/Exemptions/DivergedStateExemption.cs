@@ -20,7 +20,8 @@ internal sealed class DivergedStateExemption(SimulatedWorld world)
 
     /// <summary>Returns true if a node may stop although its state is correct, because a majority of its voters have had an incorrect state.</summary>
     public bool ExemptsStop(SimulatedNode node) =>
-        world.Exemptions.RecordIfApplies(Exemption.WrongStateSpread, Majorities.Agree(node.Node!.Raft.Membership, voter => world.Divergence.WasWrong(NodeOf(voter))));
+        world.Exemptions.RecordIfApplies(Exemption.WrongStateSpread,
+            Majorities.Agree(node.Node!.Raft.Membership, voter => world.Divergence.WasWrong(NodeOf(voter))));
 
     public bool ExemptsUndecided() => world.Exemptions.RecordIfApplies(Exemption.WrongStateSpread, LacksCorrectMajority);
 

@@ -43,7 +43,8 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
     /// <param name="leader">The leader that committed the entry.</param>
     /// <param name="entry">The committed entry.</param>
     /// <param name="isQuorum">Returns whether the voters that satisfy a predicate form a quorum.</param>
-    public bool ExemptsQuorum(NodeId leader, LogPosition entry, Func<Func<Member, bool>, bool> isQuorum) => RecordIfApplies(Exemption.LossNotHeardOf, isQuorum(voter =>
+    public bool ExemptsQuorum(NodeId leader, LogPosition entry, Func<Func<Member, bool>, bool> isQuorum) =>
+        RecordIfApplies(Exemption.LossNotHeardOf, isQuorum(voter =>
         world.Checker.DiskOf((int)voter.Id.Value - 1) is var disk
         && (disk.Holds(entry) || (disk.HasLost(entry) && !world.Directories.HasBeenNotified(leader, voter.Id)))));
 
@@ -51,7 +52,8 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
     /// Returns true if a startup may report the end of its log as corrupted, because a torn write can look like corruption. That startup flags the
     /// record on disk, so the next one does not report it again.
     /// </summary>
-    public bool ExemptsCorruptionReport(PastCorruption corruptionKind) => RecordIfApplies(Exemption.TornLikeDamage, corruptionKind.HasFlag(PastCorruption.PossiblyTorn));
+    public bool ExemptsCorruptionReport(PastCorruption corruptionKind) =>
+        RecordIfApplies(Exemption.TornLikeDamage, corruptionKind.HasFlag(PastCorruption.PossiblyTorn));
 
     /// <summary>
     /// Returns true if a node may report its own intact directory as replaced or removed. Until its log lists members, it trusts any node's claims about the
@@ -66,7 +68,8 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
     /// power loss may bring back another. They are removed by the next snapshot, not at startup.
     /// </summary>
     public bool ExemptsSnapshots(SimulatedNode node, int surplus) =>
-        RecordIfApplies(Exemption.SnapshotsLeftOver, node.IncarnationNumber > 1 && node.IncarnationOfLastSave != node.IncarnationNumber && surplus <= SurplusSnapshotsMax);
+        RecordIfApplies(Exemption.SnapshotsLeftOver,
+            node.IncarnationNumber > 1 && node.IncarnationOfLastSave != node.IncarnationNumber && surplus <= SurplusSnapshotsMax);
 
     /// <summary>
     /// Returns true if the disks of this plan can be so slow, without any fault, that a leader considers its disk hung and transfers leadership. A job may have

@@ -75,7 +75,8 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
             ? "the nodes that stored the last entries that a witness has seen are gone"
         : world.Exemptions.RecordIfApplies(Exemption.VotersWiped, AreTooManyVotersWiped || HaveAllLostTheirLogs)
             ? "voters have lost their data directories, and the other nodes cannot elect a leader"
-        : world.Exemptions.RecordIfApplies(Exemption.NoSoundState, HasNoSoundState) ? "every node that could become leader has lost a value that no other node has"
+        : world.Exemptions.RecordIfApplies(Exemption.NoSoundState, HasNoSoundState)
+            ? "every node that could become leader has lost a value that no other node has"
         : world.Exemptions.RecordIfApplies(Exemption.DurableStateLost, DurableStateExemption.Applies(world, plan, failure))
             ? "no node that is left can provide the state of a durable state machine"
         : null;

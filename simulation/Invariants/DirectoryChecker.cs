@@ -112,7 +112,8 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
     public void OnServed(SimulatedNode node)
     {
         if (node.HasForeignDirectory) throw new ViolationException($"IDN {node.Id} serves more than an eventual read from the history of another cluster");
-        if (_excludedAtConfiguration[node.Position] is > 0 and var count && !(node.HasOwnDirectory && checker.MayListDirectory(node.Id, node.Identity, count - 1)))
+        if (_excludedAtConfiguration[node.Position] is > 0 and var count
+            && !(node.HasOwnDirectory && checker.MayListDirectory(node.Id, node.Identity, count - 1)))
         {
             throw new ViolationException(
                 $"IDN {node.Id} serves more than an eventual read, although it has been notified that its directory is not the member's");
@@ -140,7 +141,8 @@ internal sealed class DirectoryChecker(SafetyChecker checker, int nodeCount)
         // A new directory does not claim to belong to any history, wherever it comes from.
         if (directoryIncarnation.IsFromOtherCluster != node.HasForeignDirectory)
             return members.History.IsFormed && !stamp.History.IsNone ? "belongs to another history" : null;
-        if (directoryIncarnation.IsStaleCopy && (ProvesStaleCopy(members.Find(speaker), directoryIncarnation) || HasSeenLaterIncarnation(seen, directoryIncarnation)))
+        if (directoryIncarnation.IsStaleCopy
+            && (ProvesStaleCopy(members.Find(speaker), directoryIncarnation) || HasSeenLaterIncarnation(seen, directoryIncarnation)))
             return "runs on a stale copy of its directory";
 
         // The sender of a request may be a member that this node does not know about yet.

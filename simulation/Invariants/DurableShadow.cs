@@ -60,7 +60,8 @@ internal sealed class DurableShadow(Func<LogPosition, List<LogPosition>> committ
 
     /// <summary>The last entry on which the node's acknowledgments rely, in its log or in a snapshot, or the origin if there is none.</summary>
     public LogPosition LastAcknowledgedEntry =>
-        StableEntries is [.., var last] && last.Index > _snapshotBackedIndex ? last : _snapshotBackedIndex > 0 ? Committed[(int)_snapshotBackedIndex - 1] : default;
+        StableEntries is [.., var last] && last.Index > _snapshotBackedIndex ? last
+            : _snapshotBackedIndex > 0 ? Committed[(int)_snapshotBackedIndex - 1] : default;
 
     /// <summary>Whether a fault has removed a snapshot since the last startup.</summary>
     public bool WasSnapshotRemoved { get; set; }

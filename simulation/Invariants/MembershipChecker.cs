@@ -155,7 +155,8 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
         foreach (Member was in before.Members)
         {
             if (next.Find(was.Id) is not { } member) continue;
-            if (_requestedChanges[position].Exists(changes => changes.Any(change => change.Node == was.Id && change.NewDirectory?.Directory == member.Identity)))
+            if (_requestedChanges[position].Exists(
+                changes => changes.Any(change => change.Node == was.Id && change.NewDirectory?.Directory == member.Identity)))
             {
                 MemberAttributes due = HasVote(was) ? was.Attributes | MemberAttributes.Replacing : was.Attributes;
                 if (HasVote(member) || member.Attributes != due || member.Address != was.Address) return "more than the directory of an empty member";
@@ -177,7 +178,8 @@ internal sealed class MembershipChecker(SafetyChecker checker, int nodeCount, lo
     private void CheckPromotion(RaftNode leader, in Member promoted, LogPosition at)
     {
         long requiredIndex = at.Index - 1 - learnerLagMax;
-        while (requiredIndex > leader.Log.Base.Index && leader.Log[at.Index].Stamp.Time - leader.Log[requiredIndex].Stamp.Time < leader.Options.CatchUpTime) requiredIndex--;
+        while (requiredIndex > leader.Log.Base.Index && leader.Log[at.Index].Stamp.Time - leader.Log[requiredIndex].Stamp.Time < leader.Options.CatchUpTime)
+            requiredIndex--;
         if (requiredIndex <= leader.Log.Base.Index || !leader.Log.TryTermAt(requiredIndex, out long term)) return;
         DurableShadow disk = checker.DiskOf((int)promoted.Id.Value - 1);
         var position = new LogPosition(term, requiredIndex);

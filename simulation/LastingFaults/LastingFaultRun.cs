@@ -173,7 +173,8 @@ internal sealed class LastingFaultRun
     }
 
     /// <summary>
-    /// Keeps writing while the operator follows advice. Returns true if the cluster recovers in time and then acknowledges <paramref name="requiredPuts"/> puts.
+    /// Keeps writing while the operator follows advice. Returns true if the cluster recovers in time and then acknowledges
+    /// <paramref name="requiredPuts"/> puts.
     /// </summary>
     private bool ServesAgain(QuorumProgressChecker progress, int requiredPuts)
     {

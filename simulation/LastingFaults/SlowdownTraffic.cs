@@ -6,7 +6,9 @@ internal enum Senders
     One,
     All,
 
-    /// <summary>One node sends alone until it may have the maximum number of commands in flight. The others start to send at the moment of the slowdown.</summary>
+    /// <summary>
+    /// One node sends alone until it may have the maximum number of commands in flight. The others start to send at the moment of the slowdown.
+    /// </summary>
     OthersJoin,
 }
 

@@ -51,7 +51,8 @@ internal sealed class TxnModel(ModelState before, ModelState newest, Func<long, 
     private bool Choose(Txn transaction)
     {
         var absent = new ModelRecord("", "", 0, 0, 0);
-        bool succeeded = transaction.Conditions.All(condition => _before.RecordsIn(condition.Keys).DefaultIfEmpty(absent).All(record => Holds(condition, record)));
+        bool succeeded =
+            transaction.Conditions.All(condition => _before.RecordsIn(condition.Keys).DefaultIfEmpty(absent).All(record => Holds(condition, record)));
         foreach (TxnOperation operation in succeeded ? transaction.Success : transaction.Failure)
         {
             int step = Numbers.Count;

@@ -65,7 +65,9 @@ internal sealed class LossGenerator(RunPlan plan, SimulatedWorld world)
         });
         foreach (SimulatedNode other in nodes.Where(other => other.Position != node))
         {
-            Unsynced unsynced = _skipsSurvivalCheck || world.IsCommittedLogKeptBy(third => third != other && third.Position != node) ? Unsynced.Lost : Unsynced.Kept;
+            Unsynced unsynced = _skipsSurvivalCheck || world.IsCommittedLogKeptBy(third => third != other && third.Position != node)
+                ? Unsynced.Lost
+                : Unsynced.Kept;
             if (random.Chance(0.8)) world.Perform(new CrashStep(other.Position, unsynced, random.Between(timeout / 100, timeout / 3)));
         }
     }
@@ -75,6 +77,7 @@ internal sealed class LossGenerator(RunPlan plan, SimulatedWorld world)
     {
         bool IsThere(SimulatedNode node) => !world.IsUnreachable(node, target) && !node.IsGivenUp;
         return !target.HasLeftLoop && world.Checker.CommittedMembership is not null
-            && world.IsQuorumOfAll(IsThere) && !world.IsQuorumOfAll(node => IsThere(node) && !node.IsIncomplete) && (_skipsSurvivalCheck || world.IsCommittedLogKeptBy(IsThere));
+            && world.IsQuorumOfAll(IsThere) && !world.IsQuorumOfAll(node => IsThere(node) && !node.IsIncomplete)
+            && (_skipsSurvivalCheck || world.IsCommittedLogKeptBy(IsThere));
     }
 }

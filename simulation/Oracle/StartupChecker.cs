@@ -65,7 +65,8 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     }
 
     /// <param name="found">What the startup recovered.</param>
-    /// <param name="requiredEntries">The entries that the startup must recover: those that the disk reported as written, and that were not about to be replaced.</param>
+    /// <param name="requiredEntries">The entries that the startup must recover: those that the disk reported as written, and that were not
+    /// about to be replaced.</param>
     /// <param name="after">The data directory after the startup.</param>
     public void OnStarted(NodeRecovery found, IReadOnlyList<LogPosition> requiredEntries, DiskTruth after)
     {

@@ -126,7 +126,9 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
     {
         long term = world.HighestTerm();
         leader.TransferLeadership(follower.Id);
-        return IsWithin(Timeout, () => follower.IsLeader) && world.HighestTerm() == term + 1 ? WaitUntilAtRest() : $"a transfer to {follower.Id} takes more than one term";
+        return IsWithin(Timeout, () => follower.IsLeader) && world.HighestTerm() == term + 1
+            ? WaitUntilAtRest()
+            : $"a transfer to {follower.Id} takes more than one term";
     }
 
     /// <summary>Checks that an isolated leader is replaced, steps down, and causes no new term when it reconnects.</summary>

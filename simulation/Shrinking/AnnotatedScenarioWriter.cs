@@ -72,7 +72,8 @@ internal sealed class AnnotatedScenarioWriter : IWorldWatcher
         top.AddRange(ScenarioWriter.Head(_candidate.Plan));
         top.AddRange(_candidate.PresetsNotEmpty.Select(ScenarioWriter.WritePreset));
         RunScript script = _candidate.Script;
-        List<(TimeSpan At, string Line)> lines = [.. ScenarioWriter.TriggeredFaultLines(_candidate.Plan, script).Select(w => (WhenOf(w.Frame, w.Leader), w.Line))];
+        List<(TimeSpan At, string Line)> lines =
+            [.. ScenarioWriter.TriggeredFaultLines(_candidate.Plan, script).Select(w => (WhenOf(w.Frame, w.Leader), w.Line))];
         lines.AddRange(ScenarioWriter.TimedStepLines(_candidate.Plan, script));
         lines.Add((_candidate.Plan.SafetyPhase, ScenarioWriter.Finish(_candidate.Plan)));
         int spare = Math.Max(0, LinesMax - top.Count - lines.Count);

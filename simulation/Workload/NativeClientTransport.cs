@@ -88,7 +88,8 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
     {
         Wire = wire;
         _reportedMembers = null;
-        if (_discoversEndpoints && _world.Nodes[wire.Endpoint].Node is { Raft: var raft }) _router.OnGreeted(wire.Connection, node, raft.Identity, raft.History, Now);
+        if (_discoversEndpoints && _world.Nodes[wire.Endpoint].Node is { Raft: var raft })
+            _router.OnGreeted(wire.Connection, node, raft.Identity, raft.History, Now);
         else _router.OnConnected(wire.Connection, node, Now);
         ScheduleNext();
     }

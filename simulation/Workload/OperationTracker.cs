@@ -191,7 +191,9 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
 
     private bool IsForService(OperationStep step) => plan.Machine is { IsService: true } && IsForMachine(step);
 
-    /// <summary>Returns whether the step is a state machine command. Such a command is stored in the value of an increment step, and is sent instead of it.</summary>
+    /// <summary>
+    /// Returns whether the step is a state machine command. Such a command is stored in the value of an increment step, and is sent instead of it.
+    /// </summary>
     private bool IsForMachine(OperationStep step) => plan.Machine is not null && step is { Function: ClientFunction.Add, Value.Length: > 0 };
 
     /// <summary>Encodes a command or a batch as a host does. The simulator's own commands have one byte, so a longer proposal stands for a batch.</summary>

@@ -125,7 +125,8 @@ internal static class BackupRestore
         do check = files.FinishReceive(restore);
         while (check == SnapshotCheck.GoesOn);
         if (restore.HasLackedSpace) throw new DiskFullException("There is not enough disk space to unpack the backup's keys and values into page files.");
-        return restore.LacksData ? WitnessMessage : check == SnapshotCheck.Wrong ? restore.Problem ?? BackupChangedMessage : restore.Membership is null ? null : NodeSnapshotMessage;
+        return restore.LacksData ? WitnessMessage : check == SnapshotCheck.Wrong ? restore.Problem ?? BackupChangedMessage
+            : restore.Membership is null ? null : NodeSnapshotMessage;
     }
 
     private static bool IsOld(Stream source)

@@ -114,7 +114,8 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         Salvage?.OnRead(found);
         if (found.Log.LastIndex < EarlierFailure?.LastIndex) throw EarlierFailure;
         Applier applier = ApplyAll(found, payloads, machine);
-        if (RootAccount.LacksEnablingEntry(directory.AuthRequirement, applier.Access.State, found.Members?.Losses ?? default)) Append(applier, RootAccount.EnablingCommands);
+        if (RootAccount.LacksEnablingEntry(directory.AuthRequirement, applier.Access.State, found.Members?.Losses ?? default))
+            Append(applier, RootAccount.EnablingCommands);
         if (RootPassword is { } password) Append(applier, RootAccount.PasswordResetCommands(password));
 
         // In its first attempt, a salvage may have fallen back to an older checkpoint whose state machine files are gone. A later attempt may still save

@@ -138,7 +138,8 @@ public sealed partial class WriteAheadLog : ILogStorage
 
             // A truncation without new entries frees space, like a drop. And a node that starts on a full disk has to be able to record that it is recovering.
             bool isControlRecord = batch is { EntryCount: 0, Fills.Count: 0 } and ({ TruncateFrom: not null } or { Recovery: > RecoveryReason.None });
-            if (isControlRecord ? !segment.HasSpaceForControlRecord(bytes) : !segment.HasSpaceFor(bytes) || ShouldCloseForSpace(segment)) segment = Rotate(segment);
+            if (isControlRecord ? !segment.HasSpaceForControlRecord(bytes) : !segment.HasSpaceFor(bytes) || ShouldCloseForSpace(segment))
+                segment = Rotate(segment);
             MarkIncompleteBefore(batch);
             LogExtent extent = Encode(batch, segment, bytes);
             Append(segment, isControlRecord);

@@ -90,7 +90,8 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
 
         // A small page counts as a minimum fraction of a full one, so that views cannot retain too many pages.
         foreach (Page page in pages)
-            _retired.Add(new Retired(page, Views.Retire(Math.Max(page.Head.FileBytes, options.PageBytes / SmallestPageDivisor), page.OldestRevision), onUnread));
+            _retired.Add(
+                new Retired(page, Views.Retire(Math.Max(page.Head.FileBytes, options.PageBytes / SmallestPageDivisor), page.OldestRevision), onUnread));
     }
 
     /// <summary>Called when a state is no longer being published, built or saved. Thread-safe.</summary>
@@ -117,7 +118,8 @@ internal sealed class PageFiles(IDisk disk, IPageReads reads, PageOptions option
     /// </summary>
     public void DeleteScratch()
     {
-        foreach (long page in _holders.Keys.Concat(_unheld).Where(page => page >= _firstNumberOfIncarnation && !IsListedInCheckpoint(page)).Order()) Delete(page);
+        foreach (long page in _holders.Keys.Concat(_unheld).Where(page => page >= _firstNumberOfIncarnation && !IsListedInCheckpoint(page)).Order())
+            Delete(page);
         foreach (string name in disk.List().Where(PageName.IsScratch)) disk.Delete(name);
     }
 

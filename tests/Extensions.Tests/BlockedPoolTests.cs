@@ -29,7 +29,8 @@ public sealed class BlockedPoolTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_caller_can_block_on_each_call_of_a_client() => await AssertExitsSuccessfullyAsync(Start(nameof(BlockedApplication.Call), await StartNodesAsync(1)));
+    public async Task A_caller_can_block_on_each_call_of_a_client() =>
+        await AssertExitsSuccessfullyAsync(Start(nameof(BlockedApplication.Call), await StartNodesAsync(1)));
 
     [Fact]
     public async Task The_synchronous_methods_of_the_extensions_complete() =>
@@ -41,7 +42,8 @@ public sealed class BlockedPoolTests : IAsyncLifetime
 
     [Fact]
     [Trait("Size", "Long")]
-    public Task A_leader_service_keeps_running_and_is_cancelled_when_its_tenure_ends() => AssertExitsSuccessfullyAsync(Start(nameof(BlockedApplication.Lead), ""));
+    public Task A_leader_service_keeps_running_and_is_cancelled_when_its_tenure_ends() =>
+        AssertExitsSuccessfullyAsync(Start(nameof(BlockedApplication.Lead), ""));
 
     [Fact]
     [Trait("Size", "Long")]

@@ -30,7 +30,8 @@ internal sealed class CommitStall(RaftOptions options)
     /// </param>
     public void OnHeartbeat(Progress progress, bool hasSuccessors)
     {
-        bool hasMoved = progress.Committed > _lastProgress.Committed || progress.Entries > _lastProgress.Entries || progress.Transfers > _lastProgress.Transfers;
+        bool hasMoved = progress.Committed > _lastProgress.Committed
+            || progress.Entries > _lastProgress.Entries || progress.Transfers > _lastProgress.Transfers;
         _lastProgress = progress;
         _waited = hasMoved ? TimeSpan.Zero : _waited + options.HeartbeatInterval;
         _waitedWithSuccessors = hasMoved || !hasSuccessors ? TimeSpan.Zero : _waitedWithSuccessors + options.HeartbeatInterval;

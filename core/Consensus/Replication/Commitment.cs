@@ -59,7 +59,8 @@ internal sealed class Commitment(long index, bool isKnown = true)
     /// index that this leader has announced, even if this node's log has not reached it.
     /// </summary>
     /// <param name="term">The leader's term.</param>
-    public void OnCommittedInTerm(long term) => (IsKnown, _servableFromIndex) = (true, _leaderCommit.Term == term ? Math.Max(Index, _leaderCommit.Index) : Index);
+    public void OnCommittedInTerm(long term) =>
+        (IsKnown, _servableFromIndex) = (true, _leaderCommit.Term == term ? Math.Max(Index, _leaderCommit.Index) : Index);
 
     /// <summary>Whether a state may be served to readers, because it is at least roughly as new as what the node served before it restarted (R8).</summary>
     /// <param name="appliedIndex">The index up to which the state has been applied.</param>

@@ -71,7 +71,8 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
             return OfCollections(items, rules?.Tolerance is null ? others : MessageTolerance.InOrderOf(items, others));
         Type type = written.GetType();
         if (type != read.GetType())
-            return PrefixWithPath($"is a {TypeFacts.NameOf(type)} and comes back as a {TypeFacts.NameOf(read.GetType())}. Name it in a [JsonDerivedType] of that type");
+            return PrefixWithPath(
+                $"is a {TypeFacts.NameOf(type)} and comes back as a {TypeFacts.NameOf(read.GetType())}. Name it in a [JsonDerivedType] of that type");
         if (TypeFacts.Of(type).IsPlain) return written is JsonElement or ReadOnlyMemory<byte> or Memory<byte> ? null : OfPlainValues(written, read);
         foreach (StoredMember field in _members.Of(type))
         {
@@ -88,7 +89,8 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
     /// <summary>Compares how two collections order their items, and not the items.</summary>
     public string? OfComparers(object written, object read) => (rules is null ? null : FindUnportableOrder(written, rules)) ?? FindLostComparer(written, read);
 
-    public string OutOfOrder() => PrefixWithPath("comes back in another order. Its comparer must be the same on every thread: use StringComparer.Ordinal for strings");
+    public string OutOfOrder() =>
+        PrefixWithPath("comes back in another order. Its comparer must be the same on every thread: use StringComparer.Ordinal for strings");
 
     private static bool HasIdenticalFields(object one, object other, StoredMembers members) => Array.TrueForAll(members.Of(one.GetType()),
         field => Equals(field.ValueIn(one), field.ValueIn(other)) && IsIdentical(field.ValueIn(one), field.ValueIn(other), members));
@@ -108,10 +110,12 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
 
     private string? OfPlainValues(object written, object read)
     {
-        if (written is DateTime { Kind: DateTimeKind.Local } && (rules is { RejectsLocalTimes: true } ? PrefixWithPath(LocalTime) : Unportable(LocalTime)) is { } local)
+        if (written is DateTime { Kind: DateTimeKind.Local }
+            && (rules is { RejectsLocalTimes: true } ? PrefixWithPath(LocalTime) : Unportable(LocalTime)) is { } local)
             return local;
         if (rules?.Tolerance is not null && written is string && !written.Equals(read)) return PrefixWithPath($"{Changed}; a string must be valid Unicode");
-        if (!written.Equals(read)) return PrefixWithPath(rules is null && written is string ? $"{Changed}; a string must be valid Unicode at feature level 0.1" : Changed);
+        if (!written.Equals(read))
+            return PrefixWithPath(rules is null && written is string ? $"{Changed}; a string must be valid Unicode at feature level 0.1" : Changed);
         return IsIdentical(written, read, _members) ? null : Unportable(Inexact);
     }
 
@@ -193,7 +197,9 @@ internal sealed class ValueComparison(string root, JsonRules? rules, List<Hole>?
         if (rules is null) return null;
         if (rules.IsStrict) return PrefixWithPath(cause);
         if (rules.Warnings.IsFirst(Member() ?? (object)root, cause))
-            rules.Warnings.Add(rules.IsNative ? $"{PrefixWithPath(cause)}." : $"{PrefixWithPath(cause)}. A state machine that declares a version rejects such a value.");
+            rules.Warnings.Add(rules.IsNative
+                ? $"{PrefixWithPath(cause)}."
+                : $"{PrefixWithPath(cause)}. A state machine that declares a version rejects such a value.");
         return null;
     }
 

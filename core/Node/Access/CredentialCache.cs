@@ -69,7 +69,8 @@ internal sealed class CredentialCache
     public void RemoveEnded(AccessState users)
     {
         long nowMs = UnixMs();
-        Volatile.Write(ref _expirations, _expirations.RemoveRange(All.Where(proof => HasEnded(proof, users, nowMs)).Select(static proof => (proof.LoginId, proof.Id))));
+        Volatile.Write(
+            ref _expirations, _expirations.RemoveRange(All.Where(proof => HasEnded(proof, users, nowMs)).Select(static proof => (proof.LoginId, proof.Id))));
     }
 
     /// <summary>

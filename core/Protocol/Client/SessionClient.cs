@@ -486,7 +486,8 @@ public sealed partial class SessionClient
     /// Returns an interval that doubles with each attempt, at most <see cref="BackoffDoublingsMax"/> times. An attempt that times out is usually still in the
     /// leader's queue. A client that retried at a constant rate could keep filling a slow log faster than its entries are committed.
     /// </summary>
-    private static TimeSpan DoubledInterval(TimeSpan first, int attempts) => new(checked(first.Ticks * (1 << Math.Clamp(attempts - 1, 0, BackoffDoublingsMax))));
+    private static TimeSpan DoubledInterval(TimeSpan first, int attempts) =>
+        new(checked(first.Ticks * (1 << Math.Clamp(attempts - 1, 0, BackoffDoublingsMax))));
 
     private ulong NewAttempt()
     {

@@ -39,7 +39,8 @@ public readonly record struct ReadIndexRequest(ulong Id, ReadConsistency Consist
     public void Write(ref BodyWriter body)
     {
         body.UInt64(Id).Byte((byte)Consistency);
-        if (Endorsement is { } endorsement) body.Byte(EndorsementTag).UInt16(Messages.Endorsement.Bytes).Int64(endorsement.Term).Identity(endorsement.Directory);
+        if (Endorsement is { } endorsement)
+            body.Byte(EndorsementTag).UInt16(Messages.Endorsement.Bytes).Int64(endorsement.Term).Identity(endorsement.Directory);
     }
 
     public string Describe() => Endorsement is { } endorsement ? $"{Consistency}, endorses term {endorsement.Term}" : $"{Consistency}";

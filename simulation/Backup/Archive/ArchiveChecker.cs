@@ -102,7 +102,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         RaftNode raft = node.Node!.Raft;
         ObservationsOf(node).BaseIndex = raft.Log.Base.Index;
         if (raft.IsRoomShort || raft.DropDue > raft.Log.Base.Index) Forfeit(raft.Log.LastIndex);
-        if (!ObservationsOf(node).HasFoundBranch && raft.IsLeader && node.Node.Archive!.RestorableIndex == 0) _archivingRequiredAfter = Math.Max(_archivingRequiredAfter, raft.Log.LastIndex);
+        if (!ObservationsOf(node).HasFoundBranch && raft.IsLeader && node.Node.Archive!.RestorableIndex == 0)
+            _archivingRequiredAfter = Math.Max(_archivingRequiredAfter, raft.Log.LastIndex);
     }
 
     /// <summary>
@@ -218,7 +219,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     private void CheckClaim(SimulatedNode node, ArchiveManager manager, Seen seen)
     {
         (long claimed, long applied, CommittedStates branch) = (manager.RestorableIndex, node.Node!.AppliedIndex, node.Branch);
-        if (claimed > 0 && !_everRestorable.Exists(range => range.Contains(claimed) && (claimed > applied || range.LastIndexOn(branch, world.Branches) >= claimed)))
+        if (claimed > 0
+            && !_everRestorable.Exists(range => range.Contains(claimed) && (claimed > applied || range.LastIndexOn(branch, world.Branches) >= claimed)))
             throw new ViolationException($"ARC {node.Id} reports that revision {claimed} can be restored, but the archive has never been able to restore it");
         long oldest = LastIndexOn(branch, _everRestorable) + 1;
 
@@ -238,7 +240,9 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     }
 
     private Seen ObservationsOf(SimulatedNode node) =>
-        _observations[node.Position] is { } seen && seen.IncarnationNumber == node.IncarnationNumber ? seen : _observations[node.Position] = new Seen(node.IncarnationNumber);
+        _observations[node.Position] is { } seen && seen.IncarnationNumber == node.IncarnationNumber
+            ? seen
+            : _observations[node.Position] = new Seen(node.IncarnationNumber);
 
     /// <summary>What the checker has observed about one incarnation of a node.</summary>
     private sealed record Seen(int IncarnationNumber)

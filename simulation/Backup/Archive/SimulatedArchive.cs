@@ -126,7 +126,8 @@ internal sealed class SimulatedArchive
     }
 
     private TimeSpan DrawDelay(ref DeterministicRandom random) =>
-        random.Between(new TimeSpan(1), random.Chance(Faults / 6) ? Timeout * DelayTimeoutsMax : CurrentState == ServiceState.Slow ? Timeout * 2 : Timeout / 20);
+        random.Between(
+            new TimeSpan(1), random.Chance(Faults / 6) ? Timeout * DelayTimeoutsMax : CurrentState == ServiceState.Slow ? Timeout * 2 : Timeout / 20);
 
     private sealed class Port(SimulatedArchive archive, SimulatedNode node, ResourceLeakChecker holdings) : IArchivePort
     {

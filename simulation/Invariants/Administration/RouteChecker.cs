@@ -37,7 +37,8 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     /// </summary>
     public void AfterAdminRequest(MemberOrder adminRequest)
     {
-        bool hasJoined = !ReferenceEquals(_lastRecordedMembership, raft.Membership) && adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id;
+        bool hasJoined = !ReferenceEquals(_lastRecordedMembership, raft.Membership)
+            && adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id;
         if (hasJoined && RouteTo(adminRequest.Node)?.Addresses[0] != raft.Membership.FindOrDefault(adminRequest.Node).Address)
             throw Violation(adminRequest.Node, "has not tried the address that it assigns to");
     }

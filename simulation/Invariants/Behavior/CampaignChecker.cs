@@ -39,8 +39,8 @@ internal sealed class CampaignChecker(RaftNode raft, RaftOptions options, DiskWa
     public bool MustProtectLeader(in RoleState roleState, TimeSpan now) => roleState.Role == Role.Leader || now - _leaderContactAt < options.ElectionTimeoutMin;
 
     /// <summary>
-    /// Returns true if the node may believe that it has to protect a leader. Unlike <see cref="MustProtectLeader"/>, this also counts its first startup and invalid
-    /// frames.
+    /// Returns true if the node may believe that it has to protect a leader.
+    /// Unlike <see cref="MustProtectLeader"/>, this also counts its first startup and invalid frames.
     /// </summary>
     public bool MayProtectLeader(in RoleState roleState, TimeSpan now) =>
         roleState.Role == Role.Leader || now - _possibleLeaderContactAt < options.ElectionTimeoutMin;

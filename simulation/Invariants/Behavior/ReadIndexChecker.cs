@@ -178,7 +178,8 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     {
         if (!_takeEndorsements.Contains(leader)) throw Violation($"endorses {leader}, whose release drops such a request");
         if (!_raft.Counts) throw Violation($"endorses {leader}, although it may have forgotten a vote");
-        if (endorsement != new Endorsement(_raft.Term, _raft.Identity)) throw Violation($"endorses {leader} with {endorsement}, which is not its own term and identity");
+        if (endorsement != new Endorsement(_raft.Term, _raft.Identity))
+            throw Violation($"endorses {leader} with {endorsement}, which is not its own term and identity");
     }
 
     private void Confirm(Membership members)

@@ -30,7 +30,8 @@ internal static class BacklogDrainChecker
         while (missing > 0)
         {
             if (!world.RunUntil(world.Queue.Now + timeout, HasMoved))
-                return $"LIVE two services do not drain their backlog (U14): [{string.Join<RelayService.Tally>(", ", initialTallies ?? [])}]: {Phases.Describe(world)}";
+                return $"LIVE two services do not drain their backlog (U14): [{string.Join<RelayService.Tally>(", ", initialTallies ?? [])}]: "
+                    + $"{Phases.Describe(world)}";
         }
 
         return "";

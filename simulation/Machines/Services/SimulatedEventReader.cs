@@ -29,7 +29,8 @@ internal sealed class SimulatedEventReader
                 throw Violation("is not notified that its last event belongs to another history");
             case EventPageStatus.Ok:
                 IEnumerable<StoredEvent> expected = history.All.Take((int)page.Next.Number).Skip((int)Position.Number).Where(stored => IsVisible(stored.Name));
-                if (page.Next.Number < Position.Number || !page.Events.All(history.Has) || !expected.Select(NumberOf).SequenceEqual(page.Events.Select(NumberOf)))
+                if (page.Next.Number < Position.Number || !page.Events.All(history.Has)
+                    || !expected.Select(NumberOf).SequenceEqual(page.Events.Select(NumberOf)))
                     throw Violation(
                         $"gets the events [{string.Join(' ', page.Events.Select(NumberOf))}] and continues after {page.Next}, which is a gap or a duplicate");
                 if (page.Next.Number == Position.Number && page.Newest.Number > Position.Number)

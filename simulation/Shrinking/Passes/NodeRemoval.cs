@@ -48,7 +48,8 @@ internal sealed class NodeRemoval
 
     private Decision? Keep(Decision decision)
     {
-        if (decision.NewLeaderCrash is { } waiting) return NewPositionOf(waiting.Node) is { } leader ? decision with { NewLeaderCrash = waiting with { Node = leader } } : null;
+        if (decision.NewLeaderCrash is { } waiting)
+            return NewPositionOf(waiting.Node) is { } leader ? decision with { NewLeaderCrash = waiting with { Node = leader } } : null;
         if (decision.Framed is { } framed)
         {
             FrameName name = framed.Frame;
@@ -68,14 +69,17 @@ internal sealed class NodeRemoval
             case TransferStep { Target: >= 0 } transfer:
                 return NewPositionOf(transfer.Node) is { } leader && NewPositionOf(transfer.Target) is { } target ? new TransferStep(leader, target) : null;
             case MembershipStep members:
-                List<MemberChange> changes = [.. members.Changes.Where(c => NewPositionOf(c.Node) is not null).Select(c => c with { Node = NewPositionOf(c.Node)!.Value })];
+                List<MemberChange> changes =
+                    [.. members.Changes.Where(c => NewPositionOf(c.Node) is not null).Select(c => c with { Node = NewPositionOf(c.Node)!.Value })];
                 return NewPositionOf(members.Node) is { } whom && changes.Count > 0 ? new MembershipStep(whom, changes) : null;
             case AdminRequestStep adminRequest:
                 return NewPositionOf(adminRequest.Node) is { } given && adminRequest.Changes.All(c => NewPositionOf(c.Node) is not null)
                     ? adminRequest with { Node = given, Changes = [.. adminRequest.Changes.Select(c => c with { Node = NewPositionOf(c.Node)!.Value })] }
                     : null;
             case MisplaceStep misplace:
-                return NewPositionOf(misplace.Node) is { } place && NewPositionOf(misplace.From) is { } source ? misplace with { Node = place, From = source } : null;
+                return NewPositionOf(misplace.Node) is { } place && NewPositionOf(misplace.From) is { } source
+                    ? misplace with { Node = place, From = source }
+                    : null;
             case SwapStep swap:
                 return NewPositionOf(swap.Node) is { } one && NewPositionOf(swap.Other) is { } other ? swap with { Node = one, Other = other } : null;
             case NodeStep ofNode:

@@ -21,7 +21,8 @@ internal static class Simplifications
     public static IEnumerable<Decision> Of(Decision decision, int nodes)
     {
         if (decision.Framed is { } framed) return OfFate(framed.Fate).Select(fate => new Decision { Framed = (framed.Frame, fate) });
-        if (decision.NewLeaderCrash is { } waiting) return OfEffects(waiting.Effects).Select(effects => decision with { NewLeaderCrash = waiting with { Effects = effects } })
+        if (decision.NewLeaderCrash is { } waiting) return OfEffects(waiting.Effects)
+            .Select(effects => decision with { NewLeaderCrash = waiting with { Effects = effects } })
             .Concat(OfDuration(waiting.Down).Select(down => decision with { NewLeaderCrash = waiting with { Down = down } }));
         TimedStep timed = decision.Timed!.Value;
         return Of(timed.Step, nodes).Select(step => decision with { Timed = timed with { Step = step } });

@@ -174,7 +174,8 @@ internal sealed partial class SimulatedNode
                 MachineOver(new OnceOnlyStore(Id, _plan.TreeFill, pages)), _plan.Node.Sessions);
             found.Restore?.Dispose();
             startupChecker.OnStarted(found, Durable.StableEntries, ReadTruth(copy));
-            Home.Recoveries.CheckClaim(Position, Id, found, _mayLackUnsynced, startupChecker.MayClaimCorruption(Durable.StableEntries), startupChecker.Corruption);
+            Home.Recoveries.CheckClaim(Position, Id, found, _mayLackUnsynced,
+                startupChecker.MayClaimCorruption(Durable.StableEntries), startupChecker.Corruption);
             string corruption = found.Storage.Damage;
             int repairs = found.Storage.Repairs + (isRepaired ? 1 : 0);
             if (repairs > 0) corruption = $"{repairs} regions to repair; {corruption}";

@@ -53,7 +53,8 @@ internal sealed partial class SimulatedNode
     /// </summary>
     private void OnSnapshotRequest(SnapshotRequest request)
     {
-        if (request is SnapshotRequest.Store || Running.Raft is not { IsRecovering: true, Counts: false, Leader.IsNone: true }) Faults.FallbackChecker?.KeepsAll = false;
+        if (request is SnapshotRequest.Store || Running.Raft is not { IsRecovering: true, Counts: false, Leader.IsNone: true })
+            Faults.FallbackChecker?.KeepsAll = false;
     }
 
     private void CheckDiskStep()

@@ -35,7 +35,9 @@ internal sealed partial class SimulatedNode
     /// <summary>The operations of the embedding application, or null while the process is down.</summary>
     private HostOperations? _operations;
 
-    /// <summary>Whether the node was restarted with <c>handlers.hold</c>, which suspends a service's timers and calls. The hold ends when the faults end.</summary>
+    /// <summary>
+    /// Whether the node was restarted with <c>handlers.hold</c>, which suspends a service's timers and calls. The hold ends when the faults end.
+    /// </summary>
     private bool _beganHeld;
 
     /// <summary>The clock that times the application's code, or null if that code takes no time in this run.</summary>

@@ -255,7 +255,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         Faults.Reads.EndStep(Id, result, _plan.Disk.PortionBytes);
         CheckDiskStep();
         Faults.PowerCuts!.Check();
-        Faults.FallbackChecker!.OnStep(mustKeepOlder: result is SnapshotResult.Saved { IsCheckpoint: true } && IsDiskHealthy && _plan.Disk.SnapshotsRetained > 1);
+        Faults.FallbackChecker!.OnStep(
+            mustKeepOlder: result is SnapshotResult.Saved { IsCheckpoint: true } && IsDiskHealthy && _plan.Disk.SnapshotsRetained > 1);
         if (result is null && pages.Except(Pages?.Store.Volume.Pages ?? []).Any(page => page.LiveCount > 0)) OnCleaning();
         if (result is SnapshotResult.ForStore done) _world.Contents.OnStoreJob(done.Job);
         if (result is SnapshotResult.Received) _world.OnMoment(this, Moment.Received);

@@ -241,7 +241,8 @@ internal sealed partial class SimulatedNode
         if (part is not null && !Disk.Exists(part)) throw new ViolationException($"SNAP {Id} throws {part} away, so its transfer has to start over");
         DirectoryIdentity.OnLogOpened(Disk);
         OnOpened(log, files);
-        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced, startupChecker?.MayClaimCorruption(Durable.StableEntries) ?? false, _truth.Corruption);
+        Home.Recoveries.OnStarted(Position, Id, recovery, _mayLackUnsynced,
+            startupChecker?.MayClaimCorruption(Durable.StableEntries) ?? false, _truth.Corruption);
         startupChecker?.OnStarted(recovery, Durable.StableEntries, ReadTruth(Disk));
         CheckStartup(recovery, wasAsStopped);
         _truth = _truth with { Corruption = default };

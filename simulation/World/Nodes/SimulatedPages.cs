@@ -129,7 +129,8 @@ internal sealed class SimulatedPages : IPageReads
     {
         string name = PageName.Of(page.Number);
         if (!_disk.Shown().Contains(name)) return int.MaxValue;
-        if (!Sectors.IsEmpty && StoredIn(page).Any(value => Sectors.AnyInRange(name, value.Offset - sizeof(uint), value.Length + sizeof(uint)))) return int.MaxValue;
+        if (!Sectors.IsEmpty && StoredIn(page).Any(value => Sectors.AnyInRange(name, value.Offset - sizeof(uint), value.Length + sizeof(uint))))
+            return int.MaxValue;
         IReadOnlyDictionary<long, byte> flips = _disk.FlipsOf(name);
         int Count(long from, long length) =>
             flips.Where(flip => flip.Key >= from && flip.Key < from + length).Sum(flip => System.Numerics.BitOperations.PopCount(flip.Value));

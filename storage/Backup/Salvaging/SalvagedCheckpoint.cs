@@ -94,7 +94,8 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
         restore.Read(SnapshotSection.Digest, _piece.WrittenSpan);
     }
 
-    private void PassToRestore(LoadedRow loaded) => PassToRestore(StoreItem.Base, item => StoreCapture.WriteVersion(item, StoreItem.Base, loaded.Row, loaded.Value.Span));
+    private void PassToRestore(LoadedRow loaded) =>
+        PassToRestore(StoreItem.Base, item => StoreCapture.WriteVersion(item, StoreItem.Base, loaded.Row, loaded.Value.Span));
 
     private void PassToRestore(StoreItem kind, Action<FieldWriter> write)
     {

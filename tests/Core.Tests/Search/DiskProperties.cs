@@ -59,7 +59,8 @@ internal static class DiskProperties
         // A received snapshot replaces a diverging log on the disk before the node is notified.
         bool isReplaced = disk.Snapshot is { } snapshot && snapshot.Id.Last.Term > durable.Term;
         if (!isReplaced && !disk.Holds(durable)) throw new PropertyException($"durability: {raft} takes {durable} for durable");
-        if (!raft.IsRecovering && !disk.Holds(disk.EntryToRegain)) throw new PropertyException($"recovery: {raft} counts again, and lacks {disk.EntryToRegain}");
+        if (!raft.IsRecovering && !disk.Holds(disk.EntryToRegain))
+            throw new PropertyException($"recovery: {raft} counts again, and lacks {disk.EntryToRegain}");
     }
 
     /// <summary>

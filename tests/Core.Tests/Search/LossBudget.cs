@@ -15,7 +15,8 @@ internal sealed class LossBudget(int founders)
     /// <param name="recovering">The nodes that have not recovered their lost tails yet.</param>
     public bool MayLoseData(int node, int recovering) => _voterSets.TrueForAll(voters => KeepsMajority(voters, recovering | (1 << node)));
 
-    public bool KeepsMajority(int voters, int recovering) => BitOperations.PopCount((uint)(voters & (_wiped | recovering))) * 2 < BitOperations.PopCount((uint)voters);
+    public bool KeepsMajority(int voters, int recovering) =>
+        BitOperations.PopCount((uint)(voters & (_wiped | recovering))) * 2 < BitOperations.PopCount((uint)voters);
 
     public void OnWiped(int node) => _wiped |= 1 << node;
 

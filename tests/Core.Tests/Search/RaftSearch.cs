@@ -67,7 +67,8 @@ internal static class RaftSearch
 
             for (int i = 0; i < steps.Count; i++)
             {
-                while (steps[i].Choice > 0 && KeepIfStillFailing([.. steps[..i], steps[i] with { Choice = steps[i].Choice - 1 }, .. steps[(i + 1)..]])) continue;
+                while (steps[i].Choice > 0 && KeepIfStillFailing([.. steps[..i], steps[i] with { Choice = steps[i].Choice - 1 }, .. steps[(i + 1)..]]))
+                    continue;
             }
         }
 

@@ -78,7 +78,8 @@ public sealed class CheckTests : IDisposable
     [Fact]
     public void New_options_lack_only_the_node_id_the_listen_address_and_the_members()
     {
-        IEnumerable<string> fields = ConfigurationLoader.Check(new DEngineOptions { Cluster = { DbRootDir = _place.PathOf("db"), LogDir = _place.PathOf("logs") } })
+        IEnumerable<string> fields = ConfigurationLoader.Check(
+            new DEngineOptions { Cluster = { DbRootDir = _place.PathOf("db"), LogDir = _place.PathOf("logs") } })
             .Mistakes.Select(m => m.Field);
         Assert.Equal(["Cluster.NodeId", "Cluster.ListenAddress", "Cluster.InitialCluster"], fields);
     }

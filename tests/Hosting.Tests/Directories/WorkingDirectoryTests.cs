@@ -47,7 +47,8 @@ public sealed class WorkingDirectoryTests : IDisposable
             await host.StartAsync();
             await host.StopAsync();
 
-            string own = Path.Combine(_relative, "1"), expected = $"{action} in {Path.GetFullPath(own)}, although this node also has data in {_place.PathOf(own)}.";
+            string own = Path.Combine(_relative, "1"), expected =
+                $"{action} in {Path.GetFullPath(own)}, although this node also has data in {_place.PathOf(own)}.";
             Assert.Contains(loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains(expected, StringComparison.Ordinal));
         }
     }

@@ -48,7 +48,8 @@ public sealed class CancelledResponseTests
     [Theory]
     [InlineData("/scan?prefix=long/")]
     [InlineData("/watch?prefix=long/&from_revision=1&times=true")]
-    public Task A_cancelled_HTTP_request_ends_and_closes_its_view(string path) => DisconnectAtEachPositionAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], path, []);
+    public Task A_cancelled_HTTP_request_ends_and_closes_its_view(string path) =>
+        DisconnectAtEachPositionAsync([Leaving.ResetsStream, Leaving.BreaksHttp1], path, []);
 
     /// <summary>Each range is sorted in the response's view, before the first byte is sent.</summary>
     [Fact]

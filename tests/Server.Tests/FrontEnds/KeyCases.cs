@@ -92,7 +92,8 @@ public sealed class KeyCases(ThreeNodes cluster)
     public async Task A_scan_continues_where_the_previous_page_ended(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
-        long written = (await store.CommitAsync(Do(Put($"{_prefix}c", "3"), Put($"{_prefix}a", "1"), Put($"{_prefix}b", "2"), Put($"{_prefix[..^1]}0", "beside")))).Revision;
+        long written = (await store.CommitAsync(
+            Do(Put($"{_prefix}c", "3"), Put($"{_prefix}a", "1"), Put($"{_prefix}b", "2"), Put($"{_prefix[..^1]}0", "beside")))).Revision;
 
         ScanPage first = await store.ScanAsync(_prefix, limit: 2);
         ScanPage rest = await store.ScanAsync(_prefix, first.Entries[^1].KeyText, limit: 2);

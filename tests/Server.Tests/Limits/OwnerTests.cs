@@ -173,7 +173,8 @@ public sealed class OwnerTests : IDisposable
         HttpClient noisy = Http(cluster, await TokenOfAsync(cluster, "noisy"));
         List<HttpStatusCode> responses = [];
         while (!responses.Contains(HttpStatusCode.TooManyRequests))
-            responses.Add(DisposeAfterTest(await noisy.GetAsync(new Uri("/watch?key=own/k", UriKind.Relative), HttpCompletionOption.ResponseHeadersRead)).StatusCode);
+            responses.Add(
+                DisposeAfterTest(await noisy.GetAsync(new Uri("/watch?key=own/k", UriKind.Relative), HttpCompletionOption.ResponseHeadersRead)).StatusCode);
 
         await using Watching admitted = await Watching.BeginAsync(cluster.Connect(FrontEnd.Http, user: "app"), "own/k");
 
@@ -187,7 +188,8 @@ public sealed class OwnerTests : IDisposable
         RunAsync(LimitToNineCalls, async cluster =>
         {
             Lease.LeaseClient leases =
-                new(DisposeAfterTest(GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token: null) })));
+                new(DisposeAfterTest(
+                    GrpcChannel.ForAddress($"http://{cluster.Nodes.Endpoints[0]}", new GrpcChannelOptions { HttpClient = Http(cluster, token: null) })));
             Metadata login = new() { { "token", await TokenOfAsync(cluster, leaker) } };
             RpcException rejection = await Assert.ThrowsAsync<RpcException>(async () =>
             {
@@ -239,7 +241,8 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Fact]
-    public Task A_stream_is_evicted_from_the_connection_that_leaked_them_and_not_from_its_users_newest_connection() => RunAsync(LimitToNineCalls, async cluster =>
+    public Task A_stream_is_evicted_from_the_connection_that_leaked_them_and_not_from_its_users_newest_connection() =>
+        RunAsync(LimitToNineCalls, async cluster =>
     {
         string token = await TokenOfAsync(cluster, "noisy");
         (GrpcChannel leaking, GrpcChannel healthy) = (Channel(cluster, token), Channel(cluster, token));
@@ -353,7 +356,8 @@ public sealed class OwnerTests : IDisposable
 
     private HttpClient Http(FrontEndCluster cluster, string? token, string from = "127.0.0.1")
     {
-        HttpClient http = DisposeAfterTest(new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0, ConnectCallback = ConnectAsync }));
+        HttpClient http =
+            DisposeAfterTest(new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0, ConnectCallback = ConnectAsync }));
         (http.BaseAddress, http.Timeout) = (new Uri($"http://{cluster.Nodes.Endpoints[0]}"), RealCluster.WaitLimit);
         if (token is not null) http.DefaultRequestHeaders.Add("token", token);
         return http;

@@ -35,7 +35,8 @@ internal sealed class Soak : IDisposable
         await using DEngineClient native = new(new DEngineClientOptions { Endpoints = _cluster.Addresses, RequestTimeout = TimeSpan.FromSeconds(5) });
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(8) };
         WriteMethod[] ways = [(key, value) =>
-            PutOrGetAsync(native, key, value), .. _cluster.Addresses.Select(address => new WriteMethod((key, value) => PutOrGetAsync(http, address, key, value)))];
+            PutOrGetAsync(native, key, value), .. _cluster.Addresses.Select(
+                address => new WriteMethod((key, value) => PutOrGetAsync(http, address, key, value)))];
         using CancellationTokenSource stop = new();
         Task[] callers = [.. Enumerable.Range(0, Callers).Select(caller => CallAsync(caller, ways, stop.Token))];
         List<long[]> samples = [];

@@ -13,7 +13,8 @@ public sealed class PlainLogTests
 
     [Fact]
     public void A_line_of_the_servers_log_has_no_control_characters() =>
-        Assert.EndsWith($"DEngine.Http {Escaped} grüße 👩‍🔬", LogLine.Format(LogLevel.Debug, "DEngine.Http", $"{WithControlCharacters} grüße 👩‍🔬"), StringComparison.Ordinal);
+        Assert.EndsWith($"DEngine.Http {Escaped} grüße 👩‍🔬",
+            LogLine.Format(LogLevel.Debug, "DEngine.Http", $"{WithControlCharacters} grüße 👩‍🔬"), StringComparison.Ordinal);
 
     [Fact]
     public async Task An_applications_logger_gets_no_control_characters_and_no_piece_of_a_malformed_value()

@@ -71,7 +71,8 @@ public sealed class MonitoringExampleTests
         await PromtoolAsync("check", "config", PathOf("prometheus.yml"));
         await PromtoolAsync("test", "rules", PathOf("alerts.test.yml"));
         Assert.Empty(
-            FindMatches(File.ReadAllText(PathOf("alerts.yml")), @"alert: (\w+)").Except(FindMatches(File.ReadAllText(PathOf("alerts.test.yml")), @"(DEngine\w+)")));
+            FindMatches(File.ReadAllText(PathOf("alerts.yml")), @"alert: (\w+)")
+                .Except(FindMatches(File.ReadAllText(PathOf("alerts.test.yml")), @"(DEngine\w+)")));
     }
 
     [PromtoolFact]

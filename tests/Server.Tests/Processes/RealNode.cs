@@ -49,7 +49,9 @@ internal sealed class RealNode : IDisposable
         string config = Array.Find(command, argument => argument.StartsWith("CONFIG_PATH=", StringComparison.Ordinal)) ?? command[0];
         string name = $"{Path.GetFileNameWithoutExtension(config)}-pid{Id}";
         string? Describe() =>
-            DescribeUnexpectedFailure() is { } mishap ? $"The process {name} {mishap}. Its last lines:\n{string.Join('\n', Output.Split('\n').TakeLast(12))}" : null;
+            DescribeUnexpectedFailure() is { } mishap
+                ? $"The process {name} {mishap}. Its last lines:\n{string.Join('\n', Output.Split('\n').TakeLast(12))}"
+                : null;
         NodeWatch.Add(name, () => Output, Describe, isRunning: () => !_isDisposed && !_isSignalled && !_process.HasExited);
     }
 

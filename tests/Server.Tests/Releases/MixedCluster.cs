@@ -51,7 +51,8 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
     public async Task LogInAsync(string user, string password)
     {
         string? response = null;
-        await RealCluster.UntilAsync(async () => (response = await TrySendAsync(1, "login", $$"""{"user":"{{user}}","password":"{{password}}"}""")) is not null);
+        await RealCluster.UntilAsync(
+            async () => (response = await TrySendAsync(1, "login", $$"""{"user":"{{user}}","password":"{{password}}"}""")) is not null);
         _token = JsonDocument.Parse(response!).RootElement.GetProperty("token").GetString();
         _credentials = ["--user", $"{user}:{password}"];
     }

@@ -61,7 +61,8 @@ public sealed class NoHomeDirectoryTests
                 Assert.False(node.HasExited, node.Output);
                 using RealNode command = RealNode.Run(
                 [
-                    .. WithoutHomeDirectory, RealNode.Executable, "put", "key", "value", "--endpoints", $"https://{cluster.Endpoints}", "--cacert", files.PathOf("ca.pem"),
+                    .. WithoutHomeDirectory, RealNode.Executable, "put", "key", "value",
+                    "--endpoints", $"https://{cluster.Endpoints}", "--cacert", files.PathOf("ca.pem"),
                 ]);
                 int exitCode = await command.WaitForExitAsync();
                 output = command.Output;
@@ -80,7 +81,8 @@ public sealed class NoHomeDirectoryTests
             {
                 try
                 {
-                    using Process trial = Process.Start(new ProcessStartInfo(WithoutHomeDirectory[0], [.. WithoutHomeDirectory[1..], "true"]) { RedirectStandardError = true })!;
+                    using Process trial =
+                        Process.Start(new ProcessStartInfo(WithoutHomeDirectory[0], [.. WithoutHomeDirectory[1..], "true"]) { RedirectStandardError = true })!;
                     trial.WaitForExit();
                     return trial.ExitCode == 0 ? null : "a process may not have a user namespace on this machine";
                 }

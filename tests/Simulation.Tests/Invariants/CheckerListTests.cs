@@ -29,6 +29,6 @@ public sealed partial class CheckerListTests
     [GeneratedRegex(@"\bthrow\b.*(ViolationException|Dear|Slow)\(|\bViolationException \w+\(")]
     private static partial Regex ThrowsViolationPattern();
 
-    [GeneratedRegex(@"\bRed\(|Throws<(Violation|SimulationFailed)Exception>")]
+    [GeneratedRegex(@"\bAssertViolation\(|Throws<(Violation|SimulationFailed)Exception>")]
     private static partial Regex Expects();
 }

@@ -92,7 +92,8 @@ public sealed class ExemptionTests
     public void Only_an_ambiguous_record_may_be_mistaken_for_corruption()
     {
         ExemptionTracker exemptions = new Stage().World.Exemptions;
-        Assert.Equal((false, true), (exemptions.ExemptsCorruptionReport(~PastCorruption.PossiblyTorn), exemptions.ExemptsCorruptionReport(PastCorruption.PossiblyTorn)));
+        Assert.Equal(
+            (false, true), (exemptions.ExemptsCorruptionReport(~PastCorruption.PossiblyTorn), exemptions.ExemptsCorruptionReport(PastCorruption.PossiblyTorn)));
     }
 
     [Theory]

@@ -43,7 +43,8 @@ public sealed class MemberTests
         checker.OnServed(stage[2]);
         AssertViolation("IDN", "has been notified", () => checker.OnServed(stage[3]));
         checker.OnFrameProcessed(1, stage.Node(2), termBefore: 0, speaker: 2, MessageKind.StaleTerm, reason: null);
-        AssertViolation("IDN", "goes from term 0 to 1", () => checker.OnFrameProcessed(1, stage.Node(2), termBefore: 0, speaker: 2, MessageKind.StaleTerm, "is wiped"));
+        AssertViolation("IDN", "goes from term 0 to 1",
+            () => checker.OnFrameProcessed(1, stage.Node(2), termBefore: 0, speaker: 2, MessageKind.StaleTerm, "is wiped"));
         checker.OnVote(N2, N1, term: 1);
         AssertViolation("IDN", "votes for n3", () => checker.OnVote(N2, N3, term: 1));
     }

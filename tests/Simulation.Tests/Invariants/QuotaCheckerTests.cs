@@ -37,7 +37,8 @@ public sealed class QuotaCheckerTests
     public void The_quotas_usage_and_owners_of_a_store_must_match_the_model()
     {
         AssertViolation("QUOTA", "1 keys of Prefix", () => QuotaChecker.CheckFullState(PublishedRoot.Initial, Full));
-        AssertViolation("QUOTA", "'user' owns 1", () => QuotaChecker.CheckFullState(PublishedRoot.Initial, new ModelState().Grant(1, 1000, isImplicit: false, "user")));
+        AssertViolation("QUOTA", "'user' owns 1",
+            () => QuotaChecker.CheckFullState(PublishedRoot.Initial, new ModelState().Grant(1, 1000, isImplicit: false, "user")));
         AssertViolation("QUOTA", "the model says (3, 1)", () => QuotaChecker.CheckUsage(QuotaTable.Empty.With(OneKey), Full));
     }
 }

@@ -49,7 +49,8 @@ internal sealed class Stage
     public SimulatedNode this[int number] => World.Nodes[number - 1];
 
     /// <summary>Asserts that the action makes a checker fail, with a message that begins with the checker's tag and contains the reason.</summary>
-    public static void AssertViolation(string tag, string reason, Action wrong) => AssertViolation(tag, reason, Assert.Throws<ViolationException>(wrong).Message);
+    public static void AssertViolation(string tag, string reason, Action wrong) =>
+        AssertViolation(tag, reason, Assert.Throws<ViolationException>(wrong).Message);
 
     /// <summary>Asserts the tag and the reason for a checker that returns its finding instead of throwing it.</summary>
     public static void AssertViolation(string tag, string reason, string? found)

@@ -134,7 +134,8 @@ public sealed class StartupCheckerTests : IDisposable
         bool IsRecycled() => (_disk.Peek(Truth.Log[^1].File)[56] & 1) != 0;
     }
 
-    private static void AssertViolation(string words, Action act) => Assert.Contains(words, Assert.Throws<ViolationException>(act).Message, StringComparison.Ordinal);
+    private static void AssertViolation(string words, Action act) =>
+        Assert.Contains(words, Assert.Throws<ViolationException>(act).Message, StringComparison.Ordinal);
 
     private NodeRecovery Start()
     {

@@ -49,7 +49,8 @@ public sealed class StoreCheckerTests
         AssertViolation("WATCH", "gets []", () => checker.Check(States, Second, new WatchBatch(First, [])));
         checker.Check(States, Second, batches[0]);
         AssertViolation("WATCH", $"gets revision {First}", () => checker.Check(States, Second, batches[0]));
-        AssertViolation("WATCH", "the model has", () => checker.Check(States, Second, batches[1] with { Events = [batches[1].Events[0] with { Previous = null }] }));
+        AssertViolation("WATCH", "the model has",
+            () => checker.Check(States, Second, batches[1] with { Events = [batches[1].Events[0] with { Previous = null }] }));
         checker.Check(States, Second, batches[1]);
         AssertViolation("WATCH", "from a node at index", () => checker.Check(States, Second, new WatchBatch(Second + 1, [])));
     }

@@ -28,7 +28,8 @@ public sealed class TimeCheckerTests
     }
 
     [Fact]
-    public void An_entry_of_the_fourth_feature_level_must_have_a_wall_clock_timestamp() => AssertViolation("TIME", "without a date", () => Append(new Stage(), EntryKind.Command));
+    public void An_entry_of_the_fourth_feature_level_must_have_a_wall_clock_timestamp() =>
+        AssertViolation("TIME", "without a date", () => Append(new Stage(), EntryKind.Command));
 
     [Theory]
     [InlineData("nodes 3", "only one clock is wrong")]

@@ -58,7 +58,8 @@ public sealed class OwnMachineTests
     [Fact]
     public void An_exception_from_the_model_is_a_violation()
     {
-        var checker = new StateMachineChecker(Ledger.Own with { CreateModel = () => _ => throw new InvalidOperationException("not so") }, _stage.World.Branches);
+        var checker =
+            new StateMachineChecker(Ledger.Own with { CreateModel = () => _ => throw new InvalidOperationException("not so") }, _stage.World.Branches);
         AssertViolation("MODEL check failed at log entry 1 (command a,", "not so", () => checker.OnApplying(StepOf(_context)));
     }
 

@@ -94,7 +94,8 @@ public sealed class ServiceCheckerTests
         }
 
         var unknown = new KeptCommand("c", nameof(Question), [], CallOutcome.Unknown);
-        AssertViolation("the call c", "did not return for it", () => Asked().OnResult(Ms(1), Context.Term, ResultFor(id with { Index = 9 }), question, outside));
+        AssertViolation("the call c", "did not return for it",
+            () => Asked().OnResult(Ms(1), Context.Term, ResultFor(id with { Index = 9 }), question, outside));
         AssertViolation("the call c", "given up early", () => Asked().OnResult(CallTimeout - Ms(1), Context.Term, unknown, question, outside));
         AssertViolation("the pending calls", "are []", () => Asked().OnApplied(Context, null, []));
         Asked().OnResult(CallTimeout, Context.Term, unknown, question, outside);

@@ -135,7 +135,8 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         if (_hasShortSegments) _faultLog.Add("segments are made as short as they can be");
     }
 
-    private ViolationException WithFaultLog(ViolationException wrong) => new($"{wrong.Message}. On a copy of its directory, after: {string.Join("; ", _faultLog)}");
+    private ViolationException WithFaultLog(ViolationException wrong) =>
+        new($"{wrong.Message}. On a copy of its directory, after: {string.Join("; ", _faultLog)}");
 
     private NodeRecovery Read() => startWith(_hasShortSegments);
 

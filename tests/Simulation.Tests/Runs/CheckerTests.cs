@@ -46,7 +46,8 @@ public sealed class CheckerTests
     public void A_state_that_is_not_compared_is_detected()
     {
         Assert.Empty(DigestComparisonChecker.FindUncompared(new Stage().World, WaitLimit));
-        AssertViolation("DIG", "n3 has applied 2", DigestComparisonChecker.FindUncompared(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms").World, WaitLimit));
+        AssertViolation("DIG", "n3 has applied 2",
+            DigestComparisonChecker.FindUncompared(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms").World, WaitLimit));
     }
 
     [Fact]
@@ -91,7 +92,8 @@ public sealed class CheckerTests
     {
         const string Wiped = "wipe n3 for 1ms; until n3 replaced";
         Assert.Empty(ReplacementOutcomeChecker.FindUnreplaced(new Stage(Wiped).World, WaitLimit));
-        AssertViolation("LIVE", "n3 should be replaced", ReplacementOutcomeChecker.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, WaitLimit));
+        AssertViolation("LIVE", "n3 should be replaced",
+            ReplacementOutcomeChecker.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, WaitLimit));
     }
 
     [Fact]

@@ -47,7 +47,8 @@ internal sealed class RestartingWorker
     /// <param name="retriesThroughOutage">Whether startup keeps retrying through an outage, and fails only on a rejection.</param>
     /// <param name="cancellationToken">Cancels the wait for startup.</param>
     public async Task StartAsync(
-        IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed, bool retriesThroughOutage, CancellationToken cancellationToken)
+        IKeyValueClient client, Func<CancellationToken, Task> attempt, Action<Exception> onFailed,
+        bool retriesThroughOutage, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         _pool = PoolProbe.ForStalls(StallMax);

@@ -87,5 +87,6 @@ internal sealed partial class StoreCalls
         }
     }
 
-    private static LeaseInfo LeaseWithFullTimeToLive(long id, long timeToLiveMs) => new(id, TimeSpan.FromMilliseconds(timeToLiveMs), TimeSpan.FromMilliseconds(timeToLiveMs));
+    private static LeaseInfo LeaseWithFullTimeToLive(long id, long timeToLiveMs) =>
+        new(id, TimeSpan.FromMilliseconds(timeToLiveMs), TimeSpan.FromMilliseconds(timeToLiveMs));
 }

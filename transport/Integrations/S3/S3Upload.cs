@@ -75,7 +75,8 @@ internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
             throw new S3Failure(
                 $"{key} needs more than the {S3Limits.PartsMax} parts that S3 allows. For a store this large, keep the archive in a directory.");
         _uploadId ??= session.Call(Permission, clients => clients.Standard.InitiateMultipartUploadAsync(Bucket, key)).UploadId;
-        UploadPartResponse sent = session.Call(Permission, retriesAfterTimeout: number > 1, call: clients => clients.Standard.UploadPartAsync(new UploadPartRequest
+        UploadPartResponse sent = session.Call(Permission, retriesAfterTimeout: number > 1,
+            call: clients => clients.Standard.UploadPartAsync(new UploadPartRequest
         {
             BucketName = Bucket,
             Key = key,

@@ -74,7 +74,8 @@ internal sealed record RememberedKeys
     /// Returns whether a new key of this caller must be rejected, because the caller has used up its share and no key can be evicted for it yet.
     /// </summary>
     public bool IsFullAt(TimeSpan time, IdempotencyBounds bounds, string? caller = null, FeatureLevel level = default) =>
-        Bytes > bounds.BytesMax && KeysOfSameOwner(KeyOf(caller, "")) is var own && IsShareUsedUp(own, bounds) && FindKeyToEvict(own, time, bounds, level) is null;
+        Bytes > bounds.BytesMax && KeysOfSameOwner(KeyOf(caller, "")) is var own
+            && IsShareUsedUp(own, bounds) && FindKeyToEvict(own, time, bounds, level) is null;
 
     /// <summary>Adds a call from a snapshot.</summary>
     public RememberedKeys Restored(RememberedKey call)

@@ -80,8 +80,8 @@ public sealed record RangeResult(IReadOnlyList<KeyValueEntry> Entries, bool More
     public long StoreRevision { get; init; }
 
     /// <summary>
-    /// The entries in a form that is read later from the store. It is set instead of <see cref="Entries"/> if the query's <see cref="StoreQuery.Memory"/> had no
-    /// capacity to hold them.
+    /// The entries in a form that is read later from the store. It is set instead of <see cref="Entries"/> if the query's
+    /// <see cref="StoreQuery.Memory"/> had no capacity to hold them.
     /// </summary>
     internal UnreadPage? Unread { get; init; }
 }

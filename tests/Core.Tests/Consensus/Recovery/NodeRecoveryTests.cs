@@ -134,7 +134,8 @@ public sealed class NodeRecoveryTests
     {
         NodeRecovery restored = Read("1:2", [], Intact);
         Assert.Equal(HistoryId.OfBackup(restored.Snapshot), restored.History);
-        Assert.Equal(restored.History, restored.Begin(new NodeId(1), ScriptedNode.Voters(1), ScriptedNode.DefaultOptions, new EchoMachine(), default).Directory.History);
+        Assert.Equal(
+            restored.History, restored.Begin(new NodeId(1), ScriptedNode.Voters(1), ScriptedNode.DefaultOptions, new EchoMachine(), default).Directory.History);
         Assert.Equal(HistoryId.None, Read("1:2", [], Intact, ScriptedNode.Voters(3)).History);
         Assert.Equal(HistoryId.None, Read("", [], Intact).History);
     }

@@ -51,7 +51,8 @@ public sealed class LogFreeSpaceTests : IDisposable
     [InlineData(2499, 100, false, 1)]
     [InlineData(2499, 100, true, 0)]
     [InlineData(1500, 0, false, 0)]
-    public void Free_space_is_measured_after_each_write_when_it_is_below_twice_the_reserved_amount(long free, long written, bool isDuringSnapshot, int measurements)
+    public void Free_space_is_measured_after_each_write_when_it_is_below_twice_the_reserved_amount(
+        long free, long written, bool isDuringSnapshot, int measurements)
     {
         MeasureFreeSpace(free, isDuringSnapshot);
         if (written > 0) Write(written);

@@ -36,7 +36,8 @@ public sealed class LogCompactionTests
     [InlineData(51, 0, 41)]
     [InlineData(21, 20, 51)]
     [InlineData(20, 20, 41)]
-    public void Corruption_forces_compaction_only_if_it_lies_between_the_start_of_the_log_and_the_end_of_the_snapshot(long corrupted, long dropped, long firstIndex)
+    public void Corruption_forces_compaction_only_if_it_lies_between_the_start_of_the_log_and_the_end_of_the_snapshot(
+        long corrupted, long dropped, long firstIndex)
     {
         if (dropped > 0) _log.DropThrough(dropped);
         _compaction.CorruptedThrough = corrupted;

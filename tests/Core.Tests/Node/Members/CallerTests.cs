@@ -106,7 +106,8 @@ public sealed class CallerTests
         Assert.NotNull(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isReauthorizedByLeader: false)?.FindUser("admin"));
     }
 
-    private void AddAdministrator() => Apply([.. RootAccount.EnablingCommands, new(AccessAction.AddUser, "admin"), new(AccessAction.GrantRole, "admin", "root")]);
+    private void AddAdministrator() =>
+        Apply([.. RootAccount.EnablingCommands, new(AccessAction.AddUser, "admin"), new(AccessAction.GrantRole, "admin", "root")]);
 
     private CallerMark MarkOf(string user) => new(CallerKind.User, _cluster[1].Node.Access.State.FindUser(user)!.LoginId);
 

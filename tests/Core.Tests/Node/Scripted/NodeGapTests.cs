@@ -37,7 +37,8 @@ public sealed class NodeGapTests
     [InlineData("3:5, 2:8", false, "3:5 2:8")]
     [InlineData("1:2, 1:7", true, "1:7")]
     [InlineData("", false, "")]
-    public void The_gap_before_the_piece_that_ends_the_log_is_requested_first_and_then_the_gaps_before_other_pieces(string pieces, bool mayBeFilled, string anchors) =>
+    public void The_gap_before_the_piece_that_ends_the_log_is_requested_first_and_then_the_gaps_before_other_pieces(
+        string pieces, bool mayBeFilled, string anchors) =>
         Assert.Equal(anchors, NextAnchors(Corrupted(pieces, mayBeFilled)));
 
     [Fact]

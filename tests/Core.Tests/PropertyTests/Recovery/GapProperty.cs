@@ -202,7 +202,8 @@ internal sealed class GapProperty : IPersistence, ISnapshotPort, IReplySink
             Holds(!_node.IsFilling, "a node stops asking when no answer can help any more");
         if (_logFromLeader is null && mustJoin(_lastPiece))
             Same("where a log ends, and whether it is whole", (_mayBeFilled || end > start ? end : start, _mayBeFilled), (Log.Last, !_node.Raft.IsRecovering));
-        if (_logFromLeader is null) Holds(Log.Last == end || (Log.Last == start && _node.Raft.IsRecovering), "only the last gap is filled before a loss is accepted");
+        if (_logFromLeader is null)
+            Holds(Log.Last == end || (Log.Last == start && _node.Raft.IsRecovering), "only the last gap is filled before a loss is accepted");
         Holds(_node.Raft.IsRecovering || (_mayBeFilled && _logFromLeader is null), "a node that may lack more than the gap stays recovering");
         LogPosition before = Log.Last;
         if (_dice.Chance(0.3) && _node.AcceptLoss(_now).Outcome != LossOutcome.Accepted) Same("the end of the log after a refused order", before, Log.Last);

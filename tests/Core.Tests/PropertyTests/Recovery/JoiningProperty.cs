@@ -107,7 +107,8 @@ internal static class JoiningProperty
         Same("whether a gap may be filled", !isLost && !isCut && found.Behind?[0].Index > start.Log.FirstIndex, reported.MayBeFilled);
         IEnumerable<string> problems = corrupted.Select(snapshot => FoundStorage.CorruptionOf(snapshot.Id)).Append(found.Damage).Where(text => text.Length > 0);
         string[] told = reported.Damage.Length == 0 ? [] : reported.Damage.Split("; ");
-        if (isMissing) Holds(told is [var first, ..] && first.Contains($"up to {requiredSnapshotIndex},", StringComparison.Ordinal), "a missing snapshot is named");
+        if (isMissing)
+            Holds(told is [var first, ..] && first.Contains($"up to {requiredSnapshotIndex},", StringComparison.Ordinal), "a missing snapshot is named");
         SameList("the damage that is told", problems, told.Skip(isMissing ? 1 : 0));
     }
 

@@ -88,7 +88,8 @@ internal sealed class LossProperty
 
     private bool IsNeitherAbandonedNorStale => !_isAbandoned && _reason != RecoveryReason.Superseded;
 
-    private RecoveryNotice Own => new(Raft.Term, RecoveryStep.Answer, 0, _last, _reason, KnowsLeader, _mayCampaign && IsNeitherAbandonedNorStale, Raft.Identity);
+    private RecoveryNotice Own =>
+        new(Raft.Term, RecoveryStep.Answer, 0, _last, _reason, KnowsLeader, _mayCampaign && IsNeitherAbandonedNorStale, Raft.Identity);
 
     /// <summary>The position that a candidate's log must reach to get this node's vote.</summary>
     private LogPosition Required =>
@@ -238,7 +239,8 @@ internal sealed class LossProperty
         LogPosition longest = kept.Select(status => status.Notice.Last).DefaultIfEmpty().Max();
         MemberStatus[] atRisk = [.. all.Where(status => !named.Contains(status.Member.Id) && (status.Age is null || status.Notice.Last > longest))];
         bool isOpen = _reason != RecoveryReason.None && IsNeitherAbandonedNorStale;
-        if (IsNeitherAbandonedNorStale && _dice.Chance(0.3)) Same("whether an order would be followed", isOpen && atRisk.Length == 0, Raft.WouldAcceptLoss(named));
+        if (IsNeitherAbandonedNorStale && _dice.Chance(0.3))
+            Same("whether an order would be followed", isOpen && atRisk.Length == 0, Raft.WouldAcceptLoss(named));
         LossAnswer response = default;
         _node.Pass(() => response = Raft.AcceptLoss(_node.Now, named));
         LossOutcome due = !isOpen ? LossOutcome.NothingToAccept : atRisk.Length > 0 ? LossOutcome.WouldGiveUpMore : LossOutcome.Accepted;
@@ -313,7 +315,8 @@ internal sealed class LossProperty
 
     private void Compare()
     {
-        SameList("what is told", _expectedEvents, _node.Output.Events.OfType<RecoveryEvent>().Where(happened => happened.Stage != RecoveryStage.MembersMissing));
+        SameList("what is told", _expectedEvents,
+            _node.Output.Events.OfType<RecoveryEvent>().Where(happened => happened.Stage != RecoveryStage.MembersMissing));
         _expectedEvents.Clear();
         Same("why the node recovers, and whether it counts", (_reason, Counts), (Raft.Recovery, Raft.Counts));
     }

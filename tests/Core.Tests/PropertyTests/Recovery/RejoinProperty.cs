@@ -250,7 +250,8 @@ internal sealed class RejoinProperty
     /// <summary>Simulates a peer that has seen a later incarnation of the node's directory.</summary>
     private void Supersede()
     {
-        _node.Pass(() => Raft.OnIdentityNotice(_leaderTerm.Leader, new IdentityNotice(_leaderTerm.Term, Raft.Identity, new Incarnation(2, 2), default), _node.Now));
+        _node.Pass(
+            () => Raft.OnIdentityNotice(_leaderTerm.Leader, new IdentityNotice(_leaderTerm.Term, Raft.Identity, new Incarnation(2, 2), default), _node.Now));
         if (_reason != RecoveryReason.Superseded) (_reason, _required, _recoveryId) = (RecoveryReason.Superseded, null, 0);
     }
 

@@ -125,7 +125,8 @@ internal sealed class ApplierProperty
         foreach (ModelRecord record in _records.Records.Values)
             state += Hash(Bytes(record.Key), Bytes(record.Value), Number(record.Created), Number(record.Modified), Number(record.Version));
         _chain = Hash(
-            Number((long)_chain), Number(_last.Term), Number(_last.Index), Number(_time.Ticks), Number(((long)kind << 8) + (long)status), payload, expected.Reply,
+            Number((long)_chain), Number(_last.Term), Number(_last.Index), Number(_time.Ticks),
+            Number(((long)kind << 8) + (long)status), payload, expected.Reply,
             Number((long)state));
         if (_applier.Digest != _chain) throw Wrong("the digest of what is applied is not computed as documented");
     }

@@ -29,7 +29,8 @@ public sealed class ServiceAuthorizationTests
     {
         AccessCommand[] setup =
         [
-            .. RootAccount.EnablingCommands, new(AccessAction.AddUser, "ada"), new(AccessAction.AddRole, Role: Guest), new(AccessAction.GrantRole, "ada", Guest),
+            .. RootAccount.EnablingCommands, new(AccessAction.AddUser, "ada"),
+            new(AccessAction.AddRole, Role: Guest), new(AccessAction.GrantRole, "ada", Guest),
         ];
         foreach (AccessCommand command in setup) Assert.Equal(AccessStatus.Ok, Change(command));
         (_ada, _root) = (new(CallerKind.User, State.FindUser("ada")!.LoginId), new(CallerKind.User, State.FindUser("root")!.LoginId));

@@ -70,7 +70,8 @@ internal sealed class Workload(TorturePlan plan, TortureCluster cluster, TaskGro
         using (link) await work(link);
     });
 
-    private Task RepeatAsync(Link link, TortureNode? node, Func<Task<CallResponse>> call, double paceSeconds, CancellationToken stop) => StartWithLink(link, async _ =>
+    private Task RepeatAsync(Link link, TortureNode? node, Func<Task<CallResponse>> call, double paceSeconds, CancellationToken stop) =>
+        StartWithLink(link, async _ =>
     {
         while (!stop.IsCancellationRequested)
         {

@@ -155,7 +155,8 @@ internal sealed partial class LogLifecycleProperty
         }
 
         if (!NoneRejected) return;
-        if ((Facts.SegmentSyncs > 0 && !hadLeftover) || (Facts.HardStateWrites > 0 && !mayWriteCopy)) throw Broken("syncs, or writes its copy, for a plain batch");
+        if ((Facts.SegmentSyncs > 0 && !hadLeftover) || (Facts.HardStateWrites > 0 && !mayWriteCopy))
+            throw Broken("syncs, or writes its copy, for a plain batch");
         if (!_watch.HasRejected && _journal.Last.End + (isControl ? 0 : ReserveBytes) <= _before.FileBytes && _disk.LengthOf(before.File) != _before.FileBytes)
             throw Broken("makes a file longer that has room, so that the next sync has its length to write");
     }

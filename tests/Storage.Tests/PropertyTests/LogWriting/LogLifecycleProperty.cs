@@ -164,7 +164,8 @@ internal sealed partial class LogLifecycleProperty : IDisposable
     /// </summary>
     private void CheckFailure(IOException error, bool mayBeRejected)
     {
-        if (mayBeRejected ? !(Facts.HasFailed || Facts.IsHardStateWriteRejected) : !Facts.HasFailed && NoneRejected) throw Broken($"fails without a cause: {error.Message}");
+        if (mayBeRejected ? !(Facts.HasFailed || Facts.IsHardStateWriteRejected) : !Facts.HasFailed && NoneRejected)
+            throw Broken($"fails without a cause: {error.Message}");
         if (mayBeRejected && error is DiskFullException) throw Broken("calls a failure of its device a lack of room (D6)");
         bool isOwed = State.BootId != 0 && _journal.Durable < _journal.Count && (_watch.IsRunning || Facts.HasSegmentSyncFailed);
         bool isNeedless = State.BootId == 0 || (_watch.IsRunning && _durable == _journal.Count);

@@ -185,7 +185,8 @@ internal sealed class ExpectedReplay
                 return;
             }
 
-            string witness = syncProofs.Count > 0 ? $"the record at offset {syncProofs[0].Offset} shows" : isLast ? "hard-state shows" : "a later segment shows";
+            string witness = syncProofs.Count > 0 ? $"the record at offset {syncProofs[0].Offset} shows"
+                : isLast ? "hard-state shows" : "a later segment shows";
             Report(End, $"{Range(syncProofs)} cannot be read ({witness}");
             long segmentEnd = isEndNamed ? segment[^1].Address + segment[^1].Length : header.Address + _files[header.Sequence].Length;
             PassOver(sound.Count > 0 ? sound[0].Address : segmentEnd, (sound.Count > 0 ? sound[0] : next[0]).Previous);

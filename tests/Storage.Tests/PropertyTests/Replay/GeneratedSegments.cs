@@ -163,7 +163,8 @@ internal sealed class GeneratedSegments
         long index = _dice.Chance(0.4) ? _nextEntry : _dice.Between(_state.RestsBefore, _nextEntry);
         Entry[] kept = Array.FindAll(_state.Entries, entry => entry.Index >= index);
         long firstNeeded = Math.Max(_firstNeeded, Math.Min(_keptFrom, kept.Length > 0 ? _segmentOfEntry[kept[0].Index] : End >> 32));
-        Add(RecordKind.Drop, LogBytes.ControlContent(index, firstNeeded), _state with { Entries = kept, Next = Math.Max(_state.Next, index), RestsBefore = index });
+        Add(RecordKind.Drop, LogBytes.ControlContent(index, firstNeeded),
+            _state with { Entries = kept, Next = Math.Max(_state.Next, index), RestsBefore = index });
         long firstGone = _dice.OneOf(1, firstNeeded - 1, firstNeeded, firstNeeded);
         Parts.RemoveAll(part => part.Sequence >= firstGone && part.Sequence < firstNeeded);
         _firstNeeded = firstNeeded;

@@ -34,7 +34,8 @@ internal sealed class InspectionApi(NodeHandle node)
         StateMachineDetails details = await node.Require().Inspector
             .GetStateMachineAsync(Callers.Of(context), NameIn(query), CountIn(query, "calls"), withState: false, context.RequestAborted).ConfigureAwait(false);
         if (details.Events is null) throw new ApiException(ApiError.Conflict(details.StateProblem!));
-        await ApiResponse.WriteAsync(context, details, static (json, details) => MachineJson.WriteHandlers(json, details, leaderLists: null)).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, details, static (json, details) => MachineJson.WriteHandlers(json, details, leaderLists: null))
+            .ConfigureAwait(false);
     }
 
     public async Task StateAsync(HttpContext context)

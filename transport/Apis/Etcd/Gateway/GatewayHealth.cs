@@ -20,7 +20,8 @@ internal static class GatewayHealth
     /// <summary>Reports readiness. With <c>?serializable=true</c>, it reports only liveness, which needs no leader.</summary>
     private static async Task HealthAsync(HttpContext context, EtcdNode node)
     {
-        string? reason = await FindProblemAsync(node, needsLeader: context.Request.Query["serializable"] != "true", context.RequestAborted).ConfigureAwait(false);
+        string? reason =
+            await FindProblemAsync(node, needsLeader: context.Request.Query["serializable"] != "true", context.RequestAborted).ConfigureAwait(false);
         await GatewayResponses.SendAsync(context, StatusOf(reason), json =>
         {
             json.WriteString("health"u8, reason is null ? "true" : "false");

@@ -20,7 +20,9 @@ internal sealed class Ties(ProjectIndex project, Logging logging)
         // Items of a set and keys of a dictionary are never equal.
         IOperation? key = sort.Selected();
         if (key is IParameterReferenceOperation or ITupleOperation or IPropertyReferenceOperation { Property.Name: "Key" or "Id" }) return Risk.None;
-        return key is not null && MayHaveDuplicates(key) && UsesMoreThanKey(sort, key.Member(), new(SymbolEqualityComparer.Default)) ? Risk.Likely : Risk.Possible;
+        return key is not null && MayHaveDuplicates(key) && UsesMoreThanKey(sort, key.Member(), new(SymbolEqualityComparer.Default))
+            ? Risk.Likely
+            : Risk.Possible;
     }
 
     /// <summary>Returns the member that a value is stored in, by an assignment or as a record's parameter.</summary>

@@ -88,7 +88,8 @@ public static class DEngineHostServiceExtensions
             prefix, (provider, _) => new KeyView<T>(provider.GetStore(), prefix, read, HostedPattern.LogOf(provider, $"The view of \"{prefix}\"")));
         services.AddSingleton(provider => isFirst ? ViewIn(provider) : throw new InvalidOperationException(
             $"Multiple views of {typeof(T).Name} are registered. Inject one by its prefix, as in [FromKeyedServices(\"{prefix}\")]."));
-        return services.AddSingleton<IHostedService>(provider => new HostedPattern(token => ViewIn(provider).StartAsync(retriesThroughOutage: true, token), stop: null));
+        return services.AddSingleton<IHostedService>(
+            provider => new HostedPattern(token => ViewIn(provider).StartAsync(retriesThroughOutage: true, token), stop: null));
 
         KeyView<T> ViewIn(IServiceProvider provider) => provider.GetRequiredKeyedService<KeyView<T>>(prefix);
     }

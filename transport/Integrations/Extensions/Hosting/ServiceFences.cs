@@ -46,5 +46,6 @@ internal sealed class ServiceFences(IServiceProvider root)
         return isAskedFor;
     }
 
-    private bool IsRoot(IServiceProvider provider) => provider == root || (_rootScopeMarker is not null && provider.GetService<Leadership>() == _rootScopeMarker);
+    private bool IsRoot(IServiceProvider provider) =>
+        provider == root || (_rootScopeMarker is not null && provider.GetService<Leadership>() == _rootScopeMarker);
 }

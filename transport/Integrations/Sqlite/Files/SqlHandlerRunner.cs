@@ -128,7 +128,8 @@ internal sealed class SqlHandlerRunner : IDisposable
         failure ??= flushFailure ?? FindDeferredViolation();
 
         // A rollback to the savepoint of the flush changes no data, and makes FTS5 discard what it still holds in memory.
-        if (failure is not null || (_rules.ActiveRules.LoadsFullTextState && (scope == SqlScope.Migration || _fullTextTables!.Exists(FullTextIndexes.CountsRows))))
+        if (failure is not null
+            || (_rules.ActiveRules.LoadsFullTextState && (scope == SqlScope.Migration || _fullTextTables!.Exists(FullTextIndexes.CountsRows))))
         {
             _own.Run(failure is null ? "ROLLBACK TO flush" : "ROLLBACK TO command");
             _isFullTextStateLoaded = false;

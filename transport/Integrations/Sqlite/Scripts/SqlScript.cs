@@ -46,7 +46,8 @@ internal sealed class SqlScript
                 $"A parameter in the SQL has no value. The SQL uses {_positions} arguments, as ?1, ?2 and so on or as ?, and the call has {arguments.Length}.");
 
         // An array of objects cannot be told from separate arguments, so it is rejected only in the pattern IN (?1).
-        if (arguments.Length > Math.Max(_positions, 1) && (arguments.GetType() != typeof(object[]) || (_highestSingleItemListPosition == _positions && _positions > 0)))
+        if (arguments.Length > Math.Max(_positions, 1)
+            && (arguments.GetType() != typeof(object[]) || (_highestSingleItemListPosition == _positions && _positions > 0)))
             throw new ArgumentException(
                 $"The SQL uses {_positions} of {arguments.Length} arguments, because C# passes each element of an array as a separate argument. "
                 + NamedValues.ListAdvice);

@@ -54,7 +54,8 @@ internal sealed partial class LogQueue
 
     /// <summary>Waits until the messages queued so far have been written, or the timeout expires.</summary>
     /// <param name="timeout">The maximum time to wait.</param>
-    /// <param name="waitsAfterEarlierTimeout">If false, returns immediately while the logger has not yet written a message for which an earlier flush timed out.</param>
+    /// <param name="waitsAfterEarlierTimeout">If false, returns immediately while the logger has not yet written a message for which an
+    /// earlier flush timed out.</param>
     public void Flush(TimeSpan timeout, bool waitsAfterEarlierTimeout)
     {
         long until = Environment.TickCount64 + (long)timeout.TotalMilliseconds;

@@ -37,7 +37,8 @@ internal sealed class MachineReader(NodeContext context, LoopCalls loop)
             // A snapshot can take the state far ahead of the published clock, which is otherwise updated only at the end of that iteration of the
             // event loop. So after a snapshot has been restored, publish the clock before running the query.
             int restores = machine.Service!.Restores;
-            if (machine.RestoresAtLastClockUpdate != restores) machine.RestoresAtLastClockUpdate = await loop.AskAsync(PublishClock, cancellationToken).ConfigureAwait(false);
+            if (machine.RestoresAtLastClockUpdate != restores)
+                machine.RestoresAtLastClockUpdate = await loop.AskAsync(PublishClock, cancellationToken).ConfigureAwait(false);
             TResult result = await ReadPublishedAsync(machine, Run, cancellationToken).ConfigureAwait(false);
             if (machine.Service.Restores == restores) return result;
         }

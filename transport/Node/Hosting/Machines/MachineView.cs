@@ -123,7 +123,8 @@ internal sealed class MachineView
     public static DateTimeOffset DateOf(PendingTimer dated) =>
         dated.Due < DateTimeOffset.MaxValue - DateTimeOffset.UnixEpoch ? DateTimeOffset.UnixEpoch + dated.Due : DateTimeOffset.MaxValue;
 
-    private static ByteExcerpt ToExcerpt(ReadOnlyMemory<byte> json) => new(json[..Math.Min(json.Length, RecentCommands.CommandBytesMax)].ToArray(), json.Length);
+    private static ByteExcerpt ToExcerpt(ReadOnlyMemory<byte> json) =>
+        new(json[..Math.Min(json.Length, RecentCommands.CommandBytesMax)].ToArray(), json.Length);
 
     private static StateMachineFailure Describe(FailedCommand failed) => new()
     {

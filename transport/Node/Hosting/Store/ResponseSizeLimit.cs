@@ -15,5 +15,6 @@ internal static class ResponseSizeLimit
 
     /// <summary>Returns the size limit. However small the budget is, the limit is large enough for a page of the store and for the longest value.</summary>
     public static long BytesOf(DEngineOptions options) => Math.Clamp(
-        new MemoryPlan(options, ownsProcess: true).Budget.Bytes / BudgetDivisor, (2L * StoreLimits.PageBytesMax) + options.Limits.MaxValueBytes, MessageBytesMax);
+        new MemoryPlan(options, ownsProcess: true).Budget.Bytes / BudgetDivisor,
+        (2L * StoreLimits.PageBytesMax) + options.Limits.MaxValueBytes, MessageBytesMax);
 }

@@ -72,7 +72,8 @@ internal sealed class HeapMonitor(MachineManager machines)
         machines.FullHeapBytes = isFull ? _heapBytes : 0;
 
         // Only a collection shows that a state has shrunk, or how much of a heap that looks full is garbage.
-        if (_askedAt is not null || !(isFull ? now >= _collectAgainAt : _usedBytes > Math.Max(FullBytes, UsedAfter(full) + (_heapBytes / GrowthDivisor)))) return;
+        if (_askedAt is not null || !(isFull ? now >= _collectAgainAt : _usedBytes > Math.Max(FullBytes, UsedAfter(full) + (_heapBytes / GrowthDivisor))))
+            return;
         _askedAt = now;
         SharedHeap.BeginFullCollection();
     }

@@ -71,7 +71,8 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
     private static string QuoteForShell(string text) =>
         text.All(static sign => char.IsAsciiLetterOrDigit(sign) || "/._-:".Contains(sign)) ? text : ScreenText.Quote(text);
 
-    private static string NeedsOf(SnapshotContent content) => string.Concat(content.Machines.CodeRequirements.Select(static need => Environment.NewLine + need));
+    private static string NeedsOf(SnapshotContent content) =>
+        string.Concat(content.Machines.CodeRequirements.Select(static need => Environment.NewLine + need));
 
     private int Run(ParseResult parsed)
     {

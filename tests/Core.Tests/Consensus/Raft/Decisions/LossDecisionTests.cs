@@ -33,7 +33,8 @@ public sealed class LossDecisionTests
     [Fact]
     public void A_node_reports_that_it_may_lead_if_it_is_a_voter_and_neither_a_stale_copy_nor_abandoned()
     {
-        Assert.Equal(new RecoveryNotice(2, RecoveryStep.Answer, 7, At(2, 3), Lost.Recovery, KnowsLeader: false, MayLead: true), ReportOf(StartAndWaitOneTimeout(Lost)));
+        Assert.Equal(new RecoveryNotice(2, RecoveryStep.Answer, 7, At(2, 3), Lost.Recovery, KnowsLeader: false, MayLead: true),
+            ReportOf(StartAndWaitOneTimeout(Lost)));
         Assert.True(ReportOf(Start()).KnowsLeader);
         Assert.False(ReportOf(Start(new() { Members = "(1) 2 3" })).MayLead);
         Assert.False(ReportOf(Start(new() { Recovery = RecoveryReason.Superseded })).MayLead);
@@ -87,7 +88,8 @@ public sealed class LossDecisionTests
     [InlineData(RecoveryReason.Damaged, false, false)]
     [InlineData(RecoveryReason.Damaged, true, true)]
     [InlineData(RecoveryReason.Superseded, false, true)]
-    public void A_recovery_ends_if_a_quorum_of_known_members_reports_empty_logs_unless_the_node_is_a_stale_copy(RecoveryReason reason, bool isInitial, bool goesOn)
+    public void A_recovery_ends_if_a_quorum_of_known_members_reports_empty_logs_unless_the_node_is_a_stale_copy(
+        RecoveryReason reason, bool isInitial, bool goesOn)
     {
         ScriptedRaft node = Start(new() { Recovery = reason, IsInitial = isInitial });
         RecoveryNotice response = Ask(node) with { Reason = RecoveryReason.None, Last = LogPosition.Origin };

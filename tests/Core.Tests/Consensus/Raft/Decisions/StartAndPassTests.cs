@@ -132,7 +132,8 @@ public sealed class StartAndPassTests
     {
         Assert.Contains("(C2)", ViolationAfterLosingLastEntry(Start(new() { Committed = 3 })));
         Assert.Contains("(D1)", ViolationAfterLosingLastEntry(Start()));
-        Assert.Contains("the index that matches the leader's log does not exceed", ViolationAfterLosingLastEntry(Start().Append(2, At(2, 3), 0, Entries(4, 2))));
+        Assert.Contains("the index that matches the leader's log does not exceed",
+            ViolationAfterLosingLastEntry(Start().Append(2, At(2, 3), 0, Entries(4, 2))));
         Assert.Contains("a peer's next index is at most one past the leader's last index", ViolationAfterLosingLastEntry(Leading().Propose()));
     }
 

@@ -86,7 +86,8 @@ public sealed class VoterTests
     [InlineData("1 2 3", 2, 5000, null)]
     [InlineData("1 (2)", 2, 1000, null)]
     [InlineData("1 2 3", 0, 0, null)]
-    public void After_startup_votes_are_denied_for_the_promised_protection_time_if_another_node_may_have_been_leader(string members, long term, int ms, string? rejection)
+    public void After_startup_votes_are_denied_for_the_promised_protection_time_if_another_node_may_have_been_leader(
+        string members, long term, int ms, string? rejection)
     {
         ScriptedRaft node = Start(new() { Members = members, Log = [], Term = term, ProtectedMs = 5000 });
         Assert.Equal(rejection, RejectionReason(node.Wait(ms).From(2, new PreVoteRequest(3, At(2, 3)))));
@@ -131,7 +132,8 @@ public sealed class VoterTests
     [InlineData(3, 0)]
     public void A_rejected_candidate_that_is_not_a_member_also_gets_an_identity_notice(long last, int notices)
     {
-        ScriptedRaft node = StartAndWaitOneTimeout(new() { AreDirectoriesKnown = true }).From(4, new PreVoteRequest(3, At(2, last), DirectoryOf(4), DirectoryOf(1)));
+        ScriptedRaft node = StartAndWaitOneTimeout(new() { AreDirectoriesKnown = true })
+            .From(4, new PreVoteRequest(3, At(2, last), DirectoryOf(4), DirectoryOf(1)));
         Assert.Equal(notices, node.SentTo<IdentityNotice>(4).Length);
     }
 

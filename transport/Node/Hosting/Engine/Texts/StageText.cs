@@ -31,7 +31,8 @@ internal static class StageText
         LagStage.ReceivesState =>
             $"This node is receiving a snapshot from the leader, and has received {FormatProgress(counters.Lag.ReceivedBytes, counters.Lag.StateBytes)}.",
         LagStage.BuildsState =>
-            $"This node is loading the snapshot that it received from the leader, and has read {FormatProgress(counters.Lag.BuiltBytes, counters.Lag.StateBytes)}.",
+            "This node is loading the snapshot that it received from the leader, "
+            + $"and has read {FormatProgress(counters.Lag.BuiltBytes, counters.Lag.StateBytes)}.",
         LagStage.RejectsState => "This node cannot use the snapshot that the leader sent, and will receive it again. The node's log says why.",
         LagStage.AppliesEntries =>
             $"This node has not caught up yet: it has applied the log up to entry {counters[NodeNumber.AppliedIndex]} of {counters.Lag.TargetIndex}.",

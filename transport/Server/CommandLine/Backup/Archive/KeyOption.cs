@@ -45,7 +45,9 @@ internal static class KeyOption
         List<string> files = FilesOf(command, TlsName);
         string? named = FilesOf(command, Name).FirstOrDefault();
         if (named is not null || FilesOf(command, "--from").Count == 0) return (named, files.FirstOrDefault(), files.Count > 1);
-        string? ofTls = TlsArguments.HasCertificate(command, terminal) ? files.Find(static file => !ArchiveKey.ContainsKey(file) && !KeyFile.IsKeyFile(file)) : null;
+        string? ofTls = TlsArguments.HasCertificate(command, terminal)
+            ? files.Find(static file => !ArchiveKey.ContainsKey(file) && !KeyFile.IsKeyFile(file))
+            : null;
         if (ofTls is not null) files.Remove(ofTls);
         return (files.FirstOrDefault(), ofTls, files.Count > 1);
     }

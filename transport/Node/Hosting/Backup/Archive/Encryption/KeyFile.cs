@@ -72,7 +72,8 @@ internal sealed class KeyFile
     private static KeyFile Use(string path, Func<string, KeyFile> work)
     {
         if (OpenSsl.IsMissing) throw new IOException($"{OpenSsl.Needed("Archive encryption")}.");
-        if (ArchiveKey.ContainsKey(path)) throw new IOException("A key was specified instead of the path of a key file. Specify the file that contains the key.");
+        if (ArchiveKey.ContainsKey(path))
+            throw new IOException("A key was specified instead of the path of a key file. Specify the file that contains the key.");
         if (string.IsNullOrWhiteSpace(path)) throw new IOException("The path of the key file is empty.");
         string fullPath = Path.GetFullPath(new PathExpansion(Environment.GetEnvironmentVariable).Expand(path) ?? path);
         try
