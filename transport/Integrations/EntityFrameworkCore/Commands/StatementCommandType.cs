@@ -22,7 +22,10 @@ internal sealed class StatementCommandType(ListKind kind) : DatabaseCommandType(
 
     public override byte[] Run(DatabaseWriter database, object command, DatabaseContext context, FeatureLevel level)
     {
-        if (!RuleSet.Of(level).IsCurrent) throw new InvalidOperationException("EF Core needs a newer feature level. Run `dengine upgrade`.");
+        if (!RuleSet.Of(level).IsCurrent)
+            throw new InvalidOperationException(
+                "EF Core needs feature level 0.8. Update every node to a release of the application that has the current DEngine packages and does not "
+                + "use the context at startup. Then run `dengine upgrade` (UpgradeAsync), and deploy this release.");
         var list = (StatementList)command;
 
         // As on plain SQLite, foreign keys are enforced until the script turns them off, which EF Core does to rebuild a table.
