@@ -67,9 +67,14 @@ public sealed partial class WordingTests
             from type in TypeDeclaration().Matches(file.Only(Part.Code))
             let name = type.Groups["name"].Value
             where file.IsTest || !type.Groups["public"].Success
-            from finding in FindingsIn($"{file.Path}: {name}", WordStart().Replace(name, " "), NonstandardInSource)
+            from finding in FindingsIn(name, WordStart().Replace(name, " "), NonstandardInSource)
             select finding,
-            Rule);
+            Rule,
+            new Excepted("ClientAnswer", "named after its released MessageKind"),
+            new Excepted("ValueAnswer", "named after its released MessageKind"),
+            new Excepted("FillAnswerTests", "named after the released type that it tests"),
+            new Excepted("DamageStep", "named after the scenario verb"),
+            new Excepted("NamedDamageStep", "named after the scenario verb"));
 
     /// <summary>Returns the file's comments as one line, so that a phrase is found even if it is wrapped.</summary>
     private static string CommentsOf(SourceFile file) => CommentMark().Replace(file.Only(Part.Comment), " ");

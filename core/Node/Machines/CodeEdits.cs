@@ -8,7 +8,7 @@ namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>
 /// Lets a developer edit a state machine's code between two runs without declaring a new version. Versions protect other members and an archive, which must
-/// apply the same commands with other code. A cluster of one member without continuous backup has neither. Use it only on the event loop.
+/// apply the same commands with other code (U7). A cluster of one member without continuous backup has neither. Use it only on the event loop.
 /// </summary>
 /// <param name="set">The node's state machines.</param>
 /// <param name="raft">The node's protocol state.</param>

@@ -3,9 +3,9 @@ using DEngine.Core.Output;
 namespace DEngine.Core.Nodes;
 
 /// <summary>Reports that a value in this node's state can no longer be read or, if the description is null, that all values are readable again.</summary>
-/// <param name="Damage">A human-readable description that includes the file and the offset.</param>
+/// <param name="Corruption">A human-readable description that includes the file and the offset.</param>
 /// <param name="HasPeers">Whether another voter has the data.</param>
-internal sealed record PagesDamaged(string? Damage, bool HasPeers) : NodeEvent
+internal sealed record PagesCorrupted(string? Corruption, bool HasPeers) : NodeEvent
 {
     /// <summary>The key of one unreadable value.</summary>
     public ReadOnlyMemory<byte> Key { get; init; }

@@ -186,7 +186,7 @@ internal sealed class PageManager(IPagedStore store, RaftNode raft, Applier appl
         if (hasChanged || (corruption != _reportedCorruption && now >= _nextReportAt))
         {
             (_reportedCorruption, _nextReportAt) = (corruption, now + options.ElectionTimeoutMin);
-            ports.Observer.OnEvent(new PagesDamaged(corruption, HasPeers) { Key = lost?.Record.Key.ToArray(), MayBeTransient = mayBeTransient });
+            ports.Observer.OnEvent(new PagesCorrupted(corruption, HasPeers) { Key = lost?.Record.Key.ToArray(), MayBeTransient = mayBeTransient });
         }
 
         if (corruption is null) return;

@@ -4,7 +4,7 @@ using DEngine.Simulation.World;
 namespace DEngine.Simulation.Invariants.Responses;
 
 /// <summary>
-/// Checks what lock holders believe. No two processes may believe that they hold the lock at the same time, fencing numbers must increase, and a holder must be
+/// Checks what lock holders believe. No two processes may believe that they hold the lock at the same time, fencing tokens must increase, and a holder must be
 /// notified before its lease has ended in the model. A holder whose key was deleted must be notified within its time to live, whatever its node does with
 /// watches. These guarantees end with an accepted data loss, or when clocks run ahead by a tenth of the time to live.
 /// </summary>

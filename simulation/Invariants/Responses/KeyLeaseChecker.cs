@@ -6,7 +6,7 @@ namespace DEngine.Simulation.Invariants.Responses;
 
 /// <summary>
 /// Checks key leases against true time. A lease must live for its time to live from when its last acknowledged renewal was sent, minus the amount by which
-/// clocks have run ahead. A lock that is based on leases has one holder at a time, and its fencing numbers increase. An accepted data loss may discard
+/// clocks have run ahead. A lock that is based on leases has one holder at a time, and its fencing tokens increase. An accepted data loss may discard
 /// renewals, so it ends both guarantees.
 /// </summary>
 internal sealed class KeyLeaseChecker(SimulatedWorld world)

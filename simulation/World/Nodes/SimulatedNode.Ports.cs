@@ -530,7 +530,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case MachineHalted halted:
                 OnHalted(halted);
                 break;
-            case PagesDamaged { Damage: { } corruption } when !MayEncounterCorruption:
+            case PagesCorrupted { Corruption: { } corruption } when !MayEncounterCorruption:
                 throw new ViolationException($"PAGE {Id} reports corruption where there is none: {corruption}");
             case MachineResumed:
                 _world.Contents.Add(Quantity.ResumedMachines);

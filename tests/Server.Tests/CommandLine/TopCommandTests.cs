@@ -9,7 +9,7 @@ namespace DEngine.Server.Tests.CommandLine;
 public sealed class TopCommandTests
 {
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public Task The_prefixes_with_the_most_requests_bytes_and_errors_are_shown_for_every_API(FrontEnd frontEnd) =>
         FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {

@@ -22,7 +22,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
     private StoreAuth Auth => cluster.Auth;
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task Each_request_needs_its_permission_and_a_rejected_one_changes_nothing(FrontEnd frontEnd)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
@@ -49,7 +49,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
     }
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public async Task A_new_user_and_a_new_permission_take_effect_immediately_at_a_follower(FrontEnd frontEnd)
     {
         for (int round = 0; round < 10; round++)
@@ -68,7 +68,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
     }
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public async Task A_revoked_permission_immediately_ends_writes_reads_and_watches_at_every_node(FrontEnd frontEnd)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
@@ -80,7 +80,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
     }
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public async Task Changing_the_password_or_deleting_the_user_ends_an_authenticated_clients_access(FrontEnd frontEnd)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);
@@ -91,7 +91,7 @@ public sealed class AccessCases(AccessCases.SecuredNodes cluster) : IClassFixtur
     }
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public async Task The_audit_log_records_authentication_and_rejections_with_user_and_address_and_no_secret(FrontEnd frontEnd)
     {
         await SecuredNode.AddUserAsync(Auth, _user, Narrow);

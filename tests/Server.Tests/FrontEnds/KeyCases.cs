@@ -11,7 +11,7 @@ public sealed class KeyCases(ThreeNodes cluster)
     private readonly string _prefix = $"{Fresh()}/";
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_key_is_put_replaced_and_deleted_and_every_API_sees_the_same_entry(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -40,7 +40,7 @@ public sealed class KeyCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task Compare_and_swap_distinguishes_an_absent_key_from_an_empty_value(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -54,7 +54,7 @@ public sealed class KeyCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task Exactly_one_of_many_concurrent_swaps_succeeds_and_each_caller_gets_its_own_response(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -69,7 +69,7 @@ public sealed class KeyCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task An_acknowledged_write_is_read_at_every_node_and_an_eventual_read_does_not_go_back(FrontEnd frontEnd)
     {
         IKeyValueClient[] stores = [.. cluster.Nodes.Running.Select(node => cluster.Connect(frontEnd, node))];
@@ -88,7 +88,7 @@ public sealed class KeyCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_scan_continues_where_the_previous_page_ended(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -103,7 +103,7 @@ public sealed class KeyCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_range_supports_bounds_sorting_filters_a_limit_and_a_count_also_in_a_transaction(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -146,7 +146,7 @@ public sealed class KeyCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_key_is_readable_at_a_past_revision_until_that_revision_is_compacted(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -171,7 +171,7 @@ public sealed class KeyCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_transaction_takes_one_branch_in_one_revision_and_returns_a_response_for_each_operation(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -197,7 +197,7 @@ public sealed class KeyCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_condition_compares_each_field_and_holds_for_a_range_if_it_does_for_each_key(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -223,7 +223,7 @@ public sealed class KeyCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_transaction_with_a_failing_operation_has_no_effect(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);

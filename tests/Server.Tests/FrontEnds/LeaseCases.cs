@@ -11,7 +11,7 @@ public sealed class LeaseCases(ThreeNodes cluster)
     private readonly string _prefix = $"{Fresh()}/";
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_lease_is_granted_shown_renewed_and_revoked_with_the_keys_that_are_still_on_it(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -38,7 +38,7 @@ public sealed class LeaseCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_chosen_id_keeps_all_its_digits_and_is_granted_once(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -67,7 +67,7 @@ public sealed class LeaseCases(ThreeNodes cluster)
     }));
 
     [Theory]
-    [Faces(Except = [FrontEnd.Grpc, FrontEnd.Gateway])]
+    [EachFrontEnd(Except = [FrontEnd.Grpc, FrontEnd.Gateway])]
     public async Task A_key_with_a_time_to_live_expires_with_its_own_lease(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);

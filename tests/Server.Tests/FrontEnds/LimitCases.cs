@@ -13,7 +13,7 @@ public sealed class LimitCases(ThreeNodes cluster)
     private readonly string _prefix = $"{Fresh()}/";
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task The_largest_key_and_value_are_accepted_and_one_byte_more_is_rejected(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -44,7 +44,7 @@ public sealed class LimitCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_transaction_has_at_most_128_conditions_128_operations_and_16_levels(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -61,7 +61,7 @@ public sealed class LimitCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_time_to_live_has_at_most_nine_billion_seconds(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);

@@ -9,7 +9,7 @@ public sealed class WatchCases(ThreeNodes cluster)
     private readonly string _prefix = $"{Fresh()}/";
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task Each_revision_is_one_batch_in_order_with_the_previous_values_and_filters_asked_for(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -31,7 +31,7 @@ public sealed class WatchCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_watch_from_the_revision_after_a_read_misses_nothing_and_repeats_nothing_while_others_write(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);
@@ -46,7 +46,7 @@ public sealed class WatchCases(ThreeNodes cluster)
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_watch_may_start_in_the_future_or_at_the_oldest_revision_and_an_earlier_start_fails_with_the_compacted_revision(FrontEnd frontEnd)
     {
         IKeyValueClient store = cluster.Connect(frontEnd);

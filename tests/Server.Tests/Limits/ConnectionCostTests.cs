@@ -96,7 +96,7 @@ public sealed class ConnectionCostTests
     });
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded, FrontEnd.Gateway])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded, FrontEnd.Gateway])]
     public Task Unauthenticated_connections_are_evicted_for_a_user_and_users_keep_their_slots(FrontEnd frontEnd) =>
         FrontEndCluster.RunAsync(1, options => options.Limits.MaxConnections = 4, async cluster =>
         {

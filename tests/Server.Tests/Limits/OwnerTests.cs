@@ -29,7 +29,7 @@ public sealed class OwnerTests : IDisposable
     public void Dispose() => _held.ForEach(static held => held.Dispose());
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public Task Despite_leaked_connections_another_user_and_root_are_admitted_and_the_leaking_user_is_not(FrontEnd frontEnd) =>
         RunAsync(FewConnections, async cluster =>
     {
@@ -46,7 +46,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public Task A_connection_that_renews_a_lease_outlasts_leaked_connections_that_have_watches(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
     {
         // A native client that has lost its connection must give up before the idle connection of app ends and frees a slot.
@@ -64,7 +64,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public Task A_connection_with_a_watch_outlasts_the_idle_ones_of_its_user(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
     {
         await using Watching watch = await Watching.BeginAsync(cluster.Connect(frontEnd, user: "noisy"), "own/k");
@@ -76,7 +76,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public Task The_longest_idle_connection_is_evicted_rather_than_the_oldest(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
     {
         IKeyValueClient oldest = cluster.Connect(frontEnd, user: "noisy");
@@ -90,7 +90,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public Task An_administrator_is_admitted_although_no_connection_can_be_evicted(FrontEnd frontEnd) => RunAsync(FewConnections, async cluster =>
     {
         await LeakAsync(cluster, "root");
@@ -152,7 +152,7 @@ public sealed class OwnerTests : IDisposable
     });
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public Task A_user_whose_watches_are_spread_over_connections_loses_one_to_another_user(FrontEnd frontEnd) =>
         RunAsync(options => options.Watch.MaxWatcherCount = 2, async cluster =>
     {

@@ -15,7 +15,7 @@ public sealed class RequestCountTests
     private const string Requests = "dengine_requests_total";
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public Task Each_request_is_counted_once_with_its_front_end_outcome_and_duration(FrontEnd frontEnd) =>
         FrontEndCluster.RunAsync(1, options => options.Limits.MaxKeyBytes = 100, async cluster =>
     {
@@ -41,7 +41,7 @@ public sealed class RequestCountTests
     });
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public Task An_unauthenticated_or_unauthorized_request_is_counted(FrontEnd frontEnd) => FrontEndCluster.RunAsync(1, configure: null, async cluster =>
     {
         await SecuredNode.SecureAsync(cluster.Trusted.Auth);

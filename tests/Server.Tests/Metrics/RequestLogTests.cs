@@ -9,7 +9,7 @@ namespace DEngine.Server.Tests.Metrics;
 public sealed class RequestLogTests
 {
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_large_read_logs_one_line_with_its_caller_and_escaped_prefix_and_no_value(FrontEnd frontEnd)
     {
         using Lines lines = new();
@@ -33,7 +33,7 @@ public sealed class RequestLogTests
     }
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public async Task A_write_beyond_the_time_limit_is_logged_as_slow_and_a_watch_that_outlasts_it_is_not(FrontEnd frontEnd)
     {
         using Lines lines = new();

@@ -14,7 +14,7 @@ public sealed class OwnQuotaTests
     private static readonly Quota OneRequestASecond = new(QuotaKind.User, "app") { RequestsPerSecond = 1 };
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public Task A_transaction_that_was_applied_delivers_its_values_whatever_the_rate(FrontEnd frontEnd) => RunAsync([OneRequestASecond], async cluster =>
     {
         IKeyValueClient app = cluster.Connect(frontEnd, user: "app");
@@ -33,7 +33,7 @@ public sealed class OwnQuotaTests
     });
 
     [Theory]
-    [Faces]
+    [EachFrontEnd]
     public Task A_rejection_by_a_key_byte_or_lease_quota_is_counted_with_the_quota_outcome(FrontEnd frontEnd) => RunAsync(
         [new(QuotaKind.Prefix, "own/keys/") { Keys = 0 }, new(QuotaKind.Prefix, "own/bytes/") { Bytes = 1 }, new(QuotaKind.User, "app") { Leases = 0 }],
         async cluster =>
@@ -50,7 +50,7 @@ public sealed class OwnQuotaTests
         });
 
     [Theory]
-    [Faces(Except = [FrontEnd.Embedded])]
+    [EachFrontEnd(Except = [FrontEnd.Embedded])]
     public Task A_rejection_by_a_rate_limit_is_counted_with_the_quota_outcome_and_not_as_a_slow_request(FrontEnd frontEnd) =>
         RunAsync([OneRequestASecond], async cluster =>
     {

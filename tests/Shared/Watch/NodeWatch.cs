@@ -29,12 +29,12 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
     /// <summary>Adds a node to the current test, or to the fixture that is being created. Outside a test it does nothing.</summary>
     /// <param name="name">The name of the log's file.</param>
     /// <param name="log">Returns all of the node's output so far.</param>
-    /// <param name="findMishap">Describes an exit or a broken invariant that the test did not expect, or returns null if there is none.</param>
+    /// <param name="findFailure">Describes an exit or a broken invariant that the test did not expect, or returns null if there is none.</param>
     /// <param name="isRunning">A node that still runs after its test belongs to a fixture, and stays watched.</param>
-    public static void Add(string name, Func<string> log, Func<string?>? findMishap = null, Func<bool>? isRunning = null)
+    public static void Add(string name, Func<string> log, Func<string?>? findFailure = null, Func<bool>? isRunning = null)
     {
         if (Current.Value is not { } watch) return;
-        lock (watch._gate) watch._watched.Add(new Watched(name, log, findMishap, isRunning));
+        lock (watch._gate) watch._watched.Add(new Watched(name, log, findFailure, isRunning));
     }
 
     /// <summary>Creates a queue for <c>OnFatal</c>. A test that expects a fatal error dequeues it, and any other error fails the test.</summary>
@@ -89,7 +89,7 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
 
     private ITestResultMessage Check(ITestResultMessage result)
     {
-        string[] mishaps = [.. _watched.Select(watched => watched.FindMishap?.Invoke()).OfType<string>()];
+        string[] mishaps = [.. _watched.Select(watched => watched.FindFailure?.Invoke()).OfType<string>()];
         if (result is ITestPassed && mishaps.Length == 0)
         {
             if (Directory.Exists(_folder)) Directory.Delete(_folder, recursive: true);
@@ -126,5 +126,5 @@ internal sealed class NodeWatch(IMessageBus runner) : IMessageBus
         return Directory.Exists(_folder);
     }
 
-    private sealed record Watched(string Name, Func<string> Log, Func<string?>? FindMishap, Func<bool>? IsRunning);
+    private sealed record Watched(string Name, Func<string> Log, Func<string?>? FindFailure, Func<bool>? IsRunning);
 }

@@ -357,7 +357,7 @@ public sealed partial class EngineMetrics : IDisposable
             case LogRoomChange { IsFull: var isFull }:
                 Volatile.Write(ref _isStorageFull, isFull);
                 break;
-            case SnapshotResult.Damaged or PagesDamaged { Damage: not null }:
+            case SnapshotResult.Damaged or PagesCorrupted { Corruption: not null }:
                 Interlocked.Increment(ref _scrubCorruptions);
                 break;
             case PageRewritten:

@@ -29,7 +29,8 @@ internal sealed class ClusterSurvey
 
     /// <summary>
     /// Returns whether an endpoint is worth sending the request to. A ready endpoint always is. Any other endpoint must have responded, and is skipped
-    /// if another endpoint is ready, or if another one reports that it is a member and this one does not.
+    /// if another endpoint is ready. It is also skipped if it reports that it is not a member, or responds with 503, while another endpoint reports that
+    /// it is a member.
     /// </summary>
     public async Task<bool> IsWorthAskingAsync(int endpoint)
     {

@@ -26,10 +26,10 @@ public sealed class ComputedPropertyTests
     public void Adding_JsonIgnore_ends_the_warning_still_reads_old_snapshots_and_prevents_comparison_with_old_hashes()
     {
         JsonFormat<ImmutableList<Coupon>> old = Format(ImmutableList<Coupon>.Empty, version: 1);
-        JsonFormat<ImmutableList<MendedCoupon>> repaired = Format(ImmutableList<MendedCoupon>.Empty, version: 1);
+        JsonFormat<ImmutableList<FixedCoupon>> repaired = Format(ImmutableList<FixedCoupon>.Empty, version: 1);
 
         Assert.Empty(repaired.Warnings());
-        Assert.Equal(new MendedCoupon(2000), Assert.Single(repaired.Restore(old.Pieces([new Coupon(2000)]))));
+        Assert.Equal(new FixedCoupon(2000), Assert.Single(repaired.Restore(old.Pieces([new Coupon(2000)]))));
         Assert.NotEqual(new Vocabulary(old.First).ShapeWith(""), new Vocabulary(repaired.First).ShapeWith(""));
     }
 
@@ -38,7 +38,7 @@ public sealed class ComputedPropertyTests
         public bool IsExpired => Year < DateTime.UtcNow.Year;
     }
 
-    private sealed record MendedCoupon(int Year)
+    private sealed record FixedCoupon(int Year)
     {
         [JsonIgnore]
         public bool IsExpired => Year < DateTime.UtcNow.Year;

@@ -18,7 +18,7 @@ public sealed class UncheckedStateTests
         await cluster.UntilLoggedAsync("cannot save the state");
         await cluster.StopNodeAsync(1);
 
-        cluster.StateMachines["shop"] = () => new Shop<MendedBasket>(prices => new(prices));
+        cluster.StateMachines["shop"] = () => new Shop<FixedBasket>(prices => new(prices));
         engine = await cluster.StartNodeAsync(1);
         await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(async () => await engine.Service("shop").SendAsync(new Fill([]))) is null);
         await engine.WriteSnapshotAsync(Stream.Null);
@@ -32,7 +32,7 @@ public sealed class UncheckedStateTests
         public int Dearest => Prices.Max();
     }
 
-    private sealed record MendedBasket(ImmutableList<int> Prices)
+    private sealed record FixedBasket(ImmutableList<int> Prices)
     {
         [JsonIgnore]
         public int Dearest => Prices.Max();

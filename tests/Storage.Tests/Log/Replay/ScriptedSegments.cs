@@ -13,7 +13,7 @@ namespace DEngine.Storage.Tests.Wal.Replay;
 /// Writes segments record by record from a script. Each record has 48 bytes, and everything before it was synced unless it begins with "~".
 /// "2:5" is the entry with term 2 and index 5, "+2:5" a fill record (that entry, repaired from a peer), "^2:5" a restart record (that entry,
 /// which begins the log again), and "|" a new segment. "cut=I", "drop=I=SEGMENT" and "term=T" are truncate, drop and hard state records.
-/// "well", "unsynced" and "damaged" are incarnation records, with the recovery reasons None, UnsyncedLost and Damaged.
+/// "well", "unsynced" and "damaged" are incarnation records, with the recovery reasons <c>None</c>, <c>UnsyncedLost</c> and <c>Damaged</c>.
 /// A step that ends in "?" is unreadable. A step that ends in "!" was unreadable, and an earlier Open has marked the record as lost or has
 /// rebuilt the header. That Open ran when the log ended at the next "@". Without an "@", it ran when the log was longer than it is now.
 /// </summary>

@@ -80,7 +80,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case StateConfirmed { Index: var index }:
                 EngineLog.StateConfirmed(_engine, node, index);
                 break;
-            case PagesDamaged { Damage: { } corruption } pages:
+            case PagesCorrupted { Corruption: { } corruption } pages:
                 EngineLog.PagesDamaged(
                     _engine, node, corruption, KeyFormatter.Of(pages.Key.Span), pages.MayBeTransient
                         ? $"{PageAdvice.IfTransient} {AdviceFor(pages)}"
@@ -102,7 +102,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case LoneHaltChanged { Halt: var halt }:
                 _loneHalt = halt;
                 break;
-            case PagesDamaged:
+            case PagesCorrupted:
                 EngineLog.PagesMended(_engine, node);
                 break;
             case LogRoomChange { IsFull: true }:
@@ -117,7 +117,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         }
     }
 
-    private string AdviceFor(PagesDamaged pages) =>
+    private string AdviceFor(PagesCorrupted pages) =>
         pages.HasPeers ? PageAdvice.ForPeers
         : _valueWait == ValueWait.None ? PageAdvice.ForRunningLoneNode
         : "The node cannot discard the value while a committed write is waiting for it.";

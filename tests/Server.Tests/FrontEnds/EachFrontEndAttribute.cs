@@ -5,7 +5,7 @@ namespace DEngine.Server.Tests.FrontEnds;
 
 /// <summary>Runs a theory on every front end, except those that lack the feature.</summary>
 [AttributeUsage(AttributeTargets.Method)]
-public sealed class FacesAttribute : DataAttribute
+public sealed class EachFrontEndAttribute : DataAttribute
 {
     public FrontEnd[] Except { get; set; } = [];
 
