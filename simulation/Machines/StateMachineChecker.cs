@@ -97,8 +97,11 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     /// Whether leaders may fire timers, and make or time out external calls. By default, it is true while they have done so less often than a limit that
     /// grows with the number of commands. The final phase of the run overrides it.
     /// </summary>
-    public bool MayRunTimersAndCalls { get =>
-        _mayRunTimersAndCallsOverride ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayRunTimersAndCallsOverride = value; }
+    public bool MayRunTimersAndCalls
+    {
+        get =>
+        _mayRunTimersAndCallsOverride ?? Fires + _results < FiresAtFirst + (FiresPerCommand * _commands); set => _mayRunTimersAndCallsOverride = value;
+    }
 
     /// <summary>The steps that the model has seen on the current branch, in order.</summary>
     public IReadOnlyList<Applied<IStateMachine, byte[], byte[]>> Committed => _replicas.GetValueOrDefault(branches.Current)?.Applied ?? [];

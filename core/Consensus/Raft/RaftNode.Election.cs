@@ -157,15 +157,15 @@ public sealed partial class RaftNode
 
     private void ReportVote(NodeId candidate, long term, bool isPreVote, VoteDecision decision) =>
         _state.Report(new VoteAnswered(candidate, term, isPreVote, decision switch
-    {
-        VoteDecision.Granted => null,
-        VoteDecision.StaleTerm => "the candidate's term is stale",
-        VoteDecision.NotCounting => "this node does not count toward a quorum, or is recovering",
-        VoteDecision.LeaderProtected => "this node is the leader, has recently heard from a leader, or has just started",
-        VoteDecision.LogOutOfDate => "the candidate's log is behind",
-        VoteDecision.StoringVote => "this node is still writing its term or vote to disk",
-        _ => "this node has already voted, or the request was addressed to a different data directory",
-    }));
+        {
+            VoteDecision.Granted => null,
+            VoteDecision.StaleTerm => "the candidate's term is stale",
+            VoteDecision.NotCounting => "this node does not count toward a quorum, or is recovering",
+            VoteDecision.LeaderProtected => "this node is the leader, has recently heard from a leader, or has just started",
+            VoteDecision.LogOutOfDate => "the candidate's log is behind",
+            VoteDecision.StoringVote => "this node is still writing its term or vote to disk",
+            _ => "this node has already voted, or the request was addressed to a different data directory",
+        }));
 
     private void OnVoterClocks(NodeId voter, in VoterClocks clocks)
     {

@@ -67,15 +67,16 @@ internal static class RejectionCodec
     /// </summary>
     public static ReadOnlySpan<byte> ForLegacyRelease(CommandStatus status, ReadOnlySpan<byte> reply) =>
         !IsStated(status, reply) ? reply : (RejectionCause)reply[1] switch
-    {
-        RejectionCause.MemoryInUse or RejectionCause.MemoryBudget or RejectionCause.HeapFull or RejectionCause.EventBound or RejectionCause.FedMachineFull =>
-            LegacyMemoryCause,
-        RejectionCause.LargeDeletion => LegacyDeletionCause,
+        {
+            RejectionCause.MemoryInUse or RejectionCause.MemoryBudget or RejectionCause.HeapFull
+                or RejectionCause.EventBound or RejectionCause.FedMachineFull =>
+                LegacyMemoryCause,
+            RejectionCause.LargeDeletion => LegacyDeletionCause,
 
-        // The text "memory" makes an earlier release's session back off after "overloaded", and keeps it from blaming the disk after "storage full".
-        >= RejectionCause.LeaseShare and <= RejectionCause.QuotaUndecided => LegacyMemoryCause,
-        _ => default,
-    };
+            // The text "memory" makes an earlier release's session back off after "overloaded", and keeps it from blaming the disk after "storage full".
+            >= RejectionCause.LeaseShare and <= RejectionCause.QuotaUndecided => LegacyMemoryCause,
+            _ => default,
+        };
 
     private static bool IsStated(CommandStatus status, ReadOnlySpan<byte> reply) =>
         status is CommandStatus.NoLeader or CommandStatus.Overloaded or CommandStatus.Malformed or CommandStatus.StorageFull && reply is [Mark, _, ..];

@@ -41,8 +41,12 @@ internal sealed class TimeSearch
     {
         TimeResponse found = Lookup(dateMs);
         return found.Kind == TimeResultKind.Exact ? found
-            : found with { EarlierMs = Nearest(found, static rejection => rejection.EarlierMs), LaterMs =
-                Nearest(found, static rejection => rejection.LaterMs) };
+            : found with
+            {
+                EarlierMs = Nearest(found, static rejection => rejection.EarlierMs),
+                LaterMs =
+                Nearest(found, static rejection => rejection.LaterMs)
+            };
     }
 
     private long Nearest(TimeResponse rejection, Func<TimeResponse, long> beyond)

@@ -256,7 +256,8 @@ internal sealed partial class SimulatedNode
         _world.Dials.OnStarted(Position);
         _world.Levels.OnStarted(Id, incarnation.Incarnation, Release.Level);
         NodeStart start = recovery.Begin(Id, membership, OptionsOfRelease(incarnation.Incarnation.Starts), machine,
-            incarnation.Stamp with { AuthenticationRule = _world.Administrators.RememberedBy(incarnation.Directory) }) with { Listed = _world.FileOf(this) };
+            incarnation.Stamp with { AuthenticationRule = _world.Administrators.RememberedBy(incarnation.Directory) }) with
+        { Listed = _world.FileOf(this) };
         _worker.Start(watched);
         var ports = new NodePorts(this, this, this, this, this)
         {

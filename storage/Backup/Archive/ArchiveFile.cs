@@ -66,11 +66,11 @@ internal sealed record ArchiveFile(ArchiveHistory History, ArchiveFileKind Kind,
 
     public static ArchiveFile Of(ArchiveHistory history, LoggedRun run) =>
         new(history, ArchiveFileKind.Run, run.FirstIndex, run.Last, run.DateMsMin, run.DateMsMax)
-    {
-        Bytes = run.Tier > 0 ? 0 : run.Bytes,
-        Tier = run.Tier,
-        MergedBytes = run.Tier > 0 ? run.Bytes : 0,
-    };
+        {
+            Bytes = run.Tier > 0 ? 0 : run.Bytes,
+            Tier = run.Tier,
+            MergedBytes = run.Tier > 0 ? run.Bytes : 0,
+        };
 
     public static ArchiveFile Full(ArchiveHistory history, ArchivePoint point) =>
         new(history, ArchiveFileKind.Full, point.Index, point, point.DateMs, point.DateMs);

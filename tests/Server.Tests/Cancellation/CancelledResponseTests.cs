@@ -115,8 +115,11 @@ public sealed class CancelledResponseTests
     private static IMessage MessageOf(string method, bool inFragments) =>
         method.Contains("range", StringComparison.OrdinalIgnoreCase) ? All
         : method.Contains("txn", StringComparison.OrdinalIgnoreCase) ? Twice
-        : new DEngine.Etcd.Rpc.WatchRequest { CreateRequest =
-            new() { Key = All.Key, RangeEnd = All.RangeEnd, StartRevision = 1, PrevKv = true, Fragment = inFragments } };
+        : new DEngine.Etcd.Rpc.WatchRequest
+        {
+            CreateRequest =
+            new() { Key = All.Key, RangeEnd = All.RangeEnd, StartRevision = 1, PrevKv = true, Fragment = inFragments }
+        };
 
     private static bool HasOpenView(FrontEndCluster cluster) => cluster.Leader.Parts.Store.Service.Store!.Views.HasRevocable;
 

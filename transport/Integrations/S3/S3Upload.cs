@@ -77,15 +77,15 @@ internal sealed class S3Upload(S3Session session, string key) : IArchiveUpload
         _uploadId ??= session.Call(Permission, clients => clients.Standard.InitiateMultipartUploadAsync(Bucket, key)).UploadId;
         UploadPartResponse sent = session.Call(Permission, retriesAfterTimeout: number > 1,
             call: clients => clients.Standard.UploadPartAsync(new UploadPartRequest
-        {
-            BucketName = Bucket,
-            Key = key,
-            UploadId = _uploadId,
-            PartNumber = number,
-            InputStream = _part.OpenRead(),
-            MD5Digest = _part.ComputeMd5(),
-            UseChunkEncoding = false,
-        }));
+            {
+                BucketName = Bucket,
+                Key = key,
+                UploadId = _uploadId,
+                PartNumber = number,
+                InputStream = _part.OpenRead(),
+                MD5Digest = _part.ComputeMd5(),
+                UseChunkEncoding = false,
+            }));
         _sent.Add(new PartETag(number, sent.ETag));
         _part.Clear();
     }

@@ -33,12 +33,12 @@ internal sealed class DeletionCost
         cost.Bytes = KeyValueCommand.TryRead(command, out KeyValueCommand simple)
             ? StoreSize.DeletionBytesOf(simple.Key.Length)
             : present.Parser.Read(command) switch
-        {
-            StoreCommand.Transact transact => cost.Add(0, transact.Transaction),
-            StoreCommand.Revoke revoke when !areLeasesPaid && present.Leases.Find(revoke.Id) is { } lease =>
-                cost.AddRange(0, lease.Keys.Select(static key => key.Length)),
-            _ => 0,
-        };
+            {
+                StoreCommand.Transact transact => cost.Add(0, transact.Transaction),
+                StoreCommand.Revoke revoke when !areLeasesPaid && present.Leases.Find(revoke.Id) is { } lease =>
+                    cost.AddRange(0, lease.Keys.Select(static key => key.Length)),
+                _ => 0,
+            };
         return cost;
     }
 

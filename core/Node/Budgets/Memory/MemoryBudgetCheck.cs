@@ -98,14 +98,15 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
         {
             long bound = !options.Store.YieldsToBudget ? options.Store.HistoryBytesMax
                 : IsCompactionLeftToClient ? options.Store.ClientHistoryBytesMax : HaveAllPages() switch
-            {
-                true => options.Store.PagedHistoryBytesMax,
-                false => options.Store.HistoryBytesMax,
+                {
+                    true => options.Store.PagedHistoryBytesMax,
+                    false => options.Store.HistoryBytesMax,
 
-                // A failover must not discard the existing history, but history must not grow beyond what an unreachable member can hold either.
-                null =>
-                    Math.Clamp(_knownHistoryBytes, options.Store.HistoryBytesMax, Math.Max(options.Store.HistoryBytesMax, options.Store.PagedHistoryBytesMax)),
-            };
+                    // A failover must not discard the existing history, but history must not grow beyond what an unreachable member can hold either.
+                    null =>
+                        Math.Clamp(_knownHistoryBytes, options.Store.HistoryBytesMax,
+                            Math.Max(options.Store.HistoryBytesMax, options.Store.PagedHistoryBytesMax)),
+                };
             if ((Budget is null && _voters.Count == 0) || store() is not { } engine) return bound;
             if (bound == 0) bound = long.MaxValue;
             foreach (Voter voter in _voters) bound = Math.Min(bound, HistoryBytesIn(voter.Budget, engine));

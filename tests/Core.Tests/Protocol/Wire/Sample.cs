@@ -262,8 +262,10 @@ internal static class SampleGenerators
         [MessageKind.ClientWatch] = from id in Id from request in Bytes select Sample.Of(new ClientWatch(id), request),
         [MessageKind.ClientWatchCredit] = from id in Id from weight in Gen.Choose(1, int.MaxValue - 1) select Sample.Of(new ClientWatchCredit(id, weight)),
         [MessageKind.ClientWatchCancel] = from id in Id select Sample.Of(new ClientWatchCancel(id)),
-        [MessageKind.ClientTrace] = from upper in Id from lower in Id from span in Id
-            select Sample.Of(new ClientTrace(new UInt128(upper, lower), span, span % 2 == 0)),
+        [MessageKind.ClientTrace] = from upper in Id
+                                    from lower in Id
+                                    from span in Id
+                                    select Sample.Of(new ClientTrace(new UInt128(upper, lower), span, span % 2 == 0)),
         [MessageKind.ClientLogin] = from id in Id from request in Bytes select Sample.Of(new ClientLogin(id), request),
         [MessageKind.ClientEntry] =
             from id in Id
@@ -272,13 +274,18 @@ internal static class SampleGenerators
             from version in Number
             from value in Bytes
             select Sample.Of(new ClientEntry(id, revision, created, version, (long)~id), value),
-        [MessageKind.ClientAnswer] = from id in Id from status in Any<ReadStatus>()
-            from response in Bytes select Sample.Of(new ClientAnswer(id, status), response),
+        [MessageKind.ClientAnswer] = from id in Id
+                                     from status in Any<ReadStatus>()
+                                     from response in Bytes
+                                     select Sample.Of(new ClientAnswer(id, status), response),
         [MessageKind.ClientWatchHistory] = from id in Id from root in Id select Sample.Of(new ClientWatchHistory(id, new HistoryId(~id, root, ~root))),
         [MessageKind.ClientWatchBatch] = from id in Id from batch in Bytes select Sample.Of(new ClientWatchBatch(id), batch),
         [MessageKind.ClientWatchEnd] =
-            from id in Id from reason in Any<WatchEnd>() from revision in Number
-            from text in Bytes select Sample.Of(new ClientWatchEnd(id, reason, revision), text),
+            from id in Id
+            from reason in Any<WatchEnd>()
+            from revision in Number
+            from text in Bytes
+            select Sample.Of(new ClientWatchEnd(id, reason, revision), text),
     };
 
     public static readonly Gen<Sample> AnyKind = Gen.OneOf(ByKind.Values);

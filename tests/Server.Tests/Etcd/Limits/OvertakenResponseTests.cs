@@ -98,8 +98,11 @@ public sealed class OvertakenResponseTests : IAsyncLifetime
     private async Task<GrpcNode> StartAsync(StateMachineKind store)
     {
         // Views may retain an eighth of this memory: half of the keys, and not all of them.
-        _node = new() { Configure = options =>
-            (options.Backpressure.MaxPendingWriteBytes, options.Memory.MaxBytes, options.Storage.StateMachine) = (1 << 20, 96 << 20, store) };
+        _node = new()
+        {
+            Configure = options =>
+            (options.Backpressure.MaxPendingWriteBytes, options.Memory.MaxBytes, options.Storage.StateMachine) = (1 << 20, 96 << 20, store)
+        };
         await _node.InitializeAsync();
         foreach (int[] numbers in Enumerable.Range(0, Keys).Chunk(100))
             await Client.CommitAsync(Txn.Do([.. numbers.Select(static number => Txn.Put(KeyOf(number), $"{number}".PadRight(400, 'v')))]));

@@ -244,11 +244,11 @@ internal sealed class EtcdFrontEnd(IEtcdWire wire, string? user, string? passwor
             (StatusCode status, string text) = (error.StatusCode, error.Status.Detail);
             throw new InvalidRequestException(text,
                 Codes.GetValueOrDefault((status, text)) ?? (status, text.StartsWith("dengine: ", StringComparison.Ordinal)) switch
-            {
-                (StatusCode.InvalidArgument, true) => ErrorCodes.InvalidRequest,
-                (StatusCode.Unavailable, true) => ErrorCodes.NotReady,
-                _ => error.Status.DebugException is null ? $"{status}: {text}" : Cases.Unreachable,
-            });
+                {
+                    (StatusCode.InvalidArgument, true) => ErrorCodes.InvalidRequest,
+                    (StatusCode.Unavailable, true) => ErrorCodes.NotReady,
+                    _ => error.Status.DebugException is null ? $"{status}: {text}" : Cases.Unreachable,
+                });
         }
     }
 

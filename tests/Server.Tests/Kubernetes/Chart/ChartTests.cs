@@ -320,10 +320,11 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
 
     private Task<JsonNode> CreateSecretAsync(Installation release, string name, params string[] files) =>
         Api.CreateAsync(release.PathOf("secrets"), new JsonObject
-    {
-        ["metadata"] = new JsonObject { ["name"] = name },
-        ["stringData"] = new JsonObject(files.Select(file => KeyValuePair.Create(file, (JsonNode?)File.ReadAllText(Path.Combine(release.Directory, file))))),
-    });
+        {
+            ["metadata"] = new JsonObject { ["name"] = name },
+            ["stringData"] =
+                new JsonObject(files.Select(file => KeyValuePair.Create(file, (JsonNode?)File.ReadAllText(Path.Combine(release.Directory, file))))),
+        });
 
     /// <summary>Asserts that no pod becomes ready when only the archive is left, as when the namespace is recreated from the same values.</summary>
     private static async Task AssertRebuildWaitsAsync(Installation release, string[] values)

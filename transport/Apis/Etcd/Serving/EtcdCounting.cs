@@ -13,12 +13,12 @@ internal static class EtcdCounting
 {
     public static RequestMethod MethodOf(RequestFrontEnd frontEnd, IMethod method) =>
         RequestMethod.Of(frontEnd, method.FullName[1..], KindOf(method), frontEnd != RequestFrontEnd.Grpc ? null : method.Type switch
-    {
-        MethodType.Unary => "unary",
-        MethodType.ServerStreaming => "server_stream",
-        MethodType.ClientStreaming => "client_stream",
-        _ => "bidi_stream",
-    });
+        {
+            MethodType.Unary => "unary",
+            MethodType.ServerStreaming => "server_stream",
+            MethodType.ClientStreaming => "client_stream",
+            _ => "bidi_stream",
+        });
 
     /// <summary>Maps a status to an outcome. etcd's status codes are coarse, so some outcomes depend on its fixed message texts.</summary>
     public static RequestOutcome OutcomeOf(Status status) => (status.StatusCode, status.Detail) switch

@@ -236,28 +236,28 @@ internal sealed class NodeBuilder
 
     private TcpPortServices PortServices(HandshakeIdentity identity, StoreService service, ServiceGateway gateway, EngineObserver observer, NodeTls? tls) =>
         new()
-    {
-        Identity = identity with { ConnectedAs = _network.Value.ConnectedAs },
-        Clients = new ClientServices(service.Loop, _storage.Reader, service.EncodedRequestLimits.MaySubmit, asked => service.Reads.Of(asked))
         {
-            Members = _board.ForClients,
-            HasStore = service.Store is not null,
-            KeyBytesMax = Options.Limits.MaxKeyBytes,
-            OnUnreadable = observer.OnUnreadable,
-            StoreService = service,
-            HandleServiceRead = gateway.ReadForNativeClientAsync,
-        },
-        IsMember = (peer, directory) => service.Loop.Counters.Members.Find(peer) is { Identity: var known } && (known.IsNone || known == directory),
-        Observer = observer,
-        OnFatal = _fatal.Report,
-        OnPeerSeen = _network.Value.OnPeerSeen,
-        OnPeerMessage = _network.Value.OnPeerMessage,
-        HttpConnections = Services.HttpConnections,
-        HttpsConnections = Services.HttpsConnections,
-        ServesHttp2 = Services.ServesHttp2,
-        AdmitsPeers = Services.ClientListeners is null,
-        Tls = tls?.Acceptor,
-    };
+            Identity = identity with { ConnectedAs = _network.Value.ConnectedAs },
+            Clients = new ClientServices(service.Loop, _storage.Reader, service.EncodedRequestLimits.MaySubmit, asked => service.Reads.Of(asked))
+            {
+                Members = _board.ForClients,
+                HasStore = service.Store is not null,
+                KeyBytesMax = Options.Limits.MaxKeyBytes,
+                OnUnreadable = observer.OnUnreadable,
+                StoreService = service,
+                HandleServiceRead = gateway.ReadForNativeClientAsync,
+            },
+            IsMember = (peer, directory) => service.Loop.Counters.Members.Find(peer) is { Identity: var known } && (known.IsNone || known == directory),
+            Observer = observer,
+            OnFatal = _fatal.Report,
+            OnPeerSeen = _network.Value.OnPeerSeen,
+            OnPeerMessage = _network.Value.OnPeerMessage,
+            HttpConnections = Services.HttpConnections,
+            HttpsConnections = Services.HttpsConnections,
+            ServesHttp2 = Services.ServesHttp2,
+            AdmitsPeers = Services.ClientListeners is null,
+            Tls = tls?.Acceptor,
+        };
 
     private void ObserveMetrics(NodeStore store, NodeHandlers handlers, TransportOptions transport)
     {

@@ -99,8 +99,11 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
 
     private static bool MayBeLong(KeyRange keys, RangeOptions options) =>
         !keys.IsSingleKey
-            && options is not { OrderBy: RangeOrder.Key, WithCount: false, CountOnly: false,
-                MinRevision: 0, MaxRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0 };
+            && options is not
+            {
+                OrderBy: RangeOrder.Key, WithCount: false, CountOnly: false,
+                MinRevision: 0, MaxRevision: 0, MinCreateRevision: 0, MaxCreateRevision: 0
+            };
 
     private static bool MayBeLong(TxnOperation operation) => operation is Txn transaction
         ? transaction.Conditions.Any(static condition => !condition.Keys.IsSingleKey) || transaction.Success.Concat(transaction.Failure).Any(MayBeLong)
