@@ -118,6 +118,10 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         if (Cause.StartsWith(FilesCausePrefix, StringComparison.Ordinal) || Cause.StartsWith(RestoreCausePrefix, StringComparison.Ordinal))
             return Describe(name, node);
         string delete = $"you can instead delete the data directory {directory}, and lose all of its data.";
+
+        // The code cannot read a command or a timer if its type or one of its members has been renamed.
+        bool isUnreadable = Kind is HaltKind.Restore or HaltKind.ChangedDefault
+            || (Kind == HaltKind.Command && Cause.Contains($"({nameof(InvalidDataException)}:", StringComparison.Ordinal));
         return Kind switch
         {
             HaltKind.Differs =>
@@ -125,7 +129,7 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
                 + $"{Index} no longer give the same results. No data is lost. Undo the change, start the application, and stop it gracefully before you "
                 + $"change the code again. Or keep the new results: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync). "
                 + $"During development, {delete}",
-            HaltKind.Restore or HaltKind.ChangedDefault => $"{Describe(name, node)} If the code has changed during development, {delete}",
+            _ when isUnreadable => $"{Describe(name, node)} If the code has changed during development, {delete}",
             _ => Describe(name, node),
         };
     }

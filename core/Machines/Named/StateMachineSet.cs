@@ -218,7 +218,12 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     {
         // A replica can halt while its snapshot is restored, before the node knows its members and therefore which advice applies.
         foreach (NodeEvent happened in _events)
-            observer(happened is MachineHalted { Fault: { } fault } halted ? halted with { Reason = Describe(halted.Name, fault) } : happened);
+        {
+            observer(happened is MachineHalted { Fault: { } fault } halted
+                ? halted with { Reason = Describe(halted.Name, fault), IsAlone = DevelopmentDirectory is not null }
+                : happened);
+        }
+
         _events.Clear();
     }
 

@@ -9,7 +9,11 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// <param name="Reason">What has happened, and what to do.</param>
 /// <param name="Failure">The exception that the state machine's code threw, or null if there was none.</param>
 /// <param name="Fault">The fault of this node's replica, or null if the replicas differ and no majority agrees.</param>
-internal sealed record MachineHalted(string Name, string Reason, Exception? Failure, MachineFault? Fault = null) : NodeEvent;
+internal sealed record MachineHalted(string Name, string Reason, Exception? Failure, MachineFault? Fault = null) : NodeEvent
+{
+    /// <summary>Whether the node is known to be the cluster's only member, so that there is no peer to copy the state from.</summary>
+    public bool IsAlone { get; init; }
+}
 
 /// <summary>Reports that the cluster has accepted additions to a state machine's code without a new version.</summary>
 /// <param name="Name">The name of the state machine.</param>

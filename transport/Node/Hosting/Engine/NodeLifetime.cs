@@ -185,7 +185,8 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         {
             // Nothing is lost: the next startup rebuilds the state from the previous checkpoint and the log.
             if (timeout.IsCancellationRequested)
-                EngineLog.Notice(context.Log, context.NodeId, "The stop did not wait for a slow snapshot, so the next startup replays the log instead");
+                EngineLog.Notice(context.Log, context.NodeId,
+                    "The node stops without a new snapshot, which has failed or is too slow. The next startup replays the log instead");
         }
     }
 

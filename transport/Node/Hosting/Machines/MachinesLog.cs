@@ -13,7 +13,8 @@ internal static partial class MachinesLog
 
     public static void OnEvent(ILogger logger, uint node, NodeEvent happened)
     {
-        if (happened is MachineHalted halted) Halted(logger, halted.Failure, halted.Failure is null ? halted.Reason : $"{halted.Reason} {IfCauseIsLocal}");
+        if (happened is MachineHalted halted)
+            Halted(logger, halted.Failure, halted.Failure is null || halted.IsAlone ? halted.Reason : $"{halted.Reason} {IfCauseIsLocal}");
         else if (happened is MachineResumed resumed) Resumed(logger, resumed.Name, node, resumed.Index);
         else if (happened is MachineEditAccepted edit) EditAccepted(logger, node, edit.Name, string.Join(", ", edit.Additions));
         else if (happened is MachineWarning warning) Warned(logger, node, warning.Text);
