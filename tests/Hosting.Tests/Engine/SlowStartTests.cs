@@ -10,7 +10,7 @@ public sealed class SlowStartTests
     [Fact]
     public async Task A_node_that_is_applying_its_log_reports_its_progress_to_health_checks_and_defers_other_requests()
     {
-        await using var cluster = new EngineCluster(1);
+        await using var cluster = new EngineCluster(1, options => options.Snapshot.Enable = false);
         using var mayApply = new ManualResetEventSlim(initialState: true);
         var isHeld = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var handed = new TaskCompletionSource<Socket>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -74,7 +74,7 @@ public sealed class ReleaseTests
     [Fact]
     public async Task A_changed_Apply_does_not_reinterpret_old_entries()
     {
-        await using EngineCluster cluster = await StartAsync(1, () => new FirstTill(version: 0));
+        await using EngineCluster cluster = await StartWithoutSnapshotsAsync(() => new FirstTill(version: 0));
         await Assert.ThrowsAsync<ApplyFailedException>(async () => await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(100)));
         await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(100, "damaged"));
         await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStateMachinesAsync()).Single().ComparedIndex > 0);
@@ -87,11 +87,11 @@ public sealed class ReleaseTests
     [Fact]
     public async Task A_new_version_that_changes_only_the_state_of_old_entries_halts()
     {
-        await using EngineCluster cluster = await StartAsync(1, () => new Sum(initial: 0));
+        await using EngineCluster cluster = await StartWithoutSnapshotsAsync(() => new Sum(initial: 0));
         await cluster.Any.StateMachine<Sum>().ProposeAsync(10);
         await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStateMachinesAsync()).Single().ComparedIndex > 0);
         await InstallAsync(cluster, 1, () => new Sum(initial: 0, version: 2));
-        await cluster.UntilLoggedAsync("is not the one that a majority had");
+        await cluster.UntilLoggedAsync("no longer give the same results");
     }
 
     [Fact]
@@ -135,6 +135,14 @@ public sealed class ReleaseTests
             StateMachines = { ["till"] = code },
         };
         for (int node = 1; node <= nodes; node++) await cluster.StartNodeAsync(node);
+        return cluster;
+    }
+
+    /// <summary>Starts one node that writes no snapshot when it stops, so that the next release replays the log, as it does in a larger cluster.</summary>
+    private static async Task<EngineCluster> StartWithoutSnapshotsAsync(Func<IStateMachine> code)
+    {
+        var cluster = new EngineCluster(1) { StateMachines = { ["till"] = code } };
+        await cluster.StartNodeAsync(1, options => options.Snapshot.Enable = false);
         return cluster;
     }
 

@@ -64,7 +64,8 @@ public sealed class OlderNodeBatchTests : IAsyncLifetime
         Assembly example = LoadExample();
 
         // A cluster that is upgraded from 0.6.0 keeps its feature level, whereas a new one would start at the newest.
-        _engines.Add(await StartCurrentAsync(node, example, known: FeatureLevel.Fifth));
+        // Snapshots are disabled, because a single node would write one when it stops, and the older release would then never see the batch.
+        _engines.Add(await StartCurrentAsync(node, example, "[raft.snapshot]\nenable = false", FeatureLevel.Fifth));
         await _engines[0].StateMachine<IStateMachine>("shop").ProposeBatchAsync([Restock, Restock]);
         await _engines[0].StopAsync();
         using (RealNode halted = StartReleased())
