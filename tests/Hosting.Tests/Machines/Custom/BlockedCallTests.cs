@@ -17,6 +17,10 @@ public sealed class BlockedCallTests
         await using EngineCluster cluster = await LedgerCluster.StartAsync(1, () => new Ledger(), snapshotEntries: 40);
         await cluster.Any.AddAsync(1);
         await cluster.Any.SaveAsync();
+        await cluster.StopNodeAsync(1);
+
+        // The second command must stay outside the snapshot, so that the next startup calls Apply.
+        await cluster.StartNodeAsync(1, options => options.Snapshot.Enable = false);
         await cluster.Any.AddAsync(1);
         await cluster.StopNodeAsync(1);
 
