@@ -60,7 +60,8 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
         Dictionary<Entrant, List<Sample>> turns = entrants.ToDictionary(entrant => entrant, _ => new List<Sample>());
         foreach (Entrant entrant in entrants) _pausedBefore[entrant] = await entrant.Cluster.PauseTimeAsync(cancellationToken);
         bool measuresMachine = Catalog.Ratios.Any(ratio => ratio.Ours == subject.Name && ratio.Theirs == Catalog.Machine);
-        for (int round = 1; round <= options.Turns; round++)
+        int rounds = subject.Operation == LoadOperation.Order ? FitToSnapshotIntervals() : options.Turns;
+        for (int round = 1; round <= rounds; round++)
         {
             if (measuresMachine) results.Add(MachineLimit.Measure(data) with { Contest = subject.Name, Round = round });
             foreach (Entrant entrant in Turns.Shuffled(entrants)) turns[entrant].Add(await TakeTurnAsync(entrant, cancellationToken) with { Round = round });
@@ -72,6 +73,19 @@ internal sealed class Contest(LoadCase subject, IReadOnlyList<Entrant> entrants,
     private static int RequestsAt(LoadCase load, double perSecond) => load.Operation == LoadOperation.Paced
         ? (int)(LoadCase.PacedPerSecond * Turns.Seconds)
         : Math.Max(RequestsPerCallerMin * load.Callers, (int)(perSecond * Turns.Seconds));
+
+    /// <summary>
+    /// Adjusts the size of a turn so that the turns add up to a whole number of the service's snapshot intervals, and returns the number of rounds. A snapshot
+    /// of the service takes seconds, so a cluster that took one more than another would appear much slower.
+    /// </summary>
+    private int FitToSnapshotIntervals()
+    {
+        string group = entrants[0].WorkGroup;
+        int requests = (int)Math.Ceiling((double)options.Turns * _requests[group] / Shop.SnapshotInterval) * Shop.SnapshotInterval;
+        int rounds = requests / _requests[group];
+        _requests[group] = requests / rounds;
+        return rounds;
+    }
 
     private Task<TimeSpan[]> SettleAsync(CancellationToken cancellationToken) =>
         Task.WhenAll(Clusters.Select(cluster => cluster.SettleAsync(cancellationToken)));

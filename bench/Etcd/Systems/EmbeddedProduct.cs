@@ -1,4 +1,5 @@
 using DEngine.Bench.Cluster;
+using DEngine.Bench.Etcd.Workloads;
 
 namespace DEngine.Bench.Etcd.Systems;
 
@@ -17,11 +18,15 @@ internal sealed class EmbeddedProduct(Build build, Api api) : Product
 
     public override Build Build => build;
 
+    private string Settings => LongTimeouts + api switch
+    {
+        Api.MemFirst => MemFirst,
+        Api.Service => $"[raft.snapshot]\nmax_log_entries_before_snapshot = {Shop.SnapshotInterval}",
+        _ => "",
+    };
+
     public override ServerProcess Start(BenchClusterLayout layout, int node) =>
-        Worker.Start(
-            build, ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, LongTimeouts + (api == Api.MemFirst ? MemFirst : "")),
-            layout.Endpoints[node],
-            hasShop: api == Api.Service);
+        Worker.Start(build, ServerCluster.WriteConfig(layout.Directory, layout.Endpoints, node, Settings), layout.Endpoints[node], hasShop: api == Api.Service);
 
     public override async Task<TimeSpan?> PauseTimeAsync(ServerProcess node, CancellationToken cancellationToken) =>
         (await node.AskAsync(new WorkerRequest(), cancellationToken)).PauseTime;

@@ -8,6 +8,12 @@ internal sealed class Shop : ReplicatedService<ImmutableSortedDictionary<string,
 {
     public const string Name = "shop";
 
+    /// <summary>
+    /// The number of log entries between two snapshots. It is a little less than the number of orders that reach the default limit on the log's size, so that
+    /// every build takes its snapshots after the same number of orders.
+    /// </summary>
+    public const int SnapshotInterval = 50_000;
+
     private const int Lines = 5;
 
     public Shop()
