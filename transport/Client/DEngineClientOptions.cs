@@ -5,6 +5,7 @@ using DEngine.Tls;
 namespace DEngine;
 
 /// <summary>Options for a <see cref="DEngineClient"/>: endpoints, credentials, TLS, timeouts and limits.</summary>
+/// <remarks>To set them in a connection string or in configuration, see docs/guides/client.md.</remarks>
 public sealed record DEngineClientOptions
 {
     /// <summary>
@@ -37,15 +38,21 @@ public sealed record DEngineClientOptions
     /// <summary>Gets the consistency of reads that do not specify one. The default is <see cref="ReadConsistency.Linearizable"/>.</summary>
     public ReadConsistency DefaultConsistency { get; init; } = ReadConsistency.Linearizable;
 
-    /// <summary>Gets the maximum size of a key that the client sends, in bytes. The default is 4096. The cluster also enforces its own limit.</summary>
+    /// <summary>
+    /// Gets the maximum size of a key that the client sends, in bytes. The default is 4096. The cluster also enforces its own limit,
+    /// <c>raft.limits.max_key_bytes</c>, so increase both together.
+    /// </summary>
     public int KeyBytesMax { get; init; } = KeyValueLimits.MaxKeyBytes;
 
-    /// <summary>Gets the maximum size of a value that the client sends, in bytes. The default is 1.5 MiB. The cluster also enforces its own limit.</summary>
+    /// <summary>
+    /// Gets the maximum size of a value that the client sends, in bytes. The default is 1.5 MiB. The cluster also enforces its own limit,
+    /// <c>raft.limits.max_value_bytes</c>, so increase both together.
+    /// </summary>
     public int ValueBytesMax { get; init; } = KeyValueLimits.DefaultValueBytesMax;
 
     /// <summary>
     /// Gets the maximum number of operations in one branch of a transaction that the client sends, from 128 to 4096. The default is 128. The cluster also
-    /// enforces its own limit, <c>raft.limits.max_txn_ops</c>.
+    /// enforces its own limit, <c>raft.limits.max_txn_ops</c>, so increase both together.
     /// </summary>
     public int TxnOperationsMax { get; init; } = StoreLimits.OperationsMax;
 

@@ -7,6 +7,10 @@ public sealed record DEngineConfigurationOptions
     /// Gets the timeout for the initial load, which must be positive and at most one day, or <c>Timeout.InfiniteTimeSpan</c>. The default is one minute, which
     /// gives embedded nodes time to form a cluster.
     /// </summary>
+    /// <remarks>
+    /// If the cluster rejects the request, startup fails immediately. If the wait is interrupted with Ctrl+C, the host's <c>Run</c> method throws
+    /// <see cref="OperationCanceledException"/>.
+    /// </remarks>
     public TimeSpan StartTimeout
     {
         get;
@@ -23,8 +27,9 @@ public sealed record DEngineConfigurationOptions
     public bool Optional { get; init; }
 
     /// <summary>
-    /// Gets a callback that is invoked once for each outage, and whenever a change listener throws during a reload. It must not throw. If null,
-    /// <c>AddDEngineConfiguration</c> logs a warning instead.
+    /// Gets a callback that is invoked within about 10 seconds when the settings stop being updated, and whenever a change listener throws during a reload.
+    /// During one outage, it is invoked again only if the type of the error changes. It must not throw. If null, <c>AddDEngineConfiguration</c> logs a warning
+    /// instead.
     /// </summary>
     public Action<Exception>? OnError { get; init; }
 }

@@ -37,7 +37,7 @@ public sealed record CallHandlerOptions
 
     /// <summary>
     /// Gets the time after which an attempt is canceled, to be retried later. It must be greater than zero and at most one day, or
-    /// <see cref="Timeout.InfiniteTimeSpan"/>. The default is 1 minute.
+    /// <see cref="Timeout.InfiniteTimeSpan"/>. The default is 1 minute. A canceled attempt counts toward <see cref="Concurrency"/> until it returns.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is not infinite, and is zero, negative or greater than one day.</exception>
     public TimeSpan AttemptTimeout { get; init => field = value == Timeout.InfiniteTimeSpan ? value : Checked(value, nameof(AttemptTimeout)); } =
