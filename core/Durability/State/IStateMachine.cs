@@ -7,9 +7,14 @@ namespace DEngine.Core.StateMachine;
 /// the same state and the same replies on every node.
 /// </summary>
 /// <remarks>
-/// <see cref="Apply"/> must not use a clock or random numbers, and must not perform I/O except on scratch files that are recreated at every startup, or
-/// on the files of a durable state machine. All members except <see cref="BeginRestore"/> are called on the event loop thread. See
-/// docs/guides/own-state-machine.md.
+/// <para>
+/// <see cref="Apply"/> must not use a clock or random numbers, and must not perform I/O except on scratch files that are recreated at every startup, or on the
+/// files of a durable state machine. All members except <see cref="BeginRestore"/> are called on the event loop thread. See docs/guides/own-state-machine.md.
+/// </para>
+/// <para>
+/// The constructor must create the same initial state on every node, at every startup. A new version may change the initial state only if the original is at
+/// most 16 KiB, because the log then keeps a copy.
+/// </para>
 /// </remarks>
 public interface IStateMachine
 {
@@ -19,7 +24,10 @@ public interface IStateMachine
     /// </summary>
     /// <param name="context">The index, term and time of the log entry, and the means to emit events.</param>
     /// <param name="command">The command's bytes, which are valid only during the call.</param>
-    /// <param name="reply">Receives the reply, and is owned by the caller. Keep the reply short, because it is stored in the client's session.</param>
+    /// <param name="reply">
+    /// Receives the reply, and is owned by the caller. An embedded node limits the reply to 32 KiB. Keep it short, because it is stored in the client's
+    /// session.
+    /// </param>
     void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply);
 
     /// <summary>
@@ -35,14 +43,16 @@ public interface IStateMachine
     bool Shrinks(ReadOnlySpan<byte> command) => false;
 
     /// <summary>
-    /// Makes everything applied up to <paramref name="appliedIndex"/> visible to readers, after a batch of <see cref="Apply"/> calls. Also called for entries
-    /// that do not affect this state machine, such as a leader's no-op, so that the visible index keeps up with the log.
+    /// Makes everything applied up to <paramref name="appliedIndex"/> visible to readers, after a group of <see cref="Apply"/> calls. Changes must not be
+    /// visible before this call. Also called for entries that do not affect this state machine, such as a leader's no-op, so that the visible index keeps up
+    /// with the log.
     /// </summary>
     void Publish(long appliedIndex);
 
     /// <summary>
-    /// Captures the state as of the last <see cref="Publish"/>, for a snapshot. Commands that are applied later must not affect the capture. This method blocks
-    /// the event loop, so it should be very cheap: for example, return the root of an immutable structure, or a copy-on-write view.
+    /// Captures the state as of the last <see cref="Publish"/>, for a snapshot. Commands that are applied later must not affect the capture, and several
+    /// captures can be open at the same time. This method blocks the event loop, so it should be very cheap: for example, return the root of an immutable
+    /// structure, or a copy-on-write view.
     /// </summary>
     IStateCapture Capture();
 

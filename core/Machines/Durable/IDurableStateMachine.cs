@@ -9,17 +9,18 @@ namespace DEngine;
 /// </summary>
 /// <remarks>
 /// <para>
-/// <b>Directories.</b> The engine creates, names and deletes the directories, inside the node's data directory. A new instance has the initial state, which
-/// the engine copies into memory, and no directory. Before the first command, the engine either opens a directory (<see cref="Open"/>), or restores a state
-/// into an empty one (<see cref="BeginRestore(string)"/>). The instances of tools and of nodes without a data directory never get one: they are used like any
-/// other <see cref="IStateMachine"/>, through <see cref="IStateMachine.BeginRestore"/>, and keep their state in memory or in scratch files.
+/// <b>Directories.</b> The engine creates, names and deletes the directories, inside the node's data directory. A new instance has the initial state and no
+/// directory. Keep that state small, because the engine copies it into memory at every startup. Before the first command, the engine either opens a directory
+/// (<see cref="Open"/>), or restores a state into an empty one (<see cref="BeginRestore(string)"/>). The instances of tools and of nodes without a data
+/// directory never get one: they are used like any other <see cref="IStateMachine"/>, through <see cref="IStateMachine.BeginRestore"/> and
+/// <see cref="IStateMachine.Publish"/>, and keep their state in memory or in scratch files.
 /// </para>
 /// <para>
-/// <b>Atomicity.</b> In a directory, every group of changes ends with <see cref="Publish(long, in StateReceipt)"/>, which must store the changes and
-/// their receipt (the engine's record of the commands that made them) in one atomic write. After a crash or a power loss, the directory must hold
-/// exactly the state of its newest receipt. Groups that were published after the last <see cref="BeginSync"/> may be lost, newest first. Receipts are
-/// not part of the state, so captures and digests must leave them out. <see cref="IVersionedStateMachine.OnVersionRaised"/> always has a group to
-/// itself, and must not commit it.
+/// <b>Atomicity.</b> In a directory, every group of changes ends with <see cref="Publish(long, in StateReceipt)"/>, which must store the changes and their
+/// receipt (the engine's record of the commands that made them) in one atomic write. Store nothing before that call. After a crash or a power loss, the
+/// directory must hold exactly the state of its newest receipt. Groups that were published after the last <see cref="BeginSync"/> may be lost, newest first.
+/// Receipts are not part of the state, and groups differ between nodes, so captures and digests must leave the receipts out.
+/// <see cref="IVersionedStateMachine.OnVersionRaised"/> always has a group to itself, and must not commit it.
 /// </para>
 /// <para>
 /// <b>Changing directories.</b> <see cref="Open"/> and <see cref="IStateMachine.Restore"/> discard unpublished changes, and close the previous directory
@@ -29,11 +30,11 @@ namespace DEngine;
 /// </para>
 /// <para>
 /// <b>Errors.</b> Throw an <see cref="IOException"/> from any member, capture or restore for a failure that is local to this node. Only this replica halts.
-/// After a <see cref="DiskFullException"/>, the engine opens the directory again from time to time. After a <see cref="StorageDamagedException"/>, which
-/// reports corruption, it copies the state from a peer. After any other <see cref="IOException"/>, it tries both. Other exceptions, and
-/// <see cref="EndOfStreamException"/>, count as bugs in the application, as for any state machine. After an exception on the event loop, the engine calls
-/// <see cref="Open"/> or <see cref="IStateMachine.Restore"/> before it applies or publishes anything. If reading a capture for a peer or a
-/// backup fails, only that transfer fails, unless the exception is a <see cref="StorageDamagedException"/>.
+/// After a <see cref="DiskFullException"/>, the engine opens the directory again from time to time, and continues when there is space. After a
+/// <see cref="StorageDamagedException"/>, which reports corruption, or a failed sync, it copies the state from a peer. After any other
+/// <see cref="IOException"/>, it tries both. Other exceptions, and <see cref="EndOfStreamException"/>, count as bugs in the application, as for any state
+/// machine. After an exception on the event loop, the engine calls <see cref="Open"/> or <see cref="IStateMachine.Restore"/> before it applies or publishes
+/// anything. If reading a capture for a peer or a backup fails, only that transfer fails, unless the exception is a <see cref="StorageDamagedException"/>.
 /// </para>
 /// <para>
 /// <b>Threads.</b> <see cref="BeginRestore(string)"/> and the action that <see cref="BeginSync"/> returns can run on another thread, concurrently with the
@@ -85,7 +86,9 @@ public interface IDurableStateMachine : IVersionedStateMachine
     /// publish.
     /// </summary>
     /// <param name="appliedIndex">The index of the last log entry that the state includes.</param>
-    /// <param name="receipt">The receipt to store, even if the state has not changed.</param>
+    /// <param name="receipt">
+    /// The receipt to store, even if the state has not changed. Delete the receipts before its <see cref="StateReceipt.DeleteBefore"/>.
+    /// </param>
     void Publish(long appliedIndex, in StateReceipt receipt);
 
     /// <summary>Prepares to flush everything that has been published in the open directory to disk (fsync), for a checkpoint. It must be cheap.</summary>

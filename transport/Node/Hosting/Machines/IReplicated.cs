@@ -11,7 +11,9 @@ namespace DEngine;
 public interface IReplicated<out TMachine>
     where TMachine : class, IStateMachine
 {
-    /// <summary>Gets this node's replica of the state machine. Only the engine may modify it; use <see cref="ReadAsync"/> to read it.</summary>
+    /// <summary>
+    /// Gets this node's replica of the state machine. Only the engine may modify it, and its state may be stale; use <see cref="ReadAsync"/> to read it.
+    /// </summary>
     TMachine Local { get; }
 
     /// <summary>
@@ -40,13 +42,27 @@ public interface IReplicated<out TMachine>
     /// <returns>The state machine's reply to each command, in order. The caller owns the memory.</returns>
     /// <remarks>
     /// <para>
-    /// The commands share their <see cref="ApplyContext.Index"/> and time, and get different IDs and random numbers. If one of them halts the state machine,
-    /// skipping that entry skips the whole batch. See docs/guides/own-state-machine.md.
+    /// The commands share their <see cref="ApplyContext.Index"/>, term, time, date and version, and the index of the events that they emit. Each has its own
+    /// reply, <see cref="ApplyContext.BatchPosition"/>, IDs and random numbers. Nothing is published between them, so readers see all of a batch or none of it.
+    /// Another call of this method sends a new batch. See docs/guides/own-state-machine.md.
     /// </para>
     /// <para>
-    /// A node has at most 1,920 commands in flight, and queues further batches. If fast commands suddenly become slow, all later writes
-    /// wait for that backlog. With the default timeout of 5 seconds, outcomes stay exact up to 1.5 ms per command. While other nodes start to send, the
-    /// backlog can reach 3,016 commands, which allows 1 ms. A single batch that takes longer than the election timeout can cause an election.
+    /// The state machine's <c>CanApply</c>, <c>VersionOf</c> and <c>Shrinks</c> are called for each command. If one command is rejected, so is the whole batch.
+    /// When space is low, every command must shrink the state.
+    /// </para>
+    /// <para>
+    /// If a command throws, the state machine halts, and nothing of the batch is published. The error gives the position of the command, and
+    /// <c>dengine machine log</c> shows its bytes. Skipping that entry skips the whole batch, including the commands before the one that threw.
+    /// </para>
+    /// <para>
+    /// A batch counts as one entry toward the next snapshot, so a restart can replay up to 128 times as many commands. To shorten it, lower
+    /// <c>raft.snapshot.max_log_entries_before_snapshot</c>.
+    /// </para>
+    /// <para>
+    /// The event loop applies a batch without interruption, so a batch that takes longer than <c>election_timeout_min</c> can cause an election. A node has at
+    /// most 1,920 commands in flight, plus one batch for each further state machine, and queues the rest. If fast commands suddenly become slow, all later
+    /// writes wait for that backlog. With the default timeout of 5 seconds, outcomes stay exact up to 1.5 ms per command. While other nodes start to send, the
+    /// backlog can reach 3,016 commands, which allows 1 ms.
     /// </para>
     /// </remarks>
     /// <exception cref="InvalidRequestException">
@@ -56,7 +72,7 @@ public interface IReplicated<out TMachine>
     /// <exception cref="StateMachineHaltedException">The state machine has halted. No command was applied.</exception>
     /// <exception cref="UnknownOutcomeException">
     /// The whole batch may have been applied, or may still be. Also thrown if it was applied but its replies, with 2 extra bytes for each, were together
-    /// larger than 32 KiB.
+    /// larger than 32 KiB. That limit leaves 254 bytes for each of 128 replies.
     /// </exception>
     /// <exception cref="NotSupportedException">The application's own implementation of this interface does not implement this method.</exception>
     ValueTask<IReadOnlyList<ReadOnlyMemory<byte>>> ProposeBatchAsync(
@@ -77,6 +93,9 @@ public interface IReplicated<out TMachine>
     /// Returns the events that the state machine emits on this node from now on, in log order. The sequence can be enumerated only once, and ends when the node
     /// stops. If an event would be missed, the sequence throws <see cref="EventsLostException"/>.
     /// </summary>
+    /// <remarks>
+    /// Events are missed if the watcher falls 16,384 events behind, the node catches up from a snapshot, or the state machine halts.
+    /// </remarks>
     IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default);
 }
 
