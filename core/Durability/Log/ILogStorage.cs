@@ -63,6 +63,7 @@ public interface ILogStorage : IDisposable
     /// <see cref="PersistBatch.Entries"/>: append them. If the log is empty, they can start at any index. Otherwise they must directly follow the last entry.
     /// </item>
     /// </list>
+    /// <para>After any batch that is not <see cref="PersistBatch.IsEmpty"/>, <see cref="LogRecovery.IsNew"/> must be false.</para>
     /// <para>
     /// The storage must also track <see cref="LogRecovery.DroppedBefore"/>, even when no entries are left. It starts at 0, and it can decrease. If
     /// <see cref="PersistBatch.DropBefore"/> is set, it becomes the larger of that and its current value. After a truncation with

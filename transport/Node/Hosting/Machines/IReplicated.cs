@@ -55,14 +55,14 @@ public interface IReplicated<out TMachine>
     /// <c>dengine machine log</c> shows its bytes. Skipping that entry skips the whole batch, including the commands before the one that threw.
     /// </para>
     /// <para>
-    /// A batch counts as one entry toward the next snapshot, so a restart can replay up to 128 times as many commands. To shorten it, lower
+    /// A batch counts as one entry toward the next snapshot, so a restart can replay up to 128 times as many commands. To shorten the replay, lower
     /// <c>raft.snapshot.max_log_entries_before_snapshot</c>.
     /// </para>
     /// <para>
     /// The event loop applies a batch without interruption, so a batch that takes longer than <c>election_timeout_min</c> can cause an election. A node has at
     /// most 1,920 commands in flight, plus one batch for each further state machine, and queues the rest. If fast commands suddenly become slow, all later
-    /// writes wait for that backlog. With the default timeout of 5 seconds, outcomes stay exact up to 1.5 ms per command. While other nodes start to send, the
-    /// backlog can reach 3,016 commands, which allows 1 ms.
+    /// writes wait for that backlog. With the default timeout of 5 seconds, callers still learn their outcomes if a command takes up to 1.5 ms. While other
+    /// nodes start to send, the backlog can reach 3,016 commands, and a command can then take up to 1 ms.
     /// </para>
     /// </remarks>
     /// <exception cref="InvalidRequestException">
