@@ -220,7 +220,9 @@ public sealed partial class Node
     private void SaveIfDue(TimeSpan now)
     {
         if (!IsStoreReleased) _offers?.Tick(now);
-        _saves.Tick(now);
+
+        // A node that is low on disk space may need a save before it can be elected and finish its replay.
+        if (_freeSpace.IsLow || Machines?.IsReplayUnverified(AppliedIndex) != true) _saves.Tick(now);
     }
 
     private void ReportResources(TimeSpan now) => _raft.OnResources(

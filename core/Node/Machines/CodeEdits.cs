@@ -3,6 +3,7 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes.Machines;
 
@@ -17,6 +18,7 @@ internal sealed class CodeEdits(StateMachineSet set, RaftNode raft, NodeOptions 
 {
     /// <summary>The names of the commands and members that each replica's code has added, from when the node notices them until the log records them.</summary>
     private readonly Dictionary<Replica, string[]> _unrecorded = [];
+    private readonly long _lastIndexAtStartup = raft.Log.LastIndex;
 
     /// <summary>The value of <see cref="StateMachineSet.Changes"/> for which <see cref="_unrecorded"/> is valid.</summary>
     private int? _changes;
@@ -24,6 +26,24 @@ internal sealed class CodeEdits(StateMachineSet set, RaftNode raft, NodeOptions 
 
     /// <summary>The data directory that a developer can delete to start again, or null if this cluster does not accept edits.</summary>
     public string? Directory => raft.Membership.Members.Length == 1 ? options.DevelopmentDirectory : null;
+
+    /// <summary>
+    /// Whether the code may have been edited, and its replay has not been compared with every hash in the log. A snapshot would then make a wrong replay
+    /// permanent (U6). After a kill, the node applies its last entries only after the election, and the newest hash is often among them.
+    /// </summary>
+    public bool IsReplayUnverified(long appliedIndex, bool areReplicasVerified) => Directory is not null && set.LocalMachines.Count > 0
+        && (appliedIndex < Math.Min(_lastIndexAtStartup, raft.Log.LastIndex) || !areReplicasVerified);
+
+    /// <summary>Checks the conditions that keep edited code from applying old commands on another node or during a restore.</summary>
+    public void CheckStartup(bool hasArchive)
+    {
+        if (options.DevelopmentDirectory is null) return;
+        Invariant.Holds(!hasArchive, "a node with continuous backup accepts no edits (U7)");
+
+        // Every edit needs a restart. Startup makes the first stored entry the log's base if the snapshot covers it, so a new member gets a snapshot.
+        Invariant.Holds(raft.Snapshot.Last.Index == 0 || raft.Log.Base.Index > 0,
+            "a new member cannot replay the commands that a snapshot covered at startup (U7)", raft.Snapshot.Last, raft.Log.Base);
+    }
 
     /// <summary>Whether the code has new words (names of commands or of their members) that the cluster is about to accept.</summary>
     public bool HasNewWords(Replica replica) => MayAccept(replica) && NewWordsOf(replica).Any();
@@ -64,7 +84,11 @@ internal sealed class CodeEdits(StateMachineSet set, RaftNode raft, NodeOptions 
         {
             // The files of a durable state machine contain its commands already.
             if (!replica.IsRunning || replica.IsSavedByReference) continue;
-            if (replica.History.StepsAfter(raft.Snapshot.Last.Index).Any(static step => step.Kind is StepKind.Command or StepKind.Service))
+            Invariant.Holds(replica.IsVerified && !replica.IsUnchecked, "a snapshot at a stop saves only a replay that has been compared with the log (U6)");
+
+            // A snapshot that was written during a halt contains an earlier state, and the commands to replay on it.
+            long savedIndex = Math.Min(replica.LastGoodState?.Index ?? long.MaxValue, raft.Snapshot.Last.Index);
+            if (replica.History.StepsAfter(savedIndex).Any(static step => step.Kind is StepKind.Command or StepKind.Service))
                 replica.WantsSnapshot = isRequested = true;
         }
 

@@ -238,12 +238,16 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// </summary>
     public void OnStarting()
     {
+        _edits.CheckStartup(hasArchive: ports.Archive is not null);
         set.SetDevelopmentDirectory(_edits.Directory);
         foreach (Replica replica in set.Replicas) CommitAppliedEntries(replica);
     }
 
     /// <inheritdoc cref="CodeEdits.HasSecondMemberJoined"/>
     public bool HasSecondMemberJoined() => _edits.HasSecondMemberJoined();
+
+    /// <inheritdoc cref="CodeEdits.IsReplayUnverified"/>
+    public bool IsReplayUnverified(long appliedIndex) => _edits.IsReplayUnverified(appliedIndex, IsVerified);
 
     /// <summary>Called before a graceful stop. Returns true if the node should wait until <see cref="WantsSnapshot"/> is false.</summary>
     /// <remarks>A replay that is incomplete or unchecked is not saved, because a rollback needs the log that the snapshot would replace.</remarks>

@@ -1,0 +1,68 @@
+using System.Collections.Immutable;
+using DEngine.Core.StateMachine;
+
+namespace DEngine.Simulation.Tests.PropertyTests.Edits;
+
+/// <summary>One revision of a service's source code. All revisions declare the same version.</summary>
+/// <param name="Fee">The amount that every handler subtracts. A different fee is a changed handler.</param>
+/// <param name="CommandCount">How many of <see cref="Commands"/> the service has.</param>
+/// <param name="HasTips">Whether the state and the first command have an optional member for tips.</param>
+/// <param name="NoteLength">The length of a constant text in the state, which can make the state larger than the log.</param>
+internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int NoteLength)
+{
+    public static readonly ImmutableArray<string> Commands = [nameof(Deposit), nameof(Refund), nameof(Bonus), nameof(Interest)];
+
+    public static (ImmutableArray<int> Postings, int Tips) StateOf(IStateMachine service) =>
+        service is BankWithTips { State: var state } ? (state.Postings, state.Tips) : (((Bank)service).State.Postings, 0);
+
+    public IStateMachine Create() => HasTips ? new BankWithTips(this) : new Bank(this);
+
+    private sealed record Deposit(int Amount) : ICommand<int>;
+
+    [MessageName(nameof(Deposit))]
+    private sealed record DepositWithTip(int Amount, int Tip = 0) : ICommand<int>;
+
+    private sealed record Refund(int Amount) : ICommand<int>;
+
+    private sealed record Bonus(int Amount) : ICommand<int>;
+
+    private sealed record Interest(int Amount) : ICommand<int>;
+
+    private sealed record Account(string Note, ImmutableArray<int> Postings);
+
+    private sealed record AccountWithTips(string Note, ImmutableArray<int> Postings, int Tips = 0);
+
+    private abstract class BankBase<TState> : ReplicatedService<TState>
+    {
+        protected BankBase(BankCode code, TState initial)
+            : base(initial)
+        {
+            if (code.CommandCount > 1) AddCommand<Refund, int>((state, refund, _) => Post(state, refund.Amount - code.Fee));
+            if (code.CommandCount > 2) AddCommand<Bonus, int>((state, bonus, _) => Post(state, bonus.Amount - code.Fee));
+            if (code.CommandCount > 3) AddCommand<Interest, int>((state, interest, _) => Post(state, interest.Amount - code.Fee));
+        }
+
+        /// <summary>Appends a posting, and replies with the balance.</summary>
+        protected abstract (TState State, int Balance) Post(TState state, int amount);
+    }
+
+    private sealed class Bank : BankBase<Account>
+    {
+        public Bank(BankCode code)
+            : base(code, new Account(new string('x', code.NoteLength), [])) =>
+            AddCommand<Deposit, int>((state, deposit, _) => Post(state, deposit.Amount - code.Fee));
+
+        protected override (Account State, int Balance) Post(Account state, int amount) =>
+            (state with { Postings = state.Postings.Add(amount) }, state.Postings.Sum() + amount);
+    }
+
+    private sealed class BankWithTips : BankBase<AccountWithTips>
+    {
+        public BankWithTips(BankCode code)
+            : base(code, new AccountWithTips(new string('x', code.NoteLength), [])) =>
+            AddCommand<DepositWithTip, int>((state, deposit, _) => Post(state with { Tips = state.Tips + deposit.Tip }, deposit.Amount - code.Fee));
+
+        protected override (AccountWithTips State, int Balance) Post(AccountWithTips state, int amount) =>
+            (state with { Postings = state.Postings.Add(amount) }, state.Postings.Sum() + amount);
+    }
+}
