@@ -187,8 +187,7 @@ public sealed partial class Node
         if (!_gaps.KeepsAllFiles) SaveIfDue(now);
         ReportResources(now);
         Archive?.Tick(AppliedIndex, isTrusted: !_condition.IsStateUntrusted && !_applier.LacksData, now);
-        if (!_gaps.KeepsAllFiles)
-            _raft.Compact(Archive?.DroppableThrough(AppliedIndex, now) ?? AppliedIndex, retainsNothing: Machines?.HasSecondMemberJoined() == true);
+        if (!_gaps.KeepsAllFiles) _raft.Compact(Archive?.DroppableThrough(AppliedIndex, now) ?? AppliedIndex);
         SettledIndex = AppliedIndex;
         Lag.Tick(AppliedIndex, IsFilling, now);
         Membership committed = _raft.MembershipAt(_raft.CommitIndex);

@@ -98,16 +98,12 @@ public sealed partial class RaftNode
     /// <param name="appliedIndex">
     /// The highest index that has been applied, and archived if there is an archive. Later entries have yet to be read from the log.
     /// </param>
-    public void Compact(long appliedIndex) => Compact(appliedIndex, retainsNothing: false);
-
-    /// <summary>Like <see cref="Compact(long)"/>, but can also discard the entries that are normally kept for slightly lagging followers.</summary>
-    internal void Compact(long appliedIndex, bool retainsNothing)
+    public void Compact(long appliedIndex)
     {
         if (Snapshot.IsNone) return;
-        retainsNothing |= LacksData;
-        bool keepsLeast = retainsNothing || IsRoomShort || Log.Bytes > LogBytesMax;
+        bool keepsLeast = LacksData || IsRoomShort || Log.Bytes > LogBytesMax;
         _keepInBacklog ??= through => Backlog.Keep(BacklogNeededAfter(), through);
-        long retainedBytes = retainsNothing ? 0 : Math.Min(Resources.RetainedLogBytes, LogBytesMax);
+        long retainedBytes = LacksData ? 0 : Math.Min(Resources.RetainedLogBytes, LogBytesMax);
         if (_compaction.Compact(Log, Snapshot.Last.Index, Pin.Index, appliedIndex, keepsLeast, _keepInBacklog, retainedBytes))
             Effects.Persist.DropBefore = Log.FirstIndex;
         if (Backlog.Bytes == 0) return;

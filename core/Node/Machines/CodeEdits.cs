@@ -22,7 +22,6 @@ internal sealed class CodeEdits(StateMachineSet set, RaftNode raft, NodeOptions 
 
     /// <summary>The value of <see cref="StateMachineSet.Changes"/> for which <see cref="_unrecorded"/> is valid.</summary>
     private int? _changes;
-    private bool _wasAlone;
 
     /// <summary>The data directory that a developer can delete to start again, or null if this cluster does not accept edits.</summary>
     public string? Directory => raft.Membership.Members.Length == 1 ? options.DevelopmentDirectory : null;
@@ -93,17 +92,6 @@ internal sealed class CodeEdits(StateMachineSet set, RaftNode raft, NodeOptions 
         }
 
         return isRequested;
-    }
-
-    /// <summary>
-    /// Returns true, once, when a second member has been added. It must start from the snapshot, because the commands before the snapshot may give other
-    /// results with edited code. Call it in every pass.
-    /// </summary>
-    public bool HasSecondMemberJoined()
-    {
-        bool wasAlone = _wasAlone;
-        _wasAlone = Directory is not null;
-        return wasAlone && !_wasAlone && set.LocalMachines.Count > 0;
     }
 
     private bool MayAccept(Replica replica) => Directory is not null && set.Level >= FeatureLevel.Sixth

@@ -243,9 +243,6 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         foreach (Replica replica in set.Replicas) CommitAppliedEntries(replica);
     }
 
-    /// <inheritdoc cref="CodeEdits.HasSecondMemberJoined"/>
-    public bool HasSecondMemberJoined() => _edits.HasSecondMemberJoined();
-
     /// <inheritdoc cref="CodeEdits.IsReplayUnverified"/>
     public bool IsReplayUnverified(long appliedIndex) => _edits.IsReplayUnverified(appliedIndex, IsVerified);
 
