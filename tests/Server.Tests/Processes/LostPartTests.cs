@@ -11,7 +11,8 @@ public sealed class LostPartTests
     [Fact]
     public async Task A_single_node_without_its_newest_segment_logs_the_loss_and_does_not_lead()
     {
-        using RealCluster cluster = new(RealCluster.Quick, nodes: 1);
+        // A checkpoint would recycle the first segment, and the test needs two.
+        using RealCluster cluster = new(RealCluster.Quick + "\n[raft.snapshot]\nenable = false", nodes: 1);
         cluster.Start(1);
         await cluster.LeaderAsync();
         string value = new('v', 1_000_000);
