@@ -84,8 +84,19 @@ internal sealed class PlainDatabase : IDisposable
         .Split(';', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Resets last_insert_rowid() and changes(), and loads the statistics that every build of SQLite has.</summary>
-    private void ActAsNewConnection() => Read(
-        "DROP TABLE IF EXISTS sqlite_stat4; REPLACE INTO counters (rowid) VALUES (0); DELETE FROM counters WHERE 0; PRAGMA writable_schema = RESET");
+    private void ActAsNewConnection()
+    {
+        // Replicas renumber the rows of sqlite_stat1 between commands, which last_insert_rowid() shows after an insert into that table.
+        if (Read("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_stat1'") != "")
+        {
+            Read("""
+                CREATE TEMP TABLE sorted AS SELECT * FROM main.sqlite_stat1 ORDER BY 1, 2, 3;
+                DELETE FROM main.sqlite_stat1; INSERT INTO main.sqlite_stat1 SELECT * FROM sorted; DROP TABLE sorted
+                """);
+        }
+
+        Read("DROP TABLE IF EXISTS sqlite_stat4; REPLACE INTO counters (rowid) VALUES (0); DELETE FROM counters WHERE 0; PRAGMA writable_schema = RESET");
+    }
 
     private bool IsSearchOutdated()
     {
