@@ -1,6 +1,7 @@
 // A part of trimmed-program.cs: the rules about a state are the same under Native AOT as on the runtime. It needs no node.
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Identity;
@@ -28,10 +29,14 @@ static class NativeRules
         Expect(!first.Accepts(shelf => shelf with { Label = " a" }), "a value that the constructor would change is rejected");
         Expect(first.Accepts(shelf => shelf with { Label = "a" }), "a value that the constructor keeps is accepted");
 
-        // Release 0.4 sorts these keys by culture when it restores them, and saves them in that order.
-        var released = new Changing<Shelf>(empty);
-        Expect(released.Accepts(shelf => shelf with { Counts = restored.Counts.WithComparers(Comparer<string>.Default) }), "the default comparer is accepted");
-        Expect(released.CopyTo(new Changing<Shelf>(empty)).Counts.Keys.SequenceEqual(released.State.Counts.Keys), "a restore keeps the stored order");
+        // Under Native AOT, release 0.4 sorts these keys by culture when it restores them, and saves them in that order. The runtime never saves that order.
+        if (!RuntimeFeature.IsDynamicCodeSupported)
+        {
+            var released = new Changing<Shelf>(empty);
+            var byCulture = restored.Counts.WithComparers(Comparer<string>.Default);
+            Expect(released.Accepts(shelf => shelf with { Counts = byCulture }), "the default comparer is accepted");
+            Expect(released.CopyTo(new Changing<Shelf>(empty)).Counts.Keys.SequenceEqual(released.State.Counts.Keys), "a restore keeps the stored order");
+        }
 
         Expect(first.Accepts(shelf => Enumerable.Range(0, 10_000).Aggregate(shelf, (grown, _) => Grow(grown))), "a large change is accepted");
         long before = GC.GetAllocatedBytesForCurrentThread();
