@@ -2,6 +2,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Reporting;
+using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.Shrinking;
 
@@ -38,6 +39,13 @@ public sealed class ApplicationScenarioTests
     [InlineData("own-machine yes\nc0 add count0 proposing 5%off", "old:2: '5%off' is not a valid command")]
     public void A_scenario_that_cannot_be_run_is_rejected_with_its_line_number(string scenario, string message) =>
         Assert.StartsWith(message, Assert.Throws<FormatException>(() => ScenarioRunner.Run("old", scenario)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void A_recorded_batch_of_the_simulators_own_state_machine_can_be_replayed()
+    {
+        const string Text = "own-machine yes, machine-batches 50\nrecorded\nat 0s c0 add count0 proposing abc via n1\nat 1s finish";
+        Assert.Equal(RunVerdict.Passed, ScenarioRunner.Run("batch", Text).Run.Verdict);
+    }
 
     [Fact]
     public void A_command_that_is_generated_after_the_faults_stays_in_the_shrunk_scenario()
