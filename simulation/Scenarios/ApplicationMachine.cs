@@ -28,14 +28,18 @@ internal static class ApplicationMachine
 
     /// <summary>
     /// Returns the line that requires the application's state machine, or null. Older recordings say only <c>own-machine yes</c>, so their commands are
-    /// inspected: the built-in state machine's commands are one letter long, unless they are batches.
+    /// inspected: the built-in state machine's commands and batches consist of lowercase letters.
     /// </summary>
     private static int? FindRequiringLine(Scenario scenario, string text)
     {
         if (scenario.Plan.Machine == Missing)
             return 1 + Array.FindIndex(text.Split('\n'), line => line.Split('#')[0].Contains("own-machine", StringComparison.Ordinal));
-        return scenario.IsRecorded && scenario.Plan.Machine == Ledger.Own && scenario.Plan.Application.BatchPercent == 0
-            ? scenario.Statements.Find(statement => statement is DoStatement { Step: OperationStep { Function: ClientFunction.Add, Value.Length: > 1 } })?.Line
+        return scenario.IsRecorded && scenario.Plan.Machine == Ledger.Own
+            ? scenario.Statements.Find(HasApplicationCommand)?.Line
             : null;
     }
+
+    private static bool HasApplicationCommand(Statement statement) =>
+        statement is DoStatement { Step: OperationStep { Function: ClientFunction.Add, Value: { Length: > 1 } command } }
+        && !command.All(char.IsAsciiLetterLower);
 }

@@ -40,11 +40,14 @@ public sealed class ApplicationScenarioTests
     public void A_scenario_that_cannot_be_run_is_rejected_with_its_line_number(string scenario, string message) =>
         Assert.StartsWith(message, Assert.Throws<FormatException>(() => ScenarioRunner.Run("old", scenario)).Message, StringComparison.Ordinal);
 
-    [Fact]
-    public void A_recorded_batch_of_the_simulators_own_state_machine_can_be_replayed()
+    /// <summary>Shrinking can set the chance of a batch to 0 and keep a recorded batch.</summary>
+    [Theory]
+    [InlineData(50)]
+    [InlineData(0)]
+    public void A_recorded_batch_of_the_simulators_own_state_machine_can_be_replayed(int batchPercent)
     {
-        const string Text = "own-machine yes, machine-batches 50\nrecorded\nat 0s c0 add count0 proposing abc via n1\nat 1s finish";
-        Assert.Equal(RunVerdict.Passed, ScenarioRunner.Run("batch", Text).Run.Verdict);
+        string text = $"own-machine yes, machine-batches {batchPercent}\nrecorded\nat 0s c0 add count0 proposing abc via n1\nat 1s finish";
+        Assert.Equal(RunVerdict.Passed, ScenarioRunner.Run("batch", text).Run.Verdict);
     }
 
     [Fact]
