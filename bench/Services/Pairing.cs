@@ -4,7 +4,10 @@ using DEngine.Bench.Statistics;
 
 namespace DEngine.Bench.Services;
 
-/// <summary>Compares two things within this process in alternating <see cref="Turns"/>. The reference gets two turns in each round.</summary>
+/// <summary>
+/// Compares two things within this process in alternating <see cref="Turns"/>. The reference gets two turns in each round, which shows the noise. The other side
+/// also gets two, because a cluster that runs less often measures slower than an identical one.
+/// </summary>
 internal static class Pairing
 {
     private const int Callers = 100, RequestsPerTurn = 10_000;
@@ -34,7 +37,7 @@ internal static class Pairing
         Func<Task<double>> ours, Func<Task<double>> theirs, CancellationToken cancellationToken)
     {
         Console.WriteLine($"Measuring {label}");
-        Func<Task<double>>[] sides = [ours, theirs, theirs];
+        Func<Task<double>>[] sides = [ours, ours, theirs, theirs];
         List<double[]> measured = [];
         for (int round = -warmUps; round < rounds; round++)
         {
@@ -50,9 +53,9 @@ internal static class Pairing
 
         return
         [
-            label, Estimate.Text(Total(measured, 0..1)), Estimate.Text(Total(measured, 1..3)),
-            $"{Estimate.Of(measured, some => Total(some, 0..1) / Total(some, 1..3))}",
-            $"{Estimate.Of(measured, some => Total(some, 2..3) / Total(some, 1..2))}",
+            label, Estimate.Text(Total(measured, 0..2)), Estimate.Text(Total(measured, 2..4)),
+            $"{Estimate.Of(measured, some => Total(some, 0..2) / Total(some, 2..4))}",
+            $"{Estimate.Of(measured, some => Total(some, 3..4) / Total(some, 2..3))}",
         ];
 
         double Total(IEnumerable<double[]> some, Range which) => total(some.SelectMany(figures => figures[which]));
