@@ -1,4 +1,5 @@
 using DEngine.Protocol.Client;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Nemesis;
@@ -77,6 +78,7 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
     private string? FindCostlyAbsence(SimulatedNode leader, SimulatedNode follower)
     {
         long term = world.HighestTerm();
+        int committed = world.Checker.CommittedCount;
         int cut = world.Network.Cut(Shapes.Isolate(world.Nodes.Length, follower.Position));
         leader.Propose(MissedEntries);
         world.RunUntil(world.Queue.Now + (Timeout * 3));
@@ -87,11 +89,15 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
             return $"{leader.Id} could reach a quorum, but has lost term {term} because {follower.Id} was cut off";
         (bytes, snapshots) = (follower.BulkBytesReceived - bytes, follower.SnapshotsReceived - snapshots);
         long snapshot = leader.Node!.Raft.Snapshot.Bytes;
-        long needed = (MissedEntries * FrameBytesMax) + (snapshots * (snapshot + ((2 + (snapshot / plan.Node.Snapshots.ChunkBytes)) * FrameBytesMax)));
+
+        // The cluster may commit entries of its own in the meantime, such as a node's report, and the follower needs those too.
+        Entry[] others = [.. world.Checker.EntriesThrough(world.Checker.CommittedAt(world.Checker.CommittedCount)).Skip(committed + MissedEntries)];
+        long needed = (MissedEntries * FrameBytesMax) + others.Sum(entry => FrameBytesMax + entry.Payload.Length)
+            + (snapshots * (snapshot + ((2 + (snapshot / plan.Node.Snapshots.ChunkBytes)) * FrameBytesMax)));
 
         // A frame that overtakes another is rejected and resent, which never happens on a production connection.
         bool isTooCostly = snapshots > 2 || (plan.Network.KeepsOrder && bytes > 2 * needed);
-        return isTooCostly ? $"{follower.Id} lacked {MissedEntries} entries, but was sent {snapshots} snapshots and {bytes} bytes" : null;
+        return isTooCostly ? $"{follower.Id} lacked {MissedEntries + others.Length} entries, but was sent {snapshots} snapshots and {bytes} bytes" : null;
     }
 
     /// <summary>
