@@ -106,13 +106,16 @@ internal sealed class ProposedWrites(
         pendingWrites.Remove(proposal.Bytes);
     }
 
-    /// <summary>
-    /// Returns true if a rejection may apply to only one copy of a forwarded command. No session records that a command without credentials was rejected, so
-    /// another copy of its frame could be applied after authentication is disabled (X4).
-    /// </summary>
-    private bool IsRejectionOfOneCopy(ApplyStatus status, in Proposal proposal) =>
-        status == ApplyStatus.Malformed && access.State.IsEnabled && proposal.Target.Route == ReplyRoute.Peer
-        && !copies.TryBarAfter(proposal.Position.Index, proposal.Target.Peer, proposal.Target.Id);
+    /// <summary>Returns true if a rejection may apply to only one copy of a forwarded command, whose frame can arrive twice (X4).</summary>
+    private bool IsRejectionOfOneCopy(ApplyStatus status, in Proposal proposal) => proposal.Target.Route == ReplyRoute.Peer && status switch
+    {
+        // An earlier copy may have been applied before the client acknowledged its sequence number.
+        ApplyStatus.SequenceForgotten => true,
+
+        // No session records that a command without credentials was rejected, so another copy can be applied while authentication is disabled.
+        ApplyStatus.Malformed => access.State.IsEnabled && !copies.TryBarAfter(proposal.Position.Index, proposal.Target.Peer, proposal.Target.Id),
+        _ => false,
+    };
 
     private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, WriteCost Cost, StoreCommand? Parsed);
 

@@ -1,4 +1,5 @@
 using DEngine.Core.Output;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -134,6 +135,24 @@ public sealed class NodeForwardingTests
         Receive(leader, id: 5, term: 1);
         Receive(leader, id: 5, term: 1);
         Assert.Equal([(3, new ForwardedResult(5, CommandStatus.Unknown))], leader.Take<ForwardedResult>());
+    }
+
+    [Fact]
+    public void A_copy_that_arrives_after_its_command_was_applied_and_acknowledged_has_an_unknown_outcome()
+    {
+        ScriptedNode leader = Leading();
+        leader.Node.SubmitCommand(1, EntryKind.RegisterSession, default, leader.Now);
+        leader.Acknowledge();
+        Assert.True(SessionReply.TryReadSessionId(leader.Replies[1], out ulong session));
+        foreach (ulong sequence in new ulong[] { 1, 2, 1 })
+        {
+            byte[] command = Command();
+            SessionEnvelope.WriteHeader(command, session, sequence, acknowledgedBelow: sequence);
+            leader.Receive(3, new ForwardedCommand(sequence, EntryKind.Command, 1), new(command));
+        }
+
+        leader.Acknowledge();
+        Assert.Equal([CommandStatus.Applied, CommandStatus.Applied, CommandStatus.Unknown], leader.Take<ForwardedResult>().Select(sent => sent.Message.Status));
     }
 
     [Fact]
