@@ -3,6 +3,7 @@ using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 
@@ -40,6 +41,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
         if (now < _nextAt || ReplicaOn(leader) is not { Record: { IsUsed: true } record } || leader.Node!.Machines is not { Set.IsIsolating: true } manager)
             return null;
         _nextAt = now + _pause;
+        StopBlockingNodes(leader, record);
 
         // An unreachable member may still be recorded as halted on an entry that has since been skipped.
         bool NeedsSkip(MachineFault fault) =>
@@ -112,6 +114,21 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
         || (replica is { Outage: null, IsBusy: false } && !replica.Record.Halts.ContainsKey(node.Id.Value) && node.Durability?.HasLeftovers(replica) != true
             && !(node.IsLeader && replica.Record.Comparison is var comparison
                 && (comparison.AreRepliesUnchecked || (comparison.IsStateUnchecked && replica.HasShape))));
+
+    /// <summary>
+    /// Stops each follower whose halted replica has queued so much that the leader rejects commands, if a permanent fault keeps it from copying a peer's
+    /// state. The leader still hears from such a node, so it rejects commands, and names the node, until an operator acts.
+    /// </summary>
+    private void StopBlockingNodes(SimulatedNode leader, MachineRecord record)
+    {
+        foreach (SimulatedNode node in world.Nodes)
+        {
+            if (node == leader || node.Aftermath is not (Aftermath.DiskHangs or Aftermath.Deaf)) continue;
+            if (!(record.Bytes - record.Halts.GetValueOrDefault(node.Id.Value)?.SinceBytes > plan.Node.Snapshots.LogBytesMax / 4)) continue;
+            node.Aftermath = Aftermath.Down;
+            node.Crash(Unsynced.Stays);
+        }
+    }
 
     private Replica? ReplicaOn(SimulatedNode node) => node.Node?.Machines?.Set.Find(machineChecker.Name);
 
