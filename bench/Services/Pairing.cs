@@ -5,8 +5,8 @@ using DEngine.Bench.Statistics;
 namespace DEngine.Bench.Services;
 
 /// <summary>
-/// Compares two things within this process in alternating <see cref="Turns"/>. The reference gets two turns in each round, which shows the noise. The other side
-/// also gets two, because a cluster that runs less often measures slower than an identical one.
+/// Compares two things within this process in alternating <see cref="Turns"/>. The reference gets two turns in each round, which shows the noise. The other
+/// side also gets two, because a cluster that runs less often measures slower than an identical one.
 /// </summary>
 internal static class Pairing
 {
