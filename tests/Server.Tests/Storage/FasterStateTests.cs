@@ -18,9 +18,11 @@ public sealed class FasterStateTests
         using RealCluster cluster = new(Faster, nodes: 1);
         cluster.Start(1, new SmallDisk(cluster.MakeDataOf(1), megabytes: 667).Around());
         await using DEngineClient client = await cluster.ConnectAsync();
-        for (int i = 0; i < 800; i++) await client.PutAsync("hot"u8.ToArray(), Value);
 
-        // The size of the last second's history depends on how fast the writer was.
+        // The node keeps the last second's history even on a low disk, and every snapshot contains it. The rate is limited so that this history fits.
+        using PeriodicTimer pace = new(TimeSpan.FromMilliseconds(15));
+        for (int i = 0; i < 800 && await pace.WaitForNextTickAsync(); i++) await client.PutAsync("hot"u8.ToArray(), Value);
+
         await RealCluster.UntilAsync(async () =>
             await client.PutAsync("hot"u8.ToArray(), Value) > 0 && FilesOfValues($"/proc/{cluster[1].Id}/root{cluster.DataOf(1)}").Length <= 3);
         Assert.False(cluster.HasLogged(1, "The disk is full"), cluster.LogOf(1));
