@@ -69,10 +69,10 @@ internal sealed class ForwardedCopies
 
     public void OnLaterCopyProposed(long index) => _laterCopyIndex = index;
 
-    /// <summary>Records that the command's entry at the given index is rejected. Returns false if the log may contain another copy.</summary>
+    /// <summary>Records that the command's entry at the given index is rejected. Returns false if another copy may follow it in the log.</summary>
     public bool TryBarAfter(long index, NodeId from, ulong id)
     {
-        if (index <= _laterCopyIndex || !_ranges.TryGetValue((from, id >> 32), out (long Seen, long Refused) range)) return false;
+        if (index < _laterCopyIndex || !_ranges.TryGetValue((from, id >> 32), out (long Seen, long Refused) range)) return false;
         _ranges[(from, id >> 32)] = (range.Seen, Math.Max(range.Refused, (uint)id));
         return true;
     }

@@ -29,10 +29,11 @@ internal sealed class ProposedWrites(
     /// <param name="write">The write, which is already counted in the <see cref="PendingWriteTracker"/>.</param>
     /// <param name="cost">The sum of the costs that the checks returned.</param>
     /// <param name="parsed">The command, if a check has parsed it and it is worth keeping.</param>
-    public void Add(LogPosition position, in Write write, in WriteCost cost, StoreCommand? parsed)
+    /// <param name="isLaterCopy">Whether another copy of this forwarded write may have been proposed before.</param>
+    public void Add(LogPosition position, in Write write, in WriteCost cost, StoreCommand? parsed, bool isLaterCopy)
     {
         pendingWrites.Charge(cost);
-        _proposals.Enqueue(new Proposal(position, write.Target, write.Bytes, cost, parsed));
+        _proposals.Enqueue(new Proposal(position, write.Target, write.Bytes, cost, parsed, isLaterCopy));
     }
 
     /// <summary>
@@ -107,17 +108,17 @@ internal sealed class ProposedWrites(
     }
 
     /// <summary>Returns true if a rejection may apply to only one copy of a forwarded command, whose frame can arrive twice (X4).</summary>
-    private bool IsRejectionOfOneCopy(ApplyStatus status, in Proposal proposal) => proposal.Target.Route == ReplyRoute.Peer && status switch
+    private bool IsRejectionOfOneCopy(ApplyStatus status, in Proposal proposal)
     {
-        // An earlier copy may have been applied before the client acknowledged its sequence number.
-        ApplyStatus.SequenceForgotten => true,
+        // An earlier copy may have been applied before the session ended or its client acknowledged the command.
+        if (proposal.IsLaterCopy) return status is not (ApplyStatus.Applied or ApplyStatus.Duplicate);
 
-        // No session records that a command without credentials was rejected, so another copy can be applied while authentication is disabled.
-        ApplyStatus.Malformed => access.State.IsEnabled && !copies.TryBarAfter(proposal.Position.Index, proposal.Target.Peer, proposal.Target.Id),
-        _ => false,
-    };
+        // No session records that a command without credentials was rejected, so a later copy could be applied after authentication is disabled.
+        return status == ApplyStatus.Malformed && access.State.IsEnabled && proposal.Target.Route == ReplyRoute.Peer
+            && !copies.TryBarAfter(proposal.Position.Index, proposal.Target.Peer, proposal.Target.Id);
+    }
 
-    private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, WriteCost Cost, StoreCommand? Parsed);
+    private readonly record struct Proposal(LogPosition Position, ReplyTarget Target, int Bytes, WriteCost Cost, StoreCommand? Parsed, bool IsLaterCopy);
 
     private readonly record struct AppliedWrite(ReplyTarget Target, CommandStatus Status, Range Reply);
 }

@@ -145,11 +145,11 @@ internal sealed class Proposer(
         }
 
         bool isLaterCopy = write.IsForwarded && copies.RecordArrival(write.Target.Peer, write.Target.Id, write.Term) == ForwardedCopy.Later;
-        Propose(write, result.Cost, now);
+        Propose(write, result.Cost, isLaterCopy, now);
         if (isLaterCopy) copies.OnLaterCopyProposed(raft.Log.LastIndex);
     }
 
-    private void Propose(in Write write, in WriteCost cost, TimeSpan now)
+    private void Propose(in Write write, in WriteCost cost, bool isLaterCopy, TimeSpan now)
     {
         if (proposed.HasSameControlCommand(write))
         {
@@ -162,7 +162,7 @@ internal sealed class Proposer(
         Invariant.Holds(isProposed, "a write that passes every check is proposed");
         Values.OnProposed(position.Index, cost);
         StoreCommand? parsed = pendingWrites.Bytes <= options.PendingWriteBytesMax / ParsedBytesDivisor ? Store?.Engine.Parser.Parsed : null;
-        proposed.Add(position, write, cost, parsed);
+        proposed.Add(position, write, cost, parsed, isLaterCopy);
     }
 
     /// <summary>

@@ -38,21 +38,14 @@ public sealed class ForwardedCopiesTests
     }
 
     [Fact]
-    public void A_rejection_by_the_log_is_certain_for_the_only_copy_and_bars_further_ones()
+    public void A_rejection_by_the_log_is_certain_only_for_the_last_copy_and_bars_further_ones()
     {
-        _copies.RecordArrival(N2, 5, term: 1);
-        Assert.True(_copies.TryBarAfter(index: 10, N2, 5));
-        Assert.Equal([ForwardedCopy.Barred, ForwardedCopy.First], [_copies.RecordArrival(N2, 5, term: 1), _copies.RecordArrival(N2, 6, term: 1)]);
-    }
-
-    [Theory]
-    [InlineData(10)]
-    [InlineData(12)]
-    public void A_rejection_by_the_log_is_not_certain_for_either_of_two_copies(long index)
-    {
-        _copies.RecordArrival(N2, 5, term: 1);
-        _copies.RecordArrival(N2, 5, term: 1);
+        var follower = new NodeId(2);
+        _copies.RecordArrival(follower, 5, term: 1);
+        _copies.RecordArrival(follower, 5, term: 1);
         _copies.OnLaterCopyProposed(index: 12);
-        Assert.False(_copies.TryBarAfter(index, N2, 5));
+        Assert.False(_copies.TryBarAfter(index: 10, follower, 5));
+        Assert.True(_copies.TryBarAfter(index: 12, follower, 5));
+        Assert.Equal([ForwardedCopy.Barred, ForwardedCopy.First], [_copies.RecordArrival(follower, 5, term: 1), _copies.RecordArrival(follower, 6, term: 1)]);
     }
 }

@@ -137,20 +137,22 @@ public sealed class NodeForwardingTests
         Assert.Equal([(3, new ForwardedResult(5, CommandStatus.Unknown))], leader.Take<ForwardedResult>());
     }
 
-    [Fact]
-    public void A_copy_that_arrives_after_its_command_was_applied_and_acknowledged_has_an_unknown_outcome()
+    /// <summary>Between the two copies, the client acknowledges the command or closes its session.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_second_copy_that_its_session_rejects_has_an_unknown_outcome_because_the_first_may_be_applied(bool closes)
     {
         ScriptedNode leader = Leading();
         leader.Node.SubmitCommand(1, EntryKind.RegisterSession, default, leader.Now);
         leader.Acknowledge();
         Assert.True(SessionReply.TryReadSessionId(leader.Replies[1], out ulong session));
-        foreach (ulong sequence in new ulong[] { 1, 2, 1 })
-        {
-            byte[] command = Command();
-            SessionEnvelope.WriteHeader(command, session, sequence, acknowledgedBelow: sequence);
-            leader.Receive(3, new ForwardedCommand(sequence, EntryKind.Command, 1), new(command));
-        }
-
+        byte[] command = Command(), next = closes ? new byte[SessionEnvelope.HeaderSize] : Command();
+        SessionEnvelope.WriteHeader(command, session, 1, acknowledgedBelow: 1);
+        SessionEnvelope.WriteHeader(next, session, closes ? SessionEnvelope.ClosingSequence : 2, acknowledgedBelow: closes ? 0ul : 2ul);
+        leader.Receive(3, new ForwardedCommand(5, EntryKind.Command, 1), new(command));
+        leader.Receive(3, new ForwardedCommand(6, EntryKind.Command, 1), new(next));
+        leader.Receive(3, new ForwardedCommand(5, EntryKind.Command, 1), new(command));
         leader.Acknowledge();
         Assert.Equal([CommandStatus.Applied, CommandStatus.Applied, CommandStatus.Unknown], leader.Take<ForwardedResult>().Select(sent => sent.Message.Status));
     }
