@@ -52,6 +52,9 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
         if (!raft.IsLeader) return Reject(ReplacementReason.NotLeader);
         if (node == raft.Id) return StepForLeader(raft);
         if (_began is null) (_began, _firstRound) = (now, raft.Round + 1);
+
+        // Another request may remove the member while this one waits, and its address and attributes are needed to add it again.
+        if (!HasBegun) _before = raft.Membership.Find(node) ?? _before;
         PeerProgress? peer = Find(raft);
         DirectoryStanding standing = peer is null ? DirectoryStanding.Member : raft.StandingOf(peer, _began.Value);
         bool mayComeBack = standing is DirectoryStanding.Member or DirectoryStanding.Replaced;
@@ -87,7 +90,6 @@ public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = 
 
     private ReplacementStep ProposeChange(MembershipTarget target, RaftNode raft, TimeSpan now)
     {
-        _before ??= raft.Membership.Find(node);
         string? address = target == MembershipTarget.Learner ? Address ?? raft.StampOf(node).Address ?? (_before ?? raft.Listed.Find(node))?.Address : null;
         MemberAttributes attributes = (_before?.Attributes & ~MemberAttributes.Replacing)
             ?? (raft.Listed.FindOrDefault(node).Attributes & MemberAttributes.Witness);

@@ -138,6 +138,19 @@ public sealed class ReplacementStepTests
     }
 
     [Fact]
+    public void A_member_that_another_request_removes_during_its_replacement_keeps_its_address_and_stays_a_witness()
+    {
+        ScriptedRaft n1 = new ScriptedRaft("1 2 3w", "1 2").Lead();
+        var replacement = Replacement.Of(N3, n1.Raft);
+        Assert.Equal(Waits(ReplacementReason.NotHeard), Advance(n1, replacement));
+        n1.RunHeartbeat(2);
+        Assert.Equal(MembershipStatus.Proposed, n1.Change(new MembershipChange(N3, MembershipTarget.Removed)));
+        n1.Acknowledge(2);
+        Assert.Equal(Made(MembershipTarget.Learner), Advance(n1, replacement));
+        Assert.Equal(("n3:1", true), (n1.Raft.Membership.FindOrDefault(N3).Address, n1.Raft.Membership.IsWitness(N3)));
+    }
+
+    [Fact]
     public void Only_a_leader_replaces_a_node_and_it_replaces_neither_itself_nor_a_stale_copy()
     {
         var n1 = new ScriptedRaft("1 2 3");
