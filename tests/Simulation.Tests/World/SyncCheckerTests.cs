@@ -9,6 +9,12 @@ public sealed class SyncCheckerTests
 {
     private static readonly NodeId Node = new(1);
 
+    [Theory]
+    [InlineData("snapshot-1.snap")]
+    [InlineData("snapshot-1.damaged")]
+    public void Distant_repairs_in_a_complete_snapshot_need_only_one_sync(string file) =>
+        Assert.Null(Record.Exception(() => Play([$"Write {file} 10", $"Write {file} 6000", $"Sync {file}"])));
+
     /// <summary>The operation in brackets is the one that makes the difference.</summary>
     [Theory]
     [InlineData("Write wal.new 0, [Sync wal.new], Rename wal.new", "before it is synced")]
