@@ -1,5 +1,8 @@
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
+using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 
@@ -9,7 +12,7 @@ namespace DEngine.Simulation.Invariants.Behavior;
 internal sealed class RequestChecker(Node node, NodeOptions options, INetwork network, ReadIndexChecker reads)
 {
     private readonly RaftNode _raft = node.Raft;
-    private readonly Dictionary<ulong, (bool IsRead, TimeSpan Since, int Upsets, long Term, byte[]? Prefix)> _open = [];
+    private readonly Dictionary<ulong, Request> _open = [];
 
     /// <summary>Counts the events that may fail pending requests: changes of role, term or leader, and rejections by the leader.</summary>
     private int _disruptions;
@@ -22,9 +25,10 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
     /// Records a write, or a linearizable or lease read, that is about to be submitted. <paramref name="prefix"/> identifies the state machine that a write is
     /// for.
     /// </summary>
-    public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false, byte[]? prefix = null)
+    public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false, byte[]? prefix = null, ReadOnlyMemory<byte> payload = default)
     {
-        _open[token] = (isRead, now, _disruptions, _raft.Term, prefix);
+        var command = new UnwrappedCommand(EntryKind.Command, payload);
+        _open[token] = new Request(isRead, now, _disruptions, _raft.Term, prefix, StoreCommand.IsGrant(command.Body) ? command.Caller.LoginId : 0);
         if (isRead) reads.OnRead(token, mayUseLease);
     }
 
@@ -34,10 +38,10 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
     /// <param name="now">The current time, by the node's clock.</param>
     public void OnResponded(ulong token, bool isFailed, TimeSpan now)
     {
-        if (!_open.Remove(token, out (bool IsRead, TimeSpan Since, int Upsets, long Term, byte[]? Prefix) request)) return;
+        if (!_open.Remove(token, out Request request)) return;
 
         // A new term is reported only at the end of its pass, and a queued write may be rejected before that.
-        bool isUpset = request.Upsets != _disruptions || request.Term != _raft.Term;
+        bool isUpset = request.Disruptions != _disruptions || request.Term != _raft.Term;
         if (!isFailed || isUpset || now - request.Since >= options.ForwardTimeout || !CanServe(request.IsRead)) return;
 
         // The write may compare a value that is lost.
@@ -46,6 +50,9 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         // The free space in a memory budget, and the user that credentials belong to, cannot be determined until the entries of earlier terms are applied.
         bool needsState = options.Memory is not null || _raft.AuthRequirement.IsRequired;
         if (!request.IsRead && needsState && node.AppliedIndex < _raft.Log.LastIndex && _raft.Log[node.AppliedIndex + 1].Term < _raft.Term) return;
+
+        // A lease counts toward its owner's quota, so a leader cannot admit a grant until it has applied the entry with the caller's credentials.
+        if (request.LeaseOwnerIndex > node.AppliedIndex) return;
 
         // A state machine rejects commands while it is halted or waiting for an announcement. That justifies only the failure of its own commands.
         if (request.Prefix is { } prefix && node.Machines?.RejectionOf(ClassifiedCommand.Of(prefix), now) is { Status: CommandStatus.NoLeader }) return;
@@ -64,4 +71,6 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         if (isRead) return true;
         return _raft.IsLeader ? _raft.TransferTarget.IsNone && node.IsConnectedToQuorum : network.IsConnected(_raft.Leader);
     }
+
+    private readonly record struct Request(bool IsRead, TimeSpan Since, int Disruptions, long Term, byte[]? Prefix, long LeaseOwnerIndex);
 }

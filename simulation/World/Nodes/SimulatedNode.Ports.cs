@@ -131,7 +131,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _behavior!.Begin(Now);
         bool isRead = request.Kind is RequestKind.Read or RequestKind.Scan;
         if (isRead ? request.Consistency != ReadConsistency.Eventual : request.Kind != RequestKind.Operation)
-            _behavior.Requests.OnAsked((ulong)number, isRead, Now, request.Consistency == ReadConsistency.Lease, request.MachinePrefix);
+            _behavior.Requests.OnAsked((ulong)number, isRead, Now, request.Consistency == ReadConsistency.Lease, request.MachinePrefix, request.Payload);
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:
