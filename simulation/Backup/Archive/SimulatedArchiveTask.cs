@@ -42,6 +42,9 @@ internal sealed class SimulatedArchiveTask
     /// <summary>Whether a state machine failed to save its state for the backup.</summary>
     public bool HasCaptureFailed { get; private set; }
 
+    /// <summary>The error if the backup found that the node's state does not match its digest, or null.</summary>
+    public StateDivergedException? Divergence { get; private set; }
+
     /// <summary>Runs the job with the production code.</summary>
     /// <exception cref="IOException">The archive rejected the operation.</exception>
     public void Do(IArchive archive, StepLimits limits)
@@ -81,6 +84,11 @@ internal sealed class SimulatedArchiveTask
         {
             HasCaptureFailed = true;
             Fail(failure.Message);
+        }
+        catch (StateDivergedException divergence)
+        {
+            Divergence = divergence;
+            Fail(divergence.Message);
         }
     }
 

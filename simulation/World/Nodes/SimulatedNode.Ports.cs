@@ -311,10 +311,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     /// <summary>
     /// Delivers the result of an archive job. As in production, a backup that failed because of a state machine is followed by a snapshot, which halts that
-    /// state machine.
+    /// state machine. A backup that found a corrupted store stops the node.
     /// </summary>
     public void OnArchiveResponse(SimulatedArchiveTask task)
     {
+        if (task.Divergence is { } divergence) throw divergence;
         _behavior!.Begin(Now);
         _world.Archive!.Checker.OnJobResult(this, task.Job);
         Running.Archive!.OnDone(task.Job, Now);
