@@ -229,9 +229,8 @@ internal static class Phases
         }
 
         TimeSpan perMessage = (plan.Network.DelayMax * 2) + (plan.Disk.LatencyMax * 4) + (plan.Disk.LatencyMax * (20 * plan.Disk.Stall));
-        perMessage += TransferTime(world, plan) / Math.Max(1, last - first);
         long remainingOperations = plan.Workload.ClientCount * (SuccessesRequired + 2);
-        return perMessage * (Math.Max(0, last - first) + remainingOperations);
+        return (perMessage * (Math.Max(0, last - first) + remainingOperations)) + TransferTime(world, plan);
     }
 
     /// <summary>Returns how long it may take to transfer the largest snapshot, one chunk at a time, at the slowest rate that the plan allows.</summary>
