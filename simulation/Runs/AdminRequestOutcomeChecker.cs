@@ -40,6 +40,8 @@ internal static class AdminRequestOutcomeChecker
             return Until(() => pending.Result is not null) && pending.Result!.Value.Answer.Status == OrderStatus.Done;
         }
 
+        // The replacement of a voter can let a waiting witness be promoted, which would change the voters during the following steps.
+        Until(() => !world.Nodes.ToArray().Any(node => world.TakesPart(node) && world.Members.Find(node.Id) is { IsPromotable: true }));
         if (!Until(() => world.LeaderOr(-1) >= 0 && world.Members.Equals(world.Checker.CommittedMembership))) return Undone("the members are not committed");
         SimulatedNode leader = world.Nodes[world.LeaderOr(-1)];
         SimulatedNode[] voters = [.. world.Nodes.ToArray().Where(node => world.Members.IsVoter(node.Id))];
