@@ -64,6 +64,10 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
                 node.Disk.CapacityBytes = plan.Disk.CapacityBytes;
                 RecordStep($"enlarged the volume of {node.Id}");
                 break;
+            case Advice.FreeDiskSpace when BlocksDeletions(node):
+                node.Disk.CapacityBytes = world.Nodes[world.LeaderOr(0)].Disk.CapacityBytes;
+                RecordStep($"enlarged the volume of {node.Id}");
+                break;
             case Advice.FreeDiskSpace:
                 values.DeleteHalfAndCompact();
                 RecordStep(Deleted);
@@ -80,6 +84,15 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
     /// </summary>
     private bool HasMissedDeletions(SimulatedNode node) =>
         node is { Health.LacksSpaceForState: true, Node.AppliedIndex: > 0 } && _steps.Count(step => step == Deleted) >= DeletionsBeforeReplacing;
+
+    /// <summary>
+    /// Returns true if a leader with a larger disk cannot commit a write, because the quorum needs this full follower while another member is down.
+    /// Deletions would wait in the log after that write.
+    /// </summary>
+    private bool BlocksDeletions(SimulatedNode node) =>
+        world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft is var raft && raft.CommitIndex < raft.Log.LastIndex
+        && node.Disk.CapacityBytes < world.Nodes[leader].Disk.CapacityBytes
+        && !world.Members.IsQuorum(voter => voter != node.Id && world.Nodes[(int)voter.Value - 1].Aftermath != Aftermath.Down);
 
     private void RestoreMajority()
     {
