@@ -50,7 +50,7 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
     /// Whether corruption has destroyed the whole log of every remaining node. They would have to form the cluster again, which requires the voter that is down
     /// (Z4).
     /// </summary>
-    private bool HaveAllLostTheirLogs => Nodes.Any(node => !world.TakesPart(node)) && Nodes.Where(world.TakesPart)
+    public bool HaveAllLostTheirLogs => Nodes.Any(node => !world.TakesPart(node)) && Nodes.Where(world.TakesPart)
         .All(node => node.Node is { Raft: { IsRecovering: true, Membership.IsInitial: true, Log.LastIndex: 0 } } && node.Durable.Losses > 0);
 
     /// <summary>

@@ -74,6 +74,14 @@ internal sealed class LastingFaultRun
 
         // The space of deleted keys must be reclaimed, so a single put is not enough after the disks were full.
         bool serves = ServesAgain(progress, requiredPuts: Has(LastingFault.FullDisks) ? Math.Max(1, filled / 8) : 1);
+
+        // The member that is down may have the only log that is left, and then the cluster has to wait for it.
+        if (!serves && _members.Down is not null && _world.Exemptions.Liveness.HaveAllLostTheirLogs)
+        {
+            _members.BringBack();
+            serves = ServesAgain(progress, requiredPuts: 1);
+        }
+
         if (_operator.HasDeclinedEmptyStore)
             return new Ending(RunVerdict.Unrecoverable,
                 "files are permanently lost, and the operator was warned that accepting the loss would empty the store");
