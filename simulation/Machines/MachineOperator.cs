@@ -1,3 +1,4 @@
+using DEngine.Core.Nodes;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Primitives;
@@ -58,7 +59,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
 
         SimulatedNode[] members = [.. world.Nodes.ToArray().Where(node =>
             ReplicaOn(node) is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id)
-                && !node.HasForeignDirectory && IsLinked(leader, node)
+                && !node.HasForeignDirectory && node.Health.Advice != Advice.ResetAndReplace && IsLinked(leader, node)
             && node.Aftermath is not (Aftermath.DiskHangs or Aftermath.Frozen) && !IsStranded(node))];
         bool isHelpless = record.Comparison.DisputedIndex > 0
             || Array.Exists(members, node => ReplicaOn(node)!.WantsPeerState
