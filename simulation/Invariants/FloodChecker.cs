@@ -40,8 +40,12 @@ internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
     {
         if (world.States.LastIndex == _lastObserved.Entries) return;
         (long Entries, long Causes, TimeSpan At) now = (world.States.LastIndex, Causes, world.Queue.Now);
-        double explained = (EntriesPerCause * (now.Causes - _lastObserved.Causes)) + ((now.At - _lastObserved.At) / plan.Node.Raft.HeartbeatInterval);
-        _unexplained = Math.Max(Math.Min(0, _unexplained), _unexplained - explained) + now.Entries - _lastObserved.Entries;
+        double floor = Math.Min(0, _unexplained);
+        double heartbeats = (now.At - _lastObserved.At) / plan.Node.Raft.HeartbeatInterval;
+
+        // After a long time without a quorum, one commit can cover the entries of all the operations since the previous commit.
+        double added = now.Entries - _lastObserved.Entries - (EntriesPerCause * (now.Causes - _lastObserved.Causes));
+        _unexplained = Math.Max(floor, Math.Max(floor, _unexplained - heartbeats) + added);
         _lastObserved = now;
         world.Contents.RecordMax(Quantity.UnexplainedEntries, (long)_unexplained);
         if (_unexplained > UnexplainedMax)
