@@ -25,10 +25,13 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
     /// Records a write, or a linearizable or lease read, that is about to be submitted. <paramref name="prefix"/> identifies the state machine that a write is
     /// for.
     /// </summary>
-    public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false, byte[]? prefix = null, ReadOnlyMemory<byte> payload = default)
+    public void OnAsked(ulong token, bool isRead, TimeSpan now, bool mayUseLease = false, byte[]? prefix = null, UnwrappedCommand command = default)
     {
-        var command = new UnwrappedCommand(EntryKind.Command, payload);
-        _open[token] = new Request(isRead, now, _disruptions, _raft.Term, prefix, StoreCommand.IsGrant(command.Body) ? command.Caller.LoginId : 0);
+        _open[token] = new Request(isRead, now, _disruptions, _raft.Term, prefix)
+        {
+            LeaseOwnerIndex = command.HasEnvelope && StoreCommand.IsGrant(command.Body) ? command.Caller.LoginId : 0,
+            OpensAnonymousSession = command.Kind == EntryKind.RegisterSession && !node.Access.Published.IsEnabled,
+        };
         if (isRead) reads.OnRead(token, mayUseLease);
     }
 
@@ -54,6 +57,9 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         // A lease counts toward its owner's quota, so a leader cannot admit a grant until it has applied the entry with the caller's credentials.
         if (request.LeaseOwnerIndex > node.AppliedIndex) return;
 
+        // Authentication was enabled while the request was queued, and a session may no longer be opened without credentials (A1).
+        if (request.OpensAnonymousSession && node.Access.Published.IsEnabled) return;
+
         // A state machine rejects commands while it is halted or waiting for an announcement. That justifies only the failure of its own commands.
         if (request.Prefix is { } prefix && node.Machines?.RejectionOf(ClassifiedCommand.Of(prefix), now) is { Status: CommandStatus.NoLeader }) return;
         throw new ViolationException($"WAIT {node.Id} fails a {(request.IsRead ? "read" : "write")}, although it is serving and {_raft.Leader} leads");
@@ -72,5 +78,11 @@ internal sealed class RequestChecker(Node node, NodeOptions options, INetwork ne
         return _raft.IsLeader ? _raft.TransferTarget.IsNone && node.IsConnectedToQuorum : network.IsConnected(_raft.Leader);
     }
 
-    private readonly record struct Request(bool IsRead, TimeSpan Since, int Disruptions, long Term, byte[]? Prefix, long LeaseOwnerIndex);
+    private readonly record struct Request(bool IsRead, TimeSpan Since, int Disruptions, long Term, byte[]? Prefix)
+    {
+        /// <summary>The index of the entry with the caller's credentials if the request grants a lease, or 0.</summary>
+        public long LeaseOwnerIndex { get; init; }
+
+        public bool OpensAnonymousSession { get; init; }
+    }
 }

@@ -131,7 +131,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _behavior!.Begin(Now);
         bool isRead = request.Kind is RequestKind.Read or RequestKind.Scan;
         if (isRead ? request.Consistency != ReadConsistency.Eventual : request.Kind != RequestKind.Operation)
-            _behavior.Requests.OnAsked((ulong)number, isRead, Now, request.Consistency == ReadConsistency.Lease, request.MachinePrefix, request.Payload);
+        {
+            var command = new UnwrappedCommand(request.EntryKind, request.Payload);
+            _behavior.Requests.OnAsked((ulong)number, isRead, Now, request.Consistency == ReadConsistency.Lease, request.MachinePrefix, command);
+        }
+
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:
