@@ -111,7 +111,8 @@ internal sealed class SyncChecker(NodeId node, long portionBytes)
     }
 
     /// <summary>Returns whether the file is an incomplete snapshot. A complete snapshot receives only repairs, which are scattered single bytes.</summary>
-    private static bool IsGrowing(string file) => IsSnapshot(file) && Path.GetExtension(file) is not (".snap" or ".damaged");
+    private static bool IsGrowing(string file) =>
+        IsSnapshot(file) && !file.EndsWith(".snap", StringComparison.Ordinal) && !file.EndsWith(".damaged", StringComparison.Ordinal);
 
     private static bool IsSnapshot(string file) => file.StartsWith("snapshot", StringComparison.Ordinal);
 
