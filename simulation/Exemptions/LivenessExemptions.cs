@@ -99,9 +99,14 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
             .Any(record => record is { } row && row.IsSameVersion(version) && row.Digest == version.Digest)
         && node.Pages?.Store.Lost.Any(lost => lost.IsSameVersion(version)) != true;
 
-    private bool CanBeElected(SimulatedNode node) => node.Node is { Raft.Membership: Membership members }
-        && !(members.IsInitial && (node.WasWiped || !node.HasOwnDirectory)) && !node.LacksData && members.IsVoter(node.Id)
-        && members.IsQuorum(voter => world.IsIntact(voter, members) && MayVoteFor(world.Nodes[(int)voter.Value - 1], LastOf(node)));
+    private bool CanBeElected(SimulatedNode node)
+    {
+        if (node.Node is not { Raft.Membership: Membership members } || node.LacksData || !members.IsVoter(node.Id)) return false;
+        bool Votes(NodeId voter) => world.IsIntact(voter, members) && MayVoteFor(world.Nodes[(int)voter.Value - 1], LastOf(node));
+
+        // The election that forms a cluster needs every voter.
+        return members.IsInitial ? !node.WasWiped && node.HasOwnDirectory && members.Voters.ToArray().All(Votes) : members.IsQuorum(Votes);
+    }
 
     /// <summary>
     /// Returns true if no quorum would vote for the node's log, given that a recovering node does not vote. Only a state transfer from the other nodes could
