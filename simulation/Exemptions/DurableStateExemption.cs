@@ -49,7 +49,8 @@ internal static class DurableStateExemption
         bool Is(string kind) => failure.StartsWith($"LIVE {kind}", StringComparison.Ordinal);
     }
 
-    private static bool NeedsSnapshot(SimulatedNode node, RaftLog newest) =>
+    /// <summary>Returns true if the entries of the given log are not enough to bring the running node up to date.</summary>
+    public static bool NeedsSnapshot(SimulatedNode node, RaftLog newest) =>
         node.HasLostValue || (node.Node!.Raft.CommitIndex < newest.Base.Index && !node.Node.Raft.Log.Contains(newest.Base));
 
     private static bool DependsOnFiles(Replica replica) => !replica.IsRunning && (replica.IsReplaying || replica.LastGoodState?.Header.Files is not null);

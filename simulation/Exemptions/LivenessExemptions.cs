@@ -61,7 +61,7 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
         Nodes.Where(node =>
             node is { Node.Raft.Log.LastIndex: > 0, LacksData: false } && !AwaitsRecovery(node) && world.TakesPart(node) && world.Members.IsVoter(node.Id)
             && !IsTooFarBehind(node)).ToArray() is [_, ..] candidates
-        && Array.TrueForAll(candidates, node => node.HasLostValue && HasUnrecoverableValue(node));
+        && Array.TrueForAll(candidates, node => HasUnrecoverableValue(node) || WaitsForNodeWithLostValue(node));
 
     private SimulatedNode[] Nodes => world.Nodes.ToArray();
 
@@ -85,13 +85,22 @@ internal sealed class LivenessExemptions(SimulatedWorld world, RunPlan plan)
     /// Returns true if the leader is postponing this follower's repair. Only a full state transfer would repair the follower, which stores no entries during a
     /// transfer, and the quorum needs it while another voter is down. Meanwhile the follower stores every entry, but applies none.
     /// </summary>
-    public bool IsRepairPostponed(SimulatedNode node) => node is { IsLeader: false, HasLostValue: true } && HasUnrecoverableValue(node)
+    public bool IsRepairPostponed(SimulatedNode node) => !node.IsLeader && HasUnrecoverableValue(node)
         && world.Members.IsQuorum(voter => voter != node.Id)
         && !world.Members.IsQuorum(voter => voter != node.Id && world.TakesPart(Nodes[(int)voter.Value - 1]));
 
     /// <summary>Returns true if the node knows that it has lost a value that every other running member either does not have or has lost too.</summary>
-    private bool HasUnrecoverableValue(SimulatedNode node) => node.Pages!.Store.Lost.Any(
+    private bool HasUnrecoverableValue(SimulatedNode node) => node.HasLostValue && node.Pages!.Store.Lost.Any(
         lost => !Nodes.Any(peer => peer != node && world.TakesPart(peer) && node.Node!.Raft.Membership.IsMember(peer.Id) && HasSoundCopy(peer, lost)));
+
+    /// <summary>
+    /// Returns true if the node has accepted a data loss, and needs a snapshot from a voter that it can reach but that has an unrecoverable value. The node
+    /// does not campaign then, because only an operator may give up entries that a running node holds (Y3).
+    /// </summary>
+    private bool WaitsForNodeWithLostValue(SimulatedNode node) => node.Node!.Raft.IsRecovering && Nodes.Any(
+        other => other.Node is { Raft.Log: var log } && world.Members.IsVoter(other.Id) && HasUnrecoverableValue(other)
+            && log.Last > LastOf(node) && DurableStateExemption.NeedsSnapshot(node, log)
+            && !world.Network.IsCut(node.Position, other.Position) && !world.Network.IsCut(other.Position, node.Position));
 
     private static bool HasSoundCopy(SimulatedNode node, Row version) => node.Node?.Store?.Keys is { } keys
         && Enumerable.Range(0, keys.Changes.Count).SelectMany(at => new Row?[] { keys.Changes[at].Record, keys.Changes[at].Replaced })

@@ -53,6 +53,21 @@ public sealed class ExemptionTests
     }
 
     [Theory]
+    [InlineData(0, "", false)]
+    [InlineData(100, "disk n1 damages value 0 over 9; c0 get y", false)]
+    [InlineData(0, "disk n1 damages value 0 over 9; c0 get y", true)]
+    public void Nodes_that_lost_entries_may_keep_waiting_only_if_they_need_a_snapshot_that_the_longest_log_cannot_provide(
+        int retainedEntries, string corruption, bool isExempt)
+    {
+        var stage = new Stage(
+            $"upgrade n1; wait 1100ms; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 100ms; crash n2 {Loses}; crash n3 {Loses}; {corruption}; wait 10s",
+            $"pages 128, mem-first yes, retained-entries {retainedEntries}");
+        ExemptionTracker exemptions = stage.World.Exemptions;
+        exemptions.Liveness.Take("LIVE no progress");
+        Assert.Equal(isExempt, exemptions.Taken.Contains(Exemption.NoSoundState));
+    }
+
+    [Theory]
     [InlineData("corrupt n2", false)]
     [InlineData("corrupt n2; corrupt n3", true)]
     public void A_correct_node_may_stop_or_stay_undecided_only_when_a_majority_has_diverged(string faults, bool isExempt)
