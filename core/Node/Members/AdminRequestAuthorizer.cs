@@ -15,14 +15,22 @@ internal sealed class AdminRequestAuthorizer(RaftNode raft, Applier applier, Adm
 {
     public OrderResponse Serve(NodeId from, OrderRequest request, TimeSpan now)
     {
-        if (!raft.IsLeader || request.Order.Kind == OrderKind.JoinSelf) return server.Serve(request, now, null);
+        if (!raft.IsLeader || request.Order.Kind == OrderKind.JoinSelf) return server.Serve(request, now);
 
         // A witness, or a node that has not caught up, knows no users and has accepted any caller.
-        bool isUnchecked = applier.Access.Published.IsEnabled && (!request.IsChecked || raft.Membership.Find(from) is null);
-        return isUnchecked
-            ? new OrderResponse(request.Id, 0, new OrderAnswer(OrderStatus.Unchecked, from))
-            : server.Serve(request, now, RejectionOf(from, request));
+        bool isUnchecked = applier.Access.Published.IsEnabled && (!request.IsChecked || !MayForward(from, request.Order));
+        OrderAnswer? rejection = isUnchecked ? new OrderAnswer(OrderStatus.Unchecked, from)
+            : RejectionOf(from, request) is { } status ? new OrderAnswer(status) : null;
+        return server.Serve(request, now, rejection);
     }
+
+    /// <summary>
+    /// Returns true if the node is a member, or if its request has nothing left to change. A node that has forwarded its own removal is no longer a member
+    /// when it asks for the outcome.
+    /// </summary>
+    private bool MayForward(NodeId from, MemberOrder request) => raft.Membership.IsMember(from)
+        || (request.Removed.Contains(from) && !request.Removed.ToArray().Any(raft.Membership.IsMember)
+            && request.Promoted.ToArray().All(raft.Membership.IsVoter));
 
     /// <summary>
     /// Returns the status that blocks the next step of an admin request, or null if the step may be taken. Each step is authorized again, so a request ends

@@ -24,8 +24,8 @@ internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, L
 
     /// <param name="request">The request, which may come from any node.</param>
     /// <param name="now">The time of arrival.</param>
-    /// <param name="objection">The status with which a confirmed leader responds because of the caller, or null if the caller is authorized.</param>
-    public OrderResponse Serve(OrderRequest request, TimeSpan now, OrderStatus? objection = null)
+    /// <param name="rejection">The response that a confirmed leader gives because of the caller, or null if the caller is authorized.</param>
+    public OrderResponse Serve(OrderRequest request, TimeSpan now, OrderAnswer? rejection = null)
     {
         if (!raft.IsLeader)
         {
@@ -37,7 +37,7 @@ internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, L
         if (_requests.Find(adminRequest => adminRequest.Token == request.Token && adminRequest.Term == raft.Term) is { } served)
         {
             _requests.Remove(served);
-            response = Decide(served, request.Order, objection, now);
+            response = Decide(served, request.Order, rejection, now);
             if (response.Status != served.LastStatus) raft.Effects.Events.Add(new OrderAnswered(request.Order, response));
             served.LastStatus = response.Status;
             if (response.Status == OrderStatus.Done) OnDone?.Invoke(request.Order, now);
@@ -67,12 +67,12 @@ internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, L
         return new JoinProbe(id, own.Address, own.Attributes == MemberAttributes.ReadOnly, own.IsVoter || own.IsPromotable, own.IsWitness || raft.LacksData);
     }
 
-    private OrderAnswer Decide(ServedAdminRequest served, MemberOrder adminRequest, OrderStatus? objection, TimeSpan now)
+    private OrderAnswer Decide(ServedAdminRequest served, MemberOrder adminRequest, OrderAnswer? rejection, TimeSpan now)
     {
         if (raft.ConfirmedRound < served.Round) return new OrderAnswer(OrderStatus.Confirming);
         if (raft.MayChangeMembership() != MembershipStatus.Proposed) return new OrderAnswer(OrderStatus.Busy);
         if (served.MembershipIndex != raft.MembershipIndex) return new OrderAnswer(OrderStatus.Busy);
-        if (objection is { } status) return new OrderAnswer(status);
+        if (rejection is not null) return rejection.Value;
         if (adminRequest.Node == raft.Id) served.OnReached(OwnProbe(served.ProbeId), raft.Identity);
         OrderAnswer response = served.Decide(adminRequest, now);
         if (response.Status == OrderStatus.NotHeard && adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id)

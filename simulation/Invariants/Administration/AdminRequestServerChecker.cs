@@ -70,10 +70,6 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
                 ? null
                 : "although it is not the leader";
 
-        // With authentication enabled, an admin request from a node that did not yet know this is rejected before it is examined.
-        if (adminResponse.Status == OrderStatus.Unchecked)
-            return request.IsChecked && _members.Find(adminResponse.Node) is not null ? "although a member has checked it" : null;
-
         bool isKnown = _served.Remove(request.Token, out Served? served) && served.Term == raft.Term
             && (adminResponse.Status != OrderStatus.Expired || response.Token - request.Token < TokensKept);
         if (!isKnown || served is null) served = new Served(raft.Term, raft.Round);
@@ -86,6 +82,9 @@ internal sealed class AdminRequestServerChecker(RaftNode raft, RaftOptions optio
         if (!Majorities.Agree(_members, member => HasConfirmed(member.Id, served)))
             return adminResponse.Status == OrderStatus.Confirming ? null : "before a quorum has confirmed it";
         if (_isBusy || membersIndex != _membersIndex) return adminResponse.Status == OrderStatus.Busy ? null : "during or after another change";
+
+        if (adminResponse.Status == OrderStatus.Unchecked)
+            return request.IsChecked && _members.Find(adminResponse.Node) is not null ? "although a member has checked it" : null;
 
         // AdministratorChecker checks whether the caller is correctly rejected.
         if (adminResponse.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)

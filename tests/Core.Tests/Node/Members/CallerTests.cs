@@ -42,6 +42,32 @@ public sealed class CallerTests
     }
 
     [Fact]
+    public void An_administrator_who_removes_the_node_that_forwards_the_request_is_told_that_it_is_done()
+    {
+        PendingOrder request = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(2)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"));
+        _cluster.Run(seconds: 3);
+
+        Assert.False(_cluster[1].Raft.Membership.IsMember(new NodeId(2)));
+        Assert.Equal(OrderStatus.Done, request.Result?.Answer.Status);
+    }
+
+    [Fact]
+    public void A_removed_node_cannot_change_the_membership()
+    {
+        _cluster[2].IsCutOff = true;
+        _cluster[3].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(2)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"));
+        _cluster.Run(seconds: 1);
+        _cluster[2].IsCutOff = false;
+
+        PendingOrder request = _cluster[2].Node.SubmitOrder(
+            MemberOrder.Change([], [new NodeId(2), new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"));
+        _cluster.Run(seconds: 3);
+
+        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Unchecked, new NodeId(2)), MayHaveActed: false), request.Result);
+        Assert.True(_cluster[1].Raft.Membership.IsMember(new NodeId(3)));
+    }
+
+    [Fact]
     public void A_leader_of_0_2_does_not_obey_a_former_administrator_whom_a_node_without_a_leader_has_admitted()
     {
         _cluster = new AddressedCluster(voters: 3, levelOfFirst: FeatureLevel.Second);
