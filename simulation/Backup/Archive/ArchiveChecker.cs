@@ -71,6 +71,7 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
         if (job is ArchiveJob.Gap { Previous.Index: var tip } && seen.LastListing.Term == job.Begun.Term
             && tip >= seen.LastListing.LastListed && tip < _lastForfeited)
             _forfeited.Add(tip + 1);
+        if (job is ArchiveJob.Prune) ExemptExpiredBacklog();
         if (job is not ArchiveJob.Full full || !_histories.Add(full.History)) return;
         world.Contents.Add(Quantity.ArchiveHistories);
         if (_lastForfeited > seen.LastListed) _skipped.Add((seen.LastListed + 1, full.Point.Index));
@@ -199,17 +200,32 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
             .OrderBy(static kept => kept.FirstIndex).FirstOrDefault();
         if (lost == before.Last.Index) _archivingRequiredAfter = Math.Max(_archivingRequiredAfter, next.FirstIndex);
 
-        // Elapsed time is never ahead of the fastest sound clock.
         TimeSpan stamp = (next.FirstIndex > 0
             ? world.Branches.Of(next.Last.Position).EntryAt(next.FirstIndex)
             : world.Branches.Of(before.Last.Position).EntryAt(lost)).Stamp.Time;
-        TimeSpan age = (world.Queue.Now * (1 + plan.Clocks.Drift)) - stamp, period = plan.Node.Archive.Period;
+        TimeSpan age = AgeOf(stamp), period = plan.Node.Archive.Period;
         if (period == TimeSpan.Zero || (age < period && !world.HasClockFault))
         {
             throw new ViolationException(
                 $"ARC revision {lost} has been deleted at the age of {age.TotalSeconds:F3} s; the retention period is {period.TotalSeconds:F3} s");
         }
     }
+
+    /// <summary>
+    /// If the log files lag behind a full backup that is older than the retention period, the entries up to that backup have expired before they were
+    /// archived. No deletion shows this if the backup before them stays as a monthly backup.
+    /// </summary>
+    private void ExemptExpiredBacklog()
+    {
+        foreach (ArchiveFile full in archive.Files.Where(file => file.Kind == ArchiveFileKind.Full && file.Last.Index > _lastLogged))
+        {
+            if (plan.Node.Archive.Period != TimeSpan.Zero && AgeOf(full.Last.Time) > plan.Node.Archive.Period)
+                _archivingRequiredAfter = Math.Max(_archivingRequiredAfter, full.Last.Index);
+        }
+    }
+
+    /// <summary>Returns an upper bound for the age of an entry. Elapsed time is never ahead of the fastest sound clock.</summary>
+    private TimeSpan AgeOf(TimeSpan stamp) => (world.Queue.Now * (1 + plan.Clocks.Drift)) - stamp;
 
     /// <summary>
     /// Checks the restorable revision and the archive age that a node reports. A node may report a revision that it has not applied yet. The reported age may
