@@ -6,6 +6,7 @@ using DEngine.Simulation.World.Disks;
 using DEngine.Simulation.World.Nodes;
 using DEngine.Storage.Archive;
 using DEngine.Storage.Backups;
+using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.Archives;
 
@@ -27,7 +28,7 @@ internal sealed class SimulatedArchiveTask
 
         // The archive is now responsible for disposing of the capture, which pins the node's pages for as long as possible.
         holdings.States--;
-        _pages?.Backups.Add(ReadCapture);
+        _pages?.Backups.Add(ReadCaptureAtEnd);
     }
 
     public ArchiveJob Job { get; }
@@ -70,6 +71,19 @@ internal sealed class SimulatedArchiveTask
     {
         (ReadOnlyMemory<byte> taken, _backup) = (_backup, default);
         return taken;
+    }
+
+    private void ReadCaptureAtEnd()
+    {
+        try
+        {
+            ReadCapture();
+        }
+        catch (SimulatedCrashException crash)
+        {
+            // The state of a halted state machine is read from the node's disk, which may just have ended the process.
+            Fail(crash.Message);
+        }
     }
 
     private void ReadCapture()
