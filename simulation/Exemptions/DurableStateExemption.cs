@@ -23,12 +23,17 @@ internal static class DurableStateExemption
         if (left.Where(node => !node.LacksData).MaxBy(node => node.Node!.Raft.Log.Last) is not { } newest) return false;
         RaftLog log = newest.Node!.Raft.Log;
         SimulatedNode[] current = [.. left.Where(node => node == newest || !NeedsSnapshot(node, log))];
-        SimulatedNode[] replicas = [.. current.Where(node => !node.LacksData && world.Members.IsMember(node.Id))];
+
+        // A node that is recovering lost entries does not count toward a quorum until the others have committed an entry.
+        bool hasQuorum = world.Members.IsQuorum(voter => Array.Exists(current, node => node.Id == voter && node.Node!.Raft.Counts));
+
+        // A learner cannot lead, and does not offer its state while the replicas differ. Resolving the difference needs a quorum.
+        SimulatedNode[] replicas = [.. current.Where(node => !node.LacksData && world.Members.IsMember(node.Id)
+            && (hasQuorum || world.Members.IsVoter(node.Id) || ReplicaOn(node).Record.Comparison.DisputedIndex == 0))];
         if (replicas.Length == 0 || !Array.TrueForAll(replicas, node => DependsOnFiles(ReplicaOn(node)))) return false;
 
-        // No node can send a snapshot, so an admin request cannot be committed if the nodes that need a snapshot are part of every quorum. A node that is
-        // recovering lost entries does not count toward a quorum until the others have committed an entry.
-        if (!world.Members.IsQuorum(voter => Array.Exists(current, node => node.Id == voter && node.Node!.Raft.Counts)))
+        // No node can send a snapshot, so an admin request cannot be committed if the nodes that need a snapshot are part of every quorum.
+        if (!hasQuorum)
         {
             return Is("no progress")
                 && Array.TrueForAll(replicas, node => ReplicaOn(node).IsReplaying ? IsAheadOf(ReplicaOn(node), log) : NeedsHelp(ReplicaOn(node)));
