@@ -19,15 +19,15 @@ namespace DEngine.Simulation.Runs;
 internal static class LeftoverChecker
 {
     /// <summary>
-    /// Looks for leftovers, and looks again after any snapshot save that is running. An idle leader still appends entries, so a save may be running at any
-    /// instant. A save deletes the pages that it has merged only in its last step, so what is found during one is a leak only if it is still there afterwards.
+    /// Looks for leftovers, and looks again after any snapshot save that is running and any deletion of pages that is due. An idle leader still appends
+    /// entries, and an offer to an unresponsive peer expires, so either can happen at any instant. Only what is still there afterwards is a leak.
     /// </summary>
     /// <inheritdoc cref="FindLeftovers"/>
     public static string FindLeftoversAfterSaves(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
     {
         string left = FindLeftovers(world, plan);
-        if (left.Length == 0 || !IsAnyNodeSaving(world)) return left;
-        world.RunUntil(world.Queue.Now + timeout, () => !IsAnyNodeSaving(world) && Phases.AtRest(world) && !IsSnapshotDue(world, plan));
+        if (left.Length == 0 || !IsAnyNodeCleaning(world)) return left;
+        world.RunUntil(world.Queue.Now + timeout, () => !IsAnyNodeCleaning(world) && Phases.AtRest(world) && !IsSnapshotDue(world, plan));
         return FindLeftovers(world, plan);
     }
 
@@ -59,11 +59,11 @@ internal static class LeftoverChecker
         return false;
     }
 
-    private static bool IsAnyNodeSaving(SimulatedWorld world)
+    private static bool IsAnyNodeCleaning(SimulatedWorld world)
     {
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (world.TakesPart(node) && node.Node is { Raft.Resources.IsSaving: true }) return true;
+            if (world.TakesPart(node) && node.Node is { } running && (running.Raft.Resources.IsSaving || node.Pages is { Files.IsSweepDue: true })) return true;
         }
 
         return false;
