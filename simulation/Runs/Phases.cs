@@ -65,7 +65,13 @@ internal static class Phases
         TimeSpan bound = (plan.Node.Raft.ElectionTimeoutMax * 60) + (plan.Workload.ThinkTimeMax * SuccessesRequired * 2) + plan.Faults.DurationMax
             + (BacklogTime(world, plan) * 3);
         bool isDone = world.RunUntil(world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => AllDone(world));
-        if (!isDone && world.LeaderOr(-1) < 0) world.AcceptLosses();
+        if (!isDone && world.LeaderOr(-1) < 0)
+        {
+            world.AcceptLosses();
+
+            // The clients have lengthened their timeouts while there was no leader, and a write with an unknown outcome may be retried for that long.
+            bound += world.Clients.ToArray().Select(static client => client.Timeout).DefaultIfEmpty().Max();
+        }
 
         // Two services that respond to each other never stop by themselves. A slow member would then never catch up, serve its clients or be promoted.
         if (plan.Machine?.CreatePartner is not null) world.Machine!.MayRunTimersAndCalls = false;

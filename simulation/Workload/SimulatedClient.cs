@@ -86,7 +86,7 @@ internal sealed class SimulatedClient : ISessionPort
     /// The timeout for an operation. Once the client has a goal, the timeout doubles, up to a limit, each time that the client waits without success.
     /// Otherwise, clients that give up and send new requests would keep a slow cluster with a backlog busy forever.
     /// </summary>
-    private TimeSpan Timeout => _goal is null ? _hastyTimeout : _normalTimeout * (1 << Math.Min(_livenessTimeouts, 4));
+    public TimeSpan Timeout => _goal is null ? _hastyTimeout : _normalTimeout * (1 << Math.Min(_livenessTimeouts, 4));
 
     /// <summary>The number of operations that succeeded.</summary>
     public long Succeeded { get; private set; }
