@@ -47,6 +47,9 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
     {
         switch (advice)
         {
+            case Advice.FreeDiskSpace when HasMissedDeletions(node) && IsNeededForQuorum(node):
+                Enlarge(node, node.Disk.CapacityBytes * 2);
+                break;
             case Advice.ResetAndReplace:
             case Advice.FreeDiskSpace when HasMissedDeletions(node):
                 world.Empty(node);
@@ -61,12 +64,10 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
                 break;
             case Advice.FreeDiskSpace when node.Disk.CapacityBytes < plan.Disk.CapacityBytes && !node.Health.LacksSpaceForState:
                 // Deletions would reach this follower only after the puts that do not fit, so the advice is to add space to its volume.
-                node.Disk.CapacityBytes = plan.Disk.CapacityBytes;
-                RecordStep($"enlarged the volume of {node.Id}");
+                Enlarge(node, plan.Disk.CapacityBytes);
                 break;
             case Advice.FreeDiskSpace when BlocksDeletions(node):
-                node.Disk.CapacityBytes = world.Nodes[world.LeaderOr(0)].Disk.CapacityBytes;
-                RecordStep($"enlarged the volume of {node.Id}");
+                Enlarge(node, world.Nodes[world.LeaderOr(0)].Disk.CapacityBytes);
                 break;
             case Advice.FreeDiskSpace:
                 values.DeleteHalfAndCompact();
@@ -80,7 +81,7 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
 
     /// <summary>
     /// Returns true if the node's old data fills its disk, so that it cannot receive the state however small that becomes. The advice is then to replace the
-    /// node.
+    /// node, unless the quorum needs it.
     /// </summary>
     private bool HasMissedDeletions(SimulatedNode node) =>
         node is { Health.LacksSpaceForState: true, Node.AppliedIndex: > 0 } && _steps.Count(step => step == Deleted) >= DeletionsBeforeReplacing;
@@ -91,8 +92,16 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
     /// </summary>
     private bool BlocksDeletions(SimulatedNode node) =>
         world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft is var raft && raft.CommitIndex < raft.Log.LastIndex
-        && node.Disk.CapacityBytes < world.Nodes[leader].Disk.CapacityBytes
-        && !world.Members.IsQuorum(voter => voter != node.Id && world.Nodes[(int)voter.Value - 1].Aftermath != Aftermath.Down);
+        && node.Disk.CapacityBytes < world.Nodes[leader].Disk.CapacityBytes && IsNeededForQuorum(node);
+
+    private bool IsNeededForQuorum(SimulatedNode node) =>
+        !world.Members.IsQuorum(voter => voter != node.Id && world.Nodes[(int)voter.Value - 1].Aftermath != Aftermath.Down);
+
+    private void Enlarge(SimulatedNode node, long capacityBytes)
+    {
+        node.Disk.CapacityBytes = capacityBytes;
+        RecordStep($"enlarged the volume of {node.Id}");
+    }
 
     private void RestoreMajority()
     {
