@@ -16,7 +16,7 @@ internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
     private const int EntriesPerCause = 10;
 
     /// <summary>
-    /// The tolerated number of unexplained entries. Entries may be committed before their operations finish, and a backlog is processed in a burst.
+    /// The tolerated number of unexplained entries. Entries are appended before their operations finish, and a backlog is processed in a burst.
     /// </summary>
     private const int UnexplainedMax = 500;
 
@@ -38,14 +38,13 @@ internal sealed class FloodChecker(SimulatedWorld world, RunPlan plan)
     /// <summary>Checks the growth of the log after each event. A quiet period earns no credit for a later flood.</summary>
     public void Observe()
     {
-        if (world.States.LastIndex == _lastObserved.Entries) return;
-        (long Entries, long Causes, TimeSpan At) now = (world.States.LastIndex, Causes, world.Queue.Now);
-        double floor = Math.Min(0, _unexplained);
-        double heartbeats = (now.At - _lastObserved.At) / plan.Node.Raft.HeartbeatInterval;
-
-        // After a long time without a quorum, one commit can cover the entries of all the operations since the previous commit.
-        double added = now.Entries - _lastObserved.Entries - (EntriesPerCause * (now.Causes - _lastObserved.Causes));
-        _unexplained = Math.Max(floor, Math.Max(floor, _unexplained - heartbeats) + added);
+        // Count entries when the leader appends them, because a long time without a quorum may pass before they are committed.
+        long appended = world.LeaderOr(-1) is >= 0 and var leader ? world.Nodes[leader].Node!.Raft.Log.LastIndex : 0;
+        long entries = Math.Max(appended, world.States.LastIndex);
+        if (entries <= _lastObserved.Entries) return;
+        (long Entries, long Causes, TimeSpan At) now = (entries, Causes, world.Queue.Now);
+        double explained = (EntriesPerCause * (now.Causes - _lastObserved.Causes)) + ((now.At - _lastObserved.At) / plan.Node.Raft.HeartbeatInterval);
+        _unexplained = Math.Max(Math.Min(0, _unexplained), _unexplained - explained) + now.Entries - _lastObserved.Entries;
         _lastObserved = now;
         world.Contents.RecordMax(Quantity.UnexplainedEntries, (long)_unexplained);
         if (_unexplained > UnexplainedMax)
