@@ -66,8 +66,8 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
                 // Deletions would reach this follower only after the puts that do not fit, so the advice is to add space to its volume.
                 Enlarge(node, plan.Disk.CapacityBytes);
                 break;
-            case Advice.FreeDiskSpace when BlocksDeletions(node):
-                Enlarge(node, world.Nodes[world.LeaderOr(0)].Disk.CapacityBytes);
+            case Advice.FreeDiskSpace when Array.Find(world.Nodes.ToArray(), BlocksDeletions) is { } follower:
+                Enlarge(follower, world.Nodes[world.LeaderOr(0)].Disk.CapacityBytes);
                 break;
             case Advice.FreeDiskSpace:
                 values.DeleteHalfAndCompact();
@@ -87,15 +87,15 @@ internal sealed class AdvisedOperator(SimulatedWorld world, RunPlan plan, Acknow
         node is { Health.LacksSpaceForState: true, Node.AppliedIndex: > 0 } && _steps.Count(step => step == Deleted) >= DeletionsBeforeReplacing;
 
     /// <summary>
-    /// Returns true if a leader with a larger disk cannot commit a write, because the quorum needs this full follower while another member is down.
+    /// Returns true if a leader with a larger disk cannot commit a write, because the quorum needs this full follower.
     /// Deletions would wait in the log after that write.
     /// </summary>
-    private bool BlocksDeletions(SimulatedNode node) =>
-        world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft is var raft && raft.CommitIndex < raft.Log.LastIndex
+    private bool BlocksDeletions(SimulatedNode node) => node.Node is not null && AdviceOf(node) == Advice.FreeDiskSpace
+        && world.LeaderOr(-1) is >= 0 and var leader && world.Nodes[leader].Node!.Raft is var raft && raft.CommitIndex < raft.Log.LastIndex
         && node.Disk.CapacityBytes < world.Nodes[leader].Disk.CapacityBytes && IsNeededForQuorum(node);
 
-    private bool IsNeededForQuorum(SimulatedNode node) =>
-        !world.Members.IsQuorum(voter => voter != node.Id && world.Nodes[(int)voter.Value - 1].Aftermath != Aftermath.Down);
+    private bool IsNeededForQuorum(SimulatedNode node) => !world.Members.IsQuorum(
+        voter => voter != node.Id && world.IsIntact(voter, world.Members) && world.Nodes[(int)voter.Value - 1].Aftermath != Aftermath.Down);
 
     private void Enlarge(SimulatedNode node, long capacityBytes)
     {
