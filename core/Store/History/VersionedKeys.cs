@@ -106,7 +106,8 @@ internal sealed class VersionedKeys
     }
 
     /// <summary>Restores a version that is older than the snapshot's history.</summary>
-    public void RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordMetadata facts) =>
+    /// <returns>False if the key already had a version.</returns>
+    public bool RestoreBase(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, in RecordMetadata facts) =>
         SetBase(new NewRow(key, value, facts, step: 0), isInPage: false);
 
     /// <summary>Adds the next version from a checkpoint's pages. The value store already has its value.</summary>

@@ -78,7 +78,7 @@ internal class StoreRestore(StoreEngine engine) : IStateRestore
         var facts = new RecordMetadata(fields.Number(1, revision), revision, fields.Number(min: 1), fields.Number());
         ReadOnlySpan<byte> value = fields.Bytes().Span;
         if (!fields.IsValid) return;
-        if (kind == StoreItem.Base) engine.Keys.RestoreBase(key, value, facts);
+        if (kind == StoreItem.Base) fields.Require(engine.Keys.RestoreBase(key, value, facts));
         else engine.Keys.RestorePut(key, value, facts, step);
     }
 

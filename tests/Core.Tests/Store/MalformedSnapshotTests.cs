@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 
@@ -44,6 +45,24 @@ public sealed class MalformedSnapshotTests
         byte[] whole = Session(1, 5, Reply(1));
         for (int length = 1; length < whole.Length; length++) AssertRejected(whole[..length]);
         Assert.Throws<InvalidDataException>(() => new SessionTable(new SessionOptions()).ReadFrom(new byte[7]));
+    }
+
+    [Fact]
+    public void A_store_with_a_second_base_version_of_a_key_is_rejected()
+    {
+        byte[] header = [.. StoreCapture.Mark, (byte)StoreItem.Header, 9, 1, 0, 0, 0, 0];
+        byte[] put = [(byte)StoreItem.Put, 1, 7, 3, 0, 3, 1, 0, 0];
+        static byte[] Base(byte key) => [(byte)StoreItem.Base, 1, key, 1, 1, 1, 0, 0];
+
+        ReadStore([.. header, .. Base(6), .. Base(7), .. put]);
+        Assert.Throws<InvalidDataException>(() => ReadStore([.. header, .. Base(7), .. Base(7)]));
+        Assert.Throws<InvalidDataException>(() => ReadStore([.. header, .. put, .. Base(7)]));
+    }
+
+    private static void ReadStore(byte[] piece)
+    {
+        using IStateRestore restore = new KeyValueStore().BeginRestore();
+        restore.Read(piece);
     }
 
     private static void Read(params byte[][] sessions) =>
