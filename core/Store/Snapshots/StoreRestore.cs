@@ -19,7 +19,7 @@ internal class StoreRestore(StoreEngine engine) : IStateRestore
     public virtual void Read(ReadOnlySpan<byte> piece)
     {
         if (!(piece.StartsWith(StoreCapture.Mark) ? TryReadItems(piece[StoreCapture.Mark.Length..]) : TryReadRecords(piece)))
-            throw new InvalidDataException("The snapshot contains a key-value record that cannot be read: a different version of DEngine wrote it.");
+            throw new InvalidDataException("The snapshot contains an invalid key-value record. It is corrupted, or a different version of DEngine wrote it.");
     }
 
     public virtual void Dispose()
