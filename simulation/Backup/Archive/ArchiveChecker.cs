@@ -212,8 +212,8 @@ internal sealed class ArchiveChecker(SimulatedWorld world, RunPlan plan, MemoryA
     }
 
     /// <summary>
-    /// If the log files lag behind a full backup that is older than the retention period, the entries up to that backup have expired before they were
-    /// archived. No deletion shows this if the backup before them stays as a monthly backup.
+    /// Stops requiring the entries that expired before they were archived, which are those up to a full backup that is older than the retention period.
+    /// <see cref="CheckDeletion"/> misses them if the previous full backup is kept as a monthly backup instead of being deleted.
     /// </summary>
     private void ExemptExpiredBacklog()
     {

@@ -81,7 +81,7 @@ internal sealed class SimulatedArchiveTask
         }
         catch (SimulatedCrashException crash)
         {
-            // The state of a halted state machine is read from the node's disk, which may just have ended the process.
+            // A backup reads a halted state machine's state from disk. If a disk fault has ended the process, that read fails, and so does the backup.
             Fail(crash.Message);
         }
     }
