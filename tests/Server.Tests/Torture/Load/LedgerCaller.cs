@@ -40,7 +40,7 @@ internal sealed class LedgerCaller(Link link, History history, Random random)
         JsonNode response = JsonNode.Parse(line)!;
         return status == 200
             ? response.Deserialize<Ledger.Head>(JsonSerializerOptions.Web)!
-            : throw new InvalidRequestException(line, (string)response["error"]!);
+            : throw new InvalidRequestException((string)response["message"]!, (string)response["error"]!);
     }
 
     private Task<CallResponse> AskAsync(Call call, object message, Func<IServiceClient, ValueTask<Ledger.Head>> sendNatively) => link.AskAsync(call, async () =>
