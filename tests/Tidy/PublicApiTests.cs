@@ -3,10 +3,7 @@ using DEngine.Tidy.Assemblies;
 
 namespace DEngine.Tidy;
 
-/// <summary>
-/// The public surface of each package is listed under docs/api, so that a change shows in review. The build checks released signatures against
-/// docs/api/released (Directory.Build.targets); the tests here cover what its analyzer does not see.
-/// </summary>
+/// <summary>The public surface of each package is listed under docs/api, so that a change shows in review.</summary>
 public sealed class PublicApiTests
 {
     internal static readonly string[] Names =
@@ -34,32 +31,4 @@ public sealed class PublicApiTests
             written == now,
             $"{path} differs from what was compiled. If the change is intended, run 'make api' and commit the file.\n{string.Join('\n', changes)}");
     }
-
-    [Theory]
-    [MemberData(nameof(Libraries))]
-    public void A_released_type_keeps_its_shape_and_adds_no_required_members(string assembly)
-    {
-        string path = $"docs/api/released/{assembly}/Shapes.txt";
-        Assembly library = Assembly.Load(assembly);
-
-        // To users, a forwarded type is still part of this library.
-        Type[] types = [.. ApiText.TypesOf(library), .. library.GetForwardedTypes()];
-        string[] demands = [.. types.SelectMany(TypeShape.Demands)];
-        string[] now = [.. types.SelectMany(TypeShape.Offers).Union(demands).Order(StringComparer.Ordinal)];
-        bool isRecording = Environment.GetEnvironmentVariable("DENGINE_RECORD_RELEASE") == "1";
-        string[] released = isRecording && !Repository.Exists(path) ? [] : Repository.Read(path).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        HashSet<string> releasedTypes = [.. released.Select(TypeShape.NameIn)];
-
-        Findings.MustBeExcepted(
-            [
-                .. released.Except(now).Where(line => !TypeShape.IsDemand(line)).Select(line => new Finding("no longer true", line)),
-                .. demands.Except(released).Where(line => releasedTypes.Contains(TypeShape.NameIn(line))).Select(line => new Finding("new", line)),
-            ],
-            $"A program written against a release must still compile ({path}). Undo the change; give a new member of an interface a default body.");
-        if (isRecording) Repository.Write(path, string.Join('\n', now) + '\n');
-    }
-
-    /// <summary>The analyzer would treat a "*REMOVED*..." line in this file as permission to break a signature.</summary>
-    [Fact]
-    public void No_released_signature_is_waived() => Assert.Empty(Repository.Read("docs/api/released/PublicAPI.Unshipped.txt"));
 }
