@@ -1,4 +1,4 @@
-# Run from the repository root: docker build -f examples/deployment/Dockerfile -t dengine:0.8.0 .
+# Run from the repository root: docker build -f examples/deployment/Dockerfile -t dengine:0.9.0 .
 
 FROM mcr.microsoft.com/dotnet/sdk:10.0-noble AS build
 RUN apt-get update && apt-get install -y --no-install-recommends clang

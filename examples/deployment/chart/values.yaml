@@ -1,5 +1,5 @@
 # Build the image from ../Dockerfile, and push it to your own registry.
-image: dengine:0.8.0
+image: dengine:0.9.0
 # The image for the Jobs and for restores, which require DEngine 0.5.0 or later. If empty, `image` is used.
 # The certificate Job (Argo CD and `helm template` only) requires 0.7.0 or later. If this value is empty and `image` has the tag 0.5.0 or 0.6.0,
 # that Job uses this chart's version as the tag, so push that image first.

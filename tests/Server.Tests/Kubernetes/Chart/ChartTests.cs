@@ -157,7 +157,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     public async Task A_cluster_goes_back_to_the_earlier_release_pod_by_pod_or_from_a_backup_file()
     {
         await using Installation release = await Installation.CreateAsync(plane, "back");
-        string[] earlier = ["--set", "image=dengine:0.4.0,toolsImage=dengine:0.8.0,settings.cluster.replace_empty_after_secs=null"];
+        string[] earlier = ["--set", "image=dengine:0.4.0,toolsImage=dengine:0.9.0,settings.cluster.replace_empty_after_secs=null"];
         await release.HelmAsync("install", earlier);
         using Writer writer = await release.ConnectAsync();
         await release.HelmAsync("upgrade", "--reset-values");
@@ -196,7 +196,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await release.UninstallAsync();
 
         string recover = await File.ReadAllTextAsync(Helm.PathOf("examples", "deployment", "recover.yaml"));
-        await release.ApplyAsync(recover.Replace("NUMBER", "2", StringComparison.Ordinal).Replace("IMAGE", "dengine:0.8.0", StringComparison.Ordinal));
+        await release.ApplyAsync(recover.Replace("NUMBER", "2", StringComparison.Ordinal).Replace("IMAGE", "dengine:0.9.0", StringComparison.Ordinal));
         await release.UntilAsync(async () => (string?)(await Api.GetAsync(release.PathOf("pods/dengine-recover")))["status"]!["phase"] == "Succeeded");
         await release.HelmAsync("install", "--set", "recoveredNode=2");
 
@@ -251,7 +251,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await release.AssertRejectedAsync("Set fullnameOverride=dengine", "upgrade", "--set", "fullnameOverride=store");
 
         await OrphanPodsAsync(release);
-        await release.HelmAsync("upgrade", "--reset-then-reuse-values", "--set", "storage.size=20Gi,image=dengine:0.8.0");
+        await release.HelmAsync("upgrade", "--reset-then-reuse-values", "--set", "storage.size=20Gi,image=dengine:0.9.0");
         Assert.Equal([2, 2, 2, 2, 2, 2], release.Kubelet.Stops.Select(stop => stop.OthersReady));
         JsonNode claim = (await Api.GetAsync(SetOf(release)))["spec"]!["volumeClaimTemplates"]![0]!;
         Assert.Equal("20Gi", (string?)claim["spec"]!["resources"]!["requests"]!["storage"]);

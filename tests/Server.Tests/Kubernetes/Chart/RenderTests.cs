@@ -38,7 +38,7 @@ public sealed class RenderTests : IDisposable
     }
 
     [TheoryWith(Helm.Program)]
-    [InlineData("image=registry:5000/dengine:0.6.0", "registry:5000/dengine:0.8.0")]
+    [InlineData("image=registry:5000/dengine:0.6.0", "registry:5000/dengine:0.9.0")]
     [InlineData("image=dengine:0.4.0,toolsImage=tools:0.6.0", "tools:0.6.0")]
     [InlineData("image=dengine:0.5.0,toolsImage=tools:custom", "tools:custom")]
     public async Task The_certificate_Job_runs_toolsImage_or_else_a_release_that_has_its_command(string values, string image) =>
