@@ -15,7 +15,7 @@ namespace DEngine.Protocol.Identity;
 public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable<FeatureLevel>
 {
     /// <summary>Gets the highest feature level that this version of DEngine can read. It increases only in versions that extend a format.</summary>
-    public static FeatureLevel Newest => Sixth;
+    public static FeatureLevel Newest => Seventh;
 
     /// <summary>Gets feature level 0.1, the first released level, which every version of DEngine supports.</summary>
     public static FeatureLevel First => new(0, 1);
@@ -47,6 +47,9 @@ public readonly record struct FeatureLevel(byte Major, byte Minor) : IComparable
     /// Gets feature level 0.8, which changes the rules for the SQL and the replies of a replicated SQLite database. There are no levels 0.6 and 0.7.
     /// </summary>
     public static FeatureLevel Sixth => new(0, 8);
+
+    /// <summary>Gets feature level 0.9, which has every change of release 0.9.0 that release 0.8.0 could not read, or would apply differently.</summary>
+    public static FeatureLevel Seventh => new(0, 9);
 
     /// <summary>Gets the value for no feature level: either every version of DEngine can read the data, or the level is unknown.</summary>
     public static FeatureLevel None => default;

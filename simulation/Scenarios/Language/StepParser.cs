@@ -416,6 +416,7 @@ internal sealed class StepParser(RunPlan plan)
         : words.Skip($"{FeatureLevel.Fourth}") ? FeatureLevel.Fourth
         : words.Skip($"{FeatureLevel.Fifth}") ? FeatureLevel.Fifth
         : words.Skip($"{FeatureLevel.Sixth}") ? FeatureLevel.Sixth
+        : words.Skip($"{FeatureLevel.Seventh}") ? FeatureLevel.Seventh
         : throw words.SyntaxError($"'{words.Peek}' is not a feature level; the levels are {FeatureLevel.First} to {FeatureLevel.Newest}");
 
     public static MessageKind? ReadKind(Words words)

@@ -7,7 +7,7 @@ namespace DEngine.Hosting.Tests.Releases;
 /// <summary>Real nodes, some of which act as a release that knows only an older feature level.</summary>
 public sealed class FeatureLevelTests
 {
-    private const string Needed = "Install DEngine 0.8";
+    private const string Needed = "Install DEngine 0.9";
 
     [Theory]
     [InlineData(1)]
@@ -34,8 +34,8 @@ public sealed class FeatureLevelTests
         await cluster.UntilLoggedAsync("node 3 runs a release that does not support");
         await RestartAsync(3, FeatureLevel.Newest);
         Assert.Equal($"{old}", await LevelAsync(cluster.Any));
-        Assert.Equal("0.8", await UpgradeAsync(cluster));
-        await EngineCluster.UntilAsync(async () => await LevelAsync(cluster.Engines[2]!) == "0.8");
+        Assert.Equal("0.9", await UpgradeAsync(cluster));
+        await EngineCluster.UntilAsync(async () => await LevelAsync(cluster.Engines[2]!) == "0.9");
 
         await cluster.StopNodeAsync(3);
         var rejection = await Assert.ThrowsAsync<InvalidDataException>(() => StartAsync(cluster, 3, old));
@@ -51,7 +51,7 @@ public sealed class FeatureLevelTests
         await using var cluster = new EngineCluster(2);
         EmbeddedEngine founder = await StartAsync(cluster, 1, FeatureLevel.Newest, FirstIsAlone);
         await founder.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
-        Assert.Equal("0.8", await LevelAsync(founder));
+        Assert.Equal("0.9", await LevelAsync(founder));
 
         await StartAsync(cluster, 2, FeatureLevel.First, SecondIsLearner);
         var rejection = await Assert.ThrowsAsync<InvalidRequestException>(() => founder.JoinMemberAsync(2, cluster.EndpointOf(2)));
@@ -66,7 +66,7 @@ public sealed class FeatureLevelTests
         await using var cluster = new EngineCluster(2, SecondIsLearner);
         EmbeddedEngine founder = await StartAsync(cluster, 1, FeatureLevel.Newest);
         await founder.Client.PutAsync("a", "1");
-        Assert.Equal("0.8", await LevelAsync(founder));
+        Assert.Equal("0.9", await LevelAsync(founder));
 
         EmbeddedEngine learner = await StartAsync(cluster, 2, FeatureLevel.First);
         await cluster.UntilLoggedAsync("[Node 1] Node 2 runs an outdated release, so it receives no entries and does not count");
@@ -106,7 +106,7 @@ public sealed class FeatureLevelTests
         if (rejection is null) await cluster.StopNodeAsync(1);
         EmbeddedEngine restored = await StartAsync(cluster, 1, FeatureLevel.Newest, FirstIsAlone);
         await restored.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
-        Assert.Equal(("0.8", "1"), (await LevelAsync(restored), (await restored.Client.GetAsync("a"))?.ValueText));
+        Assert.Equal(("0.9", "1"), (await LevelAsync(restored), (await restored.Client.GetAsync("a"))?.ValueText));
     }
 
     private static void FirstIsAlone(DEngineOptions options) => options.Cluster.InitialCluster = [options.Cluster.InitialCluster[0]];

@@ -18,7 +18,7 @@ public sealed class LevelCheckerTests
     {
         Append(new Stage(), First);
         AssertViolation("LVL", "after an entry of level 0.1", () => Append(new Stage(), Second));
-        AssertViolation("LVL", "after an entry of level 0.8", () => Append(Upgraded(), First));
+        AssertViolation("LVL", "after an entry of level 0.9", () => Append(Upgraded(), First));
     }
 
     [Fact]
@@ -26,7 +26,7 @@ public sealed class LevelCheckerTests
     {
         Append(new Stage(), Second, namesMembers: true);
         AssertViolation("LVL", "have level 0.1 in common", () => Append(new Stage(settings: "old-nodes 1"), Second, namesMembers: true));
-        AssertViolation("LVL", "after an entry of level 0.8", () => Append(Upgraded(), First, namesMembers: true));
+        AssertViolation("LVL", "after an entry of level 0.9", () => Append(Upgraded(), First, namesMembers: true));
     }
 
     [Fact]

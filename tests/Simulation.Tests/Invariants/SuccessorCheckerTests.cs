@@ -11,7 +11,7 @@ public sealed class SuccessorCheckerTests
     [Fact]
     public void A_successor_with_a_full_disk_is_a_violation_only_if_another_voter_is_healthy_and_no_operator_has_named_it()
     {
-        var stage = new Stage("wait 500ms", settings: "forming yes", election: "until n1 leads and all level 0.8");
+        var stage = new Stage("wait 500ms", settings: "forming yes", election: "until n1 leads and all level 0.9");
         (RaftNode raft, TimeSpan now) = (stage.Raft(1), stage[1].Now);
         var peers = new PeerViews(raft);
         peers.Refresh(now);

@@ -16,7 +16,7 @@ public sealed class TimeLimitCheckerTests
 {
     private readonly Stage _stage = new(
         """wait 500ms; c0 add count0 proposing SetAlarm:{"Alarm":{"Key":"a","DelayMs":10000,"Token":1}} via n1; until c0 ok; wait 50ms""",
-        settings: "forming yes, own-machine service", election: "until n1 leads and all level 0.8");
+        settings: "forming yes, own-machine service", election: "until n1 leads and all level 0.9");
 
     [Fact]
     public void A_healthy_leader_that_does_not_fire_a_timer_is_detected()
