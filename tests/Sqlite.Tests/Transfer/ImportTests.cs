@@ -171,6 +171,33 @@ public sealed class ImportTests : IDisposable
         Assert.Equal("1,tea,1", await At(cluster).SendAsync(new Sql("SELECT * FROM notes")));
     }
 
+    [Theory]
+    [InlineData("UPDATE notes SET text = upper(text)")]
+    [InlineData("UPDATE notes SET text = upper(text); CREATE INDEX by_text ON notes (text)")]
+    [InlineData("UPDATE notes SET text = upper(text); ALTER TABLE notes DROP COLUMN old")]
+    public async Task A_file_needs_a_version_if_its_schema_does_not_show_whether_the_last_migration_has_run(string migration)
+    {
+        const string First = $"{Notes}; ALTER TABLE notes ADD COLUMN old";
+        _folder.Databases["db"] = [First, migration];
+        string source = _folder.Create($"{First}; INSERT INTO notes (text) VALUES ('tea')");
+        Assert.Contains("matches both version 1", (await _folder.RejectAsync(source)).Message, StringComparison.Ordinal);
+
+        await _folder.ImportAsync([new(source) { Version = 1 }]);
+        await using EmbeddedTestCluster cluster = await _folder.StartAsync();
+        await Waiting.UntilAsync(
+            async () => await Record.ExceptionAsync(() => cluster[1].RaiseVersionAsync("db")) is null && await At(cluster).MigrateAsync() == 2);
+        Assert.Equal("TEA", await At(cluster).SendAsync(new Sql("SELECT text FROM notes")));
+    }
+
+    [Fact]
+    public async Task A_file_needs_no_version_if_it_has_what_only_the_last_migration_creates()
+    {
+        const string Last = "ALTER TABLE notes ADD COLUMN done";
+        _folder.Databases["db"] = [Notes, "UPDATE notes SET text = upper(text)", Last];
+        await _folder.ImportAsync(_folder.Create($"{Notes}; {Last}; INSERT INTO notes VALUES (1, 'TEA', 0)"));
+        Assert.Equal("1,TEA,0", await StartAndReadAsync("SELECT * FROM notes"));
+    }
+
     [Fact]
     public async Task An_export_or_a_copy_of_a_node_s_file_is_imported_and_a_migration_of_its_rows_is_not_skipped_silently()
     {

@@ -7,8 +7,8 @@ namespace Microsoft.Extensions.Hosting;
 public static class DEngineSqliteHostExtensions
 {
     /// <summary>
-    /// Imports a SQLite file into the empty data directory of the host's node, as the initial state of the application's only database. The file must have the
-    /// schema of the latest migration. See docs/guides/sqlite-import.md.
+    /// Imports a SQLite file into the empty data directory of the host's node, as the initial state of the application's only database. The file's schema must
+    /// show that it contains the latest migration. See docs/guides/sqlite-import.md.
     /// </summary>
     /// <param name="host">The host to which <c>AddDEngineSqlite</c> has added a database. It must not have been started.</param>
     /// <param name="path">The path of the file. If it has a <c>-wal</c> or <c>-journal</c> file, that must be next to it.</param>

@@ -8,8 +8,8 @@ public sealed record SqliteImportSource(string Path)
     public string? Database { get; init; }
 
     /// <summary>
-    /// Gets the version of the last migration that the file already contains, or null for the application's latest version. The migrations up to this version
-    /// never run in the new cluster. Later ones run when you raise the version.
+    /// Gets the version of the last migration that the file already contains. It can be null if the file's schema shows that this is the application's latest
+    /// migration. The migrations up to this version never run in the new cluster. Later ones run when you raise the version.
     /// </summary>
     public int? Version { get; init; }
 }

@@ -37,11 +37,10 @@ internal sealed class SchemaMatch(ImportTarget target, SqliteConnection file)
                 : "Check that it is the right file. If so, add what it lacks, or make the first migration create the file's schema.")];
         }
 
-        // The schema does not show whether a migration that changes only rows has run. An export has its version here, but other files can have any number.
-        long stated = file.SelectNumber("PRAGMA user_version");
-        if (target.Source.Version is null && stated > 0 && stated < version && Matches((int)stated))
+        // The schema does not show whether a migration that changes only rows has run.
+        if (target.Source.Version is null && FindIndistinguishableVersion(version) is > 0 and var other)
         {
-            return [$"The file matches both version {stated}, which is its user_version, and the latest version, {version}. "
+            return [$"The file matches both version {other} and the latest version, {version}, and its schema does not show which migrations it contains. "
                 + $"Set {VersionOption} to the last migration that the file already contains."];
         }
 
@@ -71,8 +70,28 @@ internal sealed class SchemaMatch(ImportTarget target, SqliteConnection file)
 
     private bool Matches(int version) => FindMissing(version, out _)?.Exists(static item => item.IsRequired) == false;
 
+    /// <summary>Returns an earlier version that the file may also be, or 0 if it has a required object that shows otherwise.</summary>
+    private int FindIndistinguishableVersion(int version)
+    {
+        // An export has its version here, but other files can have any number.
+        long stated = file.SelectNumber("PRAGMA user_version");
+        if (stated > 0 && stated < version && Matches((int)stated)) return (int)stated;
+        string[] required = [.. Migrate(version, out _)!.Where(static item => item.IsRequired).Select(static item => item.Name)];
+        return Enumerable.Range(1, version - 1).Reverse().FirstOrDefault(earlier => Migrate(earlier, out _) is { } objects
+            && !required.Except(objects.Select(static item => item.Name), _present.Comparer).Any()
+            && objects.TrueForAll(item => !item.IsRequired || _present.Contains(item.Name)));
+    }
+
     /// <returns>The objects of a version that the file lacks, without the parts of missing tables, or null if the migrations fail.</returns>
     private List<Part>? FindMissing(int version, out Exception? failure)
+    {
+        if (Migrate(version, out failure)?.FindAll(item => !_present.Contains(item.Name)) is not { } missing) return null;
+        HashSet<string?> names = new(missing.Select(static item => item.Name), StringComparer.OrdinalIgnoreCase);
+        return missing.FindAll(item => !names.Contains(item.Table));
+    }
+
+    /// <returns>The objects that the migrations up to a version create in an empty database, or null if they fail.</returns>
+    private List<Part>? Migrate(int version, out Exception? failure)
     {
         using ReplicatedDatabase database = target.Create();
         DatabaseFile empty = database.Files.Current;
@@ -87,9 +106,7 @@ internal sealed class SchemaMatch(ImportTarget target, SqliteConnection file)
         if (failure is not null) return null;
         empty.Writer.Commit();
         using SqliteConnection expected = Connections.Open(empty.Directory.DatabasePath, SqliteOpenMode.ReadOnly);
-        List<Part> missing = ReadObjects(expected).FindAll(item => !_present.Contains(item.Name));
-        HashSet<string?> names = new(missing.Select(static item => item.Name), StringComparer.OrdinalIgnoreCase);
-        return missing.FindAll(item => !names.Contains(item.Table));
+        return ReadObjects(expected);
     }
 
     /// <param name="Name">The kind and the name, as in "the column orders.note".</param>
