@@ -172,6 +172,9 @@ public sealed class QueryTests : IAsyncLifetime
         await Database.SendAsync(new Sql("INSERT INTO titles (titles, rowid, title) VALUES ('delete', 4, 'unknown')"));
         SqliteException error = await Assert.ThrowsAsync<SqliteException>(() => ReadAsync("SELECT rowid FROM titles('Emma') ORDER BY rank"));
         Assert.Equal(267, error.SqliteExtendedErrorCode);
+
+        // One node's corrupted index gives the same error, so the other nodes may have applied the command.
+        await Assert.ThrowsAsync<UnknownOutcomeException>(async () => await Database.SendAsync(new Sql("SELECT rowid FROM titles('Emma') ORDER BY rank")));
         await Database.SendAsync(new Sql("INSERT INTO titles (titles) VALUES ('rebuild')"));
         Assert.Equal("1", await ReadAsync("SELECT rowid FROM titles('Emma') ORDER BY rank"));
     }

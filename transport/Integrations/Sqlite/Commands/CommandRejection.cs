@@ -34,6 +34,9 @@ internal sealed record CommandRejection(RejectionKind Kind, long Index, string D
 
     private static readonly string NotAllowed = raw.SQLITE_AUTH.ToString(CultureInfo.InvariantCulture);
 
+    /// <summary>Gets whether the cause may be corruption on the node that has replied, which SQLite reports like an outdated FTS5 index.</summary>
+    public bool MayBeLocal => Kind == RejectionKind.Sql && int.Parse(Detail, CultureInfo.InvariantCulture) == raw.SQLITE_CORRUPT_VTAB;
+
     public static CommandRejection Of(long index, Exception failure) => failure switch
     {
         SqliteException sql => new(RejectionKind.Sql, index, sql.SqliteExtendedErrorCode.ToString(CultureInfo.InvariantCulture)),

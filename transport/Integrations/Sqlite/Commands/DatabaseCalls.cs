@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Extensions;
 using DEngine.Protocol.Messages;
 using DEngine.StateMachines;
@@ -28,6 +29,14 @@ internal static class DatabaseCalls
         catch (Exception error) when (error is DEngineException or OperationCanceledException)
         {
             // The outcome is known, and only its details are missing.
+        }
+
+        // A migration is safe to repeat, and its own check of the FTS5 indexes fails with the same code.
+        if (rejection.MayBeLocal && local?.Migration is null && !DatabaseCommand.IsMigration(command))
+        {
+            throw new UnknownOutcomeException(
+                "The command failed on the leader, because an FTS5 or R*Tree index is outdated or corrupted. If only that node's copy is corrupted, the other "
+                + "nodes have applied the command, so check its result. If the error persists, run FTS5's 'rebuild' command.", local?.Cause);
         }
 
         throw rejection.ToException(local, isMigration: command == CommandFormat.Migrate);
