@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using DEngine.Core.Persistence;
+using DEngine.Protocol.Identity;
 using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite.Tests;
@@ -45,7 +46,8 @@ public sealed class FileTests : IDisposable
         Store(schema);
         using Replica replica = Open(schema);
         replica.Snapshot();
-        await Waiting.UntilAsync(() => _warnings.Any(warning => warning.Contains("wrapped")) && !replica.Database.Files.Current.Readers.HasSnapshots);
+        await Waiting.UntilAsync(() =>
+            _warnings.Any(warning => warning.Contains("wrapped") && warning.Contains("does not match")) && !replica.Database.Files.Current.Readers.HasSnapshots);
         replica.Machine.CheckHealth();
     }
 
@@ -86,7 +88,7 @@ public sealed class FileTests : IDisposable
 
     private void Store(string schema)
     {
-        using Replica initial = new(schema), first = new(schema);
+        using Replica initial = new(schema), first = new(schema) { Level = FeatureLevel.Sixth };
         first.RestoreFrom(initial, _directory);
         first.Run("SELECT 1");
         first.Machine.Publish(1, new StateReceipt(1, new byte[] { 42 }, DeleteBefore: 0));

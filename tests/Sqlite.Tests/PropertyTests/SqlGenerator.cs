@@ -142,6 +142,7 @@ internal sealed class SqlGenerator(int seed)
     {
         < 5 => $"INSERT {Pick("", "OR REPLACE", "OR IGNORE")} INTO {Table} (a, b, c) VALUES ({Key}, {Key}, {Value})",
         < 6 => $"INSERT OR IGNORE INTO {Table} (a, b) SELECT a, b FROM {Table} ORDER BY 1, 2 LIMIT 3",
+        < 7 => $"UPDATE {Table} SET {Pick("a = a", "b = a", "a = a, b = b")}",
         < 9 => $"UPDATE {Pick("", "OR REPLACE")} {Table} SET {Column} = {Key} WHERE a = {Key}",
         _ => $"DELETE FROM {Table} WHERE {Column} = {Key}",
     }

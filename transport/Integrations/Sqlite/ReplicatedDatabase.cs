@@ -46,7 +46,7 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     protected ReplicatedDatabase(JsonSerializerOptions? json = null)
     {
         Commands = new CommandTable(json);
-        Runner = new CommandRunner(Commands);
+        Runner = new CommandRunner(Commands, Files.Warnings);
         Runner.MigrationFailed += (version, cause) => _failedMigration = (version, cause);
     }
 

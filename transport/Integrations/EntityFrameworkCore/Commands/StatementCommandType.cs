@@ -22,7 +22,7 @@ internal sealed class StatementCommandType(ListKind kind) : DatabaseCommandType(
 
     public override byte[] Run(DatabaseWriter database, object command, DatabaseContext context, FeatureLevel level)
     {
-        if (!RuleSet.Of(level).IsCurrent)
+        if (!RuleSet.Of(level).AcceptsOrdinarySql)
             throw new InvalidOperationException(
                 "EF Core needs feature level 0.8. Update every node to a release of the application that has the current DEngine packages and does not "
                 + "use the context at startup. Then run `dengine upgrade` (UpgradeAsync), and deploy this release.");

@@ -12,7 +12,7 @@ namespace DEngine.Sqlite;
 /// The initial state is an empty database, and the first command runs the migrations. They therefore always run in a log entry, with its date and random
 /// numbers.
 /// </remarks>
-internal sealed class CommandRunner(CommandTable commands)
+internal sealed class CommandRunner(CommandTable commands, DatabaseWarnings warnings)
 {
     /// <summary>Raised on the event loop with the target version, after a migration has been rolled back.</summary>
     public event Action<int, Exception>? MigrationFailed;
@@ -31,7 +31,7 @@ internal sealed class CommandRunner(CommandTable commands)
 
         using var culture = new InvariantCultureScope(isWanted: true);
         bool isMigration = name == CommandFormat.MigrateName;
-        if ((isMigration || writer.SchemaVersion == 0) && Migrate(writer, context) is { } failure) Reject(context.Index, failure, reply);
+        if ((isMigration || writer.SchemaVersion == 0) && Migrate(writer, context) is { } failure) Reject(context, failure, reply);
         else if (isMigration) Reply.WriteVersion(reply, writer.SchemaVersion);
         else Run(writer, context, name, json, reply);
     }
@@ -78,7 +78,7 @@ internal sealed class CommandRunner(CommandTable commands)
         byte[] result = [];
         Exception? failure = type.ChangesSchema ? writer.TryMigrate(context, writer.SchemaVersion, Handle) : writer.TryRun(context, type.Shrinks, Handle);
         if (failure is null) Reply.WriteResult(reply, result);
-        else Reject(context.Index, new LocalFailure(failure), reply);
+        else Reject(context, new LocalFailure(failure), reply);
 
         void Handle(DatabaseWriter database)
         {
@@ -88,9 +88,15 @@ internal sealed class CommandRunner(CommandTable commands)
         }
     }
 
-    private void Reject(long index, LocalFailure failure, IBufferWriter<byte> reply)
+    private void Reject(ApplyContext context, LocalFailure failure, IBufferWriter<byte> reply)
     {
-        Failures.Add(index, failure);
-        Reply.WriteRejection(reply, CommandRejection.Of(index, failure.Cause));
+        Failures.Add(context.Index, failure);
+        Reply.WriteRejection(reply, CommandRejection.Of(context.Index, failure.Cause));
+        if (failure.Cause is DeferredKeys.NegativeCountException && RuleSet.Of(context.Level).MayHaveAcceptedNegativeCount)
+        {
+            warnings.Report(
+                $"The command at entry {context.Index} was rolled back, because SQLite rejects it for a deferred foreign key. If the database halted at that "
+                + "entry under an earlier release, the caller may have received a successful reply. Check whether the change has to be made again.");
+        }
     }
 }

@@ -33,6 +33,10 @@ internal static class Connections
 
     public static void Run(this SqliteConnection connection, string sql) => connection.Check(raw.sqlite3_exec(connection.Handle, sql));
 
+    /// <summary>Runs SQL that writes sqlite_schema, and reloads the schema, which stays writable.</summary>
+    public static void ChangeSchema(this SqliteConnection connection, string sql) =>
+        connection.Run($"{sql}; PRAGMA writable_schema = RESET; PRAGMA writable_schema = ON");
+
     public static sqlite3_stmt Prepare(this SqliteConnection connection, string sql)
     {
         connection.Check(raw.sqlite3_prepare_v2(connection.Handle, sql, out sqlite3_stmt statement));

@@ -23,6 +23,8 @@ internal sealed class DatabaseFile : IDisposable
         if (!File.Exists(directory.DatabasePath)) throw new StorageDamagedException($"The database {directory.DatabasePath} is missing.");
         _truncator = new WalTruncator(directory, Readers, settings.MaxWalBytes, Fail, warnings);
         Writer = new WriteConnection(directory, settings, _truncator, failedAttempt);
+        foreach (string index in Writer.JsonIndexNames)
+            warnings.Report($"The index {Connections.Quote(index)} is unreliable, so add a migration that drops it. {JsonIndexes.Reason}");
     }
 
     public DatabaseDirectory Directory { get; }

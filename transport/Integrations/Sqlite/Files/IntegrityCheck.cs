@@ -29,27 +29,6 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
     private static bool MustPause(DatabaseFile file) =>
         file.Readers.IsClosed || Volumes.FileBytes(file.Directory.WalPath) > Volumes.FreeBytes(file.Directory.Path) / 4;
 
-    /// <summary>
-    /// Returns the indexes that can differ from their rows on all nodes, without any corruption. The functions that build JSON embed an argument that comes
-    /// straight from another JSON function, but quote the same text once it has been stored, so SQLite itself can compute two values for one row.
-    /// </summary>
-    private static IEnumerable<string> ReadUnreliableIndexes(SqliteConnection connection, string table)
-    {
-        List<int> generated = connection.Pragma("table_xinfo", table, static row => row.GetBoolean(6) ? row.GetInt32(0) : int.MinValue);
-        return connection.Pragma("index_list", table, static row => row.GetString(1)).Where(index =>
-            BuildsJson(index) || (BuildsJson(table) && connection.Pragma("index_xinfo", index, static row => row.GetInt32(1)).Exists(IsComputed)));
-
-        // The column ID -2 stands for an expression, which may use a generated column.
-        bool IsComputed(int column) => generated.Contains(column) || (column == -2 && generated.Exists(static id => id >= 0));
-
-        bool BuildsJson(string name) => connection
-            .Select("SELECT sql FROM sqlite_schema WHERE name = ?1 AND type <> 'trigger' AND sql IS NOT NULL", static row => row.GetString(0), name)
-            .Exists(JsonConstructor().IsMatch);
-    }
-
-    [GeneratedRegex(@"\bjsonb?_(?:array|array_insert|object|quote|insert|replace|set)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex JsonConstructor();
-
     /// <summary>Matches the problems of a row's own values. The replica comparison covers those, and all replicas may have them.</summary>
     [GeneratedRegex(@"^(?:ok$|CHECK constraint|(?:NULL|TEXT|NUMERIC|non-\w+) value in )|imprecise floating-point")]
     private static partial Regex Harmless();
@@ -94,12 +73,10 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
             connection.BeginRead();
             List<string> problems = connection.Pragma("integrity_check", table, static row => row.GetString(0))
                 .FindAll(static text => !Harmless().IsMatch(text));
-            foreach (string index in problems.Count > 0 ? ReadUnreliableIndexes(connection, table) : [])
+            foreach (string index in problems.Count > 0 ? JsonIndexes.Find(connection, table) : [])
             {
-                if (problems.RemoveAll(text => text.EndsWith($" index {index}", StringComparison.Ordinal)) == 0) continue;
-                warnings.Report(
-                    $"The index {Connections.Quote(index)} in {path} does not match its rows, which SQLite's JSON functions can cause. Add a migration that "
-                    + "drops it, or indexes the result of json_extract instead.");
+                if (problems.RemoveAll(text => text.EndsWith($" index {index}", StringComparison.Ordinal)) > 0)
+                    warnings.Report($"The index {Connections.Quote(index)} in {path} does not match its rows. {JsonIndexes.Reason}");
             }
 
             connection.Run("COMMIT");

@@ -17,6 +17,7 @@ internal sealed class SqlHandlerRunner : IDisposable
     private readonly WriteRules _rules;
     private readonly SqlFunctions _functions;
     private readonly TimeLimit _timeLimit;
+    private readonly DeferredKeys _deferredKeys;
     private readonly SqlRunner _runner;
     private readonly LegacySqlRunner _legacyRunner;
     private readonly Action<SqliteConnection>? _addFunctions;
@@ -30,6 +31,7 @@ internal sealed class SqlHandlerRunner : IDisposable
         var timeGuard = new CurrentTimeGuard(connection, own);
         (_connection, _own, _addFunctions) = (connection, own, settings.AddFunctions);
         (_rules, _functions, _timeLimit) = (new WriteRules(timeGuard), new SqlFunctions(timeGuard), new TimeLimit(settings));
+        _deferredKeys = new DeferredKeys(connection, own);
         _runner = new SqlRunner(connection, own, _rules, timeGuard, _timeLimit);
         _legacyRunner = new LegacySqlRunner(connection, own, _rules);
     }
@@ -39,6 +41,7 @@ internal sealed class SqlHandlerRunner : IDisposable
     public void Register()
     {
         _recordedRules = RuleSet.RecordedIn(_connection);
+        _deferredKeys.Register();
         _connection.Configure(raw.SQLITE_DBCONFIG_DEFENSIVE, true);
         raw.sqlite3_limit(_connection.Handle, raw.SQLITE_LIMIT_LENGTH, WriteConnection.MaxValueBytes);
         _functions.Register(_connection);
@@ -71,11 +74,12 @@ internal sealed class SqlHandlerRunner : IDisposable
             if (database.Failure is not null) return;
             _runner.VerifyCommitted();
             if (changes is not { IsEmpty: true }) CompleteSchema(changes, rules);
-            if (schemaBefore is not null) SchemaRules.VerifyChanges(_connection, schemaBefore);
+            if (schemaBefore is not null) SchemaRules.VerifyChanges(_connection, schemaBefore, rules);
             _connection.Run($"PRAGMA user_version = {version}");
         });
         _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, true);
         ClearCaches();
+        _deferredKeys.ForgetSchema();
         (_rules.Changes, _fullTextTables, _hasVirtualTables, _isFullTextStateLoaded) = (null, null, null, false);
         return failure;
     }
@@ -125,7 +129,7 @@ internal sealed class SqlHandlerRunner : IDisposable
         _timeLimit.Stop();
         failure = ThrowIfLocal(database.Failure ?? failure);
         Exception? flushFailure = scope == SqlScope.Migration || HasVirtualTables ? ThrowIfLocal(FlushVirtualTables()) : null;
-        failure ??= flushFailure ?? FindDeferredViolation();
+        failure ??= flushFailure ?? _deferredKeys.FindViolation(scope);
 
         // A rollback to the savepoint of the flush changes no data, and makes FTS5 discard what it still holds in memory.
         if (failure is not null
@@ -150,7 +154,7 @@ internal sealed class SqlHandlerRunner : IDisposable
     private void UseRules(RuleSet rules)
     {
         _rules.ActiveRules = rules;
-        if (rules.IsCurrent && !_recordedRules.IsCurrent)
+        if (rules.SnapshotsStoredColumns && !_recordedRules.SnapshotsStoredColumns)
         {
             _connection.Run(RuleSet.RecordSql);
             _recordedRules = rules;
@@ -184,12 +188,5 @@ internal sealed class SqlHandlerRunner : IDisposable
         {
             return SqliteErrors.WithPrimaryCode(failure);
         }
-    }
-
-    /// <summary>SQLite would check deferred foreign keys only at the commit, which depends on how this node batches commands.</summary>
-    private SqliteException? FindDeferredViolation()
-    {
-        _connection.Check(raw.sqlite3_db_status(_connection.Handle, raw.SQLITE_DBSTATUS_DEFERRED_FKS, out int violations, out _, 0));
-        return violations == 0 ? null : new SqliteException("A deferred foreign key is violated.", raw.SQLITE_CONSTRAINT, raw.SQLITE_CONSTRAINT_FOREIGNKEY);
     }
 }

@@ -58,6 +58,7 @@ internal sealed class WriteConnection : IDisposable
                 throw SqliteErrors.Corrupted(path, "it has no table of receipts.");
             SchemaVersion = (int)_connection.SelectNumber("PRAGMA user_version");
             CanShrink = _connection.SelectNumber("PRAGMA auto_vacuum") != 0;
+            JsonIndexNames = JsonIndexes.Find(_connection);
             Space.OnCommitted(CurrentBytes);
             Space.TrimWal();
             _handlers.Register();
@@ -78,6 +79,9 @@ internal sealed class WriteConnection : IDisposable
 
     /// <summary>Gets whether the file can release its free pages, which one of release 0.7.0 cannot.</summary>
     public bool CanShrink { get; }
+
+    /// <summary>Gets the names of the <see cref="JsonIndexes"/>, which only a migration below feature level 0.9 can have created.</summary>
+    public List<string> JsonIndexNames { get; private set; }
 
     public SpaceGuard Space { get; }
 
@@ -104,7 +108,7 @@ internal sealed class WriteConnection : IDisposable
     public Exception? TryMigrate(ApplyContext context, int version, Action<DatabaseWriter> migrate)
     {
         Exception? failure = Apply(context, shrinks: false, migrate, version);
-        if (failure is null) SchemaVersion = version;
+        if (failure is null) (SchemaVersion, JsonIndexNames) = (version, RunWithRollbackOnFailure(() => JsonIndexes.Find(_connection)));
         return failure;
     }
 
@@ -254,6 +258,27 @@ internal sealed class WriteConnection : IDisposable
         if (local is DiskFullException && !Space.IsCauseOf(sql)) (local, directory) = (SqliteErrors.TemporaryDirectoryFull(sql), Volumes.TemporaryDirectory);
         RollBack();
         if (local is DiskFullException full) _failedAttempt.Record(index, full, directory);
-        throw local;
+        throw local is StorageDamagedException && index > 0 && JsonIndexNames.Count > 0 ? RepairJsonIndexes(sql) : local;
+    }
+
+    /// <summary>
+    /// Rebuilds the indexes in which SQLite can find corruption on every node. Corruption would make the replica wait for a peer's state. After the returned
+    /// exception, the engine also tries the command again, and lets an operator skip it.
+    /// </summary>
+    private IOException RepairJsonIndexes(SqliteException cause)
+    {
+        foreach (string index in JsonIndexNames)
+        {
+            try
+            {
+                Write(() => _connection.Run($"REINDEX main.{Connections.Quote(index)}"));
+            }
+            catch (IOException failure) when (failure is not StorageDamagedException)
+            {
+                // The rows have equal keys in a unique index, or the disk is full.
+            }
+        }
+
+        return new IOException($"The index {string.Join(" or ", JsonIndexNames)} does not match its rows. Add a migration that drops it.", cause);
     }
 }

@@ -50,7 +50,7 @@ internal static class RowidLimit
     /// <summary>Gives a connection that has run a migration the same triggers as a new one. A new column may have hidden the name of the rowid.</summary>
     public static void RenewTriggers(SqliteConnection connection)
     {
-        foreach (string trigger in connection.Select("SELECT name FROM temp.sqlite_schema", static row => row.GetString(0)))
+        foreach (string trigger in connection.Select("SELECT name FROM temp.sqlite_schema WHERE type = 'trigger'", static row => row.GetString(0)))
             connection.Run($"DROP TRIGGER temp.{Connections.Quote(trigger)}");
         AddTriggers(connection);
     }

@@ -40,6 +40,22 @@ internal sealed record SchemaObject(string Type, string Name, string Table, stri
         return calls;
     }
 
+    /// <summary>Returns the generated columns of a table.</summary>
+    public List<(string Name, SqlToken[] Expression)> ReadGeneratedColumns()
+    {
+        List<(string Name, SqlToken[] Expression)> columns = [];
+        foreach (SqlToken[] column in ReadArguments([.. SqlTokenizer.Read(Sql).SkipWhile(static token => !token.Is('(')).Skip(1)]))
+        {
+            for (int i = 2; i < column.Length; i++)
+            {
+                if (column[i].Is('(') && column[i - 1].Is("AS") && ReadArguments(column.AsSpan(i + 1)) is [var expression])
+                    columns.Add((column[0].Value, expression));
+            }
+        }
+
+        return columns;
+    }
+
     private static SchemaObject Read(SqliteDataReader row) => new(row.GetString(0), row.GetString(1), row.GetString(2), row.GetString(3), row.GetBoolean(4));
 
     private static void AddCalls(List<FunctionCall> calls, ReadOnlySpan<SqlToken> tokens, bool isRepeatable)

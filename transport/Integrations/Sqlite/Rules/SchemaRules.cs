@@ -1,3 +1,4 @@
+using DEngine.Protocol.Identity;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -14,18 +15,18 @@ internal static class SchemaRules
         ["no such function", "unknown function", "no such collation", "no such tokenizer", "should this be a string literal"];
 
     /// <summary>Returns every reason that the schema cannot be replicated, each as a message for the developer. The connection can be read-only.</summary>
-    public static List<string> FindProblems(SqliteConnection connection) => FindProblems(SchemaObject.ReadAll(connection));
+    public static List<string> FindProblems(SqliteConnection connection) => FindProblems(SchemaObject.ReadAll(connection), RuleSet.Of(FeatureLevel.Newest));
 
     /// <summary>Rejects a migration that has added a problem. One that an earlier release has accepted does not block later migrations.</summary>
     /// <exception cref="SqliteException">The migration must be rolled back.</exception>
-    public static void VerifyChanges(SqliteConnection connection, List<SchemaObject> before)
+    public static void VerifyChanges(SqliteConnection connection, List<SchemaObject> before, RuleSet ruleSet)
     {
         List<SchemaObject> after = SchemaObject.ReadAll(connection);
-        if (after.SequenceEqual(before) || FindProblems(after) is not [_, ..] problems) return;
-        if (problems.Except(FindProblems(before)).ToList() is [_, ..] added) throw WriteRules.Reject(string.Join(' ', added));
+        if (after.SequenceEqual(before) || FindProblems(after, ruleSet) is not [_, ..] problems) return;
+        if (problems.Except(FindProblems(before, ruleSet)).ToList() is [_, ..] added) throw WriteRules.Reject(string.Join(' ', added));
     }
 
-    private static List<string> FindProblems(List<SchemaObject> schema)
+    private static List<string> FindProblems(List<SchemaObject> schema, RuleSet ruleSet)
     {
         List<string> problems = [.. schema.SelectMany(item => FindInText(item).Select(problem => Describe(item, problem)))];
 
@@ -42,8 +43,10 @@ internal static class SchemaRules
             else Fail(item, error);
         }
 
+        if (ruleSet.RejectsJsonIndexes)
+            problems.AddRange(JsonIndexes.Find(copy).Select(static index => $"The index {index} is not supported: {JsonIndexes.Reason}"));
         using var own = new OwnStatements(copy);
-        var rules = new WriteRules(new CurrentTimeGuard(copy, own)) { ActiveRules = new RuleSet(IsCurrent: true) };
+        var rules = new WriteRules(new CurrentTimeGuard(copy, own)) { ActiveRules = ruleSet };
         rules.Register(copy);
         HashSet<string> withTriggers = new(created.Where(static item => item.Type == "trigger").Select(static item => item.Table), failed.Comparer);
         foreach (SchemaObject item in created.Where(item => item.Type == "table" || (item.Type == "view" && withTriggers.Contains(item.Name))))

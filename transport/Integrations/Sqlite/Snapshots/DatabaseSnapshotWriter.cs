@@ -110,7 +110,7 @@ internal sealed class DatabaseSnapshotWriter : IStateCapture
         {
             yield return Statement($"PRAGMA user_version = {version}");
             var rules = RuleSet.RecordedIn(_connection);
-            if (rules.IsCurrent) yield return Statement(RuleSet.RecordSql);
+            if (rules.SnapshotsStoredColumns) yield return Statement(RuleSet.RecordSql);
             foreach (SnapshotRecordKind record in WriteSchema(_connection)) yield return record;
             foreach (TableLayout table in TableLayout.ReadAll(_connection))
             {

@@ -42,14 +42,17 @@ internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.
             connection.Pragma("table_xinfo", table, static row => new Column(row.GetString(1), row.GetString(2), (ColumnKind)row.GetInt32(6)));
 
         // Given the name of a table, index_xinfo returns rows only for a WITHOUT ROWID table. Its columns are seqno, cid, name, desc, coll and key.
-        string[] key = [.. connection.Pragma("index_xinfo", table, static row => !row.GetBoolean(5) ? null
-            : $"{Connections.Quote(row.GetString(2))} COLLATE {Connections.Quote(row.GetString(4))}{(row.GetBoolean(3) ? " DESC" : "")}").OfType<string>()];
+        string[] key = [.. connection.Pragma("index_xinfo", table, static row => row.GetBoolean(5) ? TermOf(row) : null).OfType<string>()];
         if (key.Length > 0) return new TableLayout(table, null, columns, key);
 
         string rowid = Array.Find(["_rowid_", "rowid", "oid"], name => !columns.Exists(column => name.Equals(column.Name, StringComparison.OrdinalIgnoreCase)))
             ?? throw WriteRules.Reject($"The table {table} has columns named rowid, _rowid_ and oid, so a snapshot cannot read its rowids. Rename one.");
         return new TableLayout(table, rowid, columns, [rowid]);
     }
+
+    /// <summary>Returns the term for ORDER BY or CREATE INDEX that a row of index_xinfo describes.</summary>
+    public static string TermOf(SqliteDataReader row) =>
+        $"{Connections.Quote(row.GetString(2))} COLLATE {Connections.Quote(row.GetString(4))}{(row.GetBoolean(3) ? " DESC" : "")}";
 
     /// <summary>Returns the columns whose values a snapshot contains, after the rowid.</summary>
     public List<Column> SnapshotColumns(bool withStoredColumns) =>

@@ -6,9 +6,10 @@ namespace DEngine.Sqlite;
 
 /// <summary>Inserts the rows of one table of a snapshot, with exactly the values that they had.</summary>
 /// <remarks>
-/// A plain INSERT cannot do that in two cases. It computes stored generated columns again, and JSON functions can then give another result than they did for
-/// the original statement. And it converts 1.0 to 1 in a numeric column, where CREATE TABLE AS can have stored 1.0. Such rows go through an alias: a second
-/// entry in the schema, for the same B-tree, whose columns have no types and no expressions. The table's indexes are rebuilt afterward.
+/// A plain INSERT cannot do that in three cases. It computes stored generated columns again, and JSON functions can then give another result than they did for
+/// the original statement. For the same reason, it can find that a row violates a constraint. And it converts 1.0 to 1 in a numeric column, where CREATE TABLE
+/// AS can have stored 1.0. Such rows go through an alias: a second entry in the schema, for the same B-tree, whose columns have no types, expressions or
+/// constraints. The table's indexes are rebuilt afterward.
 /// </remarks>
 internal sealed partial class TableLoader : IDisposable
 {
@@ -30,7 +31,11 @@ internal sealed partial class TableLoader : IDisposable
         _prefersIntegers = !hasAllValues ? []
             : [.. table.Rowid is null ? [] : (bool[])[false],
                 .. table.SnapshotColumns(withStoredColumns: true).Select(static column => column.PrefersIntegers)];
-        _insert = hasAllValues && sql != table.InsertSql(withStoredColumns: false) ? PrepareAlias() : connection.Prepare(sql);
+
+        // The table's own conflict clause could replace or ignore a row.
+        _insert = hasAllValues && sql != table.InsertSql(withStoredColumns: false)
+            ? PrepareAlias()
+            : connection.Prepare($"INSERT OR FAIL{sql["INSERT".Length..]}");
     }
 
     /// <returns>Null unless the statement of a snapshot inserts the rows of a table.</returns>
@@ -41,18 +46,11 @@ internal sealed partial class TableLoader : IDisposable
     public void Insert(BinaryReader row)
     {
         long start = row.BaseStream.Position;
-        for (int i = 0, count = raw.sqlite3_bind_parameter_count(_insert); i < count; i++)
-        {
-            bool isWholeReal = DatabaseSnapshotFormat.BindValue(row, _connection, _insert, i + 1);
-            if (!isWholeReal || _usesAlias || !_prefersIntegers.ElementAtOrDefault(i)) continue;
-            _insert.Dispose();
-            _insert = PrepareAlias();
-            row.BaseStream.Position = start;
-            Insert(row);
-            return;
-        }
-
-        _connection.Run(_insert);
+        if (TryInsert(row)) return;
+        _insert.Dispose();
+        _insert = PrepareAlias();
+        row.BaseStream.Position = start;
+        Insert(row);
     }
 
     /// <summary>Called after the last row.</summary>
@@ -60,8 +58,8 @@ internal sealed partial class TableLoader : IDisposable
     {
         _insert.Dispose();
         if (!_usesAlias) return;
-        ChangeSchema($"DELETE FROM sqlite_schema WHERE name = '{Alias}'");
-        _connection.Run($"REINDEX main.{Connections.Quote(_table.Name)}");
+        _connection.ChangeSchema($"DELETE FROM sqlite_schema WHERE name = '{Alias}'");
+        IndexBuilder.Rebuild(_connection, _table);
     }
 
     public void Dispose() => _insert.Dispose();
@@ -71,19 +69,38 @@ internal sealed partial class TableLoader : IDisposable
 
     private static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 
+    /// <returns>False if the row needs the alias. SQLite checks all constraints before it writes anything, so the table is then unchanged.</returns>
+    private bool TryInsert(BinaryReader row)
+    {
+        bool hasAlternative = !_usesAlias && _prefersIntegers.Length > 0;
+        for (int i = 0, count = raw.sqlite3_bind_parameter_count(_insert); i < count; i++)
+        {
+            bool isWholeReal = DatabaseSnapshotFormat.BindValue(row, _connection, _insert, i + 1);
+            if (isWholeReal && hasAlternative && _prefersIntegers[i]) return false;
+        }
+
+        try
+        {
+            _connection.Run(_insert);
+            return true;
+        }
+        catch (SqliteException failure) when (hasAlternative && SqliteErrors.IsSameOnEveryNode(failure))
+        {
+            return false;
+        }
+    }
+
     private sqlite3_stmt PrepareAlias()
     {
         string columns = string.Join(", ", _table.SnapshotColumns(withStoredColumns: true).Select(static column => column.QuotedName));
         string sql = _table.Rowid is null
             ? $"CREATE TABLE {Alias} ({columns}, PRIMARY KEY ({string.Join(", ", _table.Order)})) WITHOUT ROWID"
             : $"CREATE TABLE {Alias} ({columns})";
-        ChangeSchema($"""
+        _connection.ChangeSchema($"""
             INSERT INTO sqlite_schema SELECT type, '{Alias}', '{Alias}', rootpage, {Literal(sql)}
             FROM sqlite_schema WHERE type = 'table' AND name = {Literal(_table.Name)}
             """);
         _usesAlias = true;
         return _connection.Prepare((_table with { Name = Alias }).InsertSql(withStoredColumns: true));
     }
-
-    private void ChangeSchema(string sql) => _connection.Run($"{sql}; PRAGMA writable_schema = RESET; PRAGMA writable_schema = ON");
 }

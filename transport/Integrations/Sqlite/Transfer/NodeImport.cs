@@ -68,7 +68,7 @@ internal static class NodeImport
             using var store = new ImportedStore(sourceRevision: 1, scratch)
             {
                 Machines = files.ConvertAll(static file => file.Capture()),
-                Level = FeatureLevel.Sixth,
+                Level = FeatureLevel.Seventh,
             };
             store.Write(bytes =>
             {

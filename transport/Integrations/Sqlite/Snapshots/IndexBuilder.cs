@@ -1,0 +1,48 @@
+using Microsoft.Data.Sqlite;
+
+namespace DEngine.Sqlite;
+
+/// <summary>Builds the indexes of a table whose rows were loaded without them.</summary>
+/// <remarks>
+/// Rows that a unique index has accepted can have equal keys when those are computed again (see <see cref="JsonIndexes"/>), and REINDEX would then fail. So
+/// an index that is not unique is built instead, and the two exchange their B-trees. Every row is kept, and the index still rejects new duplicates.
+/// </remarks>
+internal static class IndexBuilder
+{
+    /// <summary>Applications cannot use the prefix.</summary>
+    private const string Twin = "sqlite_dengine_twin";
+
+    /// <summary>Requires a connection on which the schema is writable.</summary>
+    public static void Rebuild(SqliteConnection connection, TableLayout table)
+    {
+        foreach ((string index, bool isUnique, string origin) in connection.Pragma(
+            "index_list", table.Name, static row => (row.GetString(1), row.GetBoolean(2), row.GetString(3))))
+        {
+            // A primary key has only stored values, and in a WITHOUT ROWID table it is the table itself.
+            if (!isUnique || origin == "pk")
+            {
+                connection.Run($"REINDEX main.{Connections.Quote(index)}");
+                continue;
+            }
+
+            connection.Run($"CREATE INDEX {Twin} ON {Connections.Quote(table.Name)} {ReadKey(connection, table.Name, index)}");
+            long own = RootPageOf(connection, index), twin = RootPageOf(connection, Twin);
+            connection.ChangeSchema($"UPDATE sqlite_schema SET rootpage = {own + twin} - rootpage WHERE type = 'index' AND rootpage IN ({own}, {twin})");
+            connection.Run($"DROP INDEX {Twin}");
+        }
+    }
+
+    private static long RootPageOf(SqliteConnection connection, string index) =>
+        connection.Select("SELECT rootpage FROM sqlite_schema WHERE type = 'index' AND name = ?1", static row => row.GetInt64(0), index)[0];
+
+    /// <summary>Returns what follows the table's name in CREATE INDEX.</summary>
+    private static string ReadKey(SqliteConnection connection, string table, string index)
+    {
+        if (SchemaObject.ReadAll(connection, table).Find(item => item.Type == "index" && item.Name == index) is { } declared)
+            return declared.Sql[SqlTokenizer.Read(declared.Sql).First(static token => token.Is('(')).Start..];
+
+        // The index of a constraint has no SQL. Its columns include the primary key of a WITHOUT ROWID table, and only the rowid has no name.
+        List<string?> terms = connection.Pragma("index_xinfo", index, static row => row.IsDBNull(2) ? null : TableLayout.TermOf(row));
+        return $"({string.Join(", ", terms.OfType<string>())})";
+    }
+}
