@@ -109,6 +109,30 @@ public sealed class ParameterTests : IDisposable
         Assert.Equal(8, Run(db => db.Execute("UPDATE t SET v = ? RETURNING id; SELECT 1; DELETE FROM t WHERE id > ?; ANALYZE", 1, 4)));
     }
 
+    [Theory]
+    [InlineData("'tea'")]
+    [InlineData("''")]
+    [InlineData("'12 cups'")]
+    [InlineData("'NaN'")]
+    [InlineData("x'01'")]
+    public void A_scalar_that_is_not_a_number_fails_the_command_if_a_number_is_expected(string value)
+    {
+        string sql = $"UPDATE t SET v = 1; SELECT {value}";
+        Func<DatabaseWriter, object?>[] reads =
+            [db => db.ExecuteScalar<long>(sql), db => db.ExecuteScalar<int?>(sql), db => db.ExecuteScalar<double>(sql), db => db.ExecuteScalar<bool>(sql)];
+        Assert.All(reads, read => Assert.Equal("InvalidCastException", Assert.Throws<ApplyFailedException>(() => Run(read)).ExceptionType));
+        Assert.Equal("0", _replica.Run("SELECT count(v) FROM t"));
+    }
+
+    [Fact]
+    public void A_scalar_can_be_a_number_that_is_stored_as_text_and_an_entry_of_the_previous_level_reads_other_text_as_0()
+    {
+        Assert.Equal((-12, 1500), Run(db => (db.ExecuteScalar<long>("SELECT '-12'"), db.ExecuteScalar<double>("SELECT '1.5e3'"))));
+        Assert.Throws<ApplyFailedException>(() => Run(db => db.ExecuteScalar<long>("SELECT '1e3'")));
+        _replica.Level = Protocol.Identity.FeatureLevel.Sixth;
+        Assert.Equal(0, Run(db => db.ExecuteScalar<long>("SELECT 'tea'")));
+    }
+
     [Fact]
     public void A_scalar_can_be_an_enum_that_is_stored_as_a_number_or_a_name()
     {

@@ -48,6 +48,7 @@ public sealed class DatabaseWriter
     /// Runs one or more SQL statements, and returns the first column of the first row, or the default value of <typeparamref name="T"/> if that is NULL or
     /// there is no row. Use it with <c>RETURNING</c> to get the ID of a new row.
     /// </summary>
+    /// <exception cref="InvalidCastException"><typeparamref name="T"/> is a numeric type, and the value is not a number.</exception>
     /// <inheritdoc cref="Execute" path="/param"/>
     public T? ExecuteScalar<T>(string sql, params object?[] parameters)
     {

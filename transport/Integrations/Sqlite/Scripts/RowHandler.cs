@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -26,6 +27,14 @@ internal abstract class RowHandler
     {
         private static readonly Type? EnumType = (Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T)) is { IsEnum: true } type ? type : null;
 
+        /// <summary>The text that SQLite converts to the type without ignoring a part of it, or null if the type is not one that SQLite converts to.</summary>
+        private static readonly NumberStyles? NumberStyle = Type.GetTypeCode(Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T)) switch
+        {
+            TypeCode.Single or TypeCode.Double => NumberStyles.Float,
+            TypeCode.Boolean or (>= TypeCode.SByte and <= TypeCode.UInt64) when EnumType is null => NumberStyles.Integer | NumberStyles.AllowDecimalPoint,
+            _ => null,
+        };
+
         private bool _hasRow;
 
         public T? Value { get; private set; }
@@ -34,6 +43,7 @@ internal abstract class RowHandler
 
         public override void Read(SqliteDataReader row)
         {
+            if (!_hasRow) VerifyNumber(row.Handle!);
             if (!_hasRow && !row.IsDBNull(0)) Value = EnumType is not null && rules.ConvertsEnums ? (T)ReadEnum(row, EnumType) : row.GetFieldValue<T>(0);
             _hasRow = true;
         }
@@ -41,6 +51,7 @@ internal abstract class RowHandler
         public override void Read(sqlite3_stmt row)
         {
             if (_hasRow) return;
+            VerifyNumber(row);
             long number = raw.sqlite3_column_int64(row, 0);
             Value = typeof(T) == typeof(long) ? (T)(object)number : (T)(object)checked((int)number);
             _hasRow = true;
@@ -49,5 +60,17 @@ internal abstract class RowHandler
         /// <summary>Microsoft.Data.Sqlite would read the name of a member as 0, and cannot return a nullable enum.</summary>
         private static object ReadEnum(SqliteDataReader row, Type type) =>
             row.GetValue(0) is string name ? Enum.Parse(type, name, ignoreCase: true) : Enum.ToObject(type, row.GetInt64(0));
+
+        private void VerifyNumber(sqlite3_stmt row)
+        {
+            if (!rules.VerifiesNumbers || NumberStyle is not { } style || raw.sqlite3_column_type(row, 0) is not (raw.SQLITE_TEXT or raw.SQLITE_BLOB)) return;
+
+            // Asking for the bytes of a text does not change its type. .NET also parses "NaN" and "Infinity", which SQLite reads as 0.
+            if (raw.sqlite3_column_type(row, 0) == raw.SQLITE_TEXT
+                && double.TryParse(raw.sqlite3_column_blob(row, 0), style, CultureInfo.InvariantCulture, out double number) && double.IsFinite(number)) return;
+            throw new InvalidCastException(
+                $"ExecuteScalar cannot convert the value to {(Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T)).Name}, because it is a blob, or text that is "
+                + "not such a number. Read it as another type, or use CAST in the SQL.");
+        }
     }
 }
