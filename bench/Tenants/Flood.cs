@@ -63,7 +63,7 @@ internal static class Flood
     /// </summary>
     private static async Task LeakAsync(string endpoint, string token, int connections)
     {
-        byte[] request = Encoding.ASCII.GetBytes($"GET /get?key={User}/0 HTTP/1.1\r\nHost: node\r\nAuthorization: Bearer {token}\r\n\r\n");
+        byte[] request = Encoding.ASCII.GetBytes($"GET /get?key={User}/0 HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {token}\r\n\r\n");
         for (Queue<Socket> held = new(); ;)
         {
             if (held.Count >= connections)

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
+using DEngine.Tls;
 
 namespace DEngine;
 
@@ -38,6 +39,8 @@ internal sealed class ConnectionString
         new(nameof(DEngineClientOptions.User), "a user name", (o, text) => text.Length > 0 ? o with { User = text } : null),
         new(nameof(DEngineClientOptions.Password), "any text", (o, text) => o with { Password = text }),
         new("EscapedPassword", "URL-encoded text", (o, text) => o with { Password = Uri.UnescapeDataString(text) }),
+        new(nameof(DEngineClientOptions.Secret), ClusterSecret.Allowed, (o, text) => ClusterSecret.FindFault(text) is null ? o with { Secret = text } : null),
+        new(nameof(DEngineClientOptions.SecretPath), "a path", (o, text) => text.Length > 0 ? o with { SecretPath = text } : null, "secretFile"),
         new(nameof(DEngineClientOptions.UseTls), "true or false", (o, text) => bool.TryParse(text, out bool on) ? o with { UseTls = on } : null, "tls", "ssl"),
         new(nameof(DEngineClientOptions.CertificateAuthorityPath), "a path",
             (o, text) => text.Length > 0 ? o with { CertificateAuthorityPath = text } : null, "cacert"),
@@ -85,8 +88,9 @@ internal sealed class ConnectionString
         return isRead;
     }
 
-    /// <summary>Whether one of the endpoints is an https URL.</summary>
-    public static bool AsksForTls(string endpoints) => Split(endpoints).Any(endpoint => endpoint.StartsWith(TlsScheme, StringComparison.OrdinalIgnoreCase));
+    /// <summary>Whether a connection string asks for TLS, with an https URL or with an option.</summary>
+    public static bool AsksForTls(string text) => Split(text).Any(part =>
+        AsOption(part) is var (name, value) ? AsksForTls(name, value) : part.StartsWith(TlsScheme, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Whether a connection string explicitly asks for clear text, with an http URL or with an option.</summary>
     public static bool DeclinesTls(string text) => Split(text).Any(part =>
@@ -122,24 +126,30 @@ internal sealed class ConnectionString
     /// <param name="skipsEndpoints">Whether to take only the options, because other endpoints replace these.</param>
     public void Add(string text, string place, bool skipsEndpoints = false)
     {
-        bool followsPassword = false;
+        string? errorAfterCredential = null;
         foreach (string part in Split(text))
         {
-            (int errors, string? password) = (_errors.Count, _options.Password);
+            int errors = _errors.Count;
             if (AsOption(part) is var (name, value))
                 Set(name, value, place);
             else if (!skipsEndpoints)
                 AddEndpoint(part, place);
 
-            // Text after a password may be the rest of the password, so keep it out of the error.
-            if (followsPassword && _errors.Count > errors)
+            // Text after a password or a secret may be the rest of it, so keep it out of the error.
+            if (errorAfterCredential is not null && _errors.Count > errors)
             {
                 _errors.RemoveAt(errors);
-                Report(place, "found invalid text after the password, which cannot contain ',' or ';' here, allowed: endpoints and options; "
-                    + "write these characters as %2C and %3B in escapedPassword=, or set DEngineClientOptions.Password");
+                Report(place, errorAfterCredential);
             }
 
-            followsPassword |= _options.Password != password;
+            errorAfterCredential = Find(AsOption(part)?.Name ?? "")?.Name switch
+            {
+                nameof(DEngineClientOptions.Password) or "EscapedPassword" =>
+                    "found invalid text after the password, which cannot contain ',' or ';' here, allowed: endpoints and options; "
+                    + "write these characters as %2C and %3B in escapedPassword=, or set DEngineClientOptions.Password",
+                nameof(DEngineClientOptions.Secret) => "found invalid text after the secret, allowed: endpoints and options; separate two secrets with a space",
+                _ => errorAfterCredential,
+            };
         }
     }
 
@@ -153,6 +163,8 @@ internal sealed class ConnectionString
             Report(place, $"found the unknown option {Quote(name)}, allowed: {string.Join(", ", Known.Select(known => known.Name))}");
         else if (option.Apply(_options, option.Name == nameof(DEngineClientOptions.Password) ? value.TrimEnd('\r', '\n') : value.Trim()) is { } changed)
             _options = changed;
+        else if (option.Name == nameof(DEngineClientOptions.Secret))
+            Report(place, $"found {ClusterSecret.FindFault(value)}, allowed: {option.Allowed}");
         else
             Report(place, $"found {name}={Quote(value)}, allowed: {option.Allowed}");
     }
@@ -181,6 +193,14 @@ internal sealed class ConnectionString
     }
 
     private void Report(string place, string error) => _errors.Add(place.Length == 0 ? error : $"{place}: {error}");
+
+    private static bool AsksForTls(string name, string value) => Find(name)?.Name switch
+    {
+        nameof(DEngineClientOptions.UseTls) => !DeclinesTls(name, value),
+        nameof(DEngineClientOptions.Secret) or nameof(DEngineClientOptions.SecretPath)
+            or nameof(DEngineClientOptions.CertificateAuthorityPath) or nameof(DEngineClientOptions.CertificatePath) => true,
+        _ => false,
+    };
 
     private static Option? Find(string name)
     {

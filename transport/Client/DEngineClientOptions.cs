@@ -67,7 +67,16 @@ public sealed record DEngineClientOptions
     /// </summary>
     public TimeSpan SilenceTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
-    /// <summary>Gets whether all connections use TLS. The default is false. An https endpoint or any certificate option also enables TLS.</summary>
+    /// <summary>
+    /// Gets the cluster's secret (<c>cluster.secret</c>), which enables mutual TLS. While the secret is being changed, list both, separated by a space. If no
+    /// secret and no certificate option is set, the client reads the DENGINE_SECRET environment variable. <see cref="ToString"/> omits the secret.
+    /// </summary>
+    public string? Secret { get; init; }
+
+    /// <summary>Gets the path of a file that contains the <see cref="Secret"/>. Each new connection uses the current contents of the file.</summary>
+    public string? SecretPath { get; init; }
+
+    /// <summary>Gets whether all connections use TLS. The default is false. An https endpoint, a secret or any certificate option also enables TLS.</summary>
     public bool UseTls { get; init; }
 
     /// <summary>
@@ -110,13 +119,19 @@ public sealed record DEngineClientOptions
     public override string ToString() => $"{string.Join(',', Endpoints)}{(User is null ? "" : $",user={User}")}";
 
     /// <summary>Loads the TLS settings, or returns null if connections use clear text.</summary>
-    /// <exception cref="ArgumentException">Both certificate objects and certificate paths are set.</exception>
-    /// <exception cref="IOException">A certificate or key file cannot be loaded.</exception>
-    internal TlsDialing? LoadTls()
+    /// <param name="variable">Reads an environment variable, or is null to use this process's.</param>
+    /// <exception cref="ArgumentException">More than one source of certificates is set.</exception>
+    /// <exception cref="IOException">A file cannot be loaded, or the secret is invalid.</exception>
+    internal TlsDialing? LoadTls(Func<string, string?>? variable = null)
     {
         bool hasFiles = (CertificateAuthorityPath ?? CertificatePath ?? PrivateKeyPath ?? PrivateKeyPasswordPath) is not null;
-        if (Certificates is not null)
-            return hasFiles ? throw new ArgumentException($"Set either {nameof(Certificates)} or certificate paths, not both.") : new TlsDialing(Certificates);
+        if (((bool[])[hasFiles, Certificates is not null, Secret is not null, SecretPath is not null]).Count(true) > 1)
+            throw new ArgumentException($"Set only one of {nameof(Secret)}, {nameof(SecretPath)}, {nameof(Certificates)} and the certificate paths.");
+        if (Certificates is not null) return new TlsDialing(Certificates);
+        if (Secret is not null) return new TlsDialing(TlsCertificates.FromSecret(Secret, nameof(Secret)));
+        if (SecretPath is not null) return new TlsDialing(TlsCertificates.FromSecretFile(SecretPath));
+        if (!hasFiles && (variable ?? Environment.GetEnvironmentVariable)(ClusterSecret.Variable) is { Length: > 0 } secret)
+            return new TlsDialing(TlsCertificates.FromSecret(secret, ClusterSecret.Variable));
         return UseTls || hasFiles || Endpoints.Any(ConnectionString.AsksForTls)
             ? new TlsDialing(TlsCertificates.FromFiles(CertificateAuthorityPath, CertificatePath, PrivateKeyPath, PrivateKeyPasswordPath))
             : null;

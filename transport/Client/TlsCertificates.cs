@@ -10,7 +10,9 @@ namespace DEngine;
 public sealed class TlsCertificates
 {
     private readonly Lock _gate = new();
-    private CertificateFiles? _files;
+
+    /// <summary>Loads the files, and returns the same set while they are unchanged. It is null if the certificates do not come from files.</summary>
+    private Func<CertificateSet>? _load;
     private volatile CertificateSet _current;
 
     /// <summary>The newest certificate set. It is also the current set, unless a node's reload validator has rejected it.</summary>
@@ -29,11 +31,10 @@ public sealed class TlsCertificates
     public TlsCertificates(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates = null) =>
         _current = _newest = CertificateSet.Of(certificate, authorities, intermediates);
 
-    private TlsCertificates(CertificateFiles files)
-    {
-        _files = files;
-        _current = _newest = files.Load();
-    }
+    internal TlsCertificates(CertificateSet set) => _current = _newest = set;
+
+    private TlsCertificates(Func<CertificateSet> load)
+        : this(load()) => _load = load;
 
     /// <summary>Returns the reason why a node will not switch from the current set to the next one, or null if it will.</summary>
     internal delegate string? ReloadValidator(CertificateSet present, CertificateSet next);
@@ -73,7 +74,25 @@ public sealed class TlsCertificates
         string? authorityPath, string? certificatePath, string? privateKeyPath, string? passwordPath, Func<string, string?> variable) =>
         certificatePath is null && privateKeyPath is not null ? throw new IOException($"the private key {privateKeyPath} is given without its certificate")
         : certificatePath is null && passwordPath is not null ? throw new IOException("a key password file is given without a certificate")
-        : new TlsCertificates(new CertificateFiles(authorityPath, certificatePath, privateKeyPath, passwordPath, variable(KeyPassword.Variable)));
+        : new TlsCertificates(new CertificateFiles(authorityPath, certificatePath, privateKeyPath, passwordPath, variable(KeyPassword.Variable)).Load);
+
+    /// <summary>Derives a client's certificates from the cluster secret.</summary>
+    /// <inheritdoc cref="ClusterSecret.Parse"/>
+    internal static TlsCertificates FromSecret(string text, string source) => new(ClusterSecret.Parse(text, source).Issue([]));
+
+    /// <summary>Derives a client's certificates from the cluster secret in a file, and derives them again when the file changes.</summary>
+    /// <exception cref="IOException">The file cannot be read, or contains no valid secret.</exception>
+    internal static TlsCertificates FromSecretFile(string path)
+    {
+        (string Text, CertificateSet Set)? loaded = null;
+        string file = path.Length > 0 ? Path.GetFullPath(path) : path;
+        return new(() =>
+        {
+            string text = ClusterSecret.ReadFile(file);
+            if (loaded?.Text != text) loaded = (text, ClusterSecret.Parse(text, file).Issue([]));
+            return loaded.Value.Set;
+        });
+    }
 
     /// <summary>
     /// Replaces the certificates, and stops reloading files. While the new certificates have a new problem that would make other nodes reject them, a running
@@ -89,7 +108,7 @@ public sealed class TlsCertificates
             // A node without its CAs would accept any publicly trusted certificate as a member's.
             if (_current.Authorities is not null) ArgumentNullException.ThrowIfNull(authorities);
             if (_current.Own is not null) ArgumentNullException.ThrowIfNull(certificate);
-            (_files, _newest) = (null, next);
+            (_load, _newest) = (null, next);
             _ = Reload();
         }
     }
@@ -112,7 +131,7 @@ public sealed class TlsCertificates
         {
             try
             {
-                _newest = _files?.Load() ?? _newest;
+                _newest = _load?.Invoke() ?? _newest;
             }
             catch (IOException error)
             {

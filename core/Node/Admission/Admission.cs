@@ -38,7 +38,7 @@ internal readonly record struct Admission(AccessCheckResult Result, CallerMark M
     /// <param name="response">The result of a query, once it is available.</param>
     public static Admission Of(AccessState accessState, ICaller caller, in StoreRequest request, StoreResponse? response = null)
     {
-        if (!accessState.IsEnabled) return default;
+        if (!accessState.IsEnabled) return caller.RequiresAuthentication ? new(AccessCheckResult.Unauthenticated, default) : default;
         CallerMark mark = caller.MarkIn(accessState);
         if (request.Query is StoreQuery.Users users) return new((response?.Access ?? accessState.ViewOf(mark, users)).Authorize(users), mark);
         if (accessState.PermissionsOf(mark) is not { } given) return new(AccessCheckResult.Unauthenticated, mark);

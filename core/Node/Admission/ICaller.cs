@@ -7,6 +7,11 @@ namespace DEngine.Core.Service;
 internal interface ICaller
 {
     /// <summary>
+    /// Whether the node accepted the caller's connection only because authentication was enabled. Such a caller has no access once it has been disabled.
+    /// </summary>
+    bool RequiresAuthentication => false;
+
+    /// <summary>
     /// Returns the caller's mark, which identifies the caller in log entries and to the leader. Returns <c>default</c> if the caller has no valid credentials
     /// in the given user data.
     /// </summary>

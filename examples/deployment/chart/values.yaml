@@ -31,7 +31,7 @@ settings:
     replace_empty_after_secs: 60
 
 tls:
-  # Requires clients to present a certificate from the cluster's certificate authority (CA). If you disable this, enable authentication.
+  # Requires clients to present a certificate from the cluster's certificate authority (CA). If false, a client needs either one or authentication.
   mutual: true
   # Additional DNS names and IP addresses for the node certificate, such as those of a load balancer.
   hosts: []

@@ -172,7 +172,8 @@ public sealed class ConfigurationErrorTests : IDisposable
     [InlineData("127.0.0.1:9081\" }", "127.0.0.1:9081\", status = 1 }",
         "cluster.initial_cluster[0].status: only a learner can be promotable or read-only; member 1 is a voter, so it is treated as active")]
     [InlineData("listen_address = \"127.0.0.1:9081\"", "listen_address = \"[::]:9081\"",
-        "cluster.listen_address: [::]:9081 can be reached from other machines, and without TLS, anyone who can connect can read and write all data")]
+        "cluster.listen_address: this node listens only on loopback instead of [::]:9081, because all members are on this machine. "
+            + "To serve other machines, set cluster.secret (docs/operating/security.md)")]
     [InlineData("[storage]", "[storage]\nlog = \"memory\"",
         "storage.log: the in-memory log loses all votes and entries when the process exits; use it only for tests")]
     [InlineData("[storage]", "[raft.watch]\nevent_queue_size = 1000", "raft.watch.event_queue_size: has no effect in this version: "

@@ -154,7 +154,8 @@ public sealed class LoadingTests : IDisposable
         Assert.Empty(result.Mistakes);
         Assert.Equal(
         [
-            "cluster.listen_address: 0.0.0.0:9081 can be reached from other machines, and without TLS, anyone who can connect can read and write all data",
+            "cluster.listen_address: this node listens only on loopback instead of 0.0.0.0:9081, because all members are on this machine. "
+                + "To serve other machines, set cluster.secret (docs/operating/security.md)",
             "raft.persistence.flush_workers: has no effect in this version: only one flush runs at a time",
         ], result.Notices);
     }

@@ -45,8 +45,9 @@ public sealed class SectionTests : IDisposable
     {
         foreach (ConfigurationField<DEngineOptions> field in ConfigurationSchema.Fields)
         {
+            string found = field.Path == FieldPaths.Secret ? "a secret" : "\"\\u0000\"";
             foreach (string name in (string[])[field.Option.Replace('.', ':'), field.Path.Replace('.', ':')])
-                Assert.StartsWith($"DEngine:{name}: found \"\\u0000\"", Assert.Single(Errors($$"""{ "{{name}}": "\u0000" }""")), StringComparison.Ordinal);
+                Assert.StartsWith($"DEngine:{name}: found {found}", Assert.Single(Errors($$"""{ "{{name}}": "\u0000" }""")), StringComparison.Ordinal);
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed class RawCall : IDisposable
     /// <summary>Sends an HTTP/1.1 request, and reads the given number of bytes of its response. Without a body it is a GET.</summary>
     public async Task BeginHttp1Async(string path, byte[] body, int responseBytes)
     {
-        await SendAsync([.. Encoding.ASCII.GetBytes($"{MethodOf(body)} {path} HTTP/1.1\r\nHost: node\r\nContent-Length: {body.Length}\r\n\r\n"), .. body]);
+        await SendAsync([.. Encoding.ASCII.GetBytes($"{MethodOf(body)} {path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {body.Length}\r\n\r\n"), .. body]);
         await ReadAsync(responseBytes);
     }
 

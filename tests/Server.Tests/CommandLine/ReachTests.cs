@@ -92,7 +92,7 @@ public sealed class ReachTests
         using var cluster = new RealCluster(nodes: 1);
 
         // Reserved for documentation, so no machine has it. It is only bound: nothing is sent there.
-        using RealNode node = RealNode.Override(cluster.Configure(1), ["cluster.listen_address=192.0.2.1:9081"]);
+        using RealNode node = RealNode.Override(cluster.Configure(1), ["cluster.listen_address=192.0.2.1:9081", "cluster.insecure=true"]);
         Assert.Equal(ExitCode.Fatal, await node.WaitForExitAsync());
         await node.UntilOutputContainsAsync("an address that does not belong to this machine");
     }

@@ -96,7 +96,7 @@ public sealed class ClusterApiTests(ServedNode node) : IClassFixture<ServedNode>
         using TcpClient tcp = new();
         await tcp.ConnectAsync("127.0.0.1", node.Port);
         await tcp.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
-            "GET /healthz HTTP/1.1\r\nHost: x\r\n\r\nGET /cluster HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
+            "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\nGET /cluster HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"));
         using StreamReader reader = new(tcp.GetStream());
         string all = await reader.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(60));
         Assert.True(all.IndexOf("alive", StringComparison.Ordinal) < all.IndexOf("\"role\":\"leader\"", StringComparison.Ordinal), all);

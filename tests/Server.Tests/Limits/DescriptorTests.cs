@@ -17,9 +17,9 @@ public sealed class DescriptorTests(ITestOutputHelper output) : IDisposable
         ("idle native client", _ => Flood.Hello(0)),
         ("node that is no member", number => Flood.Hello(100 + number)),
         ("half a request", _ => "GET /h"u8.ToArray()),
-        ("idle after a request", _ => "GET /get?key=a HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray()),
-        ("idle after a health check", _ => "GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray()),
-        ("half a body", _ => "POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: 99\r\n\r\n{"u8.ToArray()),
+        ("idle after a request", _ => "GET /get?key=a HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray()),
+        ("idle after a health check", _ => "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray()),
+        ("half a body", _ => "POST /put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99\r\n\r\n{"u8.ToArray()),
     ];
 
     private readonly RealCluster _cluster = new("[monitoring]\nprometheus_enabled = true");

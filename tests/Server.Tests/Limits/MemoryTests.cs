@@ -112,7 +112,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
             "short bodies that trickle" => ([.. PutHead(8192), .. new byte[8000]], Flood.IsFullSize ? 10_000 : 1000),
             "frames that trickle" => ([.. Flood.Hello(0), .. frames.WrittenSpan[..900_000]], Flood.IsFullSize ? 10_000 : 1000),
             "native answers that are not read" => ([.. Flood.Hello(0), .. frames.WrittenSpan], 300),
-            _ => ("GET /scan HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray(), 300),
+            _ => ("GET /scan HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray(), 300),
         };
         await using (await Flood.StartAsync(cluster.Addresses[0], count, _ => opening, trickles: true))
             await Task.Delay(Flood.IsFullSize ? Duration : Duration / 2);
@@ -136,7 +136,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
                 clients.Add(new TcpClient());
                 await clients[^1].ConnectAsync(IPEndPoint.Parse(cluster.Addresses[0]));
                 NetworkStream stream = clients[^1].GetStream();
-                await stream.WriteAsync(Encoding.ASCII.GetBytes($"{request} HTTP/1.1\r\nHost: a\r\nOrigin: http://b\r\nContent-Length: 99\r\n\r\n"));
+                await stream.WriteAsync(Encoding.ASCII.GetBytes($"{request} HTTP/1.1\r\nHost: localhost\r\nOrigin: http://b\r\nContent-Length: 99\r\n\r\n"));
                 using StreamReader response = new(stream, leaveOpen: true);
                 Assert.StartsWith($"HTTP/1.1 {status}", await response.ReadLineAsync(), StringComparison.Ordinal);
                 while (await response.ReadLineAsync() is { Length: > 0 } header) isClosed |= header == "Connection: close";
@@ -179,7 +179,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         Assert.InRange(growth, long.MinValue, 64 * MB);
     }
 
-    private static byte[] PutHead(int bytes) => Encoding.ASCII.GetBytes($"POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: {bytes}\r\n\r\n");
+    private static byte[] PutHead(int bytes) => Encoding.ASCII.GetBytes($"POST /put HTTP/1.1\r\nHost: localhost\r\nContent-Length: {bytes}\r\n\r\n");
 
     private static async Task<string> PutAsync(DEngineClient client, byte[] body)
     {

@@ -40,17 +40,17 @@ public sealed class RejectionTests
         using RealCluster cluster = await RealCluster.StartAsync(nodes: 1);
         (string Request, int Status)[] cases =
         [
-            ("GET /get?key=ключ HTTP/1.1\r\nHost: a", 400),
+            ("GET /get?key=ключ HTTP/1.1\r\nHost: localhost", 400),
             ("GET /healthz HTTP/1.1", 400),
-            ("POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: -1", 400),
-            ("POST /put HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\nxyz", 400),
-            ("POST /put HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n80000000", 413),
-            ("POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: 12\r\n\r\n{\"\\ud800\":1}", 400),
-            ($"POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: {20 << 20}\r\n\r\n{new string('a', 20 << 20)}", 413),
-            ("POST /upgrade HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: 0\r\nOrigin: http://b", 400),
-            ($"GET /{new string('a', 26_000)} HTTP/1.1\r\nHost: a", 414),
-            ($"GET / HTTP/1.1\r\nHost: a\r\nLong: {new string('a', 17_000)}", 431),
-            ("GET /healthz HTTP/1.1\r\nHost: a\r\n\r\nGET / HTTP/3.0", 505),
+            ("POST /put HTTP/1.1\r\nHost: localhost\r\nContent-Length: -1", 400),
+            ("POST /put HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\nxyz", 400),
+            ("POST /put HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n80000000", 413),
+            ("POST /put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 12\r\n\r\n{\"\\ud800\":1}", 400),
+            ($"POST /put HTTP/1.1\r\nHost: localhost\r\nContent-Length: {20 << 20}\r\n\r\n{new string('a', 20 << 20)}", 413),
+            ("POST /upgrade HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: 0\r\nOrigin: http://b", 400),
+            ($"GET /{new string('a', 26_000)} HTTP/1.1\r\nHost: localhost", 414),
+            ($"GET / HTTP/1.1\r\nHost: localhost\r\nLong: {new string('a', 17_000)}", 431),
+            ("GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\nGET / HTTP/3.0", 505),
         ];
 
         // Short cases are sent several times, because a response may lose a race with the close of its connection.
@@ -76,7 +76,7 @@ public sealed class RejectionTests
         {
             using TcpClient client = new();
             await client.ConnectAsync(IPEndPoint.Parse(cluster.Addresses[0]));
-            await client.GetStream().WriteAsync("POST /put HTTP/1.1\r\nHost: a\r\nContent-Length: 99\r\n\r\n{"u8.ToArray());
+            await client.GetStream().WriteAsync("POST /put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99\r\n\r\n{"u8.ToArray());
             await cluster.PutAsync("a", "1");
         }
         await cluster[1].TerminateAsync();

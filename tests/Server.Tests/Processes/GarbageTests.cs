@@ -187,7 +187,7 @@ public sealed class GarbageTests(ITestOutputHelper output)
         using Socket socket = new(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(target);
         string length = isChunked ? "Transfer-Encoding: chunked" : $"Content-Length: {bodyBytes}";
-        await socket.SendAsync(Encoding.ASCII.GetBytes($"POST /put HTTP/1.1\r\nHost: node\r\n{length}\r\n\r\n"));
+        await socket.SendAsync(Encoding.ASCII.GetBytes($"POST /put HTTP/1.1\r\nHost: localhost\r\n{length}\r\n\r\n"));
         byte[] chunk = new byte[ChunkBytes];
         chunk.AsSpan().Fill((byte)' ');
         byte[] piece = isChunked ? [.. Encoding.ASCII.GetBytes($"{ChunkBytes:x}\r\n"), .. chunk, .. "\r\n"u8] : chunk;

@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Tls;
 

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Tls;
 using static DEngine.Server.Tests.Tls.TlsCluster;

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Etcd.Admin;
 using DEngine.Server.Tests.Processes;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using DEngine.Server.CommandLine.Certificates;
 using DEngine.Tls;
 
 namespace DEngine.Server.Tests.Tls;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography.X509Certificates;
 using DEngine.Configuration;
-using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.Tests.Processes;
+using DEngine.Tls;
 using Microsoft.Extensions.Logging;
 
 namespace DEngine.Server.Tests.Tls;

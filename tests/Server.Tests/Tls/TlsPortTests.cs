@@ -5,7 +5,6 @@ using DEngine.Connection;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Protocol.Wire.Greeting;
-using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Processes;
 using DEngine.Tls;

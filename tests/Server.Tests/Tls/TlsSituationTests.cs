@@ -1,7 +1,7 @@
 using System.Globalization;
-using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Processes;
+using DEngine.Tls;
 using static DEngine.Server.Tests.Tls.TlsCluster;
 
 namespace DEngine.Server.Tests.Tls;

@@ -40,6 +40,21 @@ internal sealed class CertificateSet
     /// <summary>The path of the CA file, for messages, or null if the CAs did not come from a file.</summary>
     public string? AuthorityFile { get; private init; }
 
+    /// <summary>
+    /// Whether the set was derived from the cluster secret. If so, host names are not checked: every holder of the secret can issue a certificate for any host.
+    /// </summary>
+    public bool IsFromSecret { get; private init; }
+
+    /// <param name="own">This side's certificate.</param>
+    /// <param name="authorities">The CA certificates of the trusted secrets, as PEM.</param>
+    public static CertificateSet OfSecret(IssuedCertificate own, string authorities)
+    {
+        X509Certificate2Collection trusted = [];
+        trusted.ImportFromPem(authorities);
+        using X509Certificate2 certificate = X509Certificate2.CreateFromPem(own.Certificate);
+        return new CertificateSet(WithKey(certificate, own.Key), trusted, null) { IsFromSecret = true };
+    }
+
     /// <summary>Creates a set from certificates that the application has loaded.</summary>
     /// <exception cref="ArgumentException">The certificates cannot be used for TLS.</exception>
     public static CertificateSet Of(X509Certificate2? certificate, IEnumerable<X509Certificate2>? authorities, IEnumerable<X509Certificate2>? intermediates)
@@ -81,7 +96,13 @@ internal sealed class CertificateSet
         shown is not X509Certificate2 certificate || chain is null ? "is missing"
         : (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None ? null
         : Authorities is null ? CertificatePath.Rejected(chain, certificate).Problem
-        : TrustAnchors.FindPath(certificate, chain.ChainPolicy.ExtraStore, Authorities, usage).Problem;
+        : TrustAnchors.FindPath(certificate, chain.ChainPolicy.ExtraStore, Authorities, usage) is var path && IsFromSecret && !path.IsAnchored
+            ? $"{path.Problem}; use the same cluster secret on both sides"
+            : path.Problem;
+
+    /// <inheritdoc cref="CertificateChecks.CheckHosts"/>
+    public string? CheckHosts(X509Certificate2 certificate, params IReadOnlyCollection<string> hosts) =>
+        IsFromSecret ? null : CertificateChecks.CheckHosts(certificate, hosts);
 
     /// <summary>
     /// Returns the reason why no connection can be made with this side's certificate, regardless of what the remote side trusts, or null if there is none.

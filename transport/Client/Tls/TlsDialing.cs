@@ -40,7 +40,7 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
                 RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
                 {
                     hasResponse = true;
-                    problem = set.CheckRemoteCertificate(shown, chain, errors, CertificateChecks.ServerUsage) ?? CheckIdentity((X509Certificate2)shown!, host);
+                    problem = set.CheckRemoteCertificate(shown, chain, errors, CertificateChecks.ServerUsage) ?? CheckIdentity(set, shown!, host);
                     return problem is null;
                 },
             }, cancellationToken).ConfigureAwait(false);
@@ -52,13 +52,14 @@ internal sealed record TlsDialing(TlsCertificates Certificates)
             await stream.DisposeAsync().ConfigureAwait(false);
             if (error is not (AuthenticationException or IOException or CryptographicException)) throw;
             string reason = problem is not null ? $"its certificate {problem}"
-                : error is IOException ? "it closed the connection during the TLS handshake; is TLS enabled on that node (tls.enable_tls)?"
+                : error is IOException ? "it closed the connection during the TLS handshake; "
+                    + (set.IsFromSecret ? "does that node have a secret (cluster.secret)?" : "is TLS enabled on that node (tls.enable_tls)?")
                 : $"the TLS handshake failed: {error.GetBaseException().Message.TrimEnd('.')}";
             throw new TlsException(reason, error) { HasNoCertificate = !hasResponse, IsRejection = problem is not null };
         }
     }
 
     /// <summary>Checks the remote certificate's identity. The host name is checked here, because a wildcard address stands for several names.</summary>
-    private string? CheckIdentity(X509Certificate2 certificate, string host) =>
-        CertificateChecks.CheckHosts(certificate, host) ?? (IsNode ? CertificateChecks.CheckMemberUsages(certificate) : null);
+    private string? CheckIdentity(CertificateSet set, X509Certificate shown, string host) =>
+        set.CheckHosts((X509Certificate2)shown, host) ?? (IsNode ? CertificateChecks.CheckMemberUsages((X509Certificate2)shown) : null);
 }

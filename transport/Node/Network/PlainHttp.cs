@@ -23,7 +23,8 @@ internal static class PlainHttp
         "The request headers are too large: the metrics port accepts at most 4 KiB. Omit cookies and tokens, which this port ignores.");
 
     public static readonly ReadOnlyMemory<byte> NeedsTls = CreateResponse("400 Bad Request", ErrorCodes.InvalidRequest,
-        "This node requires TLS (tls.enable_tls). Nothing was done. Use https://, and pass the CA certificate with --cacert.");
+        "This node requires TLS. Nothing was done. If it has a secret (cluster.secret), set DENGINE_SECRET. Otherwise, and in other tools than dengine, "
+        + "use https://, and pass the CA certificate with --cacert.");
 
     private static readonly TimeSpan HeadPause = TimeSpan.FromMilliseconds(50);
 
@@ -40,14 +41,19 @@ internal static class PlainHttp
     }
 
     public static bool IsHealthCheck(ReadOnlySpan<byte> head) =>
-        IsHeadComplete(head) && Encoding.ASCII.GetString(head[..Math.Min(head.Length, 16)]).Split(' ', '?')
-            is [var method, var path, ..] && IsHealthCheck(method, path);
+        IsHeadComplete(head) && FirstWordsOf(head) is [var method, var path, ..] && IsHealthCheck(method, path);
 
     /// <summary>
     /// Returns whether a request is a health check. <c>/top</c> counts as one, because it identifies the caller that has used up the node's connections.
     /// </summary>
     public static bool IsHealthCheck(string method, string? path) =>
-        method is "GET" or "HEAD" && path is "/healthz" or "/health" or "/livez" or "/readyz" or "/primary" or "/replica" or "/metrics" or "/cluster" or "/top";
+        IsProbe(method, path) || (method is "GET" or "HEAD" && path is "/metrics" or "/cluster" or "/top");
+
+    public static bool BeginsWithProbe(ReadOnlySpan<byte> head) => FirstWordsOf(head) is [var method, var path, ..] && IsProbe(method, path);
+
+    /// <summary>Returns whether a request is a health check that reveals nothing but the node's health, so that anyone may make it.</summary>
+    public static bool IsProbe(string method, string? path) =>
+        method is "GET" or "HEAD" && path is "/healthz" or "/health" or "/livez" or "/readyz" or "/primary" or "/replica";
 
     /// <summary>
     /// Sends a response, and then reads the request to its end. Closing a socket with unread bytes would reset the connection, and the response would be lost.
@@ -71,7 +77,11 @@ internal static class PlainHttp
 
     public static byte[] BadCertificateBody(string reason) =>
         Body(ErrorCodes.Unauthenticated,
-            JsonEncodedText.Encode($"The node rejected the connection: {reason}.", JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value);
+            JsonEncodedText.Encode(BadCertificateMessage(reason), JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value);
+
+    public static string BadCertificateMessage(string reason) => $"The node rejected the connection: {reason}.";
+
+    private static string[] FirstWordsOf(ReadOnlySpan<byte> head) => Encoding.ASCII.GetString(head[..Math.Min(head.Length, 16)]).Split(' ', '?');
 
     private static byte[] CreateResponse(string status, string code, string message) => CreateResponse(status, Body(code, message));
 

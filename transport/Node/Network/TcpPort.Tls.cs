@@ -11,7 +11,8 @@ namespace DEngine.Network;
 /// <content>Handles connections that begin with TLS, and those that should have.</content>
 public sealed partial class TcpPort
 {
-    private const string NeedsTls = "the node requires TLS; set tls.enable_tls on a peer, or use https:// and the CA certificate (cacert) in a client";
+    private const string NeedsTls = "the node requires TLS; set cluster.secret or tls.enable_tls on a peer, "
+        + "and give a client the secret (DENGINE_SECRET or secret=), or https:// and the CA certificate (cacert)";
 
     /// <summary>
     /// Throttles the log messages by source and also by kind of fault, so that a misconfigured client does not hide a misconfigured node on the same machine.
@@ -42,6 +43,7 @@ public sealed partial class TcpPort
             bool prefersHttp2 = _services.ServesHttp2 && (isForClient || ConnectionAuthentication.Of(socket)?.MayKeepConnection() == true);
             tls = await acceptor.AcceptAsync(socket, buffer, prefersHttp2, deadline.Token).ConfigureAwait(false);
             if (tls is { Certificate: not null, Rejection: null }) ConnectionAuthentication.Of(socket)?.MarkAuthenticated();
+            else if (tls.Rejection is null) tls = tls with { Rejection = RejectWithoutCertificate(tls, acceptor.RequirementFor(source)) };
             bool isNative = !tls.IsHttp2 && tls.Received.Span is [Handshake.FirstByte, ..];
             if (tls.Rejection is { } rejection)
             {
@@ -79,6 +81,18 @@ public sealed partial class TcpPort
         }
 
         return handedOn;
+    }
+
+    /// <summary>
+    /// Returns why a connection without a certificate is rejected, or null if it is accepted. A connection that may carry a health check is accepted, and the
+    /// HTTP server rejects its other requests. In HTTP/2, only that server can decode the path.
+    /// </summary>
+    private string? RejectWithoutCertificate(TlsConnection tls, CertificateRequirement? requirement)
+    {
+        if (ConnectionAuthentication.Of(tls.Socket) is not { } authentication) return requirement?.Reason;
+        authentication.UnmetRequirement = requirement;
+        bool mayBeProbe = _services.HttpsConnections is not null && (tls.IsHttp2 ? tls.OffersHttp1 : PlainHttp.BeginsWithProbe(tls.Received.Span));
+        return mayBeProbe ? null : authentication.WhyNotServed;
     }
 
     private async Task<bool> ServeHttpsAsync(TlsConnection tls, IPAddress source, bool isForClient, byte[] buffer, CancellationToken deadline)

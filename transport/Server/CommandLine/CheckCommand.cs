@@ -31,11 +31,14 @@ internal sealed class CheckCommand(Terminal terminal)
         if (_arguments.Read(parsed, ReadingPurpose.Check) is not var (result, options, _)) return ExitCode.UsageError;
         foreach (string notice in NodeProcess.Gather(result.Notices))
             terminal.Warn(notice);
-        if (await new ListenReport(options.Cluster, NameResolver.Default).PredictWarningAsync().ConfigureAwait(false) is { } warning)
+        ListenReport report = new(options.Cluster, NameResolver.Default);
+        if (await report.PredictErrorAsync(new ListenPolicy(options)).ConfigureAwait(false) is { } error)
+            return terminal.Fail(ExitCode.UsageError, (error with { Source = options.ConfigurationPath! }).ToString());
+        if (await report.PredictWarningAsync().ConfigureAwait(false) is { } warning)
             terminal.Warn(warning);
         try
         {
-            if (options.Tls.EnableTls) Describe(options.Tls.Load().Current);
+            if (options.UsesTls) Describe(NodeTls.Load(options).Current);
         }
         catch (IOException changed)
         {

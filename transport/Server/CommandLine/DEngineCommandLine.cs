@@ -122,6 +122,7 @@ internal static class DEngineCommandLine
         ]),
         new("Control access",
         [
+            SecretCommand.Build(terminal),
             new CertsCommand(terminal).Build(),
             new UserCommand(terminal).Build(),
             new RoleCommand(terminal).Build(),

@@ -20,24 +20,32 @@ internal sealed class DevCommand(Terminal terminal)
         DefaultValueFactory = _ => AddressDefault,
     };
 
+    private readonly Option<bool> _insecure = new("--insecure")
+    {
+        Description = "Allow an address that other machines can reach. Anyone who can connect can then read and write all data",
+    };
+
     public Command Build()
     {
-        Command command = new("dev", "Run a development node that needs no configuration and deletes its data on exit") { _listen };
-        command.SetAction((parsed, _) => RunAsync(parsed.GetRequiredValue(_listen)));
+        Command command = new("dev", "Run a development node that needs no configuration and deletes its data on exit") { _listen, _insecure };
+        command.SetAction((parsed, _) => RunAsync(parsed.GetRequiredValue(_listen), parsed.GetValue(_insecure)));
         return command;
     }
 
-    private async Task<int> RunAsync(string given)
+    private async Task<int> RunAsync(string given, bool isInsecure)
     {
         string address = given.All(char.IsAsciiDigit) ? $"127.0.0.1:{given}" : given;
         if (!NodeAddress.TryParse(address, out _) && !AddressType.HasPortZero(address))
             return terminal.Fail(ExitCode.UsageError, $"--listen: found {ScreenText.Quote(given)}, allowed: HOST:PORT or PORT, such as {AddressDefault}");
+        if (!isInsecure && !new NodeAddress(AddressType.HostOf(address)!, 1).IsLoopback)
+            return terminal.Fail(ExitCode.UsageError, $"--listen: other machines may reach {address}, and could read and write all data. "
+                + "Use a loopback address, add --insecure, or run `dengine start` with cluster.secret");
         try
         {
             DirectoryInfo directory = Directory.CreateTempSubdirectory("dengine-dev-");
             try
             {
-                return await RunAsync(address, directory.FullName).ConfigureAwait(false);
+                return await RunAsync(address, directory.FullName, isInsecure).ConfigureAwait(false);
             }
             finally
             {
@@ -51,7 +59,7 @@ internal sealed class DevCommand(Terminal terminal)
         }
     }
 
-    private async Task<int> RunAsync(string address, string directory)
+    private async Task<int> RunAsync(string address, string directory, bool isInsecure)
     {
         // A member's address must be one that can be connected to, so replace a wildcard.
         int colon = address.LastIndexOf(':');
@@ -63,6 +71,7 @@ internal sealed class DevCommand(Terminal terminal)
             {
                 NodeId = 1,
                 ListenAddress = address,
+                Insecure = isInsecure,
                 InitialCluster = [member],
                 DbRootDir = Path.Combine(directory, "db"),
                 LogDir = Path.Combine(directory, "logs"),

@@ -94,7 +94,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         };
 
         EmbeddedEngine engine = await EmbeddedEngine.StartAsync(configuration with { Notices = [] }, services).ConfigureAwait(false);
-        string scheme = options.Tls.EnableTls ? "https" : "http";
+        string scheme = options.UsesTls ? "https" : "http";
         if (Sockets is null)
             LogStart(log, options.Cluster.NodeId, options.Cluster.ListenAddress, scheme, EngineStorage.DirectoryOf(options), options.Persistence.Strategy);
         else

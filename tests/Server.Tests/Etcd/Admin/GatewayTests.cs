@@ -101,7 +101,7 @@ public sealed class GatewayTests(GatewayNode node) : IClassFixture<GatewayNode>
         using TcpClient socket = new();
         await socket.ConnectAsync(IPEndPoint.Parse(node.Address));
         using StreamReader lines = new(socket.GetStream());
-        await SendAsync("POST /v3/watch HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n");
+        await SendAsync("POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n");
 
         await SendAsync(Chunk("{'create_request':{'ke") + Chunk("y':'b3Blbg==','watch_id':7}}"));
         await UntilAsync("\"watch_id\":\"7\",\"created\":true");

@@ -171,7 +171,8 @@ public sealed class StreamedResponseTests : IAsyncLifetime
         string body = JsonFormatter.Default.Format(watch);
         using TcpClient client = new();
         await client.ConnectAsync(System.Net.IPEndPoint.Parse(_node.Channel.Target));
-        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes($"POST /v3/watch HTTP/1.1\r\nHost: node\r\nContent-Length: {body.Length}\r\n\r\n{body}"));
+        await client.GetStream().WriteAsync(
+            Encoding.ASCII.GetBytes($"POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nContent-Length: {body.Length}\r\n\r\n{body}"));
         using StreamReader lines = new(client.GetStream());
         while (await lines.ReadLineAsync() is not "") { }
         Assert.True((await NextChunkAsync()).Created);

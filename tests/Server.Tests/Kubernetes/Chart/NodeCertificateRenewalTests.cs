@@ -1,5 +1,5 @@
-using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.CommandLine.Kubernetes;
+using DEngine.Tls;
 
 namespace DEngine.Server.Tests.Kubernetes.Chart;
 

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.Tests.Etcd.Admin;
 using DEngine.Server.Tests.Tls;
+using DEngine.Tls;
 
 namespace DEngine.Server.Tests.Kubernetes.Support;
 

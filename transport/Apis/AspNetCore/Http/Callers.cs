@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using DEngine.Engine;
+using DEngine.Network;
 using DEngine.Network.Access;
 using DEngine.Network.Limits;
 using DEngine.Network.Tls;
@@ -55,10 +56,16 @@ internal static class Callers
     {
         if (context.Features.Get<ConnectionAuthentication>() is not { IsProvisional: true } authentication) return false;
         if (!authentication.IsRejected) _ = etcdAuthentication is null ? Of(context) : OfEtcd(context, etcdAuthentication);
-        if (!authentication.IsRejected) return false;
-        if (!HttpProtocol.IsHttp2(context.Request.Protocol)) context.Response.Headers.Connection = "close";
-        else context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
-        return true;
+        if (authentication.IsRejected) CloseAfterResponse(context);
+        return authentication.IsRejected;
+    }
+
+    /// <summary>Rejects every request except a health check on a connection that lacks a required certificate, and closes such a connection.</summary>
+    public static void DemandCertificate(HttpContext context)
+    {
+        if (context.Features.Get<ConnectionAuthentication>()?.WhyNotServed is not { } reason) return;
+        CloseAfterResponse(context);
+        if (!PlainHttp.IsProbe(context.Request.Method, context.Request.Path.Value)) throw new UnauthenticatedException(PlainHttp.BadCertificateMessage(reason));
     }
 
     /// <summary>Throws if <see cref="IsOverConnectionLimit"/> is true for the request.</summary>
@@ -132,7 +139,7 @@ internal static class Callers
     {
         string? name = CertificateNameOf(context);
         bool isMember = IsMember(context) && !context.Request.Headers.ContainsKey(RelayedHeader);
-        bool goesByCertificate = view.Metrics.IsWitness && view.Options.Tls is { EnableTls: true, AllowClearText: false };
+        bool goesByCertificate = view.Metrics.IsWitness && view.Options.RequiresTls;
         if (goesByCertificate ? isMember || name == AccessFields.Root : isMember && view.Leader is null)
         {
             authentication.Access.Audit.OnAdministration(OriginOf(context), name, path);
@@ -152,10 +159,17 @@ internal static class Callers
         context.Items[typeof(Administrator)] as Administrator
         ?? throw new InvalidOperationException($"Internal error: the request for {context.Request.Path} reached its handler without an authorization check.");
 
+    private static void CloseAfterResponse(HttpContext context)
+    {
+        if (!HttpProtocol.IsHttp2(context.Request.Protocol)) context.Response.Headers.Connection = "close";
+        else context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+    }
+
     private static Caller From(HttpContext context, TokenUses? uses)
     {
-        Caller caller = Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context), uses);
-        if (caller.ClaimedName is not null && !IsLogin(context.Request.Path.Value)) context.Features.Get<ConnectionAuthentication>()?.OnRequest(caller);
+        ConnectionAuthentication? connection = context.Features.Get<ConnectionAuthentication>();
+        Caller caller = Caller.From(OriginOf(context), TokenOf(context), CertificateNameOf(context), uses).On(connection);
+        if (caller.ClaimedName is not null && !IsLogin(context.Request.Path.Value)) connection?.OnRequest(caller);
         return caller;
     }
 

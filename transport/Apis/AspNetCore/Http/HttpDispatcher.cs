@@ -19,6 +19,8 @@ internal sealed partial class HttpDispatcher(
 
     public ConnectionDrain ConnectionDrain { get; } = new();
 
+    public HostFilter? Hosts { get; init; }
+
     public HttpCounting Counting { get; } = new(node, routes.Keys);
 
     /// <summary>Returns the context for a request. A context is stored with its connection, and reused for the next request.</summary>
@@ -95,6 +97,8 @@ internal sealed partial class HttpDispatcher(
     private Task HandleAsync(HttpContext context)
     {
         HttpRequest request = context.Request;
+        Callers.DemandCertificate(context);
+        Hosts?.Check(context);
         if (!IsEtcdPath(request.Path.Value)) Callers.DemandConnectionSlot(context, etcdAuthentication: null);
 
         // A browser lets any page send a simple POST without a CORS preflight.

@@ -58,7 +58,7 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>Starts a server for the connections that a port has already accepted and counts against its limit.</summary>
     public static async Task<HttpServer> StartAsync(
         NodeHandle node, HandedOverConnections transport, IReadOnlyDictionary<string, HttpRoute> routes,
-        long bodyBytesMax, ILoggerFactory loggers, IEtcdApi? etcd = null)
+        long bodyBytesMax, ILoggerFactory loggers, IEtcdApi? etcd = null, HostFilter? hosts = null)
     {
         KestrelServerOptions options = new() { AddServerHeader = false };
         options.Limits.MaxRequestLineSize = RequestLineBytesMax;
@@ -69,7 +69,7 @@ internal sealed class HttpServer : IAsyncDisposable
 
         // The metrics port accepts no bodies, and has too few connection slots to spend any on draining them.
         UnreadBodies unread = new(bodyBytesMax > 0 ? DrainingMax : 0);
-        HttpDispatcher dispatcher = new(node, routes, etcd, unread, loggers.CreateLogger("DEngine.Http"));
+        HttpDispatcher dispatcher = new(node, routes, etcd, unread, loggers.CreateLogger("DEngine.Http")) { Hosts = hosts };
         Http2Requests others = new(dispatcher, options.Limits);
         options.Listen(IPAddress.None, 0, listen =>
         {

@@ -41,17 +41,18 @@ internal sealed partial class NodeHttp : IHttpApi
         try
         {
             HttpRequestLimits limits = http._limits;
+            HostFilter? hosts = HostFilter.Of(options);
             http._etcd = etcd?.Invoke(http._node, limits, loggers);
             http._api = await HttpServer.StartAsync(
                 http._node, http._connections, Routes.Api(http._node, limits, options.ReadConsistency),
-                limits.TxnBodyBytesMax, loggers, http._etcd).ConfigureAwait(false);
+                limits.TxnBodyBytesMax, loggers, http._etcd, hosts).ConfigureAwait(false);
             if (monitoring is null && !options.Monitoring.PrometheusEnabled)
                 return http;
 
             HandedOverConnections checks = new(loggers.CreateLogger(HandedOverConnections.Category));
             Dictionary<string, HttpRoute> routes = Routes.MonitoringPort(http._node, limits);
             if (http._etcd is { } api) routes["/health"] = routes["/livez"] = new HttpRoute(HttpMethods.Get, context => ServeEtcdCheckAsync(api, context));
-            http._monitoring = await HttpServer.StartAsync(http._node, checks, routes, bodyBytesMax: 0, loggers).ConfigureAwait(false);
+            http._monitoring = await HttpServer.StartAsync(http._node, checks, routes, bodyBytesMax: 0, loggers, hosts: hosts).ConfigureAwait(false);
             monitoring ??= await ListenForMonitoringAsync(options).ConfigureAwait(false);
             http._monitoringPort = new MonitoringPort(
                 monitoring, checks.Offer, trouble => LogTrouble(log, trouble), onFatal ?? (error => LogFailed(log, error)));

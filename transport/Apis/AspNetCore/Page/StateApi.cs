@@ -42,7 +42,7 @@ internal sealed class StateApi(NodeHandle node, bool isMonitoringPort)
             json.WriteBoolean("seen_by_leader"u8, ofLeader is not null || status.Role == NodeRole.Leader);
             json.WriteString("problem"u8, parts.Readiness.KnownProblem);
             json.WriteBoolean("backup_late"u8, parts.Backups.Archive?.Problem is not null);
-            json.WriteString("scheme"u8, parts.View.Options.Tls.EnableTls ? "https" : "http");
+            json.WriteString("scheme"u8, parts.View.Options.UsesTls ? "https" : "http");
             json.WriteBoolean("monitoring_port"u8, isMonitoringPort);
             WriteUse(json, parts);
             WriteViews(json, parts, isMonitoringPort ? null : Callers.Of(context));

@@ -137,7 +137,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
 
     private static Member Describe(EtcdCall call, uint id, string forPeers, string? forClients, bool isLearner)
     {
-        string scheme = call.View.Options.Tls.EnableTls ? "https://" : "http://";
+        string scheme = call.View.Options.UsesTls ? "https://" : "http://";
         Member member = new() { ID = id, Name = $"node{id}", PeerURLs = { scheme + forPeers }, IsLearner = isLearner };
         if (forClients is not null) member.ClientURLs.Add(scheme + forClients);
         return member;

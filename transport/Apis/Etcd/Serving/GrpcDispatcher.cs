@@ -78,6 +78,10 @@ internal sealed class GrpcDispatcher(EtcdNode node, GrpcMethods methods) : IHttp
         context.IsFirstKeepAlive = http.Request.Path.Value == KeepAlivePath && context.Connection.TryBeginFirstKeepAlive();
         excess = Math.Max(excess, ChargeHeap(context));
         if (context.IsUnauthenticatedCall && !context.Connection.TryBeginUnauthenticated(context.Weight, CallsMax)) return Task.CompletedTask;
+
+        // Unavailable makes a client try another node, which matters if this one has not yet learned that authentication is enabled.
+        if (method is not null && context.Connection.WhyNotServed is { } reason)
+            return RejectAsync(context, new Status(StatusCode.Unavailable, $"dengine: {reason}"));
         if (method is not null && context.Connection.IsProvisional && Callers.IsOverConnectionLimit(http, node.Handle.Parts?.Authentication))
             return RejectAsync(context, TooManyRequests);
         if (excess > 0 && !MayExceed(context, isGrpc: method is not null, excess))

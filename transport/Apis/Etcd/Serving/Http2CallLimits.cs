@@ -72,6 +72,9 @@ internal sealed class Http2CallLimits(Func<HeapAccount?> heap)
 
         public bool IsUnauthenticated => _authentication?.IsUnauthenticated == true;
 
+        /// <inheritdoc cref="ConnectionAuthentication.WhyNotServed"/>
+        public string? WhyNotServed => _authentication?.WhyNotServed;
+
         public Owner Owner => _authentication?.Owner ?? default;
 
         public ConnectionUse? Use => _authentication?.Use;

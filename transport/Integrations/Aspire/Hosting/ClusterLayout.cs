@@ -65,6 +65,9 @@ internal sealed class ClusterLayout(string name, int nodes, int? firstPort) : ID
         ("node_id", $"{node}"),
         ("listen_address", quote($"{Host}:{Ports[node - 1]}")),
         ("initial_cluster", $"[{string.Join(", ", Ports.Select(static (port, at) => $"{{ id = {at + 1}, address = \"{Host}:{port}\" }}"))}]"),
+
+        // The names by which the application's containers reach this machine.
+        ("allowed_hosts", quote("host.docker.internal,host.containers.internal,aspire.dev.internal")),
         ("db_root_dir", quote(Path.Combine(PrepareDirectory(), "db"))),
         ("log_dir", quote(Path.Combine(PrepareDirectory(), "logs"))),
     ];

@@ -49,11 +49,11 @@ internal sealed partial class NodeAuthentication(NodeContext context, NodeLoop l
 
     private void WarnOfClearText()
     {
-        if (context.Options.Tls is not { EnableTls: true, AllowClearText: false }) LoginsInClearText(context.Log, context.NodeId);
+        if (!context.Options.RequiresTls) LoginsInClearText(context.Log, context.NodeId);
     }
 
     [LoggerMessage(462, LogLevel.Warning,
         "Node {Node} has authentication enabled, but accepts connections without TLS: passwords can be read on the network, and any process can impersonate a "
-        + "cluster member. See docs/operating/security.md for the [tls] settings.")]
+        + "cluster member. Set cluster.secret, or see docs/operating/security.md for the [tls] settings.")]
     private static partial void LoginsInClearText(ILogger logger, uint node);
 }

@@ -61,6 +61,25 @@ public sealed class ClusterOptions
     /// </summary>
     public string? ClusterId { get; set; }
 
+    /// <summary>
+    /// Gets or sets the secret that all nodes and clients of the cluster share. It enables mutual TLS without certificate files. Generate it with
+    /// <c>dengine secret</c> or <c>openssl rand -hex 32</c>. While it is being changed, list both secrets, separated by a space. The default is null. See
+    /// docs/operating/security.md.
+    /// </summary>
+    public string? Secret { get; set; }
+
+    /// <summary>
+    /// Gets or sets whether the node may serve other machines without a secret, certificates or authentication. If it does, anyone who can reach its port can
+    /// read and write all data, and can join the cluster. The default is false.
+    /// </summary>
+    public bool Insecure { get; set; }
+
+    /// <summary>
+    /// Gets or sets other host names by which clients reach this node, such as a proxy's, separated by commas or semicolons. A node on loopback accepts them in
+    /// the HTTP Host header, and the certificate of a node with a <see cref="Secret"/> includes them. The default is null.
+    /// </summary>
+    public string? AllowedHosts { get; set; }
+
     /// <summary>The data directory as it was before <see cref="MakeDbRootDirAbsolute"/>, unless it has been changed since.</summary>
     internal string ConfiguredDbRootDir => _resolved is var (configured, absolute) && absolute == DbRootDir ? configured : DbRootDir;
 

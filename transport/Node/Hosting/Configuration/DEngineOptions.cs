@@ -78,6 +78,12 @@ public sealed class DEngineOptions
     /// <summary>The path of the file from which these options were loaded, as it was given. Null if there is no such file.</summary>
     internal string? ConfigurationPath { get; set; }
 
+    /// <summary>Whether the node's port uses TLS, with certificates or with the secret.</summary>
+    internal bool UsesTls => Tls.EnableTls || Cluster.Secret is not null;
+
+    /// <summary>Whether the node's port accepts only TLS.</summary>
+    internal bool RequiresTls => UsesTls && !Tls.AllowClearText;
+
     /// <summary>Returns a copy with a different data directory. The copy shares all other sections with this instance.</summary>
     internal DEngineOptions WithDbRootDir(string directory)
     {

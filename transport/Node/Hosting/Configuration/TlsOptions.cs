@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace DEngine.Configuration;
 
 /// <summary>
@@ -9,11 +11,15 @@ public sealed class TlsOptions
     /// <summary>Gets or sets whether the node's port uses TLS, and peers authenticate each other with certificates. The default is false.</summary>
     public bool EnableTls { get; set; }
 
-    /// <summary>Gets or sets whether clients must also present a certificate (mutual TLS). The default is false.</summary>
+    /// <summary>
+    /// Gets or sets whether all clients must present a certificate (mutual TLS). The default is false, in which case a client on another machine must either
+    /// present one or authenticate.
+    /// </summary>
     public bool EnableMtls { get; set; }
 
     /// <summary>
-    /// Gets or sets whether the node also makes and accepts unencrypted connections. Use this while you migrate a running cluster to TLS. The default is false.
+    /// Gets or sets whether the node also makes and accepts unencrypted connections. Use this while you migrate a running cluster to a secret or to TLS.
+    /// Beyond loopback, it requires <see cref="ClusterOptions.Insecure"/>. The default is false.
     /// </summary>
     public bool AllowClearText { get; set; }
 
@@ -44,6 +50,9 @@ public sealed class TlsOptions
 
     /// <summary>Gets or sets the node's certificate and trusted certificate authorities (CAs), to use instead of the file paths. The default is null.</summary>
     public TlsCertificates? Certificates { get; set; }
+
+    /// <summary>Returns whether a client's address belongs to this machine. Tests replace it, because they use only loopback.</summary>
+    internal Func<IPAddress, bool> IsLocal { get; set; } = IPAddress.IsLoopback;
 
     /// <exception cref="IOException">A file cannot be used.</exception>
     internal TlsCertificates Load() => Certificates ?? TlsCertificates.FromFiles(

@@ -11,7 +11,7 @@ namespace DEngine.Engine;
 /// <summary>Opens the node's ports.</summary>
 internal static class EnginePorts
 {
-    /// <summary>Listens on every address of this machine that <c>listen_address</c> names.</summary>
+    /// <summary>Listens on every address of this machine that <c>listen_address</c> names, as far as the <see cref="ListenPolicy"/> allows.</summary>
     /// <param name="options">The validated options.</param>
     /// <param name="monitoringPort">The monitoring port to listen on, or null for the node's own port.</param>
     /// <param name="cancellationToken">Cancels the wait for the DNS lookup.</param>
@@ -24,7 +24,8 @@ internal static class EnginePorts
         try
         {
             IPAddress[] addresses = await NameResolver.Default.ResolveAsync(address.Host).WaitAsync(cancellationToken).ConfigureAwait(false);
-            return Listeners.Open(addresses, monitoringPort ?? address.Port);
+            ListenPolicy policy = new(options);
+            return Listeners.Open(policy.Restrict(addresses) ?? throw new ConfigurationException([policy.Error]), monitoringPort ?? address.Port);
         }
         catch (SocketException error)
         {

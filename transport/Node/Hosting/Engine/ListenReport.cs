@@ -1,5 +1,6 @@
 using System.Net;
 using DEngine.Configuration;
+using DEngine.Configuration.Loading;
 using DEngine.Configuration.Schema;
 using DEngine.Connection;
 using DEngine.Network;
@@ -34,6 +35,14 @@ internal sealed partial class ListenReport(ClusterOptions cluster, NameResolver 
         ? await WarningForAsync(listening, await ResolveAsync(listening.Host).ConfigureAwait(false)).ConfigureAwait(false)
         : null;
 
+    /// <summary>
+    /// Returns the error with which the policy would stop a node on this machine, or null. A name that cannot be resolved counts as a network address.
+    /// </summary>
+    public async Task<ConfigurationMistake?> PredictErrorAsync(ListenPolicy policy) =>
+        policy.AllowsNetwork || policy.Restrict(await ResolveAsync(AddressType.HostOf(cluster.ListenAddress)!).ConfigureAwait(false)) is [_, ..]
+            ? null
+            : policy.Error;
+
     private static string Show(IEnumerable<IPAddress> addresses) => string.Join(", ", addresses.Distinct());
 
     private async Task<string?> WarningForAsync(NodeAddress listening, IPAddress[] addresses)
@@ -50,7 +59,7 @@ internal sealed partial class ListenReport(ClusterOptions cluster, NameResolver 
     /// <summary>A name that cannot be resolved counts as remote, because this machine's own names need no DNS server.</summary>
     private async Task<bool> IsRemoteAsync(ClusterMember peer) => NodeAddress.TryParse(peer.Address, out NodeAddress address) && !address.IsLoopback
         && !(await ResolveAsync(address.Host).ConfigureAwait(false)).Any(
-            static resolved => IPAddress.IsLoopback(resolved) || resolved.Equals(IPAddress.Any) || resolved.Equals(IPAddress.IPv6Any));
+            static resolved => IPAddress.IsLoopback(resolved) || ListenPolicy.IsWildcard(resolved));
 
     /// <returns>The addresses, or an empty array if the lookup fails or takes too long.</returns>
     private async Task<IPAddress[]> ResolveAsync(string host)

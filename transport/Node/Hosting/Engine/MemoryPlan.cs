@@ -111,7 +111,7 @@ internal sealed class MemoryPlan(DEngineOptions options, bool ownsProcess, long 
 
     /// <summary>Returns how many clients may be connected, if the limit on open files allows it. An explicitly configured value is kept.</summary>
     public static int ConnectionsOf(DEngineOptions options) => options.Limits.HasMaxConnections ? options.Limits.MaxConnections
-        : (int)Math.Min(options.Limits.MaxConnections, ServerBytesOf(options) / (options.Tls.EnableTls ? BudgetPerTlsConnection : BudgetPerConnection));
+        : (int)Math.Min(options.Limits.MaxConnections, ServerBytesOf(options) / (options.UsesTls ? BudgetPerTlsConnection : BudgetPerConnection));
 
     /// <summary>
     /// Returns how many HTTP/2 calls may be open: one for each connection, plus one for each watch as far as the budget allows. Explicitly configured values

@@ -89,7 +89,7 @@ internal sealed class NodeBuilder
         // These three may reject the application's configuration, so they are created before anything that owns a thread or a socket.
         NodeArchive? archive = NodeArchive.Open(Options, Services, FirstStart.Of(Options.Cluster, _storage.Recovery), _context.Log, _fatal.Report);
         var handlers = new NodeHandlers(_context, _board, _storage.Machines, _leaderServices);
-        NodeTls? tls = Options.Tls.EnableTls ? new NodeTls(Options, _loggers.CreateLogger(EngineLog.TlsCategory), _addresses.HostsOf) : null;
+        NodeTls? tls = Options.UsesTls ? new NodeTls(Options, _loggers.CreateLogger(EngineLog.TlsCategory), _addresses.HostsOf) : null;
 
         _storage.WaitForDescriptors(new DescriptorWait(_context.Log, _context.NodeId));
         TransportOptions transport = EngineSettings.ToTransport(Options) with { Tls = tls?.Dialing };

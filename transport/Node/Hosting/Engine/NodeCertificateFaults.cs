@@ -22,7 +22,7 @@ internal sealed record NodeCertificateFaults(string? Trust, string? Time, string
         X509Certificate2 own = set.Own!.TargetCertificate;
         CertificatePath path = PathOf(set);
         string? trust = !path.IsAnchored && set.AuthorityFile is { } file ? $"{path.TrustProblem} in {file}" : path.TrustProblem;
-        return new(trust, path.TimeProblem, CertificateChecks.CheckMemberUsages(own) ?? path.UsageProblem, CertificateChecks.CheckHosts(own, hosts));
+        return new(trust, path.TimeProblem, CertificateChecks.CheckMemberUsages(own) ?? path.UsageProblem, set.CheckHosts(own, hosts));
     }
 
     /// <summary>Returns the distinct hosts of the given addresses, skipping strings that are not valid addresses.</summary>

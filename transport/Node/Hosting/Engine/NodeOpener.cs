@@ -99,7 +99,7 @@ internal static class NodeOpener
             progress.CancellationToken = cancellationToken;
             using IDisposable logging = progress.LogTo(services.LoggerFactory ?? NullLoggerFactory.Instance, options.Cluster.NodeId);
             await using StartingPort? checks =
-                services.Progress is null || options.Tls is { EnableTls: true, AllowClearText: false }
+                services.Progress is null || options.RequiresTls
                     ? null
                     : new StartingPort(listener, () => progress.Reason);
             services = services with { Progress = progress };

@@ -1,7 +1,9 @@
 using System.Diagnostics.Metrics;
+using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
+using DEngine.Configuration.Schema;
 using DEngine.Network.Tls;
 using DEngine.Protocol.Primitives;
 using DEngine.Threads;
@@ -39,7 +41,7 @@ internal sealed partial class NodeTls
         TlsOptions tls = options.Tls;
         try
         {
-            _certificates = tls.Load();
+            _certificates = Load(options);
         }
         catch (IOException error)
         {
@@ -50,7 +52,13 @@ internal sealed partial class NodeTls
         (_node, _log, _hostsOf) = (options.Cluster.NodeId, log, hostsOf);
         TlsVersions versions = new(RequiresTls13: tls.MinVersion == TlsVersion.Tls13);
         Dialing = new TlsDialing(_certificates) { IsNode = true, AllowsClearText = tls.AllowClearText, Versions = versions };
-        Acceptor = new TlsAcceptor(_certificates, hostsOf) { RequiresCertificate = tls.EnableMtls, AllowsClearText = tls.AllowClearText, Versions = versions };
+        Acceptor = new TlsAcceptor(_certificates, hostsOf) { RequirementFor = RequirementFor, AllowsClearText = tls.AllowClearText, Versions = versions };
+
+        CertificateRequirement? RequirementFor(IPAddress client) =>
+            options.Cluster.Secret is not null ? CertificateRequirement.Secret
+            : tls.EnableMtls ? CertificateRequirement.MutualTls
+            : options.Cluster.Insecure || tls.IsLocal(client) ? null
+            : CertificateRequirement.RemoteClient;
     }
 
     public TlsDialing Dialing { get; }
@@ -64,6 +72,15 @@ internal sealed partial class NodeTls
         where left < CriticalLeadMax && left <= LifetimeOf(watched.Certificate) / 10
         let verb = left > TimeSpan.Zero ? "expires" : "expired"
         select $"The {OwnerOf(watched.Whose)}'s TLS certificate {verb} on {CertificateChecks.Show(watched.Certificate.NotAfter)}.").FirstOrDefault();
+
+    /// <summary>Loads a node's certificates, or derives them from the secret. The host names matter only to clients that do not have the secret.</summary>
+    /// <exception cref="IOException">A file cannot be used.</exception>
+    public static TlsCertificates Load(DEngineOptions options)
+    {
+        if (options.Cluster.Secret is not { } secret) return options.Tls.Load();
+        string[] hosts = [.. new ListenPolicy(options).OwnHosts, .. HostsType.HostsIn(options.Cluster.AllowedHosts), "localhost", "127.0.0.1", "::1"];
+        return new TlsCertificates(ClusterSecret.Parse(secret, FieldPaths.Secret).Issue([.. hosts.Except([HostsType.Any, "0.0.0.0", "::"])]));
+    }
 
     public void Start(Meter meter, Task stopped, Action<Exception> onFatal)
     {

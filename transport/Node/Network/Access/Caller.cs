@@ -42,6 +42,9 @@ internal sealed class Caller : ICaller
     /// <summary>Whether the caller has presented a token, valid or not.</summary>
     public bool HasToken { get; private init; }
 
+    /// <inheritdoc/>
+    public bool RequiresAuthentication { get; private set; }
+
     /// <summary>Whether the caller has presented neither a token nor a name.</summary>
     public bool IsAnonymous => this != Trusted && !HasToken && _name is null;
 
@@ -65,6 +68,13 @@ internal sealed class Caller : ICaller
 
     /// <summary>Creates a caller that has presented the user's password.</summary>
     public static Caller Of(Account user, string origin) => new(origin) { _name = user.Name, _login = user.LoginId };
+
+    /// <summary>Applies the restriction of the caller's connection. Call it before the caller is shared.</summary>
+    public Caller On(ConnectionAuthentication? connection)
+    {
+        RequiresAuthentication = connection?.UnmetRequirement is not null;
+        return this;
+    }
 
     /// <summary>Returns the caller's account, or null if the caller is not a user or its credentials are no longer valid.</summary>
     public Account? UserIn(AccessState state)

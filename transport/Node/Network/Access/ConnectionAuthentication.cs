@@ -2,12 +2,13 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Network.Limits;
+using DEngine.Network.Tls;
 
 namespace DEngine.Network.Access;
 
 /// <summary>
-/// Tracks which credentials a client's connection has presented, and therefore who owns it. That decides only how much of the node's capacity the connection
-/// may use. Each request is still authorized for its own caller. Thread-safe.
+/// Tracks which credentials a client's connection has presented, and therefore who owns it. That decides whether the connection is served, and how much of
+/// the node's capacity it may use. Each request is still authorized for its own caller. Thread-safe.
 /// </summary>
 internal sealed class ConnectionAuthentication(Socket socket, string origin, AccessGate access, PortConnectionSlots slots, DeletedUsers deletedUsers)
 {
@@ -29,8 +30,17 @@ internal sealed class ConnectionAuthentication(Socket socket, string origin, Acc
 
     public Owner Owner => !_isShared && _user is { } user && access.IsEnabled ? new(user, null) : new(null, origin);
 
-    /// <summary>Whether authentication is enabled, and the connection has presented no valid credentials.</summary>
-    public bool IsUnauthenticated => !_isAuthenticated && access.IsEnabled;
+    /// <summary>Whether the connection needs credentials or a certificate, and has presented neither.</summary>
+    public bool IsUnauthenticated => (!_isAuthenticated && access.IsEnabled) || WhyNotServed is not null;
+
+    /// <summary>The certificate requirement that the connection does not meet, or null if there is none. It is set before the first request.</summary>
+    public CertificateRequirement? UnmetRequirement { get; set; }
+
+    /// <summary>
+    /// The reason why only health checks are served on this connection, or null if all requests are. Check it for every request, because authentication can be
+    /// disabled while the connection is open.
+    /// </summary>
+    public string? WhyNotServed => UnmetRequirement is { } unmet && !(unmet.AcceptsCredentials && access.IsEnabled) ? unmet.Reason : null;
 
     /// <summary>Whether the connection is served provisionally in a spare slot until it identifies its user, because all client slots were in use.</summary>
     public bool IsProvisional => _isProvisional;

@@ -65,8 +65,9 @@ internal sealed partial class ClientConnection
 
     public Caller Caller
     {
-        get => Volatile.Read(ref field) ?? LazyInitializer.EnsureInitialized(ref field, () => Caller.From(Origin, certificateName: CertificateName));
-        private set => Volatile.Write(ref field, value);
+        get => Volatile.Read(ref field)
+            ?? LazyInitializer.EnsureInitialized(ref field, () => Caller.From(Origin, certificateName: CertificateName).On(Authentication));
+        private set => Volatile.Write(ref field, value.On(Authentication));
     }
 
     bool IStoreRequestHandler.OnLogin(in ClientLogin message, ReadOnlySpan<byte> credentials)

@@ -146,6 +146,7 @@ internal sealed partial class ClientConnection : IFlushable
                 if (_responses.IsClosed) return null;
                 if (Authentication is { IsProvisional: true }
                     && await RejectIfNoSlotAsync((MessageKind)reader.Buffer[at + FrameFormat.HeaderBytes]).ConfigureAwait(false)) return null;
+                if (Authentication?.WhyNotServed is { } reason) return reason;
                 int whole = FrameWalk.LengthAt(reader.Buffer, at);
                 DecodeError rejected = Handle(reader.Buffer.AsSpan(at, whole));
                 if (rejected != DecodeError.None) return CountUnreadable($"a request could not be read ({rejected})");

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -23,8 +24,8 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
 
     private readonly ConnectionSlots _handshakes = new(HandshakesMax);
 
-    /// <summary>Whether clients must present a certificate. Peers always must.</summary>
-    public bool RequiresCertificate { get; init; }
+    /// <summary>Returns why a client at the given address must present a certificate, or null if it need not. Peers always must.</summary>
+    public required Func<IPAddress, CertificateRequirement?> RequirementFor { get; init; }
 
     /// <summary>Whether connections without TLS are served too.</summary>
     public bool AllowsClearText { get; init; }
@@ -71,7 +72,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     /// <summary>Returns the reason why a connection with this certificate cannot belong to the given peer, or null if it can.</summary>
     public string? CheckPeer(NodeId peer, X509Certificate2? certificate) =>
         certificate is null ? $"node {peer.Value} did not present a certificate"
-        : (CertificateChecks.CheckMemberUsages(certificate) ?? CertificateChecks.CheckHosts(certificate, hostsOf(peer))) is { } problem
+        : (CertificateChecks.CheckMemberUsages(certificate) ?? certificates.Current.CheckHosts(certificate, hostsOf(peer))) is { } problem
             ? $"the certificate of node {peer.Value} {problem}"
             : null;
 
@@ -79,10 +80,7 @@ internal sealed class TlsAcceptor(TlsCertificates certificates, Func<NodeId, IRe
     {
         CertificateSet set = certificates.Current;
         bool isVerified = false;
-        string? rejection = RequiresCertificate
-            ? "no client certificate was presented, but the node requires one (tls.enable_mtls); pass --cert and --key, "
-                + "or cert= and key= in a connection string"
-            : null;
+        string? rejection = null;
         _handshakes.Take(socket);
         try
         {

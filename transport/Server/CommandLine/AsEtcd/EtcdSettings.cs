@@ -58,6 +58,7 @@ internal sealed partial class EtcdSettings
     public static string? FlagOf(string property) => property switch
     {
         "Cluster.DbRootDir" => "data-dir",
+        "Cluster.AllowedHosts" => "host-whitelist",
         "Tls.ServerCertificatePath" or "Tls.EnableTls" => "cert-file",
         "Tls.ServerPrivateKeyPath" => "key-file",
         "Tls.CertificateAuthorityRootPath" => "trusted-ca-file",
@@ -87,6 +88,10 @@ internal sealed partial class EtcdSettings
             InitialCluster = [new ClusterMember { Id = 1, Address = $"{host}:0" }],
             AdvertiseAddress = ReadUrls("advertise-client-urls").FirstOrDefault(url => url is { IsUnix: false, Port: > 0 })?.Address,
             DbRootDir = Path.GetFullPath(_given["data-dir"] ?? $"{_given["name"] ?? "default"}.etcd"),
+
+            // An http URL explicitly asks for a port without TLS.
+            Insecure = !ClientUrls.Any(url => url.HasTls),
+            AllowedHosts = _given["host-whitelist"],
         };
         if (_given.IsOn("unsafe-no-fsync")) Options.Persistence.Strategy = PersistenceStrategy.MemFirst;
 

@@ -16,6 +16,8 @@ internal sealed class TlsArguments(Terminal terminal)
     private readonly Option<string> _password = Define("--key-password-file",
         $"A file that contains the password for --key or for a PFX file, instead of {KeyPassword.Variable}");
 
+    private readonly SecretArgument _secret = new(terminal);
+
     /// <summary>The certificates, or null for clear text. It is set when the command has been validated.</summary>
     public TlsCertificates? Certificates { get; private set; }
 
@@ -27,6 +29,7 @@ internal sealed class TlsArguments(Terminal terminal)
     /// <param name="endpointsOf">Returns the command's endpoints, because an https endpoint also enables TLS.</param>
     public void AddTo(Command command, Func<CommandResult, string> endpointsOf)
     {
+        command.Add(_secret.File);
         command.Add(_authority);
         command.Add(_certificate);
         KeyOption.AddTo(command, _key, terminal);
@@ -37,14 +40,21 @@ internal sealed class TlsArguments(Terminal terminal)
             (string? authority, string? certificate, string? key) =
                 (PathOf(result, _authority), PathOf(result, _certificate), givenKey ?? ValueOfVariable(_key));
             string? password = certificate is null ? null : PathOf(result, _password);
+
+            // An option takes precedence over the environment. Within the environment, certificate files take precedence over the secret.
+            bool hasFiles = (authority ?? certificate ?? key) is not null;
+            if (_secret.IsOnCommandLine(result) && (result.GetResult(_authority) ?? result.GetResult(_certificate)) is not null)
+                result.AddError($"{_secret.File.Name}: use either the secret or --cacert and --cert, not both");
+            bool usesSecret = !hasFiles || _secret.IsOnCommandLine(result);
             try
             {
-                if ((authority ?? certificate ?? key) is not null || ConnectionString.AsksForTls(endpointsOf(result)))
+                Certificates = usesSecret ? _secret.LoadCertificates(result) : null;
+                if (Certificates is null && (hasFiles || ConnectionString.AsksForTls(endpointsOf(result))))
                     Certificates = TlsCertificates.FromFiles(authority, certificate, key, password, terminal.Variable);
             }
             catch (IOException error)
             {
-                result.AddError($"TLS (--cacert, --cert, --key): {error.Message}");
+                result.AddError(usesSecret ? error.Message : $"TLS (--cacert, --cert, --key): {error.Message}");
             }
         });
     }

@@ -5,6 +5,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using DEngine.Server.CommandLine.Access;
+using DEngine.Server.CommandLine.Certificates;
 using DEngine.Server.CommandLine.Cluster;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Tls;
@@ -150,6 +151,7 @@ internal sealed class LockCommand(Terminal terminal)
         ProcessStartInfo start = new(words[0], words[1..]);
         start.Environment["DENGINE_LOCK_KEY"] = held.Key;
         start.Environment["DENGINE_LOCK_FENCING_NUMBER"] = held.FencingNumber.ToString(CultureInfo.InvariantCulture);
+        SecretArgument.RemoveFrom(start.Environment);
         if (!parsed.GetValue(_keepPassword))
         {
             CredentialArguments.RemovePassword(start.Environment);

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using DEngine.Archive;
 using DEngine.Configuration.Schema;
+using DEngine.Engine;
 
 namespace DEngine.Configuration.Loading;
 
@@ -24,6 +25,8 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationD
         $"IDs and addresses in `{FieldPaths.InitialCluster}` must be unique. One of the IDs must be `{FieldPaths.NodeId}`, "
             + "and at least one member must be a voter.",
         $"The node must be able to create and write to `{FieldPaths.DbRootDir}` and, for the standalone server, `{FieldPaths.LogDir}`.",
+        $"Unless `{FieldPaths.ListenAddress}` is a loopback address, the node needs `{FieldPaths.Secret}`, `{FieldPaths.EnableTls}` or "
+            + $"`{FieldPaths.Insecure}`. [A cluster on one machine](../operating/security.md#where-a-node-listens) needs none of them.",
         $"If the monitoring port is enabled, `{FieldPaths.PrometheusPort}` must differ from the port in `{FieldPaths.ListenAddress}`.",
     ];
 
@@ -37,14 +40,40 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationD
         CheckMemory();
         NodeEncryption.Check(options.Backup, ledger, purpose);
         if (purpose == ReadingPurpose.Offline) return;
+        CheckExposure();
         CheckArchive();
         CheckDirectory(FieldPaths.DbRootDir, DirectoryToWrite());
         if (purpose != ReadingPurpose.Embedded)
             CheckDirectory(FieldPaths.LogDir, options.Cluster.LogDir);
-        if (TlsChecks.Run(options.Tls, ledger) is { } certificates && purpose == ReadingPurpose.Check)
+        if (TlsChecks.Run(options, ledger) is { } certificates && purpose == ReadingPurpose.Check)
             TlsChecks.CheckMembership(certificates, options.Cluster, ledger);
         NoticeMemoryLog();
         NoticeFieldsWithoutEffect();
+    }
+
+    /// <summary>
+    /// Applies the <see cref="ListenPolicy"/> to an IP address. A host name is checked later, because reading a configuration must not wait for DNS.
+    /// </summary>
+    private void CheckExposure()
+    {
+        string[] fields = [FieldPaths.ListenAddress, FieldPaths.InitialCluster, FieldPaths.Secret, FieldPaths.Insecure, FieldPaths.EnableTls];
+        if (!ledger.AreUsable(fields) || AddressType.HostOf(options.Cluster.ListenAddress) is not { } host || new NodeAddress(host, 1).IsLoopback) return;
+        ListenPolicy policy = new(options);
+        if (options.Cluster.Insecure && !(options.RequiresTls && (options.Tls.EnableMtls || options.Cluster.Secret is not null)))
+        {
+            ledger.Notice($"{FieldPaths.Insecure}: anyone who can reach {options.Cluster.ListenAddress} can "
+                + (options.RequiresTls ? "read and write all data, unless authentication is enabled" : "read and write all data, and join the cluster"));
+        }
+
+        if (policy.AllowsNetwork || !IPAddress.TryParse(host, out IPAddress? address)) return;
+        if (policy.Restrict([address]) is null)
+        {
+            ledger.ReportAcross(FieldPaths.ListenAddress, policy.Error.Found, policy.Error.Allowed);
+            return;
+        }
+
+        ledger.Notice($"{FieldPaths.ListenAddress}: this node listens only on loopback instead of {options.Cluster.ListenAddress}, because all members are on "
+            + $"this machine. To serve other machines, set {FieldPaths.Secret} (docs/operating/security.md)");
     }
 
     private void CheckArchive()
@@ -143,19 +172,6 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationD
     {
         if (!NodeAddress.TryParse(options.Cluster.ListenAddress, out NodeAddress listening))
             return;
-
-        // A host name may resolve to loopback. ListenReport finds that out, because reading a configuration must not wait for DNS.
-        string exposure = IPAddress.TryParse(listening.Host, out _) ? "can be reached from other machines" : "may resolve to a network address";
-        if (!listening.IsLoopback && options.Tls is { EnableTls: true, EnableMtls: false })
-        {
-            ledger.Notice($"{FieldPaths.ListenAddress}: {listening} {exposure}, "
-                + $"and without {FieldPaths.EnableMtls} or authentication, anyone who can connect can read and write all data");
-        }
-        else if (!listening.IsLoopback && !options.Tls.EnableTls)
-        {
-            ledger.Notice($"{FieldPaths.ListenAddress}: {listening} {exposure}, "
-                + "and without TLS, anyone who can connect can read and write all data");
-        }
 
         ClusterMember? self = options.Cluster.InitialCluster.FirstOrDefault(m => m.Id == options.Cluster.NodeId);
         if (self is not null && NodeAddress.TryParse(self.Address, out NodeAddress announced) && announced.Port != listening.Port)

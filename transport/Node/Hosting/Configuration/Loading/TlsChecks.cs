@@ -1,5 +1,6 @@
 using DEngine.Configuration.Schema;
 using DEngine.Engine;
+using DEngine.Platform;
 using DEngine.Tls;
 
 namespace DEngine.Configuration.Loading;
@@ -10,11 +11,12 @@ internal static class TlsChecks
     public const string UsableFiles = "a certificate with its private key (PEM or PFX), and a CA certificate (PEM); see docs/operating/security.md";
 
     /// <returns>The certificates from the files, or null if no files are used or they cannot be loaded.</returns>
-    public static CertificateSet? Run(TlsOptions tls, ConfigurationDiagnostics ledger)
+    public static CertificateSet? Run(DEngineOptions options, ConfigurationDiagnostics ledger)
     {
+        TlsOptions tls = options.Tls;
         (string Field, string? Path)[] files = FilesOf(tls);
-        if (!ledger.AreUsable(FieldPaths.EnableTls)) return null;
-        if (!tls.EnableTls)
+        if (!ledger.AreUsable(FieldPaths.EnableTls) || ledger.IsBroken(FieldPaths.Secret)) return null;
+        if (!options.UsesTls)
         {
             if (tls.EnableMtls) ledger.ReportAcross(FieldPaths.EnableMtls, "true", $"true only with {FieldPaths.EnableTls} = true");
             if (tls.Certificates is not null) ledger.ReportAcross(FieldPaths.EnableTls, "false", "true, because certificates are set in code");
@@ -26,6 +28,14 @@ internal static class TlsChecks
         if (tls.AllowClearText)
             ledger.Notice($"{FieldPaths.AllowClearText}: anyone who can reach the port can connect without TLS, even as a cluster member; "
                 + "disable this setting once all nodes and clients use TLS");
+        if (options.Cluster.Secret is not null)
+        {
+            if (tls.Certificates is not null || files.Any(file => file.Path is not null))
+                ledger.ReportAcross(FieldPaths.Secret, "a secret in addition to certificates", "either a secret or certificates; remove one of them");
+            if (OpenSsl.IsMissing) ledger.ReportAcross(FieldPaths.Secret, $"that {OpenSsl.Needed("TLS")}", "a secret only with OpenSSL");
+            return null;
+        }
+
         if (tls.Certificates is { Current: var given })
         {
             if (given.Own is null || given.Authorities is null)

@@ -80,6 +80,13 @@ internal static class ConfigurationSchema
             "The directory for text log files. A relative path starts at the working directory."),
         new ConfigurationField<DEngineOptions, string?>("cluster.cluster_id", new IdentifierType(),
             o => o.Cluster.ClusterId, (o, v) => o.Cluster.ClusterId = v, "The cluster's name, \"dengine\" by default. Nodes from other clusters are rejected."),
+        new ConfigurationField<DEngineOptions, string?>(FieldPaths.Secret, new SecretType(), o => o.Cluster.Secret, (o, v) => o.Cluster.Secret = v,
+            "The [secret](../operating/security.md#use-a-secret) that all nodes and clients share. It enables mutual TLS without certificate files."),
+        Boolean(FieldPaths.Insecure, o => o.Cluster.Insecure, (o, v) => o.Cluster.Insecure = v,
+            "Whether the node may serve other machines without a secret, certificates or authentication, which gives anyone who can reach it full access."),
+        new ConfigurationField<DEngineOptions, string?>(FieldPaths.AllowedHosts, new HostsType(),
+            o => o.Cluster.AllowedHosts, (o, v) => o.Cluster.AllowedHosts = v,
+            "[Other host names](../operating/security.md#host-names) by which clients reach this node, such as a proxy's."),
     ];
 
     private static IEnumerable<ConfigurationField<DEngineOptions>> Raft() =>
@@ -287,9 +294,9 @@ internal static class ConfigurationSchema
         Boolean(FieldPaths.EnableTls, o => o.Tls.EnableTls, (o, v) => o.Tls.EnableTls = v,
             "Whether the node's port uses TLS, and peers authenticate each other with certificates."),
         Boolean(FieldPaths.EnableMtls, o => o.Tls.EnableMtls, (o, v) => o.Tls.EnableMtls = v,
-            "Whether clients must also present a certificate (mutual TLS)."),
+            "Whether all clients must present a certificate (mutual TLS). If false, a client on another machine must either present one or authenticate."),
         Boolean(FieldPaths.AllowClearText, o => o.Tls.AllowClearText, (o, v) => o.Tls.AllowClearText = v,
-            "Whether the node also makes and accepts unencrypted connections. Use this while you migrate a running cluster to TLS."),
+            "Whether the node also makes and accepts unencrypted connections. Use this while you migrate a running cluster to a secret or to TLS."),
         new ConfigurationField<DEngineOptions, TlsVersion>("tls.min_version",
             new NameType<TlsVersion>(("TLS1.2", null, TlsVersion.Tls12), ("TLS1.3", null, TlsVersion.Tls13)),
             o => o.Tls.MinVersion, (o, v) => o.Tls.MinVersion = v,

@@ -9,6 +9,9 @@ internal static class FieldPaths
     public const string PreferredLeaders = "cluster.preferred_leaders";
     public const string DbRootDir = "cluster.db_root_dir";
     public const string LogDir = "cluster.log_dir";
+    public const string Secret = "cluster.secret";
+    public const string Insecure = "cluster.insecure";
+    public const string AllowedHosts = "cluster.allowed_hosts";
     public const string ElectionTimeoutMin = "raft.election.election_timeout_min";
     public const string ElectionTimeoutMax = "raft.election.election_timeout_max";
     public const string Heartbeat = "raft.replication.rpc_append_entries_clock_in_ms";

@@ -137,6 +137,10 @@ internal sealed class AddressType(bool isRequired, bool allowsPortZero = false) 
     public static bool HasPortZero(string? value) =>
         value is not null && value.EndsWith(":0", StringComparison.Ordinal) && NodeAddress.TryParse($"{value[..^1]}1", out _);
 
+    /// <summary>Returns the host of an address, whose port may be 0, or null if the text is not an address.</summary>
+    public static string? HostOf(string? value) =>
+        NodeAddress.TryParse(HasPortZero(value) ? $"{value![..^1]}1" : value, out NodeAddress address) ? address.Host : null;
+
     protected override bool IsFine(string value) => NodeAddress.TryParse(value, out _) || (allowsPortZero && HasPortZero(value));
 }
 

@@ -223,8 +223,14 @@ internal sealed partial class TomlReader
 
         string line = lines[error.Span.Start.Line].Trim();
         string hint = TomlHints.For(lines[error.Span.Start.Line], openArrayLine);
+
+        // Both the line and the parser's message could reveal the cluster secret.
+        if (SecretStatement().IsMatch(line)) return new TomlError(PositionOf(error.Span), "an invalid line with a secret", $"secret = \"SECRET\"{hint}");
         return new TomlError(PositionOf(error.Span), line.Length == 0 ? "an empty line" : TomlText.Bare(line), allowed + hint);
     }
+
+    [GeneratedRegex(@"secret[""']?[\s=:]", RegexOptions.IgnoreCase)]
+    private static partial Regex SecretStatement();
 
     [GeneratedRegex(@"\\[ \t]+\n")]
     private static partial Regex ContinuedLine();

@@ -1,9 +1,8 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using DEngine.Tls;
 
-namespace DEngine.Server.CommandLine.Certificates;
+namespace DEngine.Tls;
 
 /// <summary>A certificate and its private key, as PEM.</summary>
 internal sealed record IssuedCertificate(string Certificate, string Key);
@@ -16,11 +15,15 @@ internal sealed class CertificateAuthority : IDisposable
 
     /// <summary>Creates a new CA.</summary>
     public CertificateAuthority(DateTimeOffset from, DateTimeOffset until)
+        : this("DEngine authority", ECDsa.Create(ECCurve.NamedCurves.nistP256), from, until)
     {
-        var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    }
 
-        // Give each CA a unique name, so that an old CA can be distinguished from a new one in a bundle or a message.
-        CertificateRequest request = Request($"DEngine authority {RandomNumberGenerator.GetHexString(8, lowercase: true)}", key);
+    /// <summary>Creates a CA with the given key, and takes ownership of the key.</summary>
+    public CertificateAuthority(string kind, ECDsa key, DateTimeOffset from, DateTimeOffset until)
+    {
+        // The name identifies the key, so that an old CA can be distinguished from a new one in a bundle or a message.
+        CertificateRequest request = Request($"{kind} {Convert.ToHexStringLower(SHA256.HashData(key.ExportParameters(false).Q.X!), 0, 4)}", key);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
         (_root, _key) = (request.CreateSelfSigned(from, until), key);
@@ -61,11 +64,11 @@ internal sealed class CertificateAuthority : IDisposable
         }
     }
 
-    /// <param name="name">The common name.</param>
+    /// <param name="name">The common name, or null for a certificate that names no user.</param>
     /// <param name="hosts">The nodes' host names and addresses, which make the certificate a member's. Pass none for a client certificate.</param>
     /// <param name="from">The start of the validity period.</param>
     /// <param name="until">The end of the validity period, which must not be after <see cref="Until"/>.</param>
-    public IssuedCertificate Issue(string name, IReadOnlyList<string> hosts, DateTimeOffset from, DateTimeOffset until)
+    public IssuedCertificate Issue(string? name, IReadOnlyList<string> hosts, DateTimeOffset from, DateTimeOffset until)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = Request(name, key);
@@ -101,10 +104,11 @@ internal sealed class CertificateAuthority : IDisposable
         _key.Dispose();
     }
 
-    private static CertificateRequest Request(string name, ECDsa key)
+    private static CertificateRequest Request(string? name, ECDsa key)
     {
         X500DistinguishedNameBuilder subject = new();
-        subject.AddCommonName(name);
+        if (name is null) subject.AddOrganizationName("DEngine client");
+        else subject.AddCommonName(name);
         CertificateRequest request = new(subject.Build(), key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         return request;
