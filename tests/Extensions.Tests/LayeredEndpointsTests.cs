@@ -110,13 +110,18 @@ public sealed class LayeredEndpointsTests
     }
 
     [Theory]
-    [InlineData("127.0.0.1:9", true)]
-    [InlineData("http://127.0.0.1:9", false)]
-    [InlineData("https://127.0.0.1:9", false)]
-    public void Overriding_the_only_https_setting_warns_unless_the_new_value_has_a_scheme(string endpoint, bool warns)
+    [InlineData("""{ "Endpoints": "https://a:1" }""", """{ "Endpoints": "b:1" }""", true)]
+    [InlineData("""{ "Endpoints": ["https://a:1"] }""", """{ "Endpoints": ["b:1"] }""", true)]
+    [InlineData("""{ "Endpoints": "https://a:1" }""", """{ "Endpoints": "http://b:1" }""", false)]
+    [InlineData("\"a:1,tls=true\"", "\"b:1\"", true)]
+    [InlineData("\"a:1,cacert=ca.pem\"", "\"b:1\"", true)]
+    [InlineData("\"a:1,secretFile=secret.txt\"", "\"b:1\"", true)]
+    [InlineData("\"a:1,secretFile=secret.txt\"", "\"b:1,tls=false\"", false)]
+    [InlineData("\"a:1\"", "\"b:1\"", false)]
+    public void Overriding_the_only_setting_that_asks_for_TLS_keeps_TLS_unless_the_new_value_declines_it(string earlier, string later, bool usesTls)
     {
-        IConfiguration root = Files("""{ "Endpoints": "https://127.0.0.1:1" }""", $$"""{ "Endpoints": "{{endpoint}}" }""").Build();
-        Assert.Equal(warns, LogOf(root.GetSection("Store")).Any(line => line.Contains("does not use TLS", StringComparison.Ordinal)));
+        using var loggers = new RecordingLoggers();
+        Assert.Equal(usesTls, ClientSource.Of(Files(earlier, later).Build().GetSection("Store")).Read(loggers.CreateLogger("test")).UseTls);
     }
 
     private static ConfigurationBuilder Files(params string[] stores)

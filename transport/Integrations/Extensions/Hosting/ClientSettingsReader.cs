@@ -63,12 +63,10 @@ internal sealed partial class ClientSettingsReader(IConfiguration configuration)
         }
 
         // Replacing the endpoints keeps the credentials, so it must also keep the encryption that protects them.
-        if (_settings.Exists(setting => IsReplaced(setting) && StillAsksForTls(setting))) read.Set(nameof(DEngineClientOptions.UseTls), "true", place);
+        if (_settings.Where(IsReplaced).Concat(_overridden).Any(StillAsksForTls)) read.Set(nameof(DEngineClientOptions.UseTls), "true", place);
         if (!read.TryFinish(place, out DEngineClientOptions? options, out IReadOnlyList<string> errors))
             throw new OptionsValidationException(Options.DefaultName, typeof(DEngineClientOptions), errors);
         LogSources(log, string.Join(", ", options.Endpoints));
-        if (options is { UseTls: false, CertificateAuthorityPath: null, CertificatePath: null } && _overridden.Find(StillAsksForTls) is { } secure)
-            LogLostTls(log, secure.Path, _layers.NameOf(secure.Layer));
         return options;
     }
 
@@ -141,10 +139,6 @@ internal sealed partial class ClientSettingsReader(IConfiguration configuration)
     [LoggerMessage(938, LogLevel.Warning, "{Setting} is empty in {Source}, which does not remove earlier endpoints. The client uses {Endpoints}, from "
         + "{Sources}. To replace them, list at least one endpoint")]
     private static partial void LogEmptyList(ILogger logger, string setting, string source, string endpoints, string sources);
-
-    [LoggerMessage(939, LogLevel.Warning, "The client does not use TLS, because a later source overrides the https:// endpoint that {Setting} has in {Source}. "
-        + "Start the new endpoints with https:// to use TLS, or with http:// to confirm clear text")]
-    private static partial void LogLostTls(ILogger logger, string setting, string source);
 
     private sealed record Setting(Form Form, string Key, string Text, string Path, int Layer)
     {
