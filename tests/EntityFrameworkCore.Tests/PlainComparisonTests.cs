@@ -32,6 +32,30 @@ public sealed partial class PlainComparisonTests
         Assert.Equal(["DbUpdateConcurrencyException", "DbUpdateException", "ok", "SqliteException"], outcomes.Order(StringComparer.OrdinalIgnoreCase));
     }
 
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public async Task Generated_keys_reach_the_same_rows_as_on_plain_SQLite_if_keys_collide_or_are_shared_or_composite(int seed)
+    {
+        await using Instances app = await Instances.StartAsync<KeyContext>();
+        await using var file = new SqliteConnection("Data Source=:memory:");
+        await file.OpenAsync();
+        DbContextOptions<KeyContext> options = new DbContextOptionsBuilder<KeyContext>().UseSqlite(file).Options;
+        RandomKeys plain = new(seed, () => new KeyContext(options)), replicated = new(seed, () => app.Open<KeyContext>());
+        await plain.CreateAsync();
+        await replicated.CreateAsync();
+
+        int saved = 0;
+        for (int step = 0; step < 150; step++)
+        {
+            string expected = await plain.NextAsync();
+            Assert.Equal(expected, await replicated.NextAsync());
+            Assert.Equal(Dump(file), await app.Open<IReplicated<EntityFrameworkDatabase>>().QueryAsync(Dump));
+            if (expected.StartsWith("ok", StringComparison.Ordinal)) saved++;
+        }
+
+        Assert.InRange(saved, 100, 149);
+    }
+
     /// <summary>EF Core counts temporary keys across the process.</summary>
     private static string Normalize(string outcome) => TemporaryKey().Replace(outcome, "temporary");
 

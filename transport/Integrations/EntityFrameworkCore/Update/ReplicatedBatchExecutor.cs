@@ -10,7 +10,8 @@ namespace DEngine.EntityFrameworkCore;
 
 /// <summary>Sends all statements of a save as one command, and gives the generated values to the entities.</summary>
 internal sealed class ReplicatedBatchExecutor(
-    IUpdateSqlGenerator generator, IRelationalCommandDiagnosticsLogger commandLogger, IDiagnosticsLogger<DbLoggerCategory.Update> updateLogger) : IBatchExecutor
+    IUpdateSqlGenerator generator, IUpdateAdapterFactory trackers, IRelationalCommandDiagnosticsLogger commandLogger,
+    IDiagnosticsLogger<DbLoggerCategory.Update> updateLogger) : IBatchExecutor
 {
     public int Execute(IEnumerable<ModificationCommandBatch> commandBatches, IRelationalConnection connection) =>
         SaveAsync(commandBatches, (ReplicatedConnection)connection, blocks: true, CancellationToken.None).GetAwaiter().GetResult();
@@ -50,7 +51,7 @@ internal sealed class ReplicatedBatchExecutor(
         connection.Open();
         try
         {
-            var keys = new GeneratedKeys();
+            var keys = new GeneratedKeys(trackers.Create());
             foreach (IReadOnlyModificationCommand row in batches.SelectMany(static batch => batch.ModificationCommands))
             {
                 changes.Add(new RowChange(row, connection.CreateCommand(), generator, keys));

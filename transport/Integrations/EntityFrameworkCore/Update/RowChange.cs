@@ -9,8 +9,8 @@ namespace DEngine.EntityFrameworkCore;
 /// <summary>The statement that inserts, updates or deletes one row of a save.</summary>
 internal sealed class RowChange
 {
-    /// <summary>The parameters that stand for a key that an earlier step generates.</summary>
-    private readonly Dictionary<string, ReturnedValue> _references = new(StringComparer.Ordinal);
+    /// <summary>The columns that receive a key that an earlier step generates, by the names of their parameters.</summary>
+    private readonly Dictionary<string, (IColumnModification Column, ReturnedValue Value)> _references = new(StringComparer.Ordinal);
 
     /// <param name="source">EF Core's description of the change.</param>
     /// <param name="command">Receives the SQL and the parameters, as interceptors and logs expect them.</param>
@@ -26,7 +26,7 @@ internal sealed class RowChange
             // EF Core lets the database generate the key of an entity's second table, or a foreign key with a default, while its value is temporary.
             // Such a column must be written with the key that the earlier step generates.
             (column.IsRead, column.IsWrite) = (false, true);
-            _references["@" + column.ParameterName] = key;
+            _references["@" + column.ParameterName] = (column, key);
         }
 
         var sql = new StringBuilder();
@@ -61,6 +61,9 @@ internal sealed class RowChange
     public IEnumerable<IColumnModification> ReturnedColumns =>
         Action == StatementAction.Return ? Source.ColumnModifications.Where(static column => column.IsRead) : [];
 
+    /// <summary>Gets the columns that receive a key that an earlier step generates.</summary>
+    public IEnumerable<(IColumnModification Column, ReturnedValue Value)> References => _references.Values;
+
     /// <exception cref="InvalidOperationException">SQLite cannot store one of the values, such as NaN.</exception>
     public void AddTo(StatementListBuilder list)
     {
@@ -68,7 +71,7 @@ internal sealed class RowChange
 
         // All inserts into a table share a series, even if their SQL differs, so that their keys stay consecutive.
         list.Add(
-            Action, Command.CommandText, name => _references.GetValueOrDefault(name) ?? values(name),
+            Action, Command.CommandText, name => _references.GetValueOrDefault(name).Value ?? values(name),
             ReturnedColumns.Select(object (column) => (Source.TableName, column.ColumnName)));
     }
 
