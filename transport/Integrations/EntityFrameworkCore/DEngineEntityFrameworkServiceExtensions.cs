@@ -46,30 +46,31 @@ public static class DEngineEntityFrameworkServiceExtensions
     /// </example>
     public static IServiceCollection AddDEngineDbContext<TContext>(
         this IServiceCollection services, string name, Action<DbContextOptionsBuilder>? configure = null)
-        where TContext : DbContext => AddDatabase(services, name).AddDbContext<TContext>(Use(name, configure));
+        where TContext : DbContext => AddDatabase<TContext>(services, name).AddDbContext<TContext>(Use(name, configure));
 
     /// <summary>Registers a context as a scoped service whose instances are pooled, and adds its database to the node.</summary>
     /// <inheritdoc cref="AddDEngineDbContext" path="/typeparam|/param"/>
     public static IServiceCollection AddDEngineDbContextPool<TContext>(
         this IServiceCollection services, string name, Action<DbContextOptionsBuilder>? configure = null)
-        where TContext : DbContext => AddDatabase(services, name).AddDbContextPool<TContext>(Use(name, configure));
+        where TContext : DbContext => AddDatabase<TContext>(services, name).AddDbContextPool<TContext>(Use(name, configure));
 
     /// <summary>Registers an <see cref="IDbContextFactory{TContext}"/>, and adds the context's database to the node.</summary>
     /// <inheritdoc cref="AddDEngineDbContext" path="/typeparam|/param"/>
     public static IServiceCollection AddDEngineDbContextFactory<TContext>(
         this IServiceCollection services, string name, Action<DbContextOptionsBuilder>? configure = null)
-        where TContext : DbContext => AddDatabase(services, name).AddDbContextFactory<TContext>(Use(name, configure));
+        where TContext : DbContext => AddDatabase<TContext>(services, name).AddDbContextFactory<TContext>(Use(name, configure));
 
     /// <summary>Registers an <see cref="IDbContextFactory{TContext}"/> whose contexts are pooled, and adds their database to the node.</summary>
     /// <inheritdoc cref="AddDEngineDbContext" path="/typeparam|/param"/>
     public static IServiceCollection AddDEnginePooledDbContextFactory<TContext>(
         this IServiceCollection services, string name, Action<DbContextOptionsBuilder>? configure = null)
-        where TContext : DbContext => AddDatabase(services, name).AddPooledDbContextFactory<TContext>(Use(name, configure));
+        where TContext : DbContext => AddDatabase<TContext>(services, name).AddPooledDbContextFactory<TContext>(Use(name, configure));
 
-    private static IServiceCollection AddDatabase(IServiceCollection services, string name)
+    private static IServiceCollection AddDatabase<TContext>(IServiceCollection services, string name)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(name);
+        RegisteredContexts.Add(typeof(TContext), name);
         return services.Any(service => service.ServiceType == typeof(IReplicated<EntityFrameworkDatabase>) && name.Equals(service.ServiceKey))
             ? services
             : services.AddDEngineSqlite<EntityFrameworkDatabase>(name);
@@ -77,6 +78,8 @@ public static class DEngineEntityFrameworkServiceExtensions
 
     private static Action<IServiceProvider, DbContextOptionsBuilder> Use(string name, Action<DbContextOptionsBuilder>? configure) => (provider, options) =>
     {
+        if (options.Options.FindExtension<ReplicatedOptionsExtension>()?.Client.Name is { } earlier && earlier != name)
+            throw DatabaseChoice.Conflict(earlier, $"the database \"{name}\"", "Register each context type for one database.");
         new ReplicatedOptionsExtension(new DatabaseClient(provider, name), Consistency.Linearizable).AddTo(options.UseSqlite());
 
         // The warning says that a table rebuild can be left half done, but here it is atomic.

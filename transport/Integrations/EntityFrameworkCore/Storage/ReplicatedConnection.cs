@@ -26,6 +26,7 @@ internal sealed class ReplicatedConnection : RelationalConnection
         : base(dependencies)
     {
         _options = dependencies.ContextOptions.FindExtension<ReplicatedOptionsExtension>()!;
+        DatabaseChoice.Validate(dependencies.ContextOptions, _options.Client.Name);
         Session = new DatabaseSession(_options.Client, _options.Consistency);
         _connection = new ReplicatedDbConnection(Session);
     }
@@ -41,6 +42,15 @@ internal sealed class ReplicatedConnection : RelationalConnection
     {
         get => _openCount > 0 || _connection.IsCreatingCommand || Session.IsMigrating ? _connection : throw new InvalidOperationException(NoConnection);
         set => throw new InvalidOperationException(NoConnection);
+    }
+
+    public override string? ConnectionString
+    {
+        get => null;
+        set
+        {
+            if (!string.IsNullOrEmpty(value)) throw DatabaseChoice.Conflict(_options.Client.Name, "a connection string", "Do not call SetConnectionString.");
+        }
     }
 
     /// <summary>Lets EF Core create a command, which the application cannot do.</summary>

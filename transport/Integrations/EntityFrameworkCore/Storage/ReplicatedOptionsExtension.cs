@@ -35,10 +35,9 @@ internal sealed class ReplicatedOptionsExtension(DatabaseClient client, ReadCons
                 (IMigrator)ActivatorUtilities.CreateInstance(provider, migrator), provider.GetRequiredService<IRelationalConnection>())));
     }
 
+    /// <summary>EF Core calls this only for the first context that has these services, so <see cref="ReplicatedConnection"/> validates the options.</summary>
     public void Validate(IDbContextOptions options)
     {
-        if (RelationalOptionsExtension.Extract(options).Connection is not null)
-            throw new InvalidOperationException("A context on a replicated database cannot have its own connection. Remove it from the call of UseSqlite.");
     }
 
     private sealed class ExtensionInfo(ReplicatedOptionsExtension extension) : DbContextOptionsExtensionInfo(extension)
