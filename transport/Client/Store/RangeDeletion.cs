@@ -27,7 +27,7 @@ internal static class RangeDeletion
         IKeyValueClient client, KeyRange keys, int limit, CancellationToken cancellationToken)
     {
         RangeOptions first = new() { KeysOnly = true, Limit = limit, Consistency = Consistency.Linearizable };
-        RangeResult page = await Call.Of(client.GetRangeAsync(keys, first, cancellationToken));
+        RangeResult page = await Call.Of(client.GetRangeAsync(keys.ForDeletion(), first, cancellationToken));
         if (page.Entries.Count == 0) return (new DeleteResult(0, page.Revision), null);
         for (int count = page.Entries.Count; ; count /= 2)
         {

@@ -7,8 +7,10 @@ namespace DEngine;
 public readonly struct KeyRange
 {
     private readonly bool _isInterval;
+    private readonly bool _isEmptyPrefix;
 
-    private KeyRange(ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end, bool isInterval) => (Start, End, _isInterval) = (start, end, isInterval);
+    private KeyRange(ReadOnlyMemory<byte> start, ReadOnlyMemory<byte> end, bool isInterval, bool isEmptyPrefix = false) =>
+        (Start, End, _isInterval, _isEmptyPrefix) = (start, end, isInterval, isEmptyPrefix);
 
     /// <summary>Gets the range that contains every key.</summary>
     public static KeyRange All => new(default, default, isInterval: true);
@@ -34,12 +36,15 @@ public readonly struct KeyRange
     /// <summary>Creates a range that contains only the specified key.</summary>
     public static KeyRange Key(StoreBytes key) => new(key.Memory, default, isInterval: false);
 
-    /// <summary>Creates a range of all keys that start with the specified prefix. An empty prefix matches every key.</summary>
+    /// <summary>
+    /// Creates a range of all keys that start with the specified prefix. An empty prefix matches every key, but a deletion rejects it, and requires
+    /// <see cref="All"/>.
+    /// </summary>
     public static KeyRange Prefix(StoreBytes prefix)
     {
         byte[] end = prefix.Memory.Span.TrimEnd(byte.MaxValue).ToArray();
         if (end.Length > 0) end[^1]++;
-        return new KeyRange(prefix.Memory, end, isInterval: true);
+        return new KeyRange(prefix.Memory, end, isInterval: true, isEmptyPrefix: prefix.Memory.IsEmpty);
     }
 
     /// <summary>
@@ -55,6 +60,11 @@ public readonly struct KeyRange
     public bool Contains(ReadOnlySpan<byte> key) => IsSingleKey
         ? key.SequenceEqual(Start.Span)
         : key.SequenceCompareTo(Start.Span) >= 0 && (End.IsEmpty || key.SequenceCompareTo(End.Span) < 0);
+
+    /// <summary>Returns this range for a deletion. An empty prefix is most likely an unset variable, so it must not delete the whole store.</summary>
+    internal KeyRange ForDeletion() => !_isEmptyPrefix ? this : throw new InvalidRequestException(
+        """An empty prefix would delete every key, so nothing was deleted. To do that, use KeyRange.All, or this transaction in JSON: """
+        + """{"success":[{"delete":{"start":""}}]}""");
 
     /// <summary>Returns the same range with copies of its bounds, for use after the caller's buffers may have changed.</summary>
     internal KeyRange Copy() => new(Start.ToArray(), End.ToArray(), _isInterval);

@@ -109,7 +109,8 @@ public sealed class Txn : TxnOperation
     /// <summary>Creates an operation that deletes a key or a range of keys.</summary>
     /// <param name="keys">The key or range to delete.</param>
     /// <param name="withPrevious">Whether to return the deleted entries, up to one page of them.</param>
-    public static TxnOperation Delete(KeyRange keys, bool withPrevious = false) => new DeleteOperation(keys, withPrevious);
+    /// <exception cref="InvalidRequestException">The range is an empty prefix. To delete every key, use <see cref="KeyRange.All"/>.</exception>
+    public static TxnOperation Delete(KeyRange keys, bool withPrevious = false) => new DeleteOperation(keys.ForDeletion(), withPrevious);
 
     /// <summary>Creates an operation that reads a key or a range of keys.</summary>
     public static TxnOperation Get(KeyRange keys, RangeOptions? options = null) => new GetOperation(keys, options ?? RangeOptions.Default);

@@ -28,7 +28,7 @@ internal sealed class DeleteCommand(Terminal terminal) : ClusterCommand(terminal
         {
             throw new CommandFailedException(
                 ExitCode.UsageError,
-                """an empty prefix would delete every key; to do that, pass this to 'dengine txn': {"success":[{"delete":{"prefix":""}}]}""");
+                """an empty prefix would delete every key; to do that, pass this to 'dengine txn': {"success":[{"delete":{"start":""}}]}""");
         }
         if (!parsed.GetValue(_inPieces))
             return SendAsync(cluster, request, cancellationToken);
