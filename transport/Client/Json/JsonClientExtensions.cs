@@ -32,15 +32,16 @@ public static class JsonClientExtensions
 
     /// <summary>
     /// Serializes a value as JSON and stores it, if the key's current value has the same bytes as the value in <paramref name="expected"/>, an entry that you
-    /// read earlier. If <paramref name="expected"/> is null, the key must not exist.
+    /// read earlier. If <paramref name="expected"/> is null, the key must not exist. Stored properties that the type does not have are kept.
     /// </summary>
+    /// <exception cref="JsonException">The stored value's unknown properties cannot be matched to the new value. Nothing was written.</exception>
     /// <inheritdoc cref="IKeyValueClient.CompareAndSwapAsync(ReadOnlyMemory{byte}, byte[], ReadOnlyMemory{byte}, CancellationToken)"/>
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
         this IKeyValueClient client, string key, JsonEntry<T>? expected, T value, JsonTypeInfo<T> type, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         return client.CompareAndSwapAsync(
-            KeyValueClientExtensions.Bytes(key), expected?.Stored.Value, JsonSerializer.SerializeToUtf8Bytes(value, type), cancellationToken);
+            KeyValueClientExtensions.Bytes(key), expected?.Stored.Value, StoredJson.Replace(expected?.Stored, value, type), cancellationToken);
     }
 
     /// <summary>Serializes a value as JSON, and stores it under a key.</summary>

@@ -11,7 +11,7 @@ namespace DEngine;
 /// <param name="Type">The type's contract, made as lenient as possible.</param>
 internal sealed record JsonReading(JsonTypeInfo Type)
 {
-    private static readonly JsonDocumentOptions Lenient = new()
+    public static readonly JsonDocumentOptions Lenient = new()
     {
         AllowTrailingCommas = true,
         CommentHandling = JsonCommentHandling.Skip,
@@ -49,7 +49,7 @@ internal sealed record JsonReading(JsonTypeInfo Type)
         return Find(options, type.Type);
     }
 
-    private static JsonTypeInfo? Find(JsonSerializerOptions options, Type? type)
+    public static JsonTypeInfo? Find(JsonSerializerOptions options, Type? type)
     {
         try
         {

@@ -77,11 +77,12 @@ public static class JsonStoreExtensions
     /// <summary>
     /// Serializes a value as JSON and stores it with a lease or a time to live (TTL), if the key's current value has the same bytes as the value in
     /// <paramref name="expected"/>, an entry that you read earlier. If <paramref name="expected"/> is null, the key must not exist.
+    /// Stored properties that the type does not have are kept.
     /// </summary>
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
         this IKeyValueClient client, StoreBytes key, JsonEntry<T>? expected, T value,
         JsonTypeInfo<T> type, PutOptions options, CancellationToken cancellationToken = default) =>
-        client.CompareAndSwapAsync(key, expected?.Stored.Value, StoreBytes.Json(value, type), options, cancellationToken);
+        client.CompareAndSwapAsync(key, expected?.Stored.Value, StoredJson.Replace(expected?.Stored, value, type), options, cancellationToken);
 
     /// <inheritdoc cref="CompareAndSwapJsonAsync{T}(IKeyValueClient, StoreBytes, JsonEntry{T}, T, JsonTypeInfo{T}, PutOptions, CancellationToken)"/>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
@@ -92,10 +93,11 @@ public static class JsonStoreExtensions
     /// <summary>
     /// Serializes a value as JSON and stores it, if the key's current value has the same bytes as the value in <paramref name="expected"/>, an entry that you
     /// read earlier. If <paramref name="expected"/> is null, the key must not exist.
+    /// Stored properties that the type does not have are kept.
     /// </summary>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static ValueTask<ConditionalResult> CompareAndSwapJsonAsync<T>(
         this IKeyValueClient client, StoreBytes key, JsonEntry<T>? expected, T value,
         JsonSerializerOptions json, CancellationToken cancellationToken = default) =>
-        StoreShortcuts.CompareAndSwapAsync(client, key, expected?.Stored.Value, StoreBytes.Json(value, json), cancellationToken);
+        StoreShortcuts.CompareAndSwapAsync(client, key, expected?.Stored.Value, StoredJson.Replace(expected?.Stored, value, Of<T>(json)), cancellationToken);
 }

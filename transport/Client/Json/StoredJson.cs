@@ -42,6 +42,26 @@ internal static class StoredJson
         }
     }
 
+    /// <summary>Serializes the value that replaces an entry, and keeps the entry's properties that the type does not have.</summary>
+    /// <exception cref="JsonException">Such a property cannot be matched to the new value.</exception>
+    public static byte[] Replace<T>(KeyValueEntry? replaced, T value, JsonTypeInfo<T> type)
+    {
+        byte[] updated = JsonSerializer.SerializeToUtf8Bytes(value, type);
+        if (replaced is not { } entry || updated is not [(byte)'{' or (byte)'[', ..]) return updated;
+        try
+        {
+            using JsonDocument stored = JsonDocument.Parse(AsUtf8(entry.Value.Span).ToArray(), JsonReading.Lenient);
+            return JsonMerge.Apply(new JsonShape(stored.RootElement, Readings.GetValue(type, JsonReading.Of).Type), updated);
+        }
+        catch (JsonException error)
+        {
+            throw new JsonException(
+                $"The key \"{CertificateChecks.Show(entry.KeyText)}\" was not updated, because writing it as {typeof(T).Name} could lose data. {error.Message} "
+                + "Add those properties to the type, or a [JsonExtensionData] property. To discard them, write the value with UpdateAsync.",
+                error.Path, null, null, error);
+        }
+    }
+
     private static JsonException Unreadable<T>(in KeyValueEntry entry, JsonException error) => new(
         $"The value of the key \"{CertificateChecks.Show(entry.KeyText)}\" cannot be read as {typeof(T).Name}. {error.Message}",
         error.Path, error.LineNumber, error.BytePositionInLine, error);

@@ -64,10 +64,12 @@ public static class UpdateExtensions
 
     /// <summary>
     /// Updates a JSON value with optimistic concurrency. The function receives the current value, or the type's default if the key does not exist, and is
-    /// called again after a conflict.
+    /// called again after a conflict. Stored properties that the type does not have are kept.
     /// </summary>
     /// <returns>The value that was written.</returns>
-    /// <exception cref="JsonException">The stored value cannot be deserialized as the requested type. Nothing was written.</exception>
+    /// <exception cref="JsonException">
+    /// The stored value cannot be deserialized as the requested type, or its unknown properties cannot be matched to the new value. Nothing was written.
+    /// </exception>
     /// <exception cref="DEngineException">The request failed. After an <see cref="UnknownOutcomeException"/>, the write may still take effect.</exception>
     public static async ValueTask<T> UpdateJsonAsync<T>(
         this IKeyValueClient client, StoreBytes key, Func<T?, T> update, JsonTypeInfo<T> type,
@@ -78,7 +80,8 @@ public static class UpdateExtensions
         await client.UpdateAsync(key, Next, options, cancellationToken).ConfigureAwait(false);
         return written;
 
-        StoreBytes Next(KeyValueEntry? present) => StoreBytes.Json(
+        StoreBytes Next(KeyValueEntry? present) => StoredJson.Replace(
+            present,
             written = update(present is { } entry ? entry.Json(type) : default)
                 ?? throw new InvalidOperationException("The update function returned null, so nothing was written. To remove the key, delete it."),
             type);
