@@ -569,7 +569,7 @@ tests:
         expr: *firing
         exp_samples: []
 
-  - name: A cluster that has begun with less than its archive alerts until its nodes have restarted
+  - name: A cluster alerts while its archive keeps it from forming
     interval: 1m
     input_series:
       - { series: 'dengine_backup_left_behind{job="dengine",instance="a"}', values: '1x9 0x10' }

@@ -369,10 +369,11 @@ groups:
 
       - alert: DEngineArchiveLeftBehind
         expr: max by (job) (dengine_backup_left_behind) > 0
+        for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.job }} started as a new cluster with an older state than its backup archive contains."
-          description: "The cluster may have been rebuilt without a restore. The nodes' logs show the lineage that has the newer state."
+          summary: "{{ $labels.job }} has empty nodes that form no new cluster, because their backup archive contains data."
+          description: "The cluster may have lost its data directories, and need a restore. The nodes' logs show the lineage that has the newer state."
           runbook_url: docs/operating/runbook.md#if-a-new-cluster-has-less-than-its-archive
 
       # The lifetime condition keeps short-lived certificates from alerting: a one-day certificate is renewed when a third of its lifetime is left.

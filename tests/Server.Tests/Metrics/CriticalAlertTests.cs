@@ -146,17 +146,13 @@ public sealed class CriticalAlertTests
     public async Task DEngineArchiveLeftBehind_is_shown_in_every_overview()
     {
         using ScratchDirectory archive = new();
-        await using (EmbeddedTestCluster first = await StartAsync())
-        {
-            long revision = await first[1].Client.PutAsync("order", "paid");
-            await Waiting.UntilAsync(() => first[1].Metrics.BackupRevision >= revision);
-        }
+        string settings = $"{RealCluster.Quick}\n[backup]\nto = '{archive.Path}'\ninterval_secs = 1";
+        using (RealCluster first = await RealCluster.StartAsync(1, settings)) Assert.Equal(0, (await first.Run("backup", "now")).ExitCode);
 
-        await using EmbeddedTestCluster rebuilt = await StartAsync();
-        await AssertShownAsync(rebuilt.Endpoints[0], rebuilt[1]);
-
-        Task<EmbeddedTestCluster> StartAsync() => SteadyCluster.StartAsync(
-            1, new EngineServices().WithHttpApi(), options => options.Backup = new BackupOptions { To = archive.Path, IntervalSecs = 1 });
+        using RealCluster rebuilt = new(settings);
+        rebuilt.Start(1);
+        await rebuilt[1].UntilOutputContainsAsync("The new cluster will not start");
+        await AssertShownAsync(rebuilt.Addresses[0], engine: null);
     }
 
     [Fact]

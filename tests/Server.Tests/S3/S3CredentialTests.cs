@@ -15,13 +15,12 @@ public sealed class S3CredentialTests(S3Server server) : IDisposable
     public void Dispose() => _directory.Delete(recursive: true);
 
     [Fact]
-    public async Task A_node_without_credentials_serves_and_logs_what_is_missing()
+    public async Task A_new_node_without_credentials_does_not_start_and_logs_what_is_missing()
     {
-        using RealCluster cluster =
-            await RealCluster.StartAsync(1, $"[backup]\nto = 's3://backups/a?endpoint={AwsEnvironment.ClosedEndpoint}'", AwsEnvironment.WithoutCredentials);
+        using RealCluster cluster = new($"[backup]\nto = 's3://backups/a?endpoint={AwsEnvironment.ClosedEndpoint}'", nodes: 1);
+        cluster.Start(1, AwsEnvironment.WithoutCredentials);
+        Assert.Equal(2, await cluster[1].WaitForExitAsync());
         await cluster.UntilLoggedAsync(1, "Cannot get credentials for S3: none were found. Set AWS_ACCESS_KEY_ID");
-        await cluster.PutAsync("key", "value");
-        Assert.Equal(0, await cluster[1].TerminateAsync());
     }
 
     [S3Fact]

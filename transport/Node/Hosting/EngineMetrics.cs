@@ -311,7 +311,7 @@ public sealed partial class EngineMetrics : IDisposable
 
     internal void ObserveFirstStart(Func<bool> hasLeftStateBehind) => _meter.CreateObservableGauge(
         "dengine_backup_left_behind", () => hasLeftStateBehind() ? 1 : 0, null,
-        "1 if this process formed a cluster with an older state than its archive contained");
+        "1 while this node is empty, and forms no new cluster because its archive contains data");
 
     internal void ObserveMachines(IReadOnlyList<NamedStateMachine> machines) => _meter.CreateObservableGauge(
         "dengine_state_machine_bytes",

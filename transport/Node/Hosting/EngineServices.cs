@@ -100,11 +100,8 @@ public sealed record EngineServices
     /// <summary>Whether the node is the only user of the process's heap. The standalone server sets this, because it hosts no application.</summary>
     internal bool OwnsProcess { get; init; }
 
-    /// <summary>
-    /// Whether a first startup is rejected if the archive has a later state or cannot be listed. It is set under the Helm chart, where nobody watches the first
-    /// startup.
-    /// </summary>
-    internal bool IsFirstStartStrict { get; init; }
+    /// <summary>Whether the node is a pod of the Helm chart. See <see cref="Archive.FirstStartCheck"/>.</summary>
+    internal bool IsInHelmChart { get; init; }
 
     /// <summary>The highest feature level that the node announces and reads. Tests lower it to make the node behave like an older release.</summary>
     internal FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;

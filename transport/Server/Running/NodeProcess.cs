@@ -82,7 +82,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         EngineServices services = new EngineServices().WithS3() with
         {
             OwnsProcess = true,
-            IsFirstStartStrict = terminal.Variable(FirstStartVariable) == "strict",
+            IsInHelmChart = terminal.Variable(FirstStartVariable) == "strict",
             ClientListeners = Sockets?.Clients,
             LoggerFactory = loggers,
             HttpConnections = http.Offer,

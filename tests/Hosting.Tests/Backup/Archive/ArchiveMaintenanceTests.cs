@@ -147,8 +147,13 @@ public sealed class ArchiveMaintenanceTests : IDisposable
     [Fact]
     public async Task A_leader_that_cannot_list_the_archive_reports_for_how_long_and_names_the_remedy()
     {
+        await using var cluster = new EngineCluster(3, _place.Configure);
+        for (int node = 1; node <= 2; node++) await cluster.StartNodeAsync(node);
+
+        // The first election waits for node 3, which needs an archive that it can list. Node 1 then leads, as the first voter.
         Directory.Delete(_place.Path);
-        await using EngineCluster cluster = await EngineCluster.StartAsync(3, _place.Configure);
+        using var other = new TestArchiveDirectory();
+        await cluster.StartNodeAsync(3, other.Configure);
         EmbeddedEngine leader = await cluster.LeaderAsync();
         LoopCounters counters = leader.Parts.Store.Service.Loop.Counters;
         await EngineCluster.UntilAsync(async () => await NumberAsync("backup_listing_overdue_seconds") > 1);

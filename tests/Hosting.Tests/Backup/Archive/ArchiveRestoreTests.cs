@@ -1,3 +1,4 @@
+using DEngine.Configuration;
 using DEngine.Core.StateMachine;
 using DEngine.Hosting.Tests.Engine;
 using DEngine.Protocol.Messages;
@@ -127,7 +128,7 @@ public sealed class ArchiveRestoreTests : IDisposable
     {
         await using EngineCluster one = await EngineCluster.StartAsync(1, _place.Configure);
         string ofOne = (await _place.UntilArchivedAsync(1)).History;
-        await using EngineCluster two = await EngineCluster.StartAsync(1, _place.Configure);
+        await using EngineCluster two = await EngineCluster.StartAsync(1, LeavingBehind(ofOne));
         await _place.UntilArchivedAsync(1, span => span.History != ofOne);
         string ofTwo = (await _place.UntilArchivedAsync(await two.Any.Client.PutAsync("owner", "two"), span => span.History != ofOne)).History;
         long revision = await one.Any.Client.PutAsync("owner", "one");
@@ -152,7 +153,7 @@ public sealed class ArchiveRestoreTests : IDisposable
         }
 
         string old = Assert.Single(await _place.ListAsync()).History, young;
-        await using (var cluster = new EngineCluster(1, _place.Configure))
+        await using (var cluster = new EngineCluster(1, LeavingBehind(old)))
         {
             EmbeddedEngine restored = await _place.RestoreAsync(cluster, new RestorePoint { Revision = kept });
             young = (await _place.UntilArchivedAsync(await restored.Client.PutAsync("a", "new"), span => span.History != old)).History;
@@ -161,6 +162,12 @@ public sealed class ArchiveRestoreTests : IDisposable
         Assert.StartsWith("a=new", await _place.DescribeAsync(new RestorePoint { History = young }), StringComparison.Ordinal);
         Assert.StartsWith("a=undone", await _place.DescribeAsync(new RestorePoint { Revision = undone, History = old }), StringComparison.Ordinal);
     }
+
+    private Action<DEngineOptions> LeavingBehind(string lineage) => options =>
+    {
+        _place.Configure(options);
+        options.Backup.LeaveBehind = lineage;
+    };
 
     private sealed record Totals(int Total);
 

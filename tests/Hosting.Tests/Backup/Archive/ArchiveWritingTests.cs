@@ -66,8 +66,9 @@ public sealed class ArchiveWritingTests : IDisposable
     public async Task An_archive_directory_that_is_not_mounted_is_not_created_on_the_nodes_own_disk()
     {
         Directory.Delete(_place.Path);
-        await using EngineCluster cluster = await EngineCluster.StartAsync(1, _place.Configure);
-        long revision = await cluster.Any.Client.PutAsync("k", "v");
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1);
+        await cluster.StopNodeAsync(1);
+        long revision = await (await cluster.StartNodeAsync(1, _place.Configure)).Client.PutAsync("k", "v");
         await cluster.UntilLoggedAsync("does not exist, or this user cannot access it");
         Assert.False(Directory.Exists(_place.Path));
 

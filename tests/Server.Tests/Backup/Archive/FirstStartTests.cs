@@ -6,7 +6,7 @@ namespace DEngine.Server.Tests.Archives;
 
 /// <summary>
 /// Tests the first startup of a cluster that is rebuilt when only its backup archive is left. A node that would start with an older state
-/// than the archive holds logs a warning. In strict mode, which the Helm chart uses, it does not start.
+/// than the archive holds forms no cluster. In strict mode, which the Helm chart uses, it always exits, and names the chart's values.
 /// </summary>
 public sealed class FirstStartTests : IDisposable
 {
@@ -26,39 +26,67 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task By_default_a_node_that_starts_behind_its_archive_serves_and_warns_once_it_can_list_the_archive()
+    public async Task A_single_empty_node_does_not_start_next_to_its_archive_and_can_still_be_restored()
     {
         (string lineage, _) = await RunFirstClusterAsync();
-        Directory.Move(Archive, Archive + "-away");
-        using RealCluster rebuilt = await RealCluster.StartAsync(1, Settings);
-        await rebuilt[1].UntilOutputContainsAsync("Cannot determine yet");
-        Directory.Move(Archive + "-away", Archive);
-        await rebuilt[1].UntilOutputContainsAsync("This cluster started empty");
-        Assert.Contains($"in lineage {lineage}", rebuilt[1].Output, StringComparison.Ordinal);
-        Assert.Matches(@"(?m)^dengine_backup_left_behind(\{.*\})? 1$", await MetricsAsync(rebuilt, 1));
-        Assert.Contains("THE ARCHIVE HAS A LATER STATE", (await rebuilt.Run("cluster")).Out, StringComparison.Ordinal);
+        using RealCluster rebuilt = new(Settings, nodes: 1);
+        await AssertRejectedAsync(rebuilt, [], $"backup.leave_behind to \"{lineage}\"");
+
+        await RestoreAsync(rebuilt, "--lineage", lineage);
+        rebuilt.Start(1);
+        await rebuilt.LeaderAsync();
+        Assert.Contains("paid", (await rebuilt.Run("get", "order")).Out, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Neither_an_intentionally_empty_first_startup_nor_a_wiped_member_raises_the_alert()
+    public async Task A_node_that_was_restored_to_an_earlier_point_does_not_start_unless_the_lineage_is_named()
+    {
+        (string lineage, long revision) = await RunFirstClusterAsync();
+        using RealCluster earlier = new(Settings, nodes: 1);
+        await RestoreAsync(earlier, "--revision", $"{revision - 1}");
+        await AssertRejectedAsync(earlier, [], $"backup.leave_behind to \"{lineage}\"");
+    }
+
+    [Fact]
+    public async Task Empty_voters_form_no_cluster_next_to_their_archive_until_the_lineage_is_named()
     {
         if (OperatingSystem.IsWindows()) return;
         (string lineage, _) = await RunFirstClusterAsync();
-        using RealCluster cluster = await RealCluster.StartAsync(3, Settings, "env", "LOG_LEVEL=info", $"DENGINE__BACKUP__LEAVE_BEHIND={lineage}");
-        await AssertNoAlertAsync();
-        await UntilArchivedAsync(span => span.History != lineage);
+        using RealCluster rebuilt = new(Settings, nodes: 2);
 
+        // The second round starts on the directories that the first one has created.
+        for (int round = 0; round < 2; round++)
+        {
+            for (int node = 1; node <= 2; node++) rebuilt.Start(node);
+            for (int node = 1; node <= 2; node++) await rebuilt[node].UntilOutputContainsAsync($"backup.leave_behind to \"{lineage}\"");
+        }
+
+        await rebuilt.OutlastElectionsAsync(1, 2);
+        Assert.Equal(0, await rebuilt.TermOfAsync(1));
+        Assert.Matches(@"(?m)^dengine_backup_left_behind(\{.*\})? 1$", await MetricsAsync(rebuilt, 1));
+        using HttpResponseMessage ready = await _http.GetAsync(new Uri($"http://{rebuilt.Addresses[0]}/readyz"));
+        Assert.Contains("its archive contains a newer state", await ready.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+
+        for (int node = 1; node <= 2; node++) rebuilt.Start(node, "env", $"DENGINE__BACKUP__LEAVE_BEHIND={lineage}");
+        await rebuilt.PutAsync("order", "new");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_wiped_member_can_be_replaced_and_raises_no_alert(bool isArchiveAway)
+    {
+        Directory.CreateDirectory(Archive);
+        using RealCluster cluster = await RealCluster.StartAsync(3, Settings);
+        await UntilArchivedAsync(_ => true);
         await cluster[3].KillAsync();
         Directory.Delete(cluster.DataOf(3), recursive: true);
-        cluster.Start(3, "env", "LOG_LEVEL=info");
-        await RealCluster.UntilAsync(async () => (await cluster.Run("replace", "3")).ExitCode == 0);
-        await AssertNoAlertAsync();
+        if (isArchiveAway) Directory.Move(Archive, Archive + "-away");
 
-        async Task AssertNoAlertAsync()
-        {
-            await cluster[3].UntilOutputContainsAsync("found no problems");
-            Assert.Matches(@"(?m)^dengine_backup_left_behind(\{.*\})? 0$", await MetricsAsync(cluster, 3));
-        }
+        cluster.Start(3);
+        await RealCluster.UntilAsync(async () => await Record.ExceptionAsync(
+            async () => Assert.Matches(@"(?m)^dengine_backup_left_behind(\{.*\})? 0$", await MetricsAsync(cluster, 3))) is null);
+        await RealCluster.UntilAsync(async () => (await cluster.Run("replace", "3")).ExitCode == 0);
     }
 
     [Fact]
@@ -106,18 +134,17 @@ public sealed class FirstStartTests : IDisposable
     }
 
     [Fact]
-    public async Task In_strict_mode_an_unavailable_archive_blocks_the_first_startup_but_not_later_ones()
+    public async Task An_unavailable_archive_blocks_the_first_startup_but_not_later_ones()
     {
-        if (OperatingSystem.IsWindows()) return;
         using RealCluster cluster = new(Settings, nodes: 1);
-        await AssertRejectedAsync(cluster, StrictMode, "until it can list its archive");
+        await AssertRejectedAsync(cluster, [], "until it can list its archive");
         Directory.CreateDirectory(Archive);
-        cluster.Start(1, StrictMode);
+        cluster.Start(1);
         await cluster.PutAsync("order", "new");
 
         await cluster[1].KillAsync();
         Directory.Delete(Archive, recursive: true);
-        cluster.Start(1, StrictMode);
+        cluster.Start(1);
         await cluster.PutAsync("order", "paid");
     }
 

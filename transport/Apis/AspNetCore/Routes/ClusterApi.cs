@@ -21,7 +21,7 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
         await ApiResponse.WriteAsync(context, (status, members, archive: parts.Backups.Archive, alerts: parts.Alerts.Evaluate()), (json, seen) =>
         {
             if (seen.archive?.Problem is { } late) json.WriteString("backup_problem"u8, late);
-            if (seen.archive?.FirstStartCheck.LeftBehind is { } lineage) json.WriteString("backup_left_behind"u8, lineage);
+            if (seen.archive?.LeftBehind is { } lineage) json.WriteString("backup_left_behind"u8, lineage);
             Write(json, seen.status, seen.members);
             WriteCriticalAlerts(json, seen.alerts);
             WriteFailedMigrations(json, [.. parts.Databases.FindFailedMigrations()]);

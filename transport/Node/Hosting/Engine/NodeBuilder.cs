@@ -64,6 +64,9 @@ internal sealed class NodeBuilder
         _slowDisk = new SlowDiskLog(_context.Log, _context.NodeId);
     }
 
+    /// <summary>The reason why the node may only join a cluster, although its configuration lets it form one. Null if there is none.</summary>
+    public FormingObstacle? FormingObstacle { get; init; }
+
     private DEngineOptions Options => _context.Options;
 
     private EngineServices Services => _context.Services;
@@ -87,7 +90,7 @@ internal sealed class NodeBuilder
     private NodeParts BuildParts(Listeners listener, IHttpApi? http)
     {
         // These three may reject the application's configuration, so they are created before anything that owns a thread or a socket.
-        NodeArchive? archive = NodeArchive.Open(Options, Services, FirstStart.Of(Options.Cluster, _storage.Recovery), _context.Log, _fatal.Report);
+        NodeArchive? archive = NodeArchive.Open(Options, Services, FormingObstacle, _context.Log, _fatal.Report);
         var handlers = new NodeHandlers(_context, _board, _storage.Machines, _leaderServices);
         NodeTls? tls = Options.UsesTls ? new NodeTls(Options, _loggers.CreateLogger(EngineLog.TlsCategory), _addresses.HostsOf) : null;
 
@@ -98,6 +101,7 @@ internal sealed class NodeBuilder
         var membersLog = new MembersLog(identity.Node, _storage.Incarnation.Directory, listed, _storage.Recovery.Members, _loggers)
         {
             IsMemFirst = Options.Persistence.Strategy == PersistenceStrategy.MemFirst,
+            WhyNotForming = FormingObstacle?.Reason,
         };
         var observer = new EngineObserver(_context.NodeId, _loggers, _board, Metrics, membersLog, _context.DataDirectory);
         PeerNetwork network = _network.Set(BuildNetwork(identity, transport, observer));
@@ -123,7 +127,7 @@ internal sealed class NodeBuilder
         TcpPort port = _port.Set(new TcpPort(listener, PortServices(identity, service, gateway, observer, tls), transport));
         SetDirectory(loop.Directory);
         ObserveMetrics(store, handlers, transport);
-        Metrics.ObserveFirstStart(() => archive is { FirstStartCheck.LeftBehind: not null });
+        Metrics.ObserveFirstStart(() => archive?.LeftBehind is not null);
         var alerts = new CriticalAlerts(_context, view, loop.Counters, handlers, tls, archive);
         return new NodeParts
         {
@@ -174,7 +178,7 @@ internal sealed class NodeBuilder
     {
         var memory = new MemoryPlan(Options, Services.OwnsProcess);
         NodeOptions node = EngineSettings.ToNode(Options, memory.Budget);
-        node = node with { Raft = node.Raft with { KnownLevel = Services.KnownLevel } };
+        node = node with { Raft = node.Raft with { KnownLevel = Services.KnownLevel, Bootstrap = node.Raft.Bootstrap && FormingObstacle is null } };
         if (archive is null) node = node with { DevelopmentDirectory = Path.GetFullPath(_context.DataDirectory) };
         if (_storage.Machines.Named.Any(static named => named.Durable is not null))
             node = node with { Snapshots = node.Snapshots with { EntriesOfCheapSnapshot = DurableCheckpointEntries } };

@@ -108,9 +108,9 @@ internal static class NodeOpener
             LostLogMarker.ThrowIfIn(EngineStorage.DirectoryOf(options));
 
             // An empty directory is checked before it is opened, because a restore would not write into it afterwards.
-            FirstStartCheck? check = services.IsFirstStartStrict && options.Backup.To is not null ? new(options, services, LogOf(services)) : null;
-            bool isEmpty = check is not null && FirstStart.FindReasonNotToFormCluster(options.Cluster, EngineStorage.DirectoryOf(options)) is null;
-            if (isEmpty) check!.ThrowIfArchiveIsNewer(FirstStart.Empty);
+            FirstStartCheck check = new(options, services);
+            bool isEmpty = options.Backup.To is not null && FirstStart.FindReasonNotToFormCluster(options.Cluster, EngineStorage.DirectoryOf(options)) is null;
+            FormingObstacle? obstacle = isEmpty ? await check.RunAsync(FirstStart.Empty, cancellationToken).ConfigureAwait(false) : null;
 
             // Recovery reads and applies the whole log, so it must not run on the caller's thread, which may be a UI thread.
             storage = await Task.Run(() => EngineStorage.Open(options, services), cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -121,9 +121,10 @@ internal static class NodeOpener
             }
 
             NodeEncryption.ThrowIfLevelTooLow(options.Backup, storage.Recovery.Members);
-            if (check is not null && !isEmpty && FirstStart.Of(options.Cluster, storage.Recovery) is { } start) check.ThrowIfArchiveIsNewer(start);
+            if (!isEmpty && FirstStart.Of(options.Cluster, storage.Recovery) is { } start)
+                obstacle = await check.RunAsync(start, cancellationToken).ConfigureAwait(false);
             storage.BeginLeaderProtection(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);
-            return new NodeBuilder(options, services, storage).Build(listener, http);
+            return new NodeBuilder(options, services, storage) { FormingObstacle = obstacle }.Build(listener, http);
         }
         catch
         {

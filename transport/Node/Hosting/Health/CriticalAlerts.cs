@@ -80,8 +80,8 @@ internal sealed class CriticalAlerts(NodeContext context, ClusterView view, Loop
         if (counters[NodeNumber.PagesCorrupted] != 0) yield return new("DEnginePagesDamaged", "This node cannot read a stored value.");
         if (metrics.HaltedStateMachines > 0) yield return new("DEngineStateMachineHalted", "A state machine has halted on this node.");
         if (view.Leader is null) yield return new("DEngineNoLeader", "This node has no leader.");
-        if (archive?.FirstStartCheck.LeftBehind is not null)
-            yield return new("DEngineArchiveLeftBehind", "This cluster started with an older state than its backup archive contains.");
+        if (archive?.LeftBehind is not null)
+            yield return new("DEngineArchiveLeftBehind", "This node is empty, and forms no new cluster, because its backup archive contains data.");
         if (_now - _lossAcceptedAt < EventWindow)
             yield return new("DEngineLossAccepted", "In the last hour, this node resumed although acknowledged writes may be lost.");
         if (_now - _timersDroppedAt < EventWindow)

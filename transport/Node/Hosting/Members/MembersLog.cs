@@ -39,6 +39,9 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
 
     public bool IsMemFirst { get; init; }
 
+    /// <summary>The reason why this node forms no cluster although <c>cluster.bootstrap</c> is true, or null if it may form one.</summary>
+    public string? WhyNotForming { get; init; }
+
     public LeaderEventLog LeaderEvents { get; } = new(self, loggers);
 
     /// <summary>The reason why this node is not yet a member at its address, or cannot be elected. Null if no reason is known. Thread-safe.</summary>
@@ -68,7 +71,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
                 if (!change.Leader.IsNone) _whyNotJoined = null;
                 break;
             case WaitingForMembers { Member: var member }:
-                string awaited = _whyNotJoined = DescribeWait(member);
+                string awaited = _whyNotJoined = (member.IsNone ? WhyNotForming : null) ?? DescribeWait(member);
                 Waits(_engine, self.Value, awaited);
                 break;
             case OutdatedProgram outdated:

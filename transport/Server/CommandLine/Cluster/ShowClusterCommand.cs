@@ -44,7 +44,7 @@ internal sealed class ShowClusterCommand(Terminal terminal) : ClusterCommand(ter
                 + $"{(response.BackupRevision > 0 ? $"reaches revision {response.BackupRevision}" : "has no known restore point yet")}, "
                 + $"and is {response.BackupAgeSeconds} s behind");
         if (response.BackupLeftBehind is { } lineage)
-            Terminal.Out.WriteLine($"THE ARCHIVE HAS A LATER STATE than this cluster started with, in lineage {lineage}. See docs/operating/runbook.md");
+            Terminal.Out.WriteLine($"THE ARCHIVE HAS A LATER STATE than this empty node, in lineage {lineage}. See docs/operating/runbook.md");
         if (response.BackupProblem is { } late)
             Terminal.Out.WriteLine($"THE ARCHIVE IS LATE. {late}");
         foreach (FailedMigrationResponseBody database in response.FailedMigrations ?? [])

@@ -6,7 +6,6 @@ using DEngine.Core.Archive;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine;
-using DEngine.Directories;
 using DEngine.Protocol.Identity;
 using DEngine.Runtime.EventLoop;
 using DEngine.Storage.Archive;
@@ -35,7 +34,6 @@ internal sealed partial class NodeArchive : IDisposable
     private readonly ConcurrentDictionary<Type, (string Text, long LoggedAtMs)> _failures = new();
     private readonly bool _merges;
     private readonly KeyGuard _guard;
-    private readonly CancellationTokenSource _disposed = new();
     private NodeLoop? _loop;
     private volatile ArchiveHealth? _health;
 
@@ -54,7 +52,9 @@ internal sealed partial class NodeArchive : IDisposable
 
     public Archiver Archiver { get; }
 
-    public required FirstStartCheck FirstStartCheck { get; init; }
+    /// <summary>The ID of the lineage whose newer state keeps this node from forming a cluster. Null once a running cluster has contacted the node.</summary>
+    public string? LeftBehind =>
+        _loop?.Counters is { Members.IsInitial: true, Standing: DirectoryStanding.Member, Leader.IsNone: true } ? FormingObstacle?.Lineage : null;
 
     /// <summary>The reason why a restore would not work as planned, or null if it would.</summary>
     public string? Problem => _health?.FindProblem(Obstacle) ?? (_loop?.Counters.Role == Role.Leader ? _guard.RejectionReason : null);
@@ -65,20 +65,14 @@ internal sealed partial class NodeArchive : IDisposable
     /// <summary>The reason why this node cannot list the archive, or null if it can or if it is not the leader.</summary>
     public string? ListingFailure => _loop!.Counters.Role == Role.Leader ? FailureOf(typeof(ArchiveJob.Survey)) : null;
 
-    /// <summary>The state with which this node forms a new cluster, to be compared with the archive, or null if no comparison is due.</summary>
-    private FirstStart? FirstStart { get; init; }
+    private FormingObstacle? FormingObstacle { get; init; }
 
     private bool NeedsUpgrade => _loop!.Counters.Members is { IsInitial: false } members && members.Level < _levelMin;
 
     /// <returns>The archive, or null if the node has none configured.</returns>
     /// <exception cref="ConfigurationException">This application cannot use the archive's location.</exception>
-    public static NodeArchive? Open(DEngineOptions options, EngineServices services, FirstStart? firstStart, ILogger log, Action<Exception> onFatal) =>
-        options.Backup.To is not { } location ? null : new NodeArchive(OpenLocation(location, services), options, log, onFatal)
-        {
-            // In strict mode, the initial state has already been compared with the archive, before startup.
-            FirstStart = services.IsFirstStartStrict ? null : firstStart,
-            FirstStartCheck = new FirstStartCheck(options, services, log),
-        };
+    public static NodeArchive? Open(DEngineOptions options, EngineServices services, FormingObstacle? obstacle, ILogger log, Action<Exception> onFatal) =>
+        options.Backup.To is not { } location ? null : new NodeArchive(OpenLocation(location, services), options, log, onFatal) { FormingObstacle = obstacle };
 
     /// <exception cref="ConfigurationException">This application cannot use the archive's location.</exception>
     public static IArchive OpenLocation(string location, EngineServices services)
@@ -101,7 +95,6 @@ internal sealed partial class NodeArchive : IDisposable
         _health = new ArchiveHealth(loop.Counters, Archiver.Location, _lateSeconds, FailureOf);
         if (!_merges) MergesNothing(_log, _node, Archiver.Location);
         Archiver.Start();
-        if (FirstStart is { } start) _ = FirstStartCheck.ReportAsync(start, () => loop.Counters.Members.History.Root, _disposed.Token);
     }
 
     /// <summary>Gives a node that is about to stop a moment to archive what it has applied, unless another node leads.</summary>
@@ -133,12 +126,7 @@ internal sealed partial class NodeArchive : IDisposable
         if (_manager is { UnarchivedIndex: > 0 } manager) LeavesWritesOut(_log, _node, manager.UnarchivedIndex, Archiver.Location, manager.RestorableIndex);
     }
 
-    public void Dispose()
-    {
-        _disposed.Cancel();
-        _disposed.Dispose();
-        Archiver.Dispose();
-    }
+    public void Dispose() => Archiver.Dispose();
 
     private static string Describe(ArchiveJob job) => job switch
     {
