@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace DEngine.Hosting.Tests.Directories;
 
-/// <summary>A node with relative paths logs what they resolve to, and warns if a service manager has changed that.</summary>
+/// <summary>A node with relative paths logs what they resolve to, and creates no second store if a service manager has changed that.</summary>
 public sealed class WorkingDirectoryTests : IDisposable
 {
     private const string Advice = "If this node should already have data";
@@ -24,32 +24,53 @@ public sealed class WorkingDirectoryTests : IDisposable
         if (Directory.Exists(_relative)) Directory.Delete(_relative, recursive: true);
     }
 
+    [Fact]
+    public async Task A_node_creates_no_store_if_it_has_one_next_to_its_configuration_file()
+    {
+        await using (EmbeddedEngine first = await EmbeddedEngine.StartInDirectoryAsync(_place.PathOf(_relative))) await first.Client.PutAsync("order", "paid");
+        IOException rejection = await Assert.ThrowsAnyAsync<IOException>(() => EmbeddedEngine.StartAsync(WriteConfiguration(_relative)));
+        Assert.Contains($"To use the existing data, set it to {_place.PathOf(_relative)}.", rejection.Message, StringComparison.Ordinal);
+        Assert.False(Directory.Exists(Path.Combine(_relative, "1")));
+
+        await using EmbeddedEngine engine = await EmbeddedEngine.StartAsync(WriteConfiguration(_place.PathOf(_relative)));
+        Assert.Equal("paid", (await engine.Client.GetAsync("order"))?.ValueText);
+    }
+
+    [Fact]
+    public async Task A_node_creates_no_store_if_a_backup_was_restored_next_to_its_configuration_file()
+    {
+        using var backup = new MemoryStream();
+        await using (EmbeddedEngine first = await EmbeddedEngine.StartInDirectoryAsync(_place.PathOf("old"))) await first.WriteSnapshotAsync(backup);
+        backup.Position = 0;
+        await EmbeddedEngine.RestoreSnapshotAsync(backup, _place.PathOf(_relative), 1);
+        await Assert.ThrowsAsync<UnusableDirectoryException>(() => EmbeddedEngine.StartAsync(WriteConfiguration(_relative)));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_store_under_the_content_root_is_logged_at_every_startup_that_uses_another_store(bool usesFile)
+    public async Task A_store_under_the_content_root_prevents_a_new_store_and_is_logged_next_to_an_existing_one(bool usesFile)
     {
+        string own = Path.Combine(_relative, "1");
+        using var loggers = new RecordingLoggers();
         await CreateStoreAsync(_place.PathOf(_relative));
-        string file = _place.Write("n1.toml", $$"""
-            [cluster]
-            node_id = 1
-            listen_address = "127.0.0.1:0"
-            initial_cluster = [{ id = 1, address = "127.0.0.1:0" }]
-            db_root_dir = "{{_relative}}"
-            """);
-        foreach (string action in (string[])["Creating a new, empty store", "Using the store"])
+        Assert.Contains($"already has data in {_place.PathOf(own)}.", (await Assert.ThrowsAnyAsync<IOException>(RunAsync)).Message, StringComparison.Ordinal);
+
+        await CreateStoreAsync(Path.GetFullPath(_relative));
+        await RunAsync();
+        string expected = $"Using the store in {Path.GetFullPath(own)}, although this node also has data in {_place.PathOf(own)}.";
+        Assert.Contains(loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains(expected, StringComparison.Ordinal));
+
+        async Task RunAsync()
         {
-            using var loggers = new RecordingLoggers();
             HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ContentRootPath = _place.Root });
             builder.Services.AddSingleton<ILoggerFactory>(loggers);
-            _ = usesFile ? builder.Services.AddDEngine(file) : builder.Services.AddDEngine(options => options.Cluster = Options().Cluster);
+            _ = usesFile
+                ? builder.Services.AddDEngine(WriteConfiguration(_relative))
+                : builder.Services.AddDEngine(options => options.Cluster = Options().Cluster);
             using IHost host = builder.Build();
             await host.StartAsync();
             await host.StopAsync();
-
-            string own = Path.Combine(_relative, "1"), expected =
-                $"{action} in {Path.GetFullPath(own)}, although this node also has data in {_place.PathOf(own)}.";
-            Assert.Contains(loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains(expected, StringComparison.Ordinal));
         }
     }
 
@@ -105,6 +126,14 @@ public sealed class WorkingDirectoryTests : IDisposable
 
     private static async Task CreateStoreAsync(string directory) => await (await EmbeddedEngine.StartInDirectoryAsync(directory)).DisposeAsync();
 
+    private string WriteConfiguration(string directory) => _place.Write("n1.toml", $$"""
+        [cluster]
+        node_id = 1
+        listen_address = "127.0.0.1:0"
+        initial_cluster = [{ id = 1, address = "127.0.0.1:0" }]
+        db_root_dir = '{{directory}}'
+        """);
+
     private DEngineOptions Options() => new()
     {
         Cluster = { NodeId = 1, ListenAddress = "127.0.0.1:0", InitialCluster = [new() { Id = 1, Address = "127.0.0.1:0" }], DbRootDir = _relative },
@@ -113,7 +142,7 @@ public sealed class WorkingDirectoryTests : IDisposable
     private string[] LogOf(RelativePaths paths, DEngineOptions? options = null)
     {
         using var loggers = new RecordingLoggers();
-        paths.Log(loggers.CreateLogger("test"), options ?? Options());
+        paths.Check(loggers.CreateLogger("test"), options ?? Options());
         return [.. loggers.LinesOf("test")];
     }
 }

@@ -3,6 +3,7 @@ using DEngine.Configuration.Loading;
 using DEngine.Directories;
 using DEngine.Engine;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DEngine;
 
@@ -54,13 +55,13 @@ public sealed partial class EmbeddedEngine
         ConfigurationResult configuration, EngineServices? services = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(configuration);
-        if (configuration.Options is { } options && services?.LoggerFactory is { } loggers)
+        if (configuration.Options is { } options)
         {
             // These lines come first, because they can explain a startup that fails.
-            using var forgiving = new SafeLoggerFactory(loggers);
+            using var forgiving = new SafeLoggerFactory(services?.LoggerFactory ?? NullLoggerFactory.Instance);
             ILogger log = forgiving.CreateLogger(EngineLog.EngineCategory);
             options.Section?.LogMembers(log, options);
-            RelativePaths.Log(log, options, services);
+            RelativePaths.Check(log, options, services ?? new EngineServices());
         }
 
         var engine = new EmbeddedEngine(await NodeOpener.OpenAsync(configuration, services, cancellationToken).ConfigureAwait(false));

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.Directories;
 
 /// <summary>
-/// Logs where a node's relative paths lead. They are relative to the working directory, which a service manager sets to / or System32, so the same
-/// configuration can open a different store than it does from a shell.
+/// Checks and logs where a node's relative paths lead. They are relative to the working directory, which a service manager sets to / or System32, so the
+/// same configuration can open a different store than it does from a shell.
 /// </summary>
 /// <param name="working">The working directory.</param>
 /// <param name="program">The directory of the application's binaries. Null for the server, which keeps no data next to its binary.</param>
@@ -20,17 +20,18 @@ internal sealed partial class RelativePaths(string working, string? program, str
     public static string Explain(string? path) => IsRelative(path) ? $" (relative to the working directory {Environment.CurrentDirectory})" : "";
 
     /// <summary>Call this before the data directory is opened, while a new store can still be told from an existing one.</summary>
-    public static void Log(ILogger log, DEngineOptions options, EngineServices services)
+    /// <exception cref="UnusableDirectoryException">The node would create a store, although it has one next to its configuration or application.</exception>
+    public static void Check(ILogger log, DEngineOptions options, EngineServices services)
     {
         // A process whose working directory was deleted can still use absolute paths.
         if (!IsRelative(options.Cluster.ConfiguredDbRootDir) && OtherRelativePathsIn(options).Count == 0) return;
-        new RelativePaths(Environment.CurrentDirectory, services.OwnsProcess ? null : AppContext.BaseDirectory, services.ContentRoot).Log(log, options);
+        new RelativePaths(Environment.CurrentDirectory, services.OwnsProcess ? null : AppContext.BaseDirectory, services.ContentRoot).Check(log, options);
     }
 
-    public void Log(ILogger log, DEngineOptions options)
+    public void Check(ILogger log, DEngineOptions options)
     {
         string? mismatch = FindMismatch();
-        if (options.Storage.Log != LogStorageKind.Memory && IsRelative(options.Cluster.ConfiguredDbRootDir)) LogDataDirectory(log, options, mismatch);
+        if (options.Storage.Log != LogStorageKind.Memory && IsRelative(options.Cluster.ConfiguredDbRootDir)) CheckDataDirectory(log, options, mismatch);
         if (mismatch is not null && OtherRelativePathsIn(options) is { Count: > 0 } others)
         {
             string paths = string.Join(", ", others.Select(other => $"{other.Setting} is {Path.GetFullPath(other.Path, working)}"));
@@ -64,7 +65,8 @@ internal sealed partial class RelativePaths(string working, string? program, str
     {
         try
         {
-            return ForeignData.IsDataDirectory(candidate) && !AreSame(candidate, used) && !IdentityIn(candidate).SequenceEqual(IdentityIn(used));
+            return ForeignData.IsDataDirectory(candidate) && !AreSame(candidate, used)
+                && !(ForeignData.IsDataDirectory(used) && IdentityIn(candidate).SequenceEqual(IdentityIn(used)));
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {
@@ -75,7 +77,7 @@ internal sealed partial class RelativePaths(string working, string? program, str
             Path.Combine(directory, Storage.Identity.DirectoryIdentity.FileName) is var file && File.Exists(file) ? File.ReadAllBytes(file) : [];
     }
 
-    private void LogDataDirectory(ILogger log, DEngineOptions options, string? mismatch)
+    private void CheckDataDirectory(ILogger log, DEngineOptions options, string? mismatch)
     {
         (uint node, string configured) = (options.Cluster.NodeId, options.Cluster.ConfiguredDbRootDir);
         string id = node.ToString(CultureInfo.InvariantCulture), relative = Path.Combine(configured, id);
@@ -84,7 +86,15 @@ internal sealed partial class RelativePaths(string working, string? program, str
         string?[] homes = [contentRoot, program, options.ConfigurationPath is { } file ? Path.GetDirectoryName(Path.GetFullPath(file, working)) : null];
         if (homes.OfType<string>().Select(home => Path.GetFullPath(relative, home)).FirstOrDefault(candidate => IsOtherStore(candidate, used)) is { } other)
         {
-            LogOtherStore(log, node, isNew ? "Creating a new, empty store" : "Using the store", used, other, configured, working);
+            if (isNew)
+            {
+                throw new UnusableDirectoryException(
+                    $"Node {node} will not create a new, empty store in {used}, because it already has data in {other}. The setting {FieldPaths.DbRootDir} "
+                    + $"is \"{configured}\", which is relative to the working directory {working}. To use the existing data, set it to "
+                    + $"{Path.GetDirectoryName(other)}. To create a separate store, set it to another absolute path.");
+            }
+
+            LogOtherStore(log, node, used, other, configured, working);
         }
         else if (isNew)
         {
@@ -108,9 +118,9 @@ internal sealed partial class RelativePaths(string working, string? program, str
             Path.GetRelativePath(outer, inner) is var way && !Path.IsPathRooted(way) && way.Split(Path.DirectorySeparatorChar)[0] != "..";
     }
 
-    [LoggerMessage(930, LogLevel.Warning, "[Node {Node}] {Action} in {Directory}, although this node also has data in {Other}. The setting "
+    [LoggerMessage(930, LogLevel.Warning, "[Node {Node}] Using the store in {Directory}, although this node also has data in {Other}. The setting "
         + FieldPaths.DbRootDir + " is \"{Configured}\", which is relative to the working directory {Working}. Set it to the absolute path of the right store")]
-    private static partial void LogOtherStore(ILogger logger, uint node, string action, string directory, string other, string configured, string working);
+    private static partial void LogOtherStore(ILogger logger, uint node, string directory, string other, string configured, string working);
 
     [LoggerMessage(EventId = 931, Message = "[Node {Node}] Creating a new, empty store in {Directory}. The setting " + FieldPaths.DbRootDir
         + " is \"{Configured}\", relative to the working directory {Working}{Advice}")]
