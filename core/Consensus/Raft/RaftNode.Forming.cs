@@ -14,6 +14,9 @@ public sealed partial class RaftNode
     private bool _hasRestoredPeer;
     private bool _isWaitingReported;
 
+    /// <summary>The time of the first tick. A peer cannot be heard earlier, however long startup has taken.</summary>
+    private TimeSpan? _runningSince;
+
     /// <summary>
     /// Whether this node, whose data directory is empty, must neither campaign nor vote for a first leader. That is so if bootstrapping is disabled, or if it
     /// is the only voter and a peer belongs to an existing cluster. With several voters, the surviving members deny their votes, but a sole voter has to hold
@@ -22,6 +25,12 @@ public sealed partial class RaftNode
     /// </summary>
     private bool WaitsForMembers =>
         Membership.IsInitial && History.IsNone && ((!Options.Bootstrap && !_hasRestoredPeer) || (IsAlone && _formedPeers.Count > 0));
+
+    /// <summary>
+    /// Whether this node is a sole voter with an empty data directory, and its former peers may not have reconnected yet. Its cluster may have grown without a
+    /// change to its configuration file, so a handshake is the only evidence of that cluster.
+    /// </summary>
+    private bool AwaitsHandshakes => Membership.IsInitial && History.IsNone && IsAlone && Now - _runningSince < Options.FormingDelay;
 
     /// <summary>
     /// Records that an operator has asked this leader to add a node. If that node belongs to another cluster, that is no evidence against this one.

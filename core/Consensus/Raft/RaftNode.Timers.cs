@@ -30,6 +30,7 @@ public sealed partial class RaftNode
         _state.AdvanceTo(now);
         if (_leadership is null)
         {
+            _runningSince ??= now;
             if (now >= _election.Deadline) OnElectionTimeout();
         }
         else if (!_leadership.Tick())
@@ -84,6 +85,8 @@ public sealed partial class RaftNode
             ReportWaitingForMembers();
             return;
         }
+
+        if (AwaitsHandshakes) return;
 
         // A node whose disk hangs would only raise the term again and again, and disrupt a slower candidate.
         if (_state.Disk.HungSince is { } since && (IsStoringVote || Now - since >= Options.ElectionTimeoutMax * 2)) return;

@@ -56,6 +56,12 @@ public sealed record RaftOptions
     public bool Bootstrap { get; init; } = true;
 
     /// <summary>
+    /// How long a sole voter with an empty data directory waits before it forms a cluster (Z6). It must exceed the interval at which peers reconnect, or be
+    /// zero if the node cannot have had peers.
+    /// </summary>
+    internal TimeSpan FormingDelay { get; init; }
+
+    /// <summary>
     /// The newest feature level that this node announces and can read, from <see cref="FeatureLevel.First"/> to <see cref="FeatureLevel.Newest"/>. Tests lower
     /// it to run the node as an older release.
     /// </summary>

@@ -115,6 +115,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Time("lease", p => p.Node.Raft.LeaseDuration, (p, t) => WithRaft(p, p.Node.Raft with { LeaseDuration = t })),
         Time("spare-interval", p => p.Node.Raft.SpareInterval, (p, t) => WithRaft(p, p.Node.Raft with { SpareInterval = t })),
         Time("gather-interval", p => p.Node.Raft.GatherInterval, (p, t) => WithRaft(p, p.Node.Raft with { GatherInterval = t })),
+        Time("forming-delay", p => p.Node.Raft.FormingDelay, (p, t) => WithRaft(p, p.Node.Raft with { FormingDelay = t })),
         Time("commit-notice", p => p.Node.Raft.CommitNoticeDelay, (p, t) => WithRaft(p, p.Node.Raft with { CommitNoticeDelay = t })),
         Count("append-entries", p => p.Node.Raft.AppendEntriesMax, (p, n) => WithRaft(p, p.Node.Raft with { AppendEntriesMax = n })),
         Count("append-bytes", p => p.Node.Raft.AppendBytesMax, (p, n) => WithRaft(p, p.Node.Raft with { AppendBytesMax = n })),

@@ -98,6 +98,7 @@ internal sealed class EngineCluster : IAsyncDisposable
             LoggerFactory = Loggers,
             RequestTimeout = RequestTimeout,
             MachineRun = MachineRun,
+            IsTemporary = _ports.Length == 1,
             KnownLevel = KnownLevel,
             StateMachines = StateMachines,
             HandOverTimeout = TimeSpan.FromSeconds(30),

@@ -60,6 +60,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
             HttpConnections = connections.Offer,
             OnFatal = NodeWatch.FatalErrors().Enqueue,
             LoggerFactory = new RecordingLoggers(),
+            IsTemporary = true,
         };
         _engine = await EmbeddedEngine.StartAsync(options, services);
         _node.SetParts(_engine.Parts);

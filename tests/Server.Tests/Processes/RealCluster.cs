@@ -104,7 +104,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     {
         string config = Configure(node);
         _nodes[node - 1]?.Dispose();
-        _nodes[node - 1] = new RealNode(config, around);
+        _nodes[node - 1] = new RealNode(config, around, isTemporary: nodes == 1);
     }
 
     /// <summary>Starts a node with the binary of another release.</summary>

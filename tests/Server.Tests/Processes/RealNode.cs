@@ -30,7 +30,13 @@ internal sealed class RealNode : IDisposable
     /// <param name="config">The path of the node's configuration.</param>
     /// <param name="around">A wrapper program that runs the node, and its arguments. If empty, the node is run directly.</param>
     public RealNode(string config, params string[] around)
-        : this([.. around, Executable, "start", $"CONFIG_PATH={config}"], environment: null)
+        : this(config, around, isTemporary: false)
+    {
+    }
+
+    /// <summary>Starts a node. A temporary one does not wait for former peers before it forms a cluster.</summary>
+    public RealNode(string config, string[] around, bool isTemporary)
+        : this([.. around, Executable, "start", $"CONFIG_PATH={config}"], isTemporary ? ("DENGINE_FIRST_START", "temporary") : null)
     {
     }
 

@@ -134,7 +134,7 @@ public sealed class EmbeddedTestCluster : IAsyncDisposable
         };
         _configure?.Invoke(options);
         services ??= _services;
-        services = services with { OnFatal = services.OnFatal ?? _failures.Enqueue };
+        services = services with { OnFatal = services.OnFatal ?? _failures.Enqueue, IsTemporary = true };
         return _engines[IndexOf(node)] = await EmbeddedEngine.StartAsync(options, services, cancellationToken).ConfigureAwait(false);
     }
 

@@ -103,6 +103,9 @@ public sealed record EngineServices
     /// <summary>Whether the node is a pod of the Helm chart. See <see cref="Archive.FirstStartCheck"/>.</summary>
     internal bool IsInHelmChart { get; init; }
 
+    /// <summary>Whether the node belongs to a temporary cluster. Its empty data directory is then new, so it does not wait for former peers.</summary>
+    internal bool IsTemporary { get; init; }
+
     /// <summary>The highest feature level that the node announces and reads. Tests lower it to make the node behave like an older release.</summary>
     internal FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
 

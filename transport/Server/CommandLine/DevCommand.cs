@@ -84,6 +84,7 @@ internal sealed class DevCommand(Terminal terminal)
         {
             Describe = error => $"dengine: dev cannot listen on {error.Found}. "
                 + "Choose another address with --listen HOST:PORT, or --listen 0 for any free port",
+            IsTemporary = true,
             ReadyMessage = () => WelcomeText(member.Address),
         }.RunAsync().ConfigureAwait(false);
     }

@@ -19,7 +19,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
 {
     /// <summary>
     /// The Helm chart sets this variable to "strict". It is not a configuration setting, because the chart may run an older image, which would reject an
-    /// unknown setting.
+    /// unknown setting. Tests set it to "temporary", which has the effect of <see cref="IsTemporary"/>.
     /// </summary>
     private const string FirstStartVariable = "DENGINE_FIRST_START";
 
@@ -28,6 +28,9 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
 
     /// <summary>Formats a configuration error that is detected only at startup, such as a port that is in use.</summary>
     public Func<ConfigurationMistake, string> Describe { get; init; } = error => error.ToString();
+
+    /// <inheritdoc cref="EngineServices.IsTemporary"/>
+    public bool IsTemporary { get; init; }
 
     /// <summary>Produces the text that is printed when the node first becomes ready. If null, nothing is printed.</summary>
     public Func<string>? ReadyMessage { get; init; }
@@ -83,6 +86,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
         {
             OwnsProcess = true,
             IsInHelmChart = terminal.Variable(FirstStartVariable) == "strict",
+            IsTemporary = IsTemporary || terminal.Variable(FirstStartVariable) == "temporary",
             ClientListeners = Sockets?.Clients,
             LoggerFactory = loggers,
             HttpConnections = http.Offer,

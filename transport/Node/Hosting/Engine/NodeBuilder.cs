@@ -105,7 +105,7 @@ internal sealed class NodeBuilder
         };
         var observer = new EngineObserver(_context.NodeId, _loggers, _board, Metrics, membersLog, _context.DataDirectory);
         PeerNetwork network = _network.Set(BuildNetwork(identity, transport, observer));
-        NodeLoop loop = _loop.Set(BuildLoop(identity.Node, listed, observer, archive));
+        NodeLoop loop = _loop.Set(BuildLoop(identity.Node, listed, transport, observer, archive));
         NodeCondition condition = BuildCondition(observer, membersLog);
         WatchHub? watches = BuildWatches(condition);
         StoreService service = BuildService(condition, watches, observer);
@@ -174,11 +174,22 @@ internal sealed class NodeBuilder
             Adopt = stream => _loop.Value.Adopt(stream, isPeer: true),
         };
 
-    private NodeLoop BuildLoop(NodeId id, Membership listed, EngineObserver observer, NodeArchive? archive)
+    private NodeLoop BuildLoop(NodeId id, Membership listed, TransportOptions transport, EngineObserver observer, NodeArchive? archive)
     {
         var memory = new MemoryPlan(Options, Services.OwnsProcess);
         NodeOptions node = EngineSettings.ToNode(Options, memory.Budget);
-        node = node with { Raft = node.Raft with { KnownLevel = Services.KnownLevel, Bootstrap = node.Raft.Bootstrap && FormingObstacle is null } };
+
+        // A node that chooses a free port has no address at which former peers could contact it.
+        bool mayHaveHadPeers = !Services.IsTemporary && listed.Find(id)?.Address is not null;
+        node = node with
+        {
+            Raft = node.Raft with
+            {
+                KnownLevel = Services.KnownLevel,
+                Bootstrap = node.Raft.Bootstrap && FormingObstacle is null,
+                FormingDelay = mayHaveHadPeers ? transport.RedialMax * 1.5 : TimeSpan.Zero,
+            },
+        };
         if (archive is null) node = node with { DevelopmentDirectory = Path.GetFullPath(_context.DataDirectory) };
         if (_storage.Machines.Named.Any(static named => named.Durable is not null))
             node = node with { Snapshots = node.Snapshots with { EntriesOfCheapSnapshot = DurableCheckpointEntries } };

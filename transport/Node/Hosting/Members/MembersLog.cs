@@ -216,7 +216,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
 
     [LoggerMessage(85, LogLevel.Warning, "[Node {Node}] The cluster has grown. List the other voters in this node's initial_cluster, "
         + "or set cluster.bootstrap = false (no restart is needed). "
-        + "With its current configuration, the node would form a new cluster if it lost its data directory")]
+        + "Otherwise, it would form a new cluster if it lost its data directory while no other member could reach it")]
     private static partial void Grown(ILogger logger, uint node);
 
     [LoggerMessage(53, LogLevel.Warning, "[Node {Node}] initial_cluster lists nodes that are not members: {Absent}. "

@@ -178,7 +178,8 @@ internal sealed class PeerLink
             try
             {
                 // Add jitter, so that nodes that lost their connections at the same instant do not keep redialing at the same instant.
-                await _nudge.WaitAsync(_backoff * (0.5 + Random.Shared.NextDouble()), cancellationToken).ConfigureAwait(false);
+                TimeSpan pause = _backoff * (0.5 + Random.Shared.NextDouble());
+                await _nudge.WaitAsync(pause < _options.RedialMax ? pause : _options.RedialMax, cancellationToken).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {

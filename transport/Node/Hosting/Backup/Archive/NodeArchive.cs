@@ -3,6 +3,7 @@ using DEngine.Configuration;
 using DEngine.Configuration.Loading;
 using DEngine.Configuration.Schema;
 using DEngine.Core.Archive;
+using DEngine.Core.Identity;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine;
