@@ -123,6 +123,20 @@ public sealed class ArchiveKeyTests : IDisposable
     }
 
     [Fact]
+    public async Task A_new_cluster_without_a_key_writes_nothing_to_an_encrypted_archive()
+    {
+        await using (var old = new EngineCluster(1, _place.Configure)) await WriteOneIncarnationAsync(old, FirstKey);
+        string lineage = Assert.Single(await _place.ListAsync()).History;
+
+        await using var cluster = new EngineCluster(1, _place.Configure);
+        EmbeddedEngine engine = await cluster.StartNodeAsync(1, options => options.Backup.LeaveBehind = lineage);
+        await engine.Client.PutAsync("k", "secret");
+        Assert.Contains(_firstKeyId, (await Assert.ThrowsAsync<IOException>(() => engine.BackUpNowAsync())).Message, StringComparison.Ordinal);
+        await cluster.StopNodeAsync(1);
+        AssertAllFilesAreEncrypted();
+    }
+
+    [Fact]
     public async Task An_unencrypted_archive_counts_as_encrypted_from_its_first_encrypted_run_on()
     {
         await using var cluster = new EngineCluster(1, _place.Configure);

@@ -52,7 +52,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         foreach ((int index, SurveyedHistory listed) in survey.Histories.Index())
         {
             bool isPresent = listed.Tip.History == present;
-            if ((!isPresent && survey.Tip is not null) || FindMissingKeys(listed) is not { } missing) continue;
+            if ((!isPresent && survey.Tip is not null) || FindMissingKeys(listed.Samples) is not { } missing) continue;
             histories[index] = listed with { LacksKey = true };
             if (!isPresent) continue;
 
@@ -79,7 +79,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     {
         var survey = new ArchiveJob.Survey(history.Root, tip: null, now: default, period: default);
         ArchiveSurvey.Do(archive, survey);
-        if (FindCurrentLineage(survey, history) is { } present && FindMissingKeys(present) is { } missing)
+        if (FindCurrentLineage(survey, history) is { } present && FindMissingKeys(present.Samples) is { } missing)
         {
             if (!archive.HasKeys)
             {
@@ -94,14 +94,19 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
             }
         }
 
+        // A new or restored cluster has no files yet, so the cluster that wrote last determines whether the archive is encrypted.
+        if (!archive.HasKeys && survey.Histories.All(static listed => listed.Samples.Count == 0)
+            && ArchiveCatalog.FindLatest(archive, static file => file.Kind != ArchiveFileKind.Gap) is { } latest && FindMissingKeys([latest.Name]) is { } key)
+            Reject(key);
+
         if (job.IsByLeader) Volatile.Write(ref _checkedTerm, job.Begun.Term);
         else if (job is ArchiveJob.Advance) _hasCheckedForLastRuns = true;
     }
 
     /// <returns>The IDs of the missing keys, formatted for a message, or null if no key is known to be missing.</returns>
-    private string? FindMissingKeys(SurveyedHistory listed)
+    private string? FindMissingKeys(IEnumerable<string> names)
     {
-        (IReadOnlyList<(string Name, string KeyId)> locked, string? readFailure) = archive.TryKeysOn(listed.Samples);
+        (IReadOnlyList<(string Name, string KeyId)> locked, string? readFailure) = archive.TryKeysOn(names);
         if (locked.Count > 0) return string.Join(" and the key ", locked.Select(static file => file.KeyId).Distinct());
         if (readFailure is not null && Interlocked.Exchange(ref _hasWarned, 1) == 0)
             CannotTell(log, node, archive.Location, readFailure, archive.HasKeys ? "with its own key" : "without encryption");
