@@ -106,25 +106,37 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Points_from_before_the_first_key_and_the_second_stay_restorable_and_unencrypted_files_are_reported()
+    public async Task Points_from_before_the_first_key_and_the_second_stay_restorable_and_only_the_unencrypted_one_needs_an_option()
     {
         List<long> revisions = [];
         for (int keys = 0; keys <= 2; keys++)
         {
             if (keys == 2) Assert.Contains("now has 2 keys", (await Session.Run("backup", "key", Keys)).Out, StringComparison.Ordinal);
             await StartAsync(keys == 0 ? null : Keys);
+            await Waiting.UntilAsync(() => _engine!.Metrics.BackupRevision > revisions.LastOrDefault() || keys != 1);
             revisions.Add(await PutAsync($"with {keys} keys"));
             await StopAsync();
         }
 
         foreach ((int keys, long revision) in revisions.Index())
         {
-            Session restored = await RunAsync("snapshot", "restore", "--key", Keys, "--revision", $"{revision}", "--data-dir", PathOf($"new{keys}/1"));
-            Assert.Contains("is not encrypted", restored.Error, StringComparison.Ordinal);
+            string[] restore = ["snapshot", "restore", "--key", Keys, "--revision", $"{revision}", "--data-dir", PathOf($"new{keys}/1")];
+            Session restored = await RunAsync(restore);
+            if (keys == 0)
+            {
+                Assert.Contains("is not encrypted", restored.Error, StringComparison.Ordinal);
+                restored = await RunAsync([.. restore, "--allow-unencrypted"]);
+                Assert.Contains(" --allow-unencrypted", restored.Out, StringComparison.Ordinal);
+            }
+
+            Assert.True(restored.ExitCode == 0, $"{restored}");
             await using EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync(PathOf($"new{keys}"));
             Assert.Equal($"with {keys} keys", (await engine.Client.GetAsync("key"))?.ValueText);
         }
 
+        Assert.Contains("The files are not encrypted", (await RunAsync("backup", "list", "--key", Keys)).Out, StringComparison.Ordinal);
+        Assert.Equal(1, (await RunAsync("backup", "verify", "--key", Keys)).ExitCode);
+        Assert.Equal(0, (await RunAsync("backup", "verify", "--key", Keys, "--allow-unencrypted")).ExitCode);
         await File.WriteAllLinesAsync(PathOf("old.key"), [KeyFile.Read(Keys).Keys[0].ToLine()]);
         using BackupArchive archive = new(Archive) { EncryptionKeyPath = PathOf("old.key") };
         IOException rejection = await Assert.ThrowsAnyAsync<IOException>(() => archive.SaveAsync(Stream.Null));
@@ -132,21 +144,24 @@ public sealed class EncryptedArchiveTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Size", "Long")]
-    public async Task A_leader_with_a_key_merges_unencrypted_log_files_into_an_encrypted_file()
+    public async Task An_unencrypted_file_in_place_of_an_encrypted_one_is_not_restored_and_the_next_leader_writes_a_full_backup()
     {
-        await StartAsync(keys: null);
-        await PutAsync("first");
-        long revision = await PutAsync(Secret);
-        await StopAsync();
-        string clear = ArchivedFiles.Single(static file => File.ReadAllText(file).Contains(Secret, StringComparison.Ordinal));
         await StartAsync(Keys);
-        await Waiting.UntilAsync(async () => await PutAsync("later") > 0 && !File.Exists(clear));
+        await PutAsync("first");
+        await PutAsync("second");
         await StopAsync();
-        Assert.Single(ArchivedFiles, static file => new FileInfo(file).Length > 0 && !File.ReadAllBytes(file).AsSpan().StartsWith(FileCipher.Magic));
-        Assert.Equal(0, (await RunAsync("snapshot", "restore", "--key", Keys, "--revision", $"{revision}", "--data-dir", PathOf("new/1"))).ExitCode);
-        await using EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync(PathOf("new"));
-        Assert.Equal(Secret, (await engine.Client.GetAsync("key"))?.ValueText);
+        using BackupArchive archive = new(Archive) { EncryptionKeyPath = Keys };
+        string file = ArchivedFiles[^1];
+        using MemoryStream content = new();
+        await using (Stream decrypted = archive.Files.Open(Path.GetRelativePath(Archive, file).Replace('\\', '/'))) await decrypted.CopyToAsync(content);
+        await File.WriteAllBytesAsync(file, content.ToArray());
+        InvalidDataException rejection = await Assert.ThrowsAsync<InvalidDataException>(() => archive.SaveAsync(Stream.Null));
+        Assert.Contains("is not encrypted", rejection.Message, StringComparison.Ordinal);
+
+        await StartAsync(Keys);
+        await Waiting.UntilAsync(async () => (await archive.ListAsync()).Sum(static span => span.FullBackups) == 2);
+        long revision = await PutAsync("third");
+        Assert.Equal(revision, (await archive.SaveAsync(Stream.Null)).Revision);
     }
 
     [Fact]

@@ -56,6 +56,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
         };
         _archive.AddTo(command);
         command.Add(_key);
+        command.Add(UnencryptedOption.Make());
         command.Validators.Add(result =>
         {
             if (result.GetResult(_key) is not null && result.GetResult(_archive.From) is null)
@@ -160,7 +161,7 @@ internal sealed class SnapshotRestoreCommand(Terminal terminal)
             task.Report(share);
         });
         task.EndBar();
-        string key = parsed.GetValue(_key) is { } keyFile ? $" --archive-key {QuoteForShell(keyFile)}" : "";
+        string key = parsed.GetValue(_key) is { } keyFile ? $" --archive-key {QuoteForShell(keyFile)}{UnencryptedOption.Repeat(parsed)}" : "";
         string where = parsed.GetValue(_config) is null ? "--data-dir DIR" : "--config FILE";
         return ($"restored revision {point.Revision} of lineage {point.History}, the state as of {PointFinder.Show(time)}, to {target.FullPath}: "
             + $"{content.Keys} keys, {content.Sessions} sessions."

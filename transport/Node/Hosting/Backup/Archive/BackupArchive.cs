@@ -15,7 +15,7 @@ public sealed class BackupArchive : IDisposable
     private const int WaitingChangesMax = 1024;
 
     private readonly IArchive _storage;
-    private readonly Lazy<ArchiveReader> _reader;
+    private readonly Lazy<KeyFile?> _keys;
     private CancellationToken _cancellation;
 
     /// <summary>Creates a reader for the archive at the specified location. The location is not accessed until you call a method.</summary>
@@ -26,8 +26,7 @@ public sealed class BackupArchive : IDisposable
     {
         ArgumentNullException.ThrowIfNull(location);
         (_storage, Services) = (ArchiveLocation.Open(location, services), services);
-        _reader = new(() => new ArchiveReader(_storage, EncryptionKeyPath is null ? null : KeyFile.Read(EncryptionKeyPath), OnWarning),
-            LazyThreadSafetyMode.PublicationOnly);
+        _keys = new(() => EncryptionKeyPath is null ? null : KeyFile.Read(EncryptionKeyPath), LazyThreadSafetyMode.PublicationOnly);
     }
 
     /// <summary>
@@ -43,12 +42,22 @@ public sealed class BackupArchive : IDisposable
     public string? EncryptionKeyPath { get; init; }
 
     /// <summary>
-    /// Gets a callback that receives warnings, on any thread. It is called while a request waits for S3 to become available again (for up to ten minutes), and
-    /// when an archive file is not encrypted although <see cref="EncryptionKeyPath"/> is set.
+    /// Gets a value indicating whether unencrypted files are read although <see cref="EncryptionKeyPath"/> is set. By default they are rejected, because anyone
+    /// who can write to the archive could have forged them. Set this only to read files that were written before encryption was enabled.
+    /// </summary>
+    public bool AllowUnencrypted { get; init; }
+
+    /// <summary>
+    /// Gets a callback that receives warnings, on any thread. It is called while a request waits for S3 to become available again (for up to ten minutes).
     /// </summary>
     public Action<string>? OnWarning { get; init; }
 
-    internal EncryptedArchive Files => _reader.Value.CreateCancellableView(_cancellation);
+    /// <summary>The archive's files for one operation, with decryption and with retries during an outage. The result does not need to be disposed.</summary>
+    internal EncryptedArchive Files =>
+        new(new RetryingArchive(_storage, OnWarning, _cancellation), _keys.Value, "--archive-key FILE, or EncryptionKeyPath in C#")
+        {
+            AllowsUnencrypted = AllowUnencrypted,
+        };
 
     internal EngineServices? Services { get; }
 

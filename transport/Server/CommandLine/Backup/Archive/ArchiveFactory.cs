@@ -17,6 +17,7 @@ internal static class ArchiveFactory
             {
                 ScratchDirectory = scratchDirectory,
                 EncryptionKeyPath = task.KeyFileOf(parsed),
+                AllowUnencrypted = UnencryptedOption.IsSet(parsed),
                 OnWarning = task.Warn,
             }.WithCancellation(task.Interrupted);
         }

@@ -85,6 +85,7 @@ internal abstract class BackupCommand(Terminal terminal, bool replays)
         _from.Required = true;
         command.Options.Insert(0, _from);
         command.Options.Insert(1, KeyOption.Make());
+        command.Options.Insert(2, UnencryptedOption.Make());
         command.Add(_history);
         command.Add(_json);
         if (replays) command.Add(_scratch);

@@ -28,6 +28,7 @@ internal static class KeyOption
 
         Option<string?> ofArchive = new(Name) { Description = OfArchive, HelpName = "FILE" };
         command.Options.Insert(command.Options.IndexOf(from) + 1, ofArchive);
+        command.Options.Insert(command.Options.IndexOf(from) + 2, UnencryptedOption.Make());
         command.Add(new Option<string[]>(TlsName) { Description = ofTls.Description, HelpName = ofTls.HelpName });
         command.Validators.Add(result =>
         {

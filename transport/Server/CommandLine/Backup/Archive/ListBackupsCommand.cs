@@ -74,7 +74,7 @@ internal sealed class ListBackupsCommand(Terminal terminal) : BackupCommand(term
         [
             .. listing.Spans.Select(span => (span.History, span.FirstRevision, span.LastRevision,
                 Columns(PointFinder.Show(span.FirstTime), PointFinder.Show(span.LastTime), $"{span.FullBackups}", SizeOf(span.Bytes))
-                + (listing.Holes.Any(hole => LocksPartOf(hole, span)) ? "  except the revisions that need another key" : ""))),
+                + (listing.Holes.Any(hole => LocksPartOf(hole, span)) ? "  except the revisions that the key cannot restore" : ""))),
             .. listing.Holes.Select(static hole => (hole.History, hole.FirstRevision, hole.LastRevision, TextOf(hole))),
         ];
         int digits = Math.Max(3, $"{rows.Max(static row => row.Last)}".Length);

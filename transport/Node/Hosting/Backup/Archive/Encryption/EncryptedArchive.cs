@@ -3,8 +3,8 @@ using DEngine.Storage.Archive;
 namespace DEngine.Archive;
 
 /// <summary>
-/// Encrypts what is written to an archive, and decrypts what is read. A file that is not encrypted is read as it is. Names stay as they are, and a listing
-/// shows the stored sizes, which exceed those of the content.
+/// Encrypts what is written to an archive, and decrypts what is read. With keys, an unencrypted file is rejected, because anyone could have written it.
+/// Names stay as they are, and a listing shows the stored sizes, which exceed those of the content.
 /// </summary>
 /// <param name="archive">The underlying archive. This object takes ownership of it.</param>
 /// <param name="keys">
@@ -13,54 +13,40 @@ namespace DEngine.Archive;
 /// <param name="keySource">The setting or option with which the user specifies a key file, such as "backup.encryption_key_path".</param>
 internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string keySource) : IArchive
 {
+    public const string UnencryptedAdvice =
+        "To read files that were written before encryption was enabled, use --allow-unencrypted, or BackupArchive.AllowUnencrypted in C#.";
+
     public string Location => archive.Location;
 
     public bool HasKeys => keys is not null;
 
-    /// <summary>Receives the name of each unencrypted file that is read although keys are configured.</summary>
-    public Action<string>? OnClearFile { get; init; }
+    /// <summary>Whether unencrypted files are read although there are keys.</summary>
+    public bool AllowsUnencrypted { get; init; }
 
     public IEnumerable<ArchiveItem> List(string prefix) => archive.List(prefix);
 
     /// <remarks>This method and its stream throw <see cref="InvalidDataException"/> for a file that has been modified or corrupted.</remarks>
     /// <exception cref="MissingKeyException">The file needs a key that was not provided.</exception>
-    public Stream Open(string name)
-    {
-        Stream source = archive.Open(name);
-        try
-        {
-            Memory<byte> start = new byte[FileCipher.HeaderBytes];
-            start = start[..source.ReadAtLeast(start.Span, start.Length, throwOnEndOfStream: false)];
-            if (start.Span.StartsWith(FileCipher.Magic))
-            {
-                var cipher = new FileCipher(KeyOf(name, start.Span), start.Span, name);
-                return new DecryptedDownload(
-                    source, cipher, () => ArchiveErrors.Of(this, name, "its authentication tag does not match, so it was truncated, modified or renamed"));
-            }
-
-            if (keys is not null) OnClearFile?.Invoke(name);
-            return new ClearDownload(start, source);
-        }
-        catch
-        {
-            source.Dispose();
-            throw;
-        }
-    }
+    public Stream Open(string name) => TryOpen(name) ?? throw new InvalidDataException(
+        $"{name} in {Location} is not encrypted, so the key cannot prove that the cluster wrote it. It may be corrupted or forged. {UnencryptedAdvice}");
 
     /// <summary>
     /// Reads the headers of files to check that their keys are available. Missing or corrupted files are skipped, because no key would help with them.
     /// </summary>
-    /// <returns>Each file whose key is missing, with that key's ID, and the reason why a read was denied, or null if none was.</returns>
+    /// <returns>
+    /// Each file that cannot be opened, with the ID of its missing key or, if it is rejected as unencrypted, with null. Also the reason why a read was denied,
+    /// or null if none was.
+    /// </returns>
     /// <exception cref="IOException">A read failed for a reason other than a missing permission, so a later call may succeed.</exception>
-    public (IReadOnlyList<(string Name, string KeyId)> Locked, string? ReadFailure) TryKeysOn(IEnumerable<string> names)
+    public (IReadOnlyList<(string Name, string? KeyId)> Locked, string? ReadFailure) TryKeysOn(IEnumerable<string> names)
     {
-        (List<(string, string)> locked, string? readFailure) = ([], null);
+        (List<(string, string?)> locked, string? readFailure) = ([], null);
         foreach (string name in names)
         {
             try
             {
-                Open(name).Dispose();
+                using Stream? file = TryOpen(name);
+                if (file is null) locked.Add((name, null));
             }
             catch (MissingKeyException missing)
             {
@@ -84,6 +70,34 @@ internal sealed class EncryptedArchive(IArchive archive, KeyFile? keys, string k
     public void Delete(IReadOnlyList<string> names) => archive.Delete(names);
 
     public void Dispose() => archive.Dispose();
+
+    /// <returns>The file's content, or null if the file is rejected as unencrypted.</returns>
+    private Stream? TryOpen(string name)
+    {
+        Stream source = archive.Open(name);
+        try
+        {
+            Memory<byte> start = new byte[FileCipher.HeaderBytes];
+            start = start[..source.ReadAtLeast(start.Span, start.Length, throwOnEndOfStream: false)];
+            if (start.Span.StartsWith(FileCipher.Magic))
+            {
+                var cipher = new FileCipher(KeyOf(name, start.Span), start.Span, name);
+                return new DecryptedDownload(
+                    source, cipher, () => ArchiveErrors.Of(this, name, "its authentication tag does not match, so it was truncated, modified or renamed"));
+            }
+
+            // An empty file is stored without a header.
+            if (keys is null || AllowsUnencrypted || start.IsEmpty) return new ClearDownload(start, source);
+        }
+        catch
+        {
+            source.Dispose();
+            throw;
+        }
+
+        source.Dispose();
+        return null;
+    }
 
     private ArchiveKey KeyOf(string name, ReadOnlySpan<byte> header)
     {

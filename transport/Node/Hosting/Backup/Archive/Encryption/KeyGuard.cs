@@ -41,7 +41,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         if (_rejection is { } rejection) throw new IOException(rejection);
     }
 
-    /// <summary>Marks the lineages in a leader's listing whose latest state this node cannot decrypt.</summary>
+    /// <summary>Marks the lineages in a leader's listing whose latest state needs a file that this node cannot decrypt or authenticate.</summary>
     /// <exception cref="IOException">The archive is unreachable.</exception>
     public void Review(ArchiveJob.Survey survey)
     {
@@ -52,13 +52,16 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         foreach ((int index, SurveyedHistory listed) in survey.Histories.Index())
         {
             bool isPresent = listed.Tip.History == present;
-            if ((!isPresent && survey.Tip is not null) || FindMissingKeys(listed.Samples) is not { } missing) continue;
+            if (!isPresent && survey.Tip is not null) continue;
+            string? missing = FindMissingKeys(listed.Samples, out bool hasUnencrypted);
+            if (missing is null && !hasUnencrypted) continue;
             histories[index] = listed with { LacksKey = true };
             if (!isPresent) continue;
 
             // Skip retention, which decides by file names, and could delete the last backup that this node's keys can decrypt (B4).
             survey.Expired = null;
-            if (archive.HasKeys) NeedsOtherKey(log, node, archive.Location, missing, FieldPaths.BackupKey);
+            if (missing is null) NeedsEncryptedBackup(log, node, archive.Location);
+            else if (archive.HasKeys) NeedsOtherKey(log, node, archive.Location, missing, FieldPaths.BackupKey);
             else Reject(missing);
         }
 
@@ -79,7 +82,7 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     {
         var survey = new ArchiveJob.Survey(history.Root, tip: null, now: default, period: default);
         ArchiveSurvey.Do(archive, survey);
-        if (FindCurrentLineage(survey, history) is { } present && FindMissingKeys(present.Samples) is { } missing)
+        if (FindCurrentLineage(survey, history) is { } present && FindMissingKeys(present.Samples, out _) is { } missing)
         {
             if (!archive.HasKeys)
             {
@@ -96,7 +99,8 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
 
         // A new or restored cluster has no files yet, so the cluster that wrote last determines whether the archive is encrypted.
         if (!archive.HasKeys && survey.Histories.All(static listed => listed.Samples.Count == 0)
-            && ArchiveCatalog.FindLatest(archive, static file => file.Kind != ArchiveFileKind.Gap) is { } latest && FindMissingKeys([latest.Name]) is { } key)
+            && ArchiveCatalog.FindLatest(archive, static file => file.Kind != ArchiveFileKind.Gap) is { } latest
+            && FindMissingKeys([latest.Name], out _) is { } key)
             Reject(key);
 
         if (job.IsByLeader) Volatile.Write(ref _checkedTerm, job.Begun.Term);
@@ -104,10 +108,12 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
     }
 
     /// <returns>The IDs of the missing keys, formatted for a message, or null if no key is known to be missing.</returns>
-    private string? FindMissingKeys(IEnumerable<string> names)
+    private string? FindMissingKeys(IEnumerable<string> names, out bool hasUnencrypted)
     {
-        (IReadOnlyList<(string Name, string KeyId)> locked, string? readFailure) = archive.TryKeysOn(names);
-        if (locked.Count > 0) return string.Join(" and the key ", locked.Select(static file => file.KeyId).Distinct());
+        (IReadOnlyList<(string Name, string? KeyId)> locked, string? readFailure) = archive.TryKeysOn(names);
+        hasUnencrypted = locked.Any(static file => file.KeyId is null);
+        string[] missing = [.. locked.Select(static file => file.KeyId).OfType<string>().Distinct()];
+        if (missing.Length > 0) return string.Join(" and the key ", missing);
         if (readFailure is not null && Interlocked.Exchange(ref _hasWarned, 1) == 0)
             CannotTell(log, node, archive.Location, readFailure, archive.HasKeys ? "with its own key" : "without encryption");
         return null;
@@ -129,6 +135,10 @@ internal sealed partial class KeyGuard(EncryptedArchive archive, uint node, ILog
         + "which this node does not have. A full backup will be written, so that later points can be restored with this node's key. "
         + "If you still have the missing encryption key, set {Setting} on every node to a file that contains all keys")]
     private static partial void NeedsOtherKey(ILogger logger, uint node, string location, string keyIds, string setting);
+
+    [LoggerMessage(867, LogLevel.Information, "[Node {Node}] The newest restore points in the archive {Location} need unencrypted files. "
+        + "A full backup will be written, so that later points need only encrypted ones")]
+    private static partial void NeedsEncryptedBackup(ILogger logger, uint node, string location);
 
     [LoggerMessage(866, LogLevel.Warning, "[Node {Node}] Cannot determine which encryption keys the archive {Location} needs: {Failure}. "
         + "This node continues to write to the archive {Manner}. "

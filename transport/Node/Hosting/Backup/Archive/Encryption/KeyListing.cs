@@ -23,13 +23,14 @@ internal static class KeyListing
             {
                 long lastIndex = index + 1 < span.Fulls.Count ? span.Fulls[index + 1].Last.Index - 1 : span.Last.Index;
                 IEnumerable<ArchiveFile> runs = span.Runs.Where(run => run.Last.Index > full.Last.Index && run.FirstIndex <= lastIndex);
-                (IReadOnlyList<(string Name, string KeyId)> locked, string? readFailure) =
+                (IReadOnlyList<(string Name, string? KeyId)> locked, string? readFailure) =
                     archive.TryKeysOn(WriterSamples.Of(runs).Prepend(full).Select(static file => file.Name));
                 firstFailure ??= readFailure;
-                foreach ((string name, string keyId) in locked.DistinctBy(static file => file.KeyId))
+                foreach ((string name, string? keyId) in locked.DistinctBy(static file => file.KeyId))
                 {
                     long firstIndex = name == full.Name ? full.Last.Index : Math.Max(full.Last.Index + 1, ArchiveFile.TryParse(name)!.FirstIndex);
-                    string message = $"The key {keyId} is required, but the key file does not contain it.";
+                    string message = keyId is null ? $"The files are not encrypted. {EncryptedArchive.UnencryptedAdvice}"
+                        : $"The key {keyId} is required, but the key file does not contain it.";
                     if (firstIndex > lastIndex) continue;
                     findings.Add(new ArchiveFinding(ArchiveFindingKind.MissingKey, span.History.Id, firstIndex, lastIndex, message));
                 }
