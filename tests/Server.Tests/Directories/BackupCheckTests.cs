@@ -47,7 +47,7 @@ public sealed class BackupCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task A_backup_that_no_node_can_start_from_is_rejected_by_the_command_and_restored_with_a_warning_by_an_application()
+    public async Task A_backup_that_no_node_can_start_from_is_rejected_by_the_command_and_by_an_application()
     {
         var bytes = new ArrayBufferWriter<byte>();
         var encoder = new SnapshotEncoder(new LogPosition(Term: 1, Index: 7), FeatureLevel.Newest);
@@ -58,7 +58,7 @@ public sealed class BackupCheckTests : IDisposable
         Session rejected = await Session.Run("snapshot", "restore", Backup, "--data-dir", Restored);
         Assert.Equal(1, rejected.ExitCode);
         Assert.Contains("has no digest", rejected.Error, StringComparison.Ordinal);
-        Assert.Contains("has no digest", Assert.Single(await RestoreAsync(Restored)), StringComparison.Ordinal);
+        Assert.Contains("has no digest", (await Assert.ThrowsAsync<InvalidDataException>(() => RestoreAsync(Restored))).Message, StringComparison.Ordinal);
     }
 
     /// <summary>Below level 0.2, only the application's code can read its state machines.</summary>

@@ -57,7 +57,7 @@ public sealed partial class EmbeddedEngine
     /// <param name="cancellationToken">A token that cancels the restore while the stream is being read.</param>
     /// <returns>The index of the last log entry that the backup includes.</returns>
     /// <exception cref="InvalidDataException">
-    /// The backup is corrupted, or it is at feature level 0.1 and contains a state machine that was not provided. Nothing was restored.
+    /// The backup is corrupted or unusable, or it is at feature level 0.1 and contains a state machine that was not provided. Nothing was restored.
     /// </exception>
     /// <exception cref="IOException">The directory is not empty, or cannot be written.</exception>
     public static Task<long> RestoreSnapshotAsync(
@@ -85,7 +85,7 @@ public sealed partial class EmbeddedEngine
     /// <returns>The backup's index plus <paramref name="bumpRevision"/>.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The bump is negative, or would raise the index above 2^47. Nothing was restored.</exception>
     /// <exception cref="InvalidDataException">
-    /// The backup is corrupted, or it is at feature level 0.1 and contains a state machine that was not provided. Nothing was restored.
+    /// The backup is corrupted or unusable, or it is at feature level 0.1 and contains a state machine that was not provided. Nothing was restored.
     /// </exception>
     /// <exception cref="IOException">The directory is not empty, or cannot be written.</exception>
     public static async Task<long> RestoreSnapshotAsync(

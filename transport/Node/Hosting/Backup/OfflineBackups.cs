@@ -81,7 +81,6 @@ internal static partial class OfflineBackups
         SnapshotContent content;
         try
         {
-            // Earlier releases can restore an intact backup that no node can start from, so that case only gets a warning.
             content = await Task.Run(() => Install(copy.Name, target.Disk, bumpRevision, services, rejectsUnusable: false, mayMove: true), cancellationToken)
                 .ConfigureAwait(false);
         }
@@ -100,7 +99,6 @@ internal static partial class OfflineBackups
         target.DeleteScratchFolder();
         change.Commit();
         ILogger log = new SafeLoggerFactory(services?.LoggerFactory ?? NullLoggerFactory.Instance).CreateLogger(EngineLog.EngineCategory);
-        if (content.StartupFailureReason is { } reason) RestoredWithWarning(log, target.FullPath, $"no node can start from it: {reason}");
         if ((FreeSpaceWarning(target) ?? WarningOfPages(target)) is { } warning) RestoredWithWarning(log, target.FullPath, warning);
         foreach (string need in content.Machines.CodeRequirements) RestoredMachine(log, target.FullPath, need);
         foreach (string ofMachines in content.Machines.Warnings) RestoredWithWarning(log, target.FullPath, ofMachines);
@@ -168,7 +166,7 @@ internal static partial class OfflineBackups
     {
         double bytesToRead = onProgress is null ? 0 : 2 * new FileInfo(file).Length;
         SnapshotContent content = SnapshotContent.Read(file, onProgress is null ? null : position => onProgress(position / bytesToRead));
-        if (content.Problems is [var flaw, ..] && (rejectsUnusable || !content.Verifier.IsWhole))
+        if (content.Problems is [var flaw, ..] && (rejectsUnusable || !content.Verifier.IsWhole || content.StartupFailureReason is not null))
         {
             RestoreRejection cause = content.IsOfEtcd ? RestoreRejection.OfEtcd
                 : content.Verifier.Damage.Count > 0 ? RestoreRejection.Corrupted : RestoreRejection.Unusable;
