@@ -80,6 +80,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         Session sound = await Session.Run("backup", "verify", "--from", Archive, "--scratch-dir", _work);
         Assert.Equal((0, ""), (sound.ExitCode, sound.Error));
         Assert.Matches(@"read 1 full backup and replayed \d+ entries: the archive is intact", sound.Out);
+        Assert.Contains($"the archive ends with revision {last},", sound.Out, StringComparison.Ordinal);
         Assert.Matches(@"^lineage [0-9a-f]{8}\s+revisions +from +to +backups +size\s+\d+ to +\d+  \S+Z  \S+Z +1 +\S+ (Ki)?B\s+$",
             (await Session.Run("backup", "list", "--from", Archive)).Out);
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using DEngine.Storage.Archive;
 
 namespace DEngine.Server.CommandLine.Archive;
 
@@ -10,6 +11,10 @@ internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(te
 
     protected override int Run(BackupArchive archive, ArchiveTask task, ParseResult parsed)
     {
+        // This listing comes first, so that the verification covers every revision in it.
+        RestorableSpan? latest = task.Wait(archive.ListAsync(task.Interrupted))
+            .Where(span => HistoryOf(parsed) is not { } history || history.EndsWith(span.History, StringComparison.OrdinalIgnoreCase))
+            .MaxBy(static span => span.LastTime);
         task.BeginBar("replaying the archive");
         ArchiveReport report = task.Wait(archive.VerifyAsync(HistoryOf(parsed), task, task.Interrupted));
         if (IsJson(parsed))
@@ -28,7 +33,7 @@ internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(te
         }
         else
         {
-            Show(report);
+            Show(report, latest);
         }
 
         return report.IsSound ? ExitCode.Done : ExitCode.No;
@@ -36,7 +41,7 @@ internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(te
 
     private static string Count(long count, string one, string many) => $"{count} {(count == 1 ? one : many)}";
 
-    private void Show(ArchiveReport report)
+    private void Show(ArchiveReport report, RestorableSpan? latest)
     {
         foreach (ArchiveFinding finding in report.Findings)
             Terminal.Out.WriteLine($"{(finding.IsFailure ? "FAULT" : "note")} in lineage {finding.History}: {finding.Message}");
@@ -48,6 +53,10 @@ internal sealed class VerifyBackupsCommand(Terminal terminal) : BackupCommand(te
                 + $"{string.Join(", ", report.UncheckedStateMachines.Select(static name => $"\"{name}\""))}. "
                 + "This command does not run services. To check them, run a restore drill, or use MachineReplay in a test");
         }
+
+        // An archive that has lost its newest files looks exactly as it did before they were written, so only the operator can notice that.
+        if (latest is not null)
+            Terminal.Out.WriteLine($"the archive ends with revision {latest.LastRevision}, at {PointFinder.Show(latest.LastTime)}");
 
         string result = report.IsSound
             ? "the archive is intact"
