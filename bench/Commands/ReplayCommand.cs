@@ -3,10 +3,16 @@ using System.Globalization;
 
 namespace DEngine.Bench.Commands;
 
-/// <summary>Times the restore of each lineage in an archive, from its first full backup to the last entry before its next full backup.</summary>
+/// <summary>Times the restore of each lineage in a directory of archives, from its first full backup to the last entry before its next one.</summary>
 internal static class ReplayCommand
 {
-    public static async Task<int> RunAsync(string location)
+    public static async Task<int> RunAsync(string archives)
+    {
+        foreach (string location in Directory.GetDirectories(archives)) await ReplayAsync(location);
+        return 0;
+    }
+
+    private static async Task ReplayAsync(string location)
     {
         using var archive = new BackupArchive(location);
         foreach (RestorableSpan span in await archive.ListAsync())
@@ -21,7 +27,5 @@ internal static class ReplayCommand
             Console.WriteLine($"history {span.History}: {last - span.FirstRevision:N0} entries replayed and saved in {seconds:F1} s, "
                 + $"{(last - span.FirstRevision) / seconds:N0} per second");
         }
-
-        return 0;
     }
 }

@@ -7,6 +7,8 @@ namespace DEngine.Bench.Etcd.Systems;
 /// <summary>The <c>dengine</c> server.</summary>
 internal sealed class ServerProduct(Build build) : Product
 {
+    private const string ArchiveVariable = "DENGINE__BACKUP__TO";
+
     public override string Name => Tls is null ? "dengine" : RequiresAuthentication ? "dengine with TLS and authentication" : "dengine with TLS";
 
     public override Api Api => Tls is null ? Api.Native : Api.NativeTls;
@@ -52,6 +54,10 @@ internal sealed class ServerProduct(Build build) : Product
         var start = new ProcessStartInfo(build.Server, arguments) { Environment = { ["LOG_LEVEL"] = LogLevel, ["TMPDIR"] = directory } };
         if (HeapLimitMib is { } limit) start.Environment["DOTNET_GCHeapHardLimit"] = $"0x{(long)limit << 20:X}";
         build.SetVariables(start.Environment);
+
+        // A new cluster does not form next to another cluster's archive, so each gets a folder of its own.
+        if (start.Environment.TryGetValue(ArchiveVariable, out string? archives) && Directory.Exists(archives))
+            start.Environment[ArchiveVariable] = Directory.CreateDirectory(Path.Combine(archives, Path.GetFileName(directory))).FullName;
         return start;
     }
 
