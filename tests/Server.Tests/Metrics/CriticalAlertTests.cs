@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using DEngine.Configuration;
 using DEngine.Core.Output;
 using DEngine.Core.Recovery;
 using DEngine.DependencyInjection;

@@ -6,7 +6,6 @@ using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Directories;
 using DEngine.Events;
 using DEngine.Load;
 using DEngine.Network;
