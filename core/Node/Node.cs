@@ -147,7 +147,11 @@ public sealed partial class Node
         _raft = new RaftNode(
             start.Id, start.Restore?.Membership ?? start.Membership, _options.Raft with { Limits = _options.Limits }, start.HardState, start.Log, random, now,
             start.Snapshot, snapshots, start.Recovery, start.Directory, start.Listed ?? start.Membership, start.Committed)
-        { DateMsAt = ports.DateMsAt, BacklogFiles = (IStoreHolder.StoreIn(start.StateMachine) as IPagedStore)?.Backlog };
+        {
+            DateMsAt = ports.DateMsAt,
+            BacklogFiles = (IStoreHolder.StoreIn(start.StateMachine) as IPagedStore)?.Backlog,
+            RestoredBranch = start.Restore?.Sessions.Branch ?? 0,
+        };
         _raft.OnStateOpened(isCheckpoint: start.Restore?.IsCheckpoint ?? false, _applier.LacksData);
         _raft.OnStateRestored(_applier.Applied, _applier.Time, _applier.Date, now);
         _addresses = new AddressBook(_raft, ports.Network, nonMemberRetention: _options.Raft.ElectionTimeoutMax * 10);

@@ -31,6 +31,7 @@ public sealed partial class RaftNode
     private Membership CreateConfigurationAfterLoss(long givenUpTerm)
     {
         HistoryId history = Membership.History with { Branch = 1 + (_random.NextUInt64() >> 1) };
+        history = ContinueFencingTokens(history, Membership.History.Branch, Membership.Level);
 
         // A voter may have accepted the loss in the leader's own term, but that term has no entries yet, so none of them can be lost (second-loss.scenario).
         long term = Math.Min(givenUpTerm, Term - 1);

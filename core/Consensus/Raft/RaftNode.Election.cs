@@ -236,7 +236,7 @@ public sealed partial class RaftNode
         _state.Report(new RoleChange(before, Role.Leader, Term, Id));
 
         // The term's first entry forms a new cluster, or starts a new branch of the history if a voter has accepted a data loss (Y3). Otherwise it is a no-op.
-        if (Membership.IsInitial) _leadership.Members.Append(Membership.WithDirectories(DirectoryOfVoter, NewHistory()));
+        if (Membership.IsInitial) _leadership.Members.Append(CreateFirstConfiguration());
         else if (_election.GivenUpTerm is { } givenUp && Membership.History.IsFormed) _leadership.Members.Append(CreateConfigurationAfterLoss(givenUp));
         else _leadership.AppendNoop();
         _election.Win();

@@ -39,6 +39,9 @@ public sealed partial class RaftNode
     /// </summary>
     public HistoryId History => Membership.History.IsFormed ? Membership.History : _historyAtStart;
 
+    /// <summary>The branch ID in the snapshot that this node started from, or 0 if there is none or if its data was imported.</summary>
+    internal ulong RestoredBranch { get; init; }
+
     /// <summary>
     /// What this node knows about whether authentication is enabled. <see cref="Nodes.AuthenticationTracker"/> sets it, and peers learn it
     /// from the <see cref="Stamp"/>.
@@ -228,6 +231,21 @@ public sealed partial class RaftNode
 
     /// <summary>Whether a response is to a request from this data directory, and not from an earlier directory with the same node id.</summary>
     private bool IsResponseToThisDirectory(NodeIdentity candidate) => candidate == Identity;
+
+    private Membership CreateFirstConfiguration()
+    {
+        Membership first = Membership.WithDirectories(DirectoryOfVoter, NewHistory());
+        if (RestoredBranch == 0 || !first.History.IsFormed) return first;
+        return first.With(ContinueFencingTokens(first.History, RestoredBranch, first.Level), first.Losses);
+    }
+
+    /// <summary>Gives a new lineage higher fencing tokens than all earlier ones (Y8), unless a member may run a release that ignores the offset.</summary>
+    private HistoryId ContinueFencingTokens(HistoryId history, ulong previousBranch, FeatureLevel level)
+    {
+        if (level < FeatureLevel.Seventh) return history;
+        (long lastDateMs, long dateMs) = (_time.LoggedDate?.DateMsAt(_time.ClusterTime) ?? 0, _time.DateToRecord()?.DateMsAt(_time.ClusterTime) ?? 0);
+        return history with { Branch = FencingTokens.NextBranch(previousBranch, Log.LastIndex, lastDateMs, dateMs, random: history.Branch) };
+    }
 
     /// <summary>
     /// Creates the history id of the cluster that this leader forms (Z6). Only one leader can form it: every voter has voted for this one, and none helps to

@@ -43,6 +43,9 @@ public sealed partial class RaftNode : ILeaderHost
     /// <inheritdoc cref="Commitment.TermStartIndex"/>
     internal long TermStartIndex => _state.Commitment.TermStartIndex;
 
+    /// <summary>The fencing token of this leader's services. It is meaningless if the node does not lead.</summary>
+    internal long LeaderFencingToken => FencingTokens.OfLeader(History.Branch, Term, TermStartIndex);
+
     internal bool TakesProposals => _leadership is { TransferTarget.IsNone: true };
 
     /// <inheritdoc cref="WriteGathering.Deadline"/>

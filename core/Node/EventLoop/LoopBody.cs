@@ -50,7 +50,7 @@ internal sealed class LoopBody : IPassPort, IStopView
         Directory = node.Raft.Stamp;
     }
 
-    /// <summary>The node's directory stamp as of the end of the last pass.</summary>
+    /// <summary>The node's directory stamp as it was last published.</summary>
     public DirectoryStamp Directory { get; private set; }
 
     /// <summary>When the last pass began, or should have begun if its thread woke late.</summary>
@@ -147,6 +147,9 @@ internal sealed class LoopBody : IPassPort, IStopView
         for (_stepped = 0; _stepped < _arrivals;) Handle(_items[_stepped++], now);
         Array.Clear(_items, 0, _arrivals);
         _hasManyCallers = _replies.Count >= ManyCallers;
+
+        // A caller must learn of a new lineage before this pass lets it read that lineage's keys, because its fencing tokens depend on the lineage (Y8).
+        PublishDirectory();
     }
 
     void IPassPort.FlushLinks() => _network.Flush();

@@ -44,7 +44,6 @@ internal sealed class LeaseRenewalScheduler
     private static readonly TimeSpan OutageMax = TimeSpan.FromMinutes(10);
 
     private readonly TimeSpan _timeToLive;
-    private HistoryId _history;
 
     /// <summary>When the newest successful grant or renewal was sent, and how long its response took.</summary>
     private (TimeSpan SentAt, TimeSpan Took) _renewed;
@@ -68,8 +67,11 @@ internal sealed class LeaseRenewalScheduler
     public LeaseRenewalScheduler(TimeSpan timeToLive, TimeSpan sentAt, HistoryId history, TimeSpan now)
     {
         _timeToLive = timeToLive < TimeToLiveMax ? timeToLive : TimeToLiveMax;
-        (_history, _renewed, _renewAt) = (history, (sentAt, now - sentAt), sentAt + Interval);
+        (History, _renewed, _renewAt) = (history, (sentAt, now - sentAt), sentAt + Interval);
     }
+
+    /// <summary>The lineage that the lease belongs to. It no longer changes once it is that of a formed cluster.</summary>
+    public HistoryId History { get; private set; }
 
     /// <summary>Whether the holder has been notified that the lease is lost. Once true, it stays true.</summary>
     public bool IsLost { get; private set; }
@@ -138,8 +140,8 @@ internal sealed class LeaseRenewalScheduler
     public void OnHistory(HistoryId history)
     {
         if (history.IsNone) return;
-        _isOver |= (!_history.IsNone && history.Backup != _history.Backup) || (history.IsFormed && _history.IsFormed && history != _history);
-        if (!_history.IsFormed) _history = history;
+        _isOver |= (!History.IsNone && history.Backup != History.Backup) || (history.IsFormed && History.IsFormed && history != History);
+        if (!History.IsFormed) History = history;
     }
 
     /// <summary>Records that the holder is done with the lease, which is then reported as lost and revoked.</summary>

@@ -11,7 +11,7 @@ namespace DEngine.Protocol.Identity;
 /// <param name="Root">A random value that the cluster's first leader records in the log, or 0 if this node has not received it yet.</param>
 /// <param name="Branch">
 /// A random value that is chosen when the cluster is formed, and again whenever it continues without log entries that a majority of the voters lost. Entries
-/// that were written under an earlier value may have been discarded.
+/// that were written under an earlier value may have been discarded. After a restore or such a loss, some of its bits hold the offset of the fencing tokens.
 /// </param>
 public readonly record struct HistoryId(ulong Backup, ulong Root, ulong Branch)
 {

@@ -14,6 +14,7 @@ internal sealed class CommittedBranches(RunPlan plan, RunCoverage contents)
 {
     private readonly List<CommittedStates> _givenUp = [];
     private readonly Dictionary<ulong, LogPosition> _sessions = [];
+    private readonly FencingChecker _fencing = new();
 
     /// <summary>Called when another branch has become the current one.</summary>
     public Action? Forked { get; init; }
@@ -60,6 +61,7 @@ internal sealed class CommittedBranches(RunPlan plan, RunCoverage contents)
     /// </summary>
     public void Add(CommittedStates branch, in Entry entry)
     {
+        _fencing.Check(entry, branch, All);
         branch.OnCommitted(entry);
         if (entry.Kind != EntryKind.RegisterSession) return;
         ulong session = BitConverter.ToUInt64(branch.At(entry.Index).Outcome.Reply);

@@ -14,7 +14,7 @@ public sealed class KeyLeadership : IAsyncDisposable
     public string Key => _owner.Key;
 
     /// <inheritdoc cref="KeyLock.FencingNumber"/>
-    public long FencingNumber => _owner.CreateRevision;
+    public long FencingNumber => _owner.FencingToken;
 
     /// <summary>Gets the ID of the lease that <see cref="Key"/> is attached to.</summary>
     public long LeaseId => _owner.LeaseId;

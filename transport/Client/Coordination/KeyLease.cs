@@ -74,6 +74,15 @@ public sealed class KeyLease : IAsyncDisposable
         }
     }
 
+    /// <inheritdoc cref="LeaseRenewalScheduler.History"/>
+    internal HistoryId History
+    {
+        get
+        {
+            lock (_gate) return _renewalScheduler.History;
+        }
+    }
+
     internal TimeProvider Time { get; }
 
     internal LockTurns Turns { get; } = new();

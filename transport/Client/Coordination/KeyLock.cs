@@ -15,11 +15,10 @@ public sealed class KeyLock : IAsyncDisposable
     public string Key => _owner.Key;
 
     /// <summary>
-    /// Gets the fencing token: the revision that created <see cref="Key"/>, which is greater than the token of every earlier holder. A restore from a backup
-    /// preserves this guarantee only with <c>dengine snapshot restore --bump-revision</c>. Tokens can also be reused if the cluster drops log entries to
-    /// continue after a majority of the voters has lost data.
+    /// Gets the fencing token: a number below 2^53 that is greater than the token of every earlier holder, even after a restore from a backup or an accepted
+    /// data loss. It is the revision that created <see cref="Key"/>, plus an offset that is 0 until the first such event.
     /// </summary>
-    public long FencingNumber => _owner.CreateRevision;
+    public long FencingNumber => _owner.FencingToken;
 
     /// <summary>Gets the ID of the lease that <see cref="Key"/> is attached to.</summary>
     public long LeaseId => _owner.LeaseId;

@@ -1,4 +1,5 @@
 using System.Text;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Threads;
 
@@ -8,6 +9,9 @@ namespace DEngine;
 internal sealed class LockContender : IAsyncDisposable
 {
     private static readonly TimeSpan TimeToLiveDefault = TimeSpan.FromSeconds(10);
+
+    /// <summary>Limits <see cref="TimeUntilFormerHoldersEnd"/>, so that a long lease does not make a lock unavailable for hours after a restore.</summary>
+    private static readonly TimeSpan FormerHolderTimeMax = TimeSpan.FromMinutes(1);
 
     private readonly StoreCaller _store;
     private readonly KeyMonitor _monitor;
@@ -38,6 +42,9 @@ internal sealed class LockContender : IAsyncDisposable
 
     /// <summary>The key's create revision, or 0 until it is known.</summary>
     public long CreateRevision { get; private set; }
+
+    /// <summary>The fencing token, once the contender is the owner.</summary>
+    public long FencingToken => FencingTokens.Of(_lease.History.Branch, CreateRevision);
 
     public long LeaseId => _lease.Id;
 
@@ -117,6 +124,7 @@ internal sealed class LockContender : IAsyncDisposable
 
         // Monitor this key, because a waiter that cannot read anything would otherwise keep its position and block everyone after it.
         FollowedKey place = FollowOwnKey(CreateRevision, isWatched: false);
+        bool hasWaitedForFormerHolders = false;
         while (true)
         {
             try
@@ -126,6 +134,13 @@ internal sealed class LockContender : IAsyncDisposable
                 if (seen.Responses[0].Entry is not { } predecessor)
                 {
                     _lease.CheckHistory();
+                    if (!hasWaitedForFormerHolders && TimeUntilFormerHoldersEnd() is { } left)
+                    {
+                        hasWaitedForFormerHolders = await WaitAsync(token => Call.PauseAsync(left, _lease.Time, token));
+                        if (hasWaitedForFormerHolders) continue;
+                        return false;
+                    }
+
                     _monitor.Remove(place);
                     Loss.Ending.ThrowIfCancellationRequested();
                     FollowOwnKey(seen.Revision, isWatched: true);
@@ -155,6 +170,17 @@ internal sealed class LockContender : IAsyncDisposable
                 return false;
             }
         }
+    }
+
+    /// <summary>
+    /// Returns how long a holder from before a restore or an accepted data loss may still rely on the lock, or null if none can. That holder's key may be
+    /// lost, so it is assumed to have the same time to live as this contender. A lineage that seems to begin far in the future has a wrong date.
+    /// </summary>
+    private TimeSpan? TimeUntilFormerHoldersEnd()
+    {
+        if (_lease.Time.GetUtcNow() - FencingTokens.StartOf(_lease.History.Branch, CreateRevision) is not { } age) return null;
+        TimeSpan timeToLive = _lease.TimeToLive < FormerHolderTimeMax ? _lease.TimeToLive : FormerHolderTimeMax;
+        return age.Duration() >= timeToLive ? null : age > TimeSpan.Zero ? timeToLive - age : timeToLive;
     }
 
     /// <summary>Puts the contender's key. It continues after the caller has given up, because only a response shows whether there is a key to delete.</summary>

@@ -29,7 +29,7 @@ public sealed class DEngineLockHandle : IDistributedSynchronizationHandle
     }
 
     /// <summary>Gets the fencing token, which is greater than that of every caller that requested the lock earlier.</summary>
-    public long FencingNumber => _contender.CreateRevision;
+    public long FencingNumber => _contender.FencingToken;
 
     /// <summary>Gets a transaction condition that is true only while this handle holds the lock. Pass it to <see cref="Txn.If"/> to guard a write.</summary>
     public TxnCondition IsHeld => _contender.HasKey;

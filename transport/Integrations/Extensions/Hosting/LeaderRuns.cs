@@ -55,7 +55,7 @@ internal sealed partial class LeaderRuns(Type type, Func<IServiceProvider, Backg
     {
         root.GetRequiredService<ServiceFences>().Enter(fence);
         AsyncServiceScope scope = root.CreateAsyncScope();
-        scope.ServiceProvider.GetRequiredService<Leadership>().FencingNumber = fence.Number;
+        scope.ServiceProvider.GetRequiredService<Leadership>().FencingNumber = fence.Token;
         return scope;
     }
 

@@ -11,8 +11,8 @@ public sealed class Leadership
     }
 
     /// <summary>
-    /// Gets the fencing token, which is greater than that of every other instance that ran the hosted service earlier. With an embedded node, it is the Raft
-    /// term. Otherwise, it is the revision at which this instance joined the election.
+    /// Gets the fencing token, a number below 2^53 that is greater than the token of every other instance that ran the hosted service earlier, even after a
+    /// restore from a backup or an accepted data loss.
     /// </summary>
     /// <remarks>
     /// Send the token with every write to an external system, and have that system reject lower tokens. A paused process cannot be canceled in time, so only

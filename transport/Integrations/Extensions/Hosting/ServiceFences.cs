@@ -3,9 +3,13 @@ using Microsoft.Extensions.DependencyInjection;
 namespace DEngine.DependencyInjection;
 
 /// <summary>The fence under which a leader service writes.</summary>
-/// <param name="Number">The fencing token, which is the term of an embedded node, or the token of <paramref name="Election"/>.</param>
+/// <param name="Number">The term of an embedded node, or the fencing token of <paramref name="Election"/>.</param>
 /// <param name="Election">The election that was won, or null if the node is embedded.</param>
-internal sealed record Fence(long Number, KeyLeadership? Election = null);
+internal sealed record Fence(long Number, KeyLeadership? Election = null)
+{
+    /// <summary>The fencing token that the service passes to other systems.</summary>
+    public long Token { get; init; } = Number;
+}
 
 /// <summary>
 /// Decides which injected clients are fenced, which means that they can write only while this instance is the leader. A client is fenced if a leader

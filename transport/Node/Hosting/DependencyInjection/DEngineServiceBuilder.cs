@@ -39,9 +39,9 @@ public sealed class DEngineServiceBuilder
             new EventRegistration(Name, (events, root) => events.Add(new HandlerRegistration<TEvent>(name ?? typeof(THandler).Name, CallIn(root)))));
         return this;
 
-        static HandlerCall<TEvent> CallIn(IServiceProvider root) => async (happened, context, term, cancellationToken) =>
+        static HandlerCall<TEvent> CallIn(IServiceProvider root) => async (happened, context, fence, cancellationToken) =>
         {
-            AsyncServiceScope scope = LeaderRuns.CreateScope(root, new Fence(term));
+            AsyncServiceScope scope = LeaderRuns.CreateScope(root, fence);
             await using (scope.ConfigureAwait(false))
                 await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(happened, context, cancellationToken).ConfigureAwait(false);
         };
@@ -68,9 +68,9 @@ public sealed class DEngineServiceBuilder
         ArgumentNullException.ThrowIfNull(options);
         AddScoped<THandler>();
         Services.AddSingleton(new CallHandlerRegistration(Name,
-            root => new CallBinding(typeof(TRequest), options, async (request, attempt, term, cancellationToken) =>
+            root => new CallBinding(typeof(TRequest), options, async (request, attempt, fence, cancellationToken) =>
         {
-            AsyncServiceScope scope = LeaderRuns.CreateScope(root, new Fence(term));
+            AsyncServiceScope scope = LeaderRuns.CreateScope(root, fence);
             await using (scope.ConfigureAwait(false))
                 return await scope.ServiceProvider.GetRequiredService<THandler>()
                     .CallUntypedAsync((TRequest)request, attempt, cancellationToken).ConfigureAwait(false);

@@ -81,8 +81,7 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
     public IHealthCheck CreateHealthCheck() => new EngineHealthCheck(this);
 
     public Task SuperviseAsync(LeaderRuns service, CancellationToken stoppingToken) => Engine.Parts.Handlers.PauseMessage is not null ? Task.CompletedTask
-        : new LeaderService(Engine.Parts.Tenures, service.Type.Name, (term, tenure) => service.RunAsync(new Fence(term), tenure), StopTimeout)
-            .RunAsync(stoppingToken);
+        : new LeaderService(Engine.Parts.Tenures, service.Type.Name, service.RunAsync, StopTimeout).RunAsync(stoppingToken);
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {

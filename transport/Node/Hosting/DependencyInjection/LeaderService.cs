@@ -9,9 +9,9 @@ namespace DEngine.DependencyInjection;
 /// </summary>
 /// <param name="tenures">The node's leader tenures.</param>
 /// <param name="name">The service's name, for the log and the health check.</param>
-/// <param name="run">Runs the service in a term, until its token is cancelled.</param>
+/// <param name="run">Runs the service under a fence, until its token is cancelled.</param>
 /// <param name="stopTimeout">See <see cref="LeaderServiceOptions.StopTimeout"/>.</param>
-internal sealed class LeaderService(LeaderTenures tenures, string name, Func<long, CancellationToken, Task> run, TimeSpan stopTimeout)
+internal sealed class LeaderService(LeaderTenures tenures, string name, Func<Fence, CancellationToken, Task> run, TimeSpan stopTimeout)
 {
     /// <summary>
     /// The maximum pause between leadership transfers. If the service hangs on every node, each node eventually transfers leadership at most once per this
@@ -58,9 +58,9 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
         using CancellationTokenRegistration stopping = stoppingToken.Register(tenure.Cancel);
         try
         {
-            if (await RenewAsync(tenure, term: null).ConfigureAwait(false) is not var (term, left) || !tenures.Services.TryAdd(over.Task)) return null;
-            Task kept = RenewUntilEndAsync(tenure, term, left).AsTask();
-            Task ended = LeaderRuns.RunUntilAsync(kept, ending => run(term, ending)).AsTask();
+            if (await RenewAsync(tenure, fence: null).ConfigureAwait(false) is not var (fence, left) || !tenures.Services.TryAdd(over.Task)) return null;
+            Task kept = RenewUntilEndAsync(tenure, fence, left).AsTask();
+            Task ended = LeaderRuns.RunUntilAsync(kept, ending => run(fence, ending)).AsTask();
             await kept.ConfigureAwait(false);
             await ended.WaitAsync(stopTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (ended.IsCompleted) return null;
@@ -76,11 +76,11 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
     }
 
     /// <summary>Renews a tenure until it ends.</summary>
-    private async Call<bool> RenewUntilEndAsync(CancellationTokenSource tenure, long term, TimeSpan left)
+    private async Call<bool> RenewUntilEndAsync(CancellationTokenSource tenure, Fence fence, TimeSpan left)
     {
         while (await Call.After(Task.Delay(PauseWithin(left), TimerThread.Shared, tenure.Token)))
         {
-            if (await RenewAsync(tenure, term) is not { } held) break;
+            if (await RenewAsync(tenure, fence) is not { } held) break;
             left = held.Left;
         }
 
@@ -93,10 +93,10 @@ internal sealed class LeaderService(LeaderTenures tenures, string name, Func<lon
     /// </summary>
     private TimeSpan PauseWithin(TimeSpan left) => TimeSpan.FromMilliseconds(Math.Clamp(left.TotalMilliseconds / 4, 1, Pause.TotalMilliseconds));
 
-    /// <returns>The tenure's term and remaining time, or null if there is no tenure, or if a term was given and the tenure belongs to another.</returns>
-    private async Call<(long Term, TimeSpan Left)?> RenewAsync(CancellationTokenSource tenure, long? term)
+    /// <returns>The tenure's fence and remaining time, or null if there is no tenure, or if a fence was given and the tenure has another.</returns>
+    private async Call<(Fence Fence, TimeSpan Left)?> RenewAsync(CancellationTokenSource tenure, Fence? fence)
     {
-        if (await tenures.RenewServiceAsync(this, tenure.Token) is not { } held || held.Term != (term ?? held.Term)) return null;
+        if (await tenures.RenewServiceAsync(this, tenure.Token) is not { } held || held.Fence != (fence ?? held.Fence)) return null;
         tenure.CancelAfter(held.Left);
         return held;
     }

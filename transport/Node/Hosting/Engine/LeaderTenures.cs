@@ -1,3 +1,4 @@
+using DEngine.DependencyInjection;
 using DEngine.Protocol.Members;
 using DEngine.Runtime.EventLoop;
 using DEngine.Threads;
@@ -16,18 +17,18 @@ internal sealed class LeaderTenures(NodeContext context, NodeLoop loop, ClusterV
     /// <summary>The services that are running or hung.</summary>
     public HostedLeaderServices Services => services;
 
-    /// <summary>Returns the term in which a service may run and the minimum time that it has left, or null if it may not run.</summary>
+    /// <summary>Returns the fence under which a service may run and the minimum time that it has left, or null if it may not run.</summary>
     /// <param name="service">
     /// The service. Whatever the result, it may delay a leadership transfer from now until <see cref="OnServiceEnded"/> is called.
     /// </param>
     /// <param name="cancellationToken">Cancellation makes the method return null.</param>
-    public async Call<(long Term, TimeSpan Left)?> RenewServiceAsync(object service, CancellationToken cancellationToken)
+    public async Call<(Fence Fence, TimeSpan Left)?> RenewServiceAsync(object service, CancellationToken cancellationToken)
     {
         if (!view.IsLeader || services.IsClosed) return null;
         try
         {
-            (long term, TimeSpan? until) = await Call.WaitAsync(loop.RenewServiceAsync(service).AsTask(), cancellationToken);
-            return until - context.Clock.Now is { Ticks: > 0 } left ? (term, left) : null;
+            (long term, long token, TimeSpan? until) = await Call.WaitAsync(loop.RenewServiceAsync(service).AsTask(), cancellationToken);
+            return until - context.Clock.Now is { Ticks: > 0 } left ? (new Fence(term) { Token = token }, left) : null;
         }
         catch (OperationCanceledException)
         {

@@ -131,6 +131,16 @@ internal sealed partial class ClientConnection
         }
     }
 
+    /// <summary>
+    /// Notifies the client if the lineage has changed, because an accepted data loss closes no connection. The client's leases must not outlive the loss, and
+    /// it must know the lineage of the read that gives it a lock (Y8).
+    /// </summary>
+    private void ReportNewLineage(FrameBuffer frames)
+    {
+        if (SupportsStore && History() is var history && history != ReportedHistory)
+            MessageEncoder.Write(frames, new ClientWatchHistory(Id: 0, ReportedHistory = history));
+    }
+
     /// <summary>Assembles the frames that are sent next.</summary>
     private FrameBuffer Gather(out int responseCount)
     {
@@ -138,14 +148,13 @@ internal sealed partial class ClientConnection
         if (_watchesMembers && _services.Members.Current is var members && members != _reportedMembers)
             MessageEncoder.Write(frames, new ClientMembers(_reportedMembers = members));
 
-        // An accepted data loss closes no connection, so notify the client, whose leases must not outlive the loss.
-        if (SupportsStore && History() is var history && history != ReportedHistory)
-            MessageEncoder.Write(frames, new ClientWatchHistory(Id: 0, ReportedHistory = history));
+        ReportNewLineage(frames);
 
         // Reads are not served on the event loop. A read that has only just been queued is followed by another wake-up.
         if (Poller.IsOnLoop) return frames;
         while (frames.Length < ByteBudget.FreeBytes && _longFrame is null && _scope is not { IsFree: false } && _responses.TryTakeRead(out ClientRead? read))
         {
+            ReportNewLineage(frames);
             int before = frames.Length;
             if ((read.Status == ReadStatus.Ready ? Serve(read, frames) : read.Status) is not { } status)
             {

@@ -9,22 +9,22 @@ namespace DEngine.Runtime.EventLoop;
 public sealed partial class NodeLoop
 {
     /// <summary>
-    /// Returns the current term and the result of <see cref="Core.Orders.LeaderServices.Renew"/>, which is the time until which a leader service may
-    /// run. There is no such time if the loop has ended. The call completes on the event loop, so it needs no thread pool thread.
+    /// Returns the current term, its fencing token, and the result of <see cref="Core.Orders.LeaderServices.Renew"/>, which is the time until which a leader
+    /// service may run. There is no such time if the loop has ended. The call completes on the event loop, so it needs no thread pool thread.
     /// </summary>
-    internal Call<(long Term, TimeSpan? Until)> RenewServiceAsync(object service)
+    internal Call<(long Term, long Token, TimeSpan? Until)> RenewServiceAsync(object service)
     {
-        var tenure = new CallSource<(long, TimeSpan?)>();
+        var tenure = new CallSource<(long, long, TimeSpan?)>();
         if (!_inbox.Post(InboxItem.Action(Renew))) Renew(null, default);
         return tenure.Call;
 
         void Renew(Node? node, TimeSpan now)
         {
-            (long, TimeSpan?) held = default;
+            (long, long, TimeSpan?) held = default;
             try
             {
                 if (node is null) return;
-                held = (node.Raft.Term, node.LeaderServices.Renew(service, now));
+                held = (node.Raft.Term, node.Raft.LeaderFencingToken, node.LeaderServices.Renew(service, now));
                 Counters.Update(node);
             }
             finally

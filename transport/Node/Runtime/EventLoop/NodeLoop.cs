@@ -274,7 +274,12 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
 
     void ILoopHost.OnProposal() => Counters.CountProposal();
 
-    void ILoopHost.OnDirectory(in DirectoryStamp stamp) => _onDirectory?.Invoke(stamp);
+    void ILoopHost.OnDirectory(in DirectoryStamp stamp)
+    {
+        // An embedded client reads the lineage from the counters.
+        Counters.Update(_node);
+        _onDirectory?.Invoke(stamp);
+    }
 
     void ILoopHost.WakeCallers()
     {

@@ -156,7 +156,7 @@ internal sealed class CallRunner : IHandlerRunner
         (bool hasResponse, ServiceCommand.EndCall? outcome) = (false, null);
         Task<Exception?> asking = HandlerFlow.RunAsync(_machine.Name, async () =>
         {
-            object? response = await _handler.Invoke(_type.Format.Read(call.Json)!, attempt, run.Term, token).ConfigureAwait(false);
+            object? response = await _handler.Invoke(_type.Format.Read(call.Json)!, attempt, run.Fence, token).ConfigureAwait(false);
             hasResponse = true;
             outcome = _type.EndWithResponse(call, response);
         });

@@ -1,5 +1,6 @@
 using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Services;
+using DEngine.DependencyInjection;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Events;
@@ -7,9 +8,9 @@ namespace DEngine.Events;
 /// <summary>Passes one event to the application's code.</summary>
 /// <param name="happened">The event.</param>
 /// <param name="context">The context of this delivery.</param>
-/// <param name="term">The term in which this node leads. It fences the clients that the handler injects.</param>
+/// <param name="fence">The term in which this node leads, and its fencing token. It fences the clients that the handler injects.</param>
 /// <param name="cancellationToken">The token that is passed to the handler.</param>
-internal delegate Task HandlerCall<in TEvent>(TEvent happened, EventContext context, long term, CancellationToken cancellationToken);
+internal delegate Task HandlerCall<in TEvent>(TEvent happened, EventContext context, Fence fence, CancellationToken cancellationToken);
 
 /// <summary>A handler that the application has added. Several engines may share it.</summary>
 internal abstract class HandlerRegistration(HandlerId id)
@@ -36,7 +37,7 @@ internal sealed class HandlerRegistration<TEvent>(string name, HandlerCall<TEven
         }
 
         MessageFormat<TEvent> format = service.FormatOf<TEvent>(JsonStrictness.Loose);
-        return (stored, context, term, cancellationToken) => call(format.Stored.Read(stored.Json.Span, "The event"), context, term, cancellationToken);
+        return (stored, context, fence, cancellationToken) => call(format.Stored.Read(stored.Json.Span, "The event"), context, fence, cancellationToken);
     }
 
     private static HandlerId IdOf(string name)

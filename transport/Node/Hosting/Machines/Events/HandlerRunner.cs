@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine.Services;
+using DEngine.DependencyInjection;
 using DEngine.Engine;
 using DEngine.Network.Service;
 using DEngine.Protocol.Services;
@@ -45,8 +46,8 @@ internal sealed class HandlerRunner : IHandlerRunner
     public async Task RunAsync(HandlerRun run)
     {
         using var giveUp = new CancellationTokenSource();
-        Task handling = HandleAllAsync(run.Term, run.Tenure);
-        Task recording = RecordAsync(run.Service, handling, run.Term, giveUp.Token);
+        Task handling = HandleAllAsync(run.Fence, run.Tenure);
+        Task recording = RecordAsync(run.Service, handling, run.Fence.Number, giveUp.Token);
         await handling.ConfigureAwait(Quietly);
         _progressed.Set();
 
@@ -56,7 +57,7 @@ internal sealed class HandlerRunner : IHandlerRunner
         await Task.WhenAll(handling, recording).ConfigureAwait(false);
     }
 
-    private async Task HandleAllAsync(long term, CancellationToken tenure)
+    private async Task HandleAllAsync(Fence fence, CancellationToken tenure)
     {
         while (!tenure.IsCancellationRequested)
         {
@@ -70,11 +71,11 @@ internal sealed class HandlerRunner : IHandlerRunner
 
             if (next is null) await changed.WaitAsync(tenure).ConfigureAwait(Quietly);
             else if (pause > TimeSpan.Zero) await changed.WaitAsync(HandlerRun.WholeMilliseconds(pause), tenure).ConfigureAwait(Quietly);
-            else await HandleAsync(next, failures + 1, term, tenure).ConfigureAwait(false);
+            else await HandleAsync(next, failures + 1, fence, tenure).ConfigureAwait(false);
         }
     }
 
-    private async Task HandleAsync(StoredEvent stored, int attempt, long term, CancellationToken tenure)
+    private async Task HandleAsync(StoredEvent stored, int attempt, Fence fence, CancellationToken tenure)
     {
         var context = new EventContext
         {
@@ -85,7 +86,7 @@ internal sealed class HandlerRunner : IHandlerRunner
         };
         using var cancel = CancellationTokenSource.CreateLinkedTokenSource(tenure);
         CancellationToken token = cancel.Token;
-        Task<Exception?> call = HandlerFlow.RunAsync(_machine.Name, () => _call(stored, context, term, token));
+        Task<Exception?> call = HandlerFlow.RunAsync(_machine.Name, () => _call(stored, context, fence, token));
         if (!await WaitWhileCurrentAsync(call, stored).ConfigureAwait(false))
         {
             await Task.WhenAll(cancel.CancelAsync(), call).WaitAsync(StopTimeout, CancellationToken.None).ConfigureAwait(Quietly);

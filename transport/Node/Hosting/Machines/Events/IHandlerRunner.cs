@@ -1,3 +1,4 @@
+using DEngine.DependencyInjection;
 using DEngine.Network.Service;
 
 namespace DEngine.Events;
@@ -13,10 +14,10 @@ internal interface IHandlerRunner
 
 /// <summary>What all handlers of a node share during one tenure.</summary>
 /// <param name="Service">The request service, for writing to the log.</param>
-/// <param name="Term">The term in which this node leads. It fences the clients that handlers inject.</param>
+/// <param name="Fence">The term in which this node leads, and its fencing token. It fences the clients that handlers inject.</param>
 /// <param name="OnFatal">Receives any fatal error in the engine's own code.</param>
 /// <param name="Tenure">A token that is canceled when the tenure ends.</param>
-internal sealed record HandlerRun(StoreService Service, long Term, Action<Exception> OnFatal, CancellationToken Tenure)
+internal sealed record HandlerRun(StoreService Service, Fence Fence, Action<Exception> OnFatal, CancellationToken Tenure)
 {
     public static readonly TimeSpan PauseAfterFailedWrite = TimeSpan.FromMilliseconds(250);
 

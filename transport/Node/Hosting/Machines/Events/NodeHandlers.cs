@@ -89,8 +89,8 @@ internal sealed partial class NodeHandlers
         var leading = new LeaderService(tenures, "EventHandlers", RunAsync, _context.Services.HandlerStopTimeout);
         _ = VitalTask.RunAsync(() => leading.RunAsync(CancellationToken.None), onFatal);
 
-        Task RunAsync(long term, CancellationToken tenure) =>
-            Task.WhenAll(runners.Select(runner => VitalTask.RunAsync(() => runner.RunAsync(new HandlerRun(service, term, onFatal, tenure)), onFatal)));
+        Task RunAsync(Fence fence, CancellationToken tenure) =>
+            Task.WhenAll(runners.Select(runner => VitalTask.RunAsync(() => runner.RunAsync(new HandlerRun(service, fence, onFatal, tenure)), onFatal)));
     }
 
     private IEnumerable<string> AtLeader(Func<MachineHandlers, IEnumerable<string?>> problemsOf) =>

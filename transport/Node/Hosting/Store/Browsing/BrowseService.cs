@@ -19,6 +19,8 @@ internal readonly struct BrowseService(StoreService service)
     /// </summary>
     private static readonly SemaphoreSlim Listing = new(1);
 
+    private ulong Branch => service.Loop.Counters.Members.History.Branch;
+
     /// <summary>Produces a list. It uses an eventual read if the configuration allows that, so that keys can be browsed while there is no leader.</summary>
     /// <param name="caller">The caller, who sees only what it may read.</param>
     /// <param name="key">A key that the caller must be allowed to read, or null if any user may make the request.</param>
@@ -38,7 +40,7 @@ internal readonly struct BrowseService(StoreService service)
             return store.Read(this, (root, browsing) =>
             {
                 (UserPermissions permissions, KeyInterval[] readable) = browsing.PermissionsOf(caller);
-                return list(new StoreBrowser(root, permissions, readable));
+                return list(new StoreBrowser(root, permissions, readable, browsing.Branch));
             });
         }
         catch (ObjectDisposedException closed)

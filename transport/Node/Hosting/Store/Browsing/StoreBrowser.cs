@@ -1,6 +1,7 @@
 using System.Globalization;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Store.Browsing;
 
@@ -11,7 +12,8 @@ namespace DEngine.Store.Browsing;
 /// <param name="root">The state.</param>
 /// <param name="permissions">The caller's permissions.</param>
 /// <param name="intervals">The key ranges that the permissions allow the caller to read, ordered by their starts. They may overlap.</param>
-internal sealed class StoreBrowser(PublishedRoot root, UserPermissions permissions, KeyInterval[] intervals)
+/// <param name="branch">The branch ID of the lineage, on which fencing tokens depend.</param>
+internal sealed class StoreBrowser(PublishedRoot root, UserPermissions permissions, KeyInterval[] intervals, ulong branch)
 {
     private const int RowsMax = 50;
     private const int VersionsMax = 10;
@@ -60,7 +62,8 @@ internal sealed class StoreBrowser(PublishedRoot root, UserPermissions permissio
             LockQueueEntry[] places = [.. queue.Value.OrderBy(static place => place.Record.CreateRevision)];
             (Row holder, int waiting) = (places[0].Record, LockQueueEntry.WaitingIn(places));
             LeaseInfo times = root.Leases.Find(holder.Lease)!.ToInfo(root.Header.Clock);
-            return new LockRow(queue.Key, RowOf(holder), holder.CreateRevision, times.Remaining.TotalSeconds, times.TimeToLive.TotalSeconds, waiting);
+            long token = FencingTokens.Of(branch, holder.CreateRevision);
+            return new LockRow(queue.Key, RowOf(holder), token, times.Remaining.TotalSeconds, times.TimeToLive.TotalSeconds, waiting);
         }), RowsMax);
     }
 
