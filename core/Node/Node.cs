@@ -489,6 +489,9 @@ public sealed partial class Node
     /// <summary>Returns the time and date that state machines would see for an entry that is proposed at a given instant.</summary>
     internal ServiceTime ServiceTimeAt(TimeSpan now) => TimesAt(now) is var (time, date) ? new(time, date?.DateMsAt(time) ?? 0) : default;
 
+    /// <summary>Returns whether memory and disk space allow history to keep a deletion, so that it can be reverted.</summary>
+    internal bool HistoryCanHold(PlannedDeletion deletion) => Memory.HistoryCanHold(deletion) && !_freeSpace.LacksSpaceForHistory(deletion.HistoryBytes);
+
     /// <summary>
     /// Gets the digest that a voter last reported to this leader. Returns false if the voter has reported nothing in this term, or if this node is not the
     /// leader.

@@ -61,6 +61,9 @@ internal sealed class VersionedKeys
     /// <summary>The <see cref="StoreSize.DeletionBytesOf"/> of all deletions among <see cref="Changes"/>.</summary>
     public long DeletionBytes { get; private set; }
 
+    /// <summary>The part of <see cref="HistorySize"/> that deletions take.</summary>
+    public StoreSize DeletedSize { get; private set; }
+
     /// <summary>The number of distinct revisions in <see cref="Changes"/>.</summary>
     public long HistoryRevisions { get; private set; }
 
@@ -71,6 +74,9 @@ internal sealed class VersionedKeys
     public IndexChurn Churn =>
         new(Rows.RetiredBytes, (Live.RetiredNodes + Deleted.RetiredNodes) * TreeNode.Bytes,
             (Live.Count + Deleted.Count) * TreeNode.Bytes / (_fill.CountMax / 2));
+
+    /// <summary>Returns what one change adds to <see cref="HistorySize"/>.</summary>
+    public static StoreSize HistorySizeOf(int keyLength, long replacedValueLength) => new(ChangeOverheadBytes + keyLength, replacedValueLength);
 
     public static long BytesOf(Row row) => (long)row.KeyLength + row.ValueLength;
 
@@ -147,7 +153,7 @@ internal sealed class VersionedKeys
         _changes.DropFirst(count);
         Invariant.Holds(HistoryRevisions <= _changes.Count && (HistoryRevisions > 0 || _changes.Count == 0),
             "only complete revisions are dropped (V4)", HistoryRevisions, _changes.Count);
-        Invariant.Holds(_changes.Count == 0 ? HistoryBytes == 0 : HistoryBytes > 0,
+        Invariant.Holds(_changes.Count == 0 ? HistoryBytes == 0 && DeletedSize == default : HistoryBytes > 0,
             "the history's byte count matches its changes (V4)", HistoryBytes, _changes.Count);
         return count;
     }
@@ -277,8 +283,11 @@ internal sealed class VersionedKeys
 
     private void CountHistory(int keyLength, long replacedValueLength, bool isDeletion, int sign)
     {
-        HistoryBytes += sign * (ChangeOverheadBytes + keyLength + replacedValueLength);
-        _historyValueBytes += sign * replacedValueLength;
-        if (isDeletion) DeletionBytes += sign * StoreSize.DeletionBytesOf(keyLength);
+        StoreSize size = HistorySizeOf(keyLength, replacedValueLength);
+        HistoryBytes += sign * (size.IndexBytes + size.ValueBytes);
+        _historyValueBytes += sign * size.ValueBytes;
+        if (!isDeletion) return;
+        DeletionBytes += sign * StoreSize.DeletionBytesOf(keyLength);
+        DeletedSize = sign > 0 ? DeletedSize + size : DeletedSize - size;
     }
 }

@@ -114,6 +114,45 @@ public sealed class MemoryBudgetTests
         Assert.NotNull(await store.GetAtAsync("counted on", first));
     }
 
+    /// <summary>The keys take 1.3 MB of history, whose share is 1 MiB.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_largest_deletion_from_a_full_store_can_be_reverted(bool byLease)
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(2, options => options.Memory.MaxBytes = Small);
+        IKeyValueClient store = cluster.Any.Client;
+        var options = new PutOptions { Lease = byLease ? (await store.GrantLeaseAsync(TimeSpan.FromHours(1))).Id : 0 };
+        for (int batch = 0; batch < 93; batch++) await UntilAcceptedAsync(() => PutHundredAsync("orders", batch, options));
+        await FillAsync(batch => PutHundredAsync("others", batch, new PutOptions()));
+        long before = (await store.GetRangeAsync(KeyRange.Key("none"))).Revision;
+
+        if (byLease) await store.RevokeLeaseAsync(options.Lease);
+        else await store.DeleteRangeAsync(KeyRange.Prefix("orders/"));
+
+        // By the end of this lease, the deletion is old enough to be compacted.
+        await UntilAcceptedAsync(() => store.PutAsync("brief", "v", TimeSpan.FromSeconds(3)).AsTask());
+        await EngineCluster.UntilAsync(async () => await store.GetAsync("brief") is null);
+        using RevertPlan plan = await store.PlanRevertAsync(KeyRange.Prefix("orders/"), before);
+        Assert.Equal(9300, plan.ReadChanges().Count());
+
+        Task PutHundredAsync(string prefix, int batch, PutOptions put) =>
+            store.CommitAsync(Txn.Do(Enumerable.Range(100 * batch, 100).Select(key => Txn.Put($"{prefix}/{key:000000000}", "paid", put)))).AsTask();
+    }
+
+    [Fact]
+    public async Task Deleted_keys_release_their_memory_when_the_data_needs_it()
+    {
+        await using EngineCluster cluster = await EngineCluster.StartAsync(1, InMemory);
+        IKeyValueClient store = cluster.Any.Client;
+        Assert.Equal(62, await FillAsync(store));
+        await store.DeleteRangeAsync(KeyRange.All);
+
+        Assert.Equal(62, await FillAsync(store));
+
+        await EngineCluster.UntilAsync(async () => (await cluster.Any.GetStatusAsync()).Store.HistoryBytes < 2 << 20);
+    }
+
     [Fact]
     public async Task Unbounded_history_uses_the_part_of_the_budget_that_data_leaves_free()
     {

@@ -50,7 +50,7 @@ public sealed class DeletionCases
     });
 
     [Fact]
-    public Task Concurrent_deletions_that_fit_only_individually_take_turns() => FrontEndCluster.RunAsync(1, Small, async cluster =>
+    public Task Concurrent_deletions_that_fit_only_individually_take_turns() => FrontEndCluster.RunAsync(1, LittleHistory, async cluster =>
     {
         const int Piece = 900, Pieces = 10;
         await FillAsync(cluster.Trusted, Piece * Pieces);
@@ -79,6 +79,8 @@ public sealed class DeletionCases
     });
 
     private static void Small(DEngineOptions options) => options.Memory.MaxBytes = 16 << 20;
+
+    private static void LittleHistory(DEngineOptions options) => (options.Memory.MaxBytes, options.Store.KeepBytes) = (16 << 20, 1 << 20);
 
     private static string KeyOf(int number) => $"k/{number:00000}".PadRight(1000, 'k');
 

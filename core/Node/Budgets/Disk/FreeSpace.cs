@@ -104,6 +104,9 @@ internal sealed class FreeSpace(RaftNode raft, Applier applier, NodeOptions opti
         : IsIncomingRejected ? DiskPressure.NoSpaceForState
         : BlocksGrowth(0) ? DiskPressure.RejectsGrowth : DiskPressure.None;
 
+    /// <summary>Returns whether the disk is too small for this much history. It is false for a low disk, for which deleting is the remedy.</summary>
+    public bool LacksSpaceForHistory(long bytes) => !WasLow && !BlocksGrowth(0) && bytes - (bytes / HistoryDivisor) > HistoryBytesMax;
+
     /// <summary>Returns whether the given amount of new data is rejected, because of this node's disk or the disks that a commit needs.</summary>
     public bool BlocksGrowth(long bytes) => IsOwnDiskFull(bytes) || peers.BlockGrowth;
 

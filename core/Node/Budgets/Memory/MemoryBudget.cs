@@ -9,6 +9,12 @@ namespace DEngine.Core.Memory;
 /// <param name="Bytes">The total memory, in bytes.</param>
 internal sealed record MemoryBudget(long Bytes)
 {
+    /// <summary>
+    /// The memory that a deleted key takes, as a multiple of what history counts for it. A key of 16 bytes counts as 144 bytes, but its old version takes 192
+    /// and its tombstone 224.
+    /// </summary>
+    public const int DeletedKeyFactor = 3;
+
     private const int Sixteenths = 16;
 
     /// <summary>The maximum size of the cache. The operating system also caches the files, and releases that memory when it is needed.</summary>
@@ -83,6 +89,18 @@ internal sealed record MemoryBudget(long Bytes)
     /// (<see cref="MemoryNotice.WithFullDisk"/>).
     /// </summary>
     public MemoryNotice ToNotice(long term, bool isOutgrown) => new(term, Bytes & ~1L, DataBytes, CountsValues, isOutgrown, HasPages);
+
+    /// <summary>
+    /// Returns how much history deletions may keep beyond <see cref="HistoryBytes"/>. They borrow the memory that the data leaves free, some of which they have
+    /// just freed. Otherwise, a large deletion would push itself out of the history, and could not be reverted.
+    /// </summary>
+    /// <param name="deleted">The history that deletions take.</param>
+    /// <param name="freeBytes">The unused part of the limit on data.</param>
+    public long BytesBorrowedBy(StoreSize deleted, long freeBytes)
+    {
+        long memoryBytes = BytesOf(deleted with { IndexBytes = deleted.IndexBytes * DeletedKeyFactor });
+        return freeBytes <= 0 ? 0 : memoryBytes <= freeBytes ? BytesOf(deleted) : (long)((double)BytesOf(deleted) / memoryBytes * freeBytes);
+    }
 
     public long BytesOf(StoreSize size) => size.IndexBytes + (CountsValues ? size.ValueBytes : 0);
 }

@@ -67,8 +67,15 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     public long DataBytes => Budget is { } budget && store() is { } engine ? DataBytesIn(budget, engine) : 0;
 
     /// <summary>The memory that history uses beyond its own share. History may use the memory that the data leaves free.</summary>
-    public long HistoryExcessBytes =>
-        Budget is { } budget && store() is { } engine ? Math.Max(0, budget.BytesOf(engine.Keys.HistorySize) - budget.HistoryBytes) : 0;
+    public long HistoryExcessBytes
+    {
+        get
+        {
+            if (Budget is not { } budget || store()?.Keys is not { } keys) return 0;
+            long excess = Math.Max(0, budget.BytesOf(keys.HistorySize) - budget.HistoryBytes);
+            return excess + ((MemoryBudget.DeletedKeyFactor - 1) * Math.Min(excess, keys.DeletedSize.IndexBytes));
+        }
+    }
 
     /// <summary>The limit of <see cref="DataBytes"/>, or 0 if there is none.</summary>
     public long DataBytesMax => Budget is not { } budget ? 0 : budget.DataBytes * (raft.Membership.HasOtherDataMember(raft.Id) ? 1 : budget.DataFactorAlone);
@@ -143,10 +150,28 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
 
     /// <summary>Whether history clearly exceeds this node's default limits.</summary>
     private bool HasLongHistory => Budget is { HasPages: true } budget && store() is { } engine
-        && (budget.BytesOf(engine.Keys.HistorySize) > budget.HistoryBytes + (budget.HistoryBytes / ExcessDivisor)
+        && (budget.BytesOf(engine.Keys.HistorySize) - BytesBorrowedByDeletions(budget, engine) > budget.HistoryBytes + (budget.HistoryBytes / ExcessDivisor)
             || engine.Keys.HistoryBytes > options.Store.PagedHistoryBytesMax + (options.Store.PagedHistoryBytesMax / ExcessDivisor));
 
     private TimeSpan NoticeInterval => options.Raft.ElectionTimeoutMin;
+
+    /// <summary>
+    /// Returns whether history could keep a deletion after dropping all older changes. A limit that the operator has set is not considered. A follower assumes
+    /// that the other members have its own budget and storage engine.
+    /// </summary>
+    public bool HistoryCanHold(PlannedDeletion deletion)
+    {
+        if (Budget is not { } own || store() is not { } engine) return true;
+        long bound = !options.Store.YieldsToBudget ? long.MaxValue : IsCompactionLeftToClient ? options.Store.ClientHistoryBytesMax
+            : HaveAllPages() is false ? options.Store.HistoryBytesMax : options.Store.PagedHistoryBytesMax;
+        return WithSlack(deletion.HistoryBytes) <= bound && Fits(own) && _voters.TrueForAll(voter => Fits(voter.Budget));
+
+        // A compaction drops somewhat more than the limit requires.
+        static long WithSlack(long bytes) => bytes + (bytes / 16);
+
+        bool Fits(MemoryBudget budget) => WithSlack(budget.BytesOf(deletion.History))
+            <= budget.HistoryBytes + budget.BytesBorrowedBy(deletion.History, FreeBytesIn(budget, engine) + budget.BytesOf(deletion.Freed));
+    }
 
     /// <summary>Sets the <see cref="MemoryBudget.BufferFactor"/>.</summary>
     public void SetBufferFactor(double factor)
@@ -279,12 +304,21 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     private bool IsDataVoter(NodeId node) => raft.Membership.IsVoter(node) && !raft.Membership.IsWitness(node);
 
     /// <summary>
-    /// Returns the history limit under a budget. History that an operator or a client has requested also gets the memory that the data leaves free, and gives
-    /// it up when the data needs it.
+    /// Returns the history limit under a budget. Deletions, and history that an operator or a client has requested, also get the memory that the data leaves
+    /// free, and give it up when the data needs it.
     /// </summary>
     private long HistoryBytesIn(MemoryBudget budget, StoreEngine engine) => budget.HistoryBytes
-        + (options.Store.YieldsToBudget && !IsCompactionLeftToClient ? 0 : Math.Max(0, budget.DataBytes - DataBytesIn(budget, engine)))
+        + Math.Max(
+            BytesBorrowedByDeletions(budget, engine),
+            options.Store.YieldsToBudget && !IsCompactionLeftToClient ? 0 : budget.DataBytes - DataBytesIn(budget, engine))
         + (budget.CountsValues ? 0 : engine.Keys.HistorySize.ValueBytes);
+
+    private long BytesBorrowedByDeletions(MemoryBudget budget, StoreEngine engine) =>
+        budget.BytesBorrowedBy(engine.Keys.DeletedSize, FreeBytesIn(budget, engine));
+
+    /// <summary>Returns the unused part of the limit on data under a budget. It is negative if the data exceeds that limit.</summary>
+    private long FreeBytesIn(MemoryBudget budget, StoreEngine engine) =>
+        (ReferenceEquals(budget, Budget) ? DataBytesMax : budget.DataBytes) - DataBytesIn(budget, engine);
 
     /// <summary>
     /// Returns whether history exceeds its limit by more than a burst. The newest revision is never compacted, so only a further write can end a burst that one
@@ -323,9 +357,7 @@ internal sealed class MemoryBudgetCheck(RaftNode raft, Func<StoreEngine?> store,
     /// </summary>
     private bool HasCapacity(MemoryBudget budget, StoreEngine engine, StoreSize growth) =>
         (budget.BytesOf(growth) == 0 && options.Snapshots.IsEnabled)
-        || DataBytesIn(budget, engine) + budget.BytesOf(ledger.Growth + _inherited.Growth + growth) <= (ReferenceEquals(budget, Budget)
-            ? DataBytesMax
-            : budget.DataBytes);
+        || budget.BytesOf(ledger.Growth + _inherited.Growth + growth) <= FreeBytesIn(budget, engine);
 
     /// <summary>Returns the bytes that count as data under a budget. Without snapshots, the part of the log that exceeds its share also counts.</summary>
     private long DataBytesIn(MemoryBudget budget, StoreEngine engine) =>

@@ -36,6 +36,7 @@ internal sealed class KeyValueApi(NodeHandle node, HttpRequestLimits limits, Rea
         RequestBody body = await RequestReader.ReadAsync(
             context, RequestFields.None, RequestFields.Key | RequestFields.Prefix | RequestFields.Limit, limits, limits.BodyBytesMax).ConfigureAwait(false);
         RequestNotes.Of(context)?.Key = body.Key;
+        if (body.Has(RequestFields.Prefix)) await RevertibleDeletion.DemandAsync(context, node.Require().Store, body.Key).ConfigureAwait(false);
         (DeleteResult result, KeyRange? left) = body.Given switch
         {
             RequestFields.Key => (Counted(await client.DeleteAsync(body.Key, context.RequestAborted).ConfigureAwait(false)), default(KeyRange?)),
