@@ -167,15 +167,8 @@ internal sealed class RevertCommand(Terminal terminal)
             $"{revert} --revision {plan.Revision}{source}", $"{revert} --revision {plan.UndoRevision}");
     }
 
-    private async Task<bool> AskAsync(RevertPlan plan, CancellationToken cancellationToken)
-    {
-        terminal.Error.Write($"Change {RevertReport.Keys(plan.Count)}? Type yes: ");
-        using StreamReader input = new(terminal.In, leaveOpen: true);
-
-        // Reading from the keyboard cannot be canceled, so Ctrl+C only ends the wait for it.
-        string? response = await Task.Run(input.ReadLine, CancellationToken.None).WaitAsync(cancellationToken).ConfigureAwait(false);
-        return response?.Trim().ToUpperInvariant() is "YES" or "Y";
-    }
+    private Task<bool> AskAsync(RevertPlan plan, CancellationToken cancellationToken) =>
+        Confirmation.AskAsync(terminal, $"Change {RevertReport.Keys(plan.Count)}?", cancellationToken);
 
     private async Task<RevertResult> ApplyAsync(RevertPlan plan, RevertReport report, CancellationToken cancellationToken)
     {
