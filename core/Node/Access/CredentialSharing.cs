@@ -14,6 +14,7 @@ namespace DEngine.Core.Nodes;
 /// Shares each node's <see cref="CredentialCache"/> with every other member that stores data, from feature level 0.3. The cache holds proofs, which record
 /// that a password has been verified or that a token is in use. When a node fails, its clients then need no slow password hash at the next node, and their
 /// tokens remain valid there. A new proof is sent immediately. All proofs are sent over a new connection, and periodically in case a frame was dropped.
+/// The <see cref="TokenKeys"/> travel as proofs too.
 /// </summary>
 internal sealed class CredentialSharing(RaftNode raft, AccessControl access, MessageSender sender, INetwork network)
 {
@@ -30,7 +31,7 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
     private readonly HashSet<NodeId> _notifiedPeers = [];
     private TimeSpan _resendAt;
 
-    public CredentialCache Proofs { get; } = new();
+    public CredentialCache Proofs { get; } = CreateCache(access.TokenKeys);
 
     /// <summary>Adds a proof after this node has verified a password, or seen a token in use. Returns false if the proof adds nothing.</summary>
     public bool Add(in CredentialProof proof)
@@ -40,18 +41,25 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
         return isNews;
     }
 
+    /// <summary>Makes a random number the cluster's token key, unless this node already knows one.</summary>
+    public void EnsureTokenKey(UInt128 random)
+    {
+        if (access.TokenKeys.All.IsEmpty) OnProof(TokenKeys.ToProof(random));
+    }
+
     /// <summary>Schedules all proofs to be sent to a peer after a handshake, because the peer may have restarted and lost them.</summary>
     public void OnHandshake(NodeId from) => _notifiedPeers.Remove(from);
 
     public void OnNotice(NodeId from, ReadOnlySpan<byte> proofs)
     {
         if (!raft.Membership.IsMember(from)) return;
-        for (int at = 0; at < proofs.Length; at += CredentialProof.Bytes) _ = Proofs.TryAdd(CredentialProof.Read(proofs[at..]), access.State);
+        for (int at = 0; at < proofs.Length; at += CredentialProof.Bytes) OnProof(CredentialProof.Read(proofs[at..]));
     }
 
     /// <summary>Sends proofs to peers. Call it at the end of each pass. Heartbeats cause enough passes, so it needs no deadline of its own.</summary>
     public void Tick(TimeSpan now)
     {
+        access.TokenKeys.IsRequired = raft.Membership.IsInitial || raft.Membership.Level >= FeatureLevel.Seventh;
         if (Proofs.Count == 0) return;
         if (now >= _resendAt)
         {
@@ -62,6 +70,19 @@ internal sealed class CredentialSharing(RaftNode raft, AccessControl access, Mes
 
         if (raft.Membership.Level >= FeatureLevel.Third) NotifyPeers();
         _newProofs.Clear();
+    }
+
+    private static CredentialCache CreateCache(TokenKeys keys)
+    {
+        var cache = new CredentialCache();
+        keys.IsInUse = token => cache.Knows(token);
+        return cache;
+    }
+
+    /// <summary>Records a proof. A new key is passed on, because a member that cannot reach the key's creator would otherwise reject every token.</summary>
+    private void OnProof(in CredentialProof proof)
+    {
+        if (Proofs.TryAdd(proof, access.State) && access.TokenKeys.TryAdd(proof)) _newProofs.Add(proof);
     }
 
     private void NotifyPeers()

@@ -35,13 +35,22 @@ internal sealed class AccessControl(IStore? store)
     /// </summary>
     public AccessState Published => Volatile.Read(ref _published);
 
+    public TokenKeys TokenKeys { get; } = new();
+
     /// <summary>Called after an access command has been applied. The callback must not block.</summary>
     public Action<AccessChange>? OnChange { get; set; }
 
     public void Publish()
     {
         AccessState effectiveState = State.IsEnabled ? State : _presumed ?? State;
-        if (_published != effectiveState) Volatile.Write(ref _published, effectiveState);
+        if (_published != effectiveState) Volatile.Write(ref _published, WithTokenKeys(effectiveState));
+    }
+
+    /// <summary>Attaches this node's token keys to a state. The blank state has no users, and is shared by all nodes in a process.</summary>
+    public AccessState WithTokenKeys(AccessState state)
+    {
+        if (state != AccessState.Blank) state.TokenKeys = TokenKeys;
+        return state;
     }
 
     /// <summary>

@@ -44,6 +44,12 @@ internal sealed class AccessState
 
     public bool IsEnabled => EnabledAt > 0;
 
+    /// <summary>
+    /// The keys that the tokens of these users are signed with. They are not replicated state: a node attaches its keys before it lets callers be checked
+    /// against this state (<see cref="AccessControl.WithTokenKeys"/>).
+    /// </summary>
+    public TokenKeys? TokenKeys { get; set; }
+
     /// <summary>The state as it is encoded in a snapshot, which is empty before the first change. The first call encodes all users and roles.</summary>
     public ReadOnlyMemory<byte> Bytes => (_encoded ??= Encode()).Bytes;
 

@@ -27,12 +27,12 @@ public sealed class NotReadyInsteadOfDeniedTests : IDisposable
         await cluster[1].Client.Auth.ChangePasswordAsync("root", "changed");
         await cluster[1].Client.Auth.GrantRoleAsync("app", "root");
         object credentials = new { name = "root", password = "changed" };
-        using HttpResponseMessage login = await _http.PostAsJsonAsync(
-            new Uri($"http://{cluster.Endpoints[0]}/v3/auth/authenticate"), new { name = "app", password = SecuredNode.PasswordOf("app") });
-        string token = (await login.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString()!;
         for (uint node = 1; node <= 2; node++) await cluster.StopNodeAsync(node);
         await cluster.StartNodeAsync(3);
         string outdated = $"http://{cluster.Endpoints[2]}";
+        using HttpResponseMessage login = await _http.PostAsJsonAsync(
+            new Uri($"{outdated}/v3/auth/authenticate"), new { name = "app", password = SecuredNode.PasswordOf("app") });
+        string token = (await login.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("token").GetString()!;
 
         (string Path, object? Body)[] requests =
         [

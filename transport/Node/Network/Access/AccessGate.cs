@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
 using DEngine.Core.Nodes;
 using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Access;
@@ -147,6 +149,7 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
     {
         (Account user, AccessState state) =
             await VerifyAsync(name, password, origin, isAuthorizedAgainByLeader: false, cancellationToken).ConfigureAwait(false);
+        if (_control.TokenKeys is { IsRequired: true, Current: null }) await CreateTokenKeyAsync(cancellationToken).ConfigureAwait(false);
         return LoginToken.Issue(user, state, DateTimeOffset.UtcNow + lifetime);
     }
 
@@ -240,13 +243,25 @@ internal sealed class AccessGate(NodeLoop loop, Func<CancellationToken, Call<boo
         }
     }
 
-    private async Task<AccessState?> GetAuthoritativeStateAsync(bool hasCaughtUp, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken)
+    private Task<UInt128?> CreateTokenKeyAsync(CancellationToken cancellationToken)
     {
-        if (hasCaughtUp && State is { IsEnabled: true } current) return current;
+        UInt128 random = BinaryPrimitives.ReadUInt128LittleEndian(RandomNumberGenerator.GetBytes(16));
+        return CallAsync(node =>
+        {
+            node.CredentialSharing.EnsureTokenKey(random);
+            return node.Access.TokenKeys.Current;
+        }, cancellationToken);
+    }
+
+    private async Task<AccessState?> GetAuthoritativeStateAsync(bool hasCaughtUp, bool isAuthorizedAgainByLeader, CancellationToken cancellationToken) =>
+        hasCaughtUp && State is { IsEnabled: true } current ? current
+        : await CallAsync(node => node.Authentication.GetAuthoritativeUsers(hasCaughtUp, isAuthorizedAgainByLeader), cancellationToken).ConfigureAwait(false);
+
+    private async Task<T> CallAsync<T>(Func<Node, T> function, CancellationToken cancellationToken)
+    {
         try
         {
-            return await loop.CallAsync((node, _) => node.Authentication.GetAuthoritativeUsers(hasCaughtUp, isAuthorizedAgainByLeader), cancellationToken)
-                .ConfigureAwait(false);
+            return await loop.CallAsync((node, _) => function(node), cancellationToken).ConfigureAwait(false);
         }
         catch (ObjectDisposedException)
         {
