@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using DEngine.Configuration;
 using DEngine.Connection;
@@ -52,6 +53,17 @@ public sealed class ListenReportTests
         await cluster.StartNodeAsync(1, options => options.Cluster.ListenAddress = $"localhost:{cluster.PortOf(1)}");
 
         await cluster.UntilLoggedAsync("(loopback only");
+    }
+
+    [Fact]
+    public async Task A_node_with_a_wildcard_address_and_no_secret_listens_only_on_loopback()
+    {
+        await using var cluster = new EngineCluster(1);
+
+        await cluster.StartNodeAsync(1, options => options.Cluster.ListenAddress = $"0.0.0.0:{cluster.PortOf(1)}");
+
+        IEnumerable<IPEndPoint> listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
+        Assert.Equal(IPAddress.Loopback, Assert.Single(listeners, listener => listener.Port == cluster.PortOf(1)).Address);
     }
 
     private static ClusterOptions ClusterOf(string listen, string peer) => new()
