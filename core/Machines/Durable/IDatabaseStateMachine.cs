@@ -12,6 +12,9 @@ internal interface IDatabaseStateMachine
     /// <summary>Gets the size of the database's write-ahead log on disk. Thread-safe.</summary>
     long WalBytes { get; }
 
+    /// <summary>Reads the schema. Returns null if there is none yet, or it cannot be read now. Never call it on the event loop.</summary>
+    DatabaseOutline? TryReadOutline();
+
     /// <summary>
     /// Returns the exception of the last attempt to migrate to a version, or null if this process has not seen one fail. Call it only on the event loop.
     /// </summary>

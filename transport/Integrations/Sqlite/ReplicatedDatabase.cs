@@ -149,6 +149,8 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
 
     Exception? IDatabaseStateMachine.FindMigrationFailure(int version) => _failedMigration.Version == version ? _failedMigration.Cause : null;
 
+    DatabaseOutline? IDatabaseStateMachine.TryReadOutline() => OutlineReader.TryRead(Files.Existing);
+
     bool IDatabaseStateMachine.TryReadResult(ReadOnlySpan<byte> reply, out ReadOnlySpan<byte> json) => Reply.TryReadResult(reply, out json);
 
     string IDatabaseStateMachine.DescribeRollback(ReadOnlySpan<byte> reply)

@@ -136,7 +136,7 @@ internal static class QueryRunner
         local.Files.IsDisposed ? throw new NotReadyException("The database is closed, because the node has stopped.") : local.Files.Existing;
 
     /// <returns>What to wait for before trying again. It is null if there is a connection, or if the database has no schema yet.</returns>
-    private static QueryObstacle? TryOpen(DatabaseFile file, out QueryConnection? connection)
+    public static QueryObstacle? TryOpen(DatabaseFile file, out QueryConnection? connection)
     {
         connection = null;
         if (file.Failure is StorageDamagedException && !file.Readers.IsClosed) throw Halted(file);
