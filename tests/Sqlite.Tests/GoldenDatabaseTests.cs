@@ -1,24 +1,29 @@
 using DEngine.Configuration;
 using DEngine.Golden;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Sqlite.Tests;
 
-/// <summary>The databases, durable state machines and batches that release 0.7.0 has stored keep their state (tests/golden/README.md).</summary>
+/// <summary>The databases, durable state machines and batches that each release since 0.7.0 has stored keep their state (tests/golden/README.md).</summary>
 public sealed class GoldenDatabaseTests
 {
-    public static TheoryData<string> Directories => ["checkpointed", "uncheckpointed"];
+    private static readonly string[] Sets = [.. GoldenArchive.NamesOf("database")];
+
+    public static TheoryData<string, string> Directories => ForEachSet("checkpointed", "uncheckpointed");
+
+    public static TheoryData<string, int> FullBackups => ForEachSet(1, 2, int.MaxValue);
 
     [Theory]
     [MemberData(nameof(Directories))]
-    public async Task A_killed_node_has_the_same_rows_and_keeps_the_old_rules_until_the_upgrade(string name)
+    public async Task A_killed_node_has_the_same_rows_and_keeps_the_old_rules_until_the_upgrade(string set, string name)
     {
-        await using var node = new GoldenNode();
+        await using var node = new GoldenNode(set);
         Workload workload = await node.StartAsync(name);
         Assert.Equal(node.ReadLines($"{name}.txt"), await workload.DescribeStateAsync());
         Assert.Equal(node.ReadLines("results.txt"), await workload.SendCommandsAsync());
         List<string> state = await workload.DescribeStateAsync();
 
-        Assert.NotEqual("0.5", await node.Engine.UpgradeAsync());
+        Assert.Equal($"{FeatureLevel.Newest}", await node.Engine.UpgradeAsync());
         await workload.CompareReplicasAsync();
         Assert.Equal(state, await workload.DescribeStateAsync());
 
@@ -29,18 +34,18 @@ public sealed class GoldenDatabaseTests
 
     [Theory]
     [MemberData(nameof(Directories))]
-    public async Task A_backup_has_the_same_rows(string name)
+    public async Task A_backup_has_the_same_rows(string set, string name)
     {
-        await using var node = new GoldenNode();
+        await using var node = new GoldenNode(set);
         await using FileStream backup = File.OpenRead(node.PathOf($"{name}.snap"));
         await AssertRestoresAsync(node, name, backup);
     }
 
     [Theory]
     [MemberData(nameof(Directories))]
-    public async Task An_archive_passes_verification(string name)
+    public async Task An_archive_passes_verification(string set, string name)
     {
-        await using var node = new GoldenNode();
+        await using var node = new GoldenNode(set);
         using var archive = new BackupArchive(node.PathOf($"{name}-archive"), Workload.Services());
         RestorableSpan span = Assert.Single(await archive.ListAsync());
         ArchiveReport report = await archive.VerifyAsync();
@@ -51,14 +56,13 @@ public sealed class GoldenDatabaseTests
     /// <summary>
     /// The restored node replays the commands after a full backup, and halts unless its hashes match those that the release has logged.
     /// </summary>
+    /// <param name="set">The golden archive.</param>
     /// <param name="fullBackups">How many of the oldest full backups to keep. With one, every command and migration runs again.</param>
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(int.MaxValue)]
-    public async Task An_archive_replays_to_the_same_rows(int fullBackups)
+    [MemberData(nameof(FullBackups))]
+    public async Task An_archive_replays_to_the_same_rows(string set, int fullBackups)
     {
-        await using var node = new GoldenNode();
+        await using var node = new GoldenNode(set);
         string folder = node.PathOf("checkpointed-archive");
         foreach (string file in Directory.GetFiles(folder, "*.snap", SearchOption.AllDirectories).Order(StringComparer.Ordinal).Skip(fullBackups))
             File.Delete(file);
@@ -70,6 +74,13 @@ public sealed class GoldenDatabaseTests
         await AssertRestoresAsync(node, "checkpointed", backup);
     }
 
+    private static TheoryData<string, T> ForEachSet<T>(params T[] values)
+    {
+        TheoryData<string, T> cases = [];
+        foreach (string set in Sets) Array.ForEach(values, value => cases.Add(set, value));
+        return cases;
+    }
+
     private static async Task AssertRestoresAsync(GoldenNode node, string name, Stream backup)
     {
         await EmbeddedEngine.RestoreSnapshotAsync(backup, node.PathOf("restored"), nodeId: 1);
@@ -78,9 +89,9 @@ public sealed class GoldenDatabaseTests
     }
 
     /// <summary>A copy of the golden data, and a single-node cluster that runs on it.</summary>
-    private sealed class GoldenNode : IAsyncDisposable
+    private sealed class GoldenNode(string set) : IAsyncDisposable
     {
-        private readonly GoldenArchive _golden = new("0.7.0-database");
+        private readonly GoldenArchive _golden = new(set);
         private EmbeddedEngine? _engine;
 
         public EmbeddedEngine Engine => _engine!;

@@ -23,8 +23,8 @@ HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 # For each archive: its log, the state of `cluster` and `store`, and the state of `single`.
 KINDS = {"wal": ("wal", "memory", "faster"), "faster": ("faster", "faster", "memory"), "paged": ("wal", "paged", "paged")}
 
-# For each archive with a service: the files that only this kind has.
-SERVICES = {"service": ("service-calls.txt",), "shop": ("shop-soon.txt", "archive.key")}
+# For each archive with an application and its continuous backup: the files that only this kind has.
+APPLICATIONS = {"service": ("service-calls.txt",), "shop": ("shop-soon.txt", "archive.key"), "ef-core": ("results.txt",)}
 
 
 def long(text):
@@ -243,14 +243,18 @@ def write_set(program, root, kind):
     subprocess.run([program, "snapshot", "restore", "backup.snap", "--data-dir", "restored/1"], cwd=root, check=True)
 
 
-def compile_writer(release, root, sources, package=""):
+def compile_writer(release, root, sources):
     """Compiles a program against the release's libraries, outside the tree, and returns the command that runs it."""
     (root / "writer").mkdir()
     for source in sources:
         shutil.copy(source, root / "writer")
     (root / "writer" / "writer.csproj").write_text(f"""<Project Sdk="Microsoft.NET.Sdk.Web">
       <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-      <ItemGroup><Reference Include="{release}/DEngine.*.dll" />{package}</ItemGroup>
+      <ItemGroup>
+        <Reference Include="{release}/DEngine.*.dll" />
+        <PackageReference Include="Microsoft.Data.Sqlite" Version="11.0.0" />
+        <PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="10.0.15" />
+      </ItemGroup>
     </Project>""")
     subprocess.run(["dotnet", "build", "writer", "-o", "out", "--nologo", "-v", "quiet", "-p:RunAnalyzers=false"], cwd=root, check=True)
     return ["dotnet", "out/writer.dll"]
@@ -264,7 +268,7 @@ def run_writer(release, root, kind, *more_sources):
 
 def write_databases(release, root):
     """Runs three versions of one application on each directory. Returns the names of the files to keep."""
-    writer = compile_writer(release, root, (GOLDEN / "database").glob("*.cs"), '<PackageReference Include="Microsoft.Data.Sqlite" Version="11.0.0" />')
+    writer = compile_writer(release, root, (GOLDEN / "database").glob("*.cs"))
     names = ("checkpointed", "uncheckpointed")
     for name in names:
         for version in (1, 2, 3):
@@ -291,17 +295,15 @@ def pack(root, title, *names):
 
 def main(folder, version):
     release = Path(folder).resolve()
-    for kind, files in SERVICES.items():
+    for kind, files in APPLICATIONS.items():
         with tempfile.TemporaryDirectory() as work:
             run_writer(release, Path(work), kind)
             pack(Path(work), f"{version}-{kind}", kind, f"{kind}.snap", f"{kind}.txt", "archive", *files)
     with tempfile.TemporaryDirectory() as work:
         run_writer(release, Path(work), "raw", *(TREE / "examples" / "own-io" / name for name in ("Counter.cs", "LocalCluster.cs")))
         pack(Path(work), f"{version}-raw", "raw", "raw.txt")
-    # Later releases reject one of its commands before they send it.
-    if version == "0.7.0":
-        with tempfile.TemporaryDirectory() as work:
-            pack(Path(work), f"{version}-database", *write_databases(release, Path(work)))
+    with tempfile.TemporaryDirectory() as work:
+        pack(Path(work), f"{version}-database", *write_databases(release, Path(work)))
     for kind in KINDS:
         with tempfile.TemporaryDirectory() as work:
             write_set(release / "dengine", Path(work), kind)

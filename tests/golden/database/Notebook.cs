@@ -7,12 +7,10 @@ internal sealed record DeleteNotes(string[] Texts) : ICommand<int>;
 /// <summary>Runs any SQL. The reply is the number of changed rows.</summary>
 internal sealed record RunSql(string Text, params string[] Arguments) : ICommand<int>;
 
-/// <summary>Release 0.7.0 writes <see cref="Cents"/> to the log, but does not read it back, so the handler sees 0.</summary>
+/// <summary>Only the logs of 0.7.0 have this command. That release wrote <see cref="Cents"/>, but did not read it back, so the handler sees 0.</summary>
 internal sealed class AddPrice : ICommand<long>
 {
     public long Cents { get; private set; }
-
-    public static AddPrice Of(long cents) => new() { Cents = cents };
 }
 
 /// <summary>The database in the golden data. Its migrations and handlers must never change, because the stored logs refer to them.</summary>

@@ -29,18 +29,26 @@ if (version > 1)
     if (hasCheckpoints) await UntilAsync(async () => (await engine.GetStatusAsync()).SnapshotIndex > started);
 }
 
-Expect(version == 2 ? "migration: failed with code 23" : $"migration: {version}", await workload.MigrateAsync());
-Expect("private setter: 0", await workload.SendLossyCommandAsync());
+Expect($"migration: {version}", await workload.MigrateAsync());
 await File.WriteAllLinesAsync("results.txt", await workload.SendCommandsAsync());
 
 // The log then has hashes that a replay must match. Replicas are not compared while a checkpoint is being written.
-if (hasCheckpoints || version == 1) await workload.CompareReplicasAsync();
+if (hasCheckpoints) await CompareStateAsync();
 
 await File.WriteAllLinesAsync($"{name}.txt", await workload.DescribeStateAsync());
 using (FileStream backup = File.Create($"{name}.snap")) await engine.WriteSnapshotAsync(backup);
 await UntilArchivedAsync(await engine.Client.PutAsync("last", "change"));
-if (version > 1) Expect(name, (await engine.GetStatusAsync()).SnapshotIndex > 0 ? "checkpointed" : "uncheckpointed");
+long endOfVersion1 = (await engine.Client.GetAsync("last"))!.Value.CreateRevision;
+if (version > 1) Expect(name, (await engine.GetStatusAsync()).SnapshotIndex > endOfVersion1 ? "checkpointed" : "uncheckpointed");
 Process.GetCurrentProcess().Kill();
+
+// The first comparison may cover only the replies. One of the state follows after a pause that no API shows, so this waits until no more follow.
+async Task CompareStateAsync()
+{
+    await workload.CompareReplicasAsync();
+    for (long seen = 0; seen != (seen = (await engine.GetStateMachineAsync(Workload.DatabaseName)).Status.ComparedIndex);)
+        await Task.Delay(TimeSpan.FromSeconds(10));
+}
 
 async Task<bool> TryRaiseAsync() =>
     (await engine.GetStateMachineAsync(Workload.DatabaseName)).Status.Members.All(member => member.Version == version)

@@ -27,7 +27,7 @@ internal sealed class Workload(EmbeddedEngine engine)
         StateMachines = { [DatabaseName] = () => new Notebook(version), [MeterName] = () => new Meter(sync ?? (() => { })) },
     };
 
-    /// <summary>Sends each command except the one of <see cref="SendLossyCommandAsync"/>. The results depend on the rules for SQL, not on the rows.</summary>
+    /// <summary>Sends each command. The results depend on the rules for SQL, not on the rows.</summary>
     public async Task<List<string>> SendCommandsAsync()
     {
         string round = (await Meter.ReadAsync(Consistency.Linearizable, meter => meter.Sum)).ToString(CultureInfo.InvariantCulture);
@@ -60,9 +60,6 @@ internal sealed class Workload(EmbeddedEngine engine)
 
         static long ToNumber(ReadOnlyMemory<byte> reply) => BitConverter.ToInt64(reply.Span);
     }
-
-    /// <summary>Sends a command that loses its value. Only 0.7.0 sends it, but every later release must apply it in the same way.</summary>
-    public Task<string> SendLossyCommandAsync() => SendAsync("private setter", AddPrice.Of(1999));
 
     public Task<string> MigrateAsync() => DescribeAsync("migration", () => Database.MigrateAsync());
 
