@@ -38,6 +38,31 @@ public sealed class InspectionTests
     }
 
     [Fact]
+    public async Task The_web_UI_gets_tables_migrations_and_recent_commands_and_their_values_only_on_request()
+    {
+        const string Others = """
+            CREATE VIEW v AS SELECT a FROM t; CREATE VIRTUAL TABLE search USING fts5(text);
+            CREATE TABLE history (MigrationId, ProductVersion); INSERT INTO history VALUES ('2_Second', '10'), ('1_First', '10')
+            """;
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Operator.Services(() => new AnySql(Schema, Others)));
+        await cluster[1].StateMachine<AnySql>().SendAsync(new Sql("INSERT INTO t VALUES ('secret') RETURNING a"));
+
+        var admin = new Operator(cluster);
+        string unasked = await admin.GetAsync(1, "/ui/services");
+        JsonElement card = JsonElement.Parse(unasked).GetProperty("services")[0];
+        Assert.Equal(
+            ["history table [\"MigrationId\",\"ProductVersion\"]", "search virtual []", "t table [\"a\"]", "v view []"],
+            card.GetProperty("outline").GetProperty("tables").EnumerateArray()
+                .Select(table => $"{table.GetProperty("name")} {table.GetProperty("type")} {table.GetProperty("columns")}"));
+        Assert.Equal(["1_First", "2_Second"], card.GetProperty("outline").GetProperty("migrations").EnumerateArray().Select(id => id.GetString()));
+        Assert.Equal(nameof(Sql), card.GetProperty("commands").EnumerateArray().Last().GetProperty("message").GetString());
+        Assert.DoesNotContain("secret", unasked, StringComparison.Ordinal);
+
+        JsonElement asked = JsonElement.Parse(await admin.GetAsync(1, "/ui/services?values=true")).GetProperty("services")[0];
+        Assert.Equal("secret", asked.GetProperty("commands").EnumerateArray().Last().GetProperty("reply").GetString());
+    }
+
+    [Fact]
     public async Task The_web_UI_and_the_metrics_show_the_sizes_of_the_database_and_its_WAL()
     {
         await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Operator.Services(() => new AnySql(Schema)));

@@ -39,6 +39,7 @@ internal static class Operations
         ["/ui/locks"] = (Login, ""),
         ["/ui/services"] = (Login, ""),
         ["/ui/history"] = (Keys, "?key=$KEY"),
+        ["/ui/watch"] = (Keys, "?key=$KEY"),
         ["/put"] = (Keys, "{'key':'$KEY','value':'v'}"),
         ["/get"] = (Keys, "?key=$KEY"),
         ["/delete"] = (Keys, "{'prefix':'$KEY'}"),

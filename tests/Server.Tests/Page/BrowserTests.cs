@@ -30,8 +30,14 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
         await tab.FollowAsync("own/");
         await tab.FollowAsync("ü&+%#?");
         await tab.ShowsAsync("#key-history", @"own/ü&+%#?\xff\x00");
+        await tab.Page.ClickAsync("#values");
         await tab.ShowsAsync("#key-history", "first 16 KiB");
+
+        // The request to show values ends with the next link.
         await tab.FollowAsync(Markup);
+        await tab.ShowsAsync("#key-history", "The value is hidden");
+        Assert.DoesNotContain("newer", await tab.Page.TextContentAsync("main"), StringComparison.Ordinal);
+        await tab.Page.ClickAsync("#values");
         await tab.ShowsAsync("#key-history", Script);
 
         await tab.Page.SetViewportSizeAsync(360, 700);
@@ -41,6 +47,10 @@ public sealed class BrowserTests(SecuredNode node) : IClassFixture<SecuredNode>
         await tab.ShowsAsync("#lock-list", Markup);
         await tab.FollowAsync("Watch");
         await tab.ShowsAsync("#watch-state", "begin with own/");
+        await Store.PutAsync("own/unasked", Script);
+        await tab.ShowsAsync("#changes", "hidden");
+        Assert.DoesNotContain(Script, await tab.Page.TextContentAsync("main"), StringComparison.Ordinal);
+        await tab.Page.RunAndWaitForResponseAsync(() => tab.Page.ClickAsync("#values"), response => new Uri(response.Url).AbsolutePath == "/watch");
         await Store.PutAsync($"own/{new string('w', 500)}", Script);
         await tab.ShowsAsync("#changes", Script);
         Assert.Equal(0, await tab.Page.Locator("main img, main script").CountAsync());

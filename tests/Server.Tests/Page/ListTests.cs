@@ -48,8 +48,9 @@ public sealed class ListTests(SecuredNode node) : IClassFixture<SecuredNode>
         await Store.CompactAsync(changes[2].Revision);
         Assert.Equal(changes[..3], await HistoryAsync());
 
-        async Task<IEnumerable<(long, string)>> HistoryAsync() => (await ListAsync("app", "history?key=own/h", next => $"{next.GetProperty("revision")}"))
-            .Select(row => (row.GetProperty("revision").GetInt64(), TextOf(row, "value")));
+        async Task<IEnumerable<(long, string)>> HistoryAsync() =>
+            (await ListAsync("app", "history?key=own/h&values=true", next => $"{next.GetProperty("revision")}"))
+                .Select(row => (row.GetProperty("revision").GetInt64(), TextOf(row, "value")));
     }
 
     [Fact]
@@ -75,6 +76,26 @@ public sealed class ListTests(SecuredNode node) : IClassFixture<SecuredNode>
             leases, lease => Assert.True(Assert.Single(lease.GetProperty("keys").EnumerateArray()).GetBytesFromBase64().AsSpan().StartsWith("own/lock/"u8)));
 
         static string IdOf(JsonElement lease) => lease.GetProperty("id").GetString()!;
+    }
+
+    [Theory]
+    [InlineData("keys?prefix=hidden/")]
+    [InlineData("history?key=hidden/key")]
+    [InlineData("locks?from=hidden/")]
+    public async Task A_list_contains_values_only_on_request(string list)
+    {
+        const string Secret = "the master key.";
+        LeaseInfo lease = await Store.GrantLeaseAsync(TimeSpan.FromHours(1));
+        await Store.PutAsync("hidden/key", Secret);
+        await Store.PutAsync($"hidden/lock/{lease.Id:x}", Secret, new PutOptions { Lease = lease.Id });
+        string token = await node.TokenOfAsync("root"), encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(Secret));
+        (_, string unasked) = await node.SendAsync($"/ui/{list}", null, token);
+        (_, string asked) = await node.SendAsync($"/ui/{list}&values=true", null, token);
+        await Store.RevokeLeaseAsync(lease.Id);
+
+        Assert.Contains($"\"bytes\":{Secret.Length}", unasked, StringComparison.Ordinal);
+        Assert.DoesNotContain(encoded, unasked, StringComparison.Ordinal);
+        Assert.Contains(encoded, asked, StringComparison.Ordinal);
     }
 
     private static string TextOf(JsonElement row, string name) => Encoding.UTF8.GetString(row.GetProperty(name).GetBytesFromBase64());

@@ -50,6 +50,27 @@ public sealed class ServiceTests
         }
     }
 
+    [Fact]
+    public async Task Every_node_sends_the_contents_of_timers_and_calls_only_on_request()
+    {
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(2, new Till().Services.WithHttpApi());
+        IServiceClient till = cluster[1].Service(Name);
+        await till.SendAsync(new Pay("away", Bank.IsAway));
+        await till.SendAsync(new RemindAt("later", DateTimeOffset.MaxValue.AddYears(-5000)));
+        using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
+
+        foreach (string node in cluster.Endpoints)
+        {
+            foreach (bool isAsked in (bool[])[false, true])
+            {
+                string body = await http.GetStringAsync(new Uri($"http://{node}/ui/services{(isAsked ? "?values=true" : "")}"));
+                JsonElement service = JsonElement.Parse(body).GetProperty("services")[0];
+                Assert.Equal(isAsked, service.GetProperty("calls")[0].TryGetProperty("request", out _));
+                Assert.Equal(isAsked, service.GetProperty("timers")[0].TryGetProperty("command", out _));
+            }
+        }
+    }
+
     [BrowserFact]
     public async Task A_follower_shows_failures_as_text_and_only_with_the_inspect_permission()
     {

@@ -47,7 +47,7 @@ internal sealed class HttpCounting(NodeHandle node, IEnumerable<string> routes)
 
     private static MethodKind KindOf(string route) => route switch
     {
-        "/watch" => MethodKind.Waiting,
+        "/watch" or "/ui/watch" => MethodKind.Waiting,
         "/metrics" or "/healthz" or "/readyz" or "/primary" or "/replica" or "/health" or "/livez" or "/version" or "/cluster" or TopApi.Path =>
             MethodKind.Probe,
         "/ui/keys" or "/ui/history" or "/ui/leases" or "/ui/locks" => MethodKind.Timed,

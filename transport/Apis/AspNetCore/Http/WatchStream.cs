@@ -11,13 +11,13 @@ namespace DEngine.Server.Http;
 /// codes.
 /// </summary>
 internal sealed class WatchStream(
-    HttpContext context, StoreService service, EngineMetrics metrics, IKeyValueClient client, bool wantsBase64, HttpRequestLimits limits,
-    CancellationToken cancellationToken) : IDisposable
+    HttpContext context, StoreService service, EngineMetrics metrics, IKeyValueClient client, bool wantsBase64, bool withValues,
+    HttpRequestLimits limits, CancellationToken cancellationToken) : IDisposable
 {
     public const string ContentType = "text/event-stream";
 
     private readonly JsonResponseWriter _writer = new(context, wantsBase64, limits.Memory, cancellationToken);
-    private readonly EntryJson _format = new(wantsBase64) { AreEvents = true };
+    private readonly EntryJson _format = new(wantsBase64) { AreEvents = true, WithValues = withValues };
 
     /// <summary>
     /// Whether an event has been partly sent. After an error, only aborting the connection then keeps the client from mistaking that part for a complete

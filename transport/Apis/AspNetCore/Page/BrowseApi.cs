@@ -5,7 +5,10 @@ using DEngine.Store.Browsing;
 
 namespace DEngine.Server.Page;
 
-/// <summary>Serves the web UI's lists of keys, versions, leases and locks. In each list, <c>from</c> specifies the first row.</summary>
+/// <summary>
+/// Serves the web UI's lists of keys, versions, leases and locks. In each list, <c>from</c> specifies the first row. A list contains values only with
+/// <c>values=true</c>.
+/// </summary>
 internal sealed class BrowseApi(NodeHandle node, HttpRequestLimits limits)
 {
     public Task ReadableAsync(HttpContext context) =>
@@ -13,20 +16,23 @@ internal sealed class BrowseApi(NodeHandle node, HttpRequestLimits limits)
 
     public Task KeysAsync(HttpContext context)
     {
-        QueryText query = new(context.Request.QueryString.Value, "prefix", "from");
+        QueryText query = new(context.Request.QueryString.Value, "prefix", "from", "values");
         byte[] prefix = query.Find("prefix") ?? [];
 
         // Here "from" is only the part of the key after the prefix, because two long keys would not fit in a URL.
         byte[] from = [.. prefix, .. query.Find("from") ?? []];
-        return ListAsync(context, store => store.Keys(prefix, from), PageJson.Default.ListingKeyRow);
+        bool withValues = query.Flag("values");
+        return ListAsync(context, store => store.Keys(prefix, from).Select(row => withValues ? row : row.WithoutValue()), PageJson.Default.ListingKeyRow);
     }
 
     public Task HistoryAsync(HttpContext context)
     {
-        QueryText query = new(context.Request.QueryString.Value, "key", "from");
+        QueryText query = new(context.Request.QueryString.Value, "key", "from", "values");
         (byte[] key, long from) = (query.Require("key"), query.FindNumber("from") ?? long.MaxValue);
         RequestReader.ValidateKey(key.Length, limits);
-        return ListAsync(context, store => store.History(key, from), PageJson.Default.ListingVersionRow, key);
+        bool withValues = query.Flag("values");
+        return ListAsync(
+            context, store => store.History(key, from).Select(row => withValues ? row : row.WithoutValue()), PageJson.Default.ListingVersionRow, key);
     }
 
     public Task LeasesAsync(HttpContext context)
@@ -37,8 +43,9 @@ internal sealed class BrowseApi(NodeHandle node, HttpRequestLimits limits)
 
     public Task LocksAsync(HttpContext context)
     {
-        byte[] from = new QueryText(context.Request.QueryString.Value, "from").Find("from") ?? [];
-        return ListAsync(context, store => store.Locks(from), PageJson.Default.ListingLockRow);
+        QueryText query = new(context.Request.QueryString.Value, "from", "values");
+        (byte[] from, bool withValues) = (query.Find("from") ?? [], query.Flag("values"));
+        return ListAsync(context, store => store.Locks(from).Select(row => withValues ? row : row.WithoutValue()), PageJson.Default.ListingLockRow);
     }
 
     private async Task ListAsync<T>(HttpContext context, Func<StoreBrowser, T> list, JsonTypeInfo<T> type, byte[]? key = null)

@@ -34,6 +34,7 @@ internal static class Routes
         routes.ForStore("/revision", HttpMethods.Get, TimeApi.RevisionAtAsync);
         routes.ForStore("/times", HttpMethods.Get, TimeApi.TimesAsync);
         routes.ForStore("/watch", HttpMethods.Get, new WatchApi(node, limits).WatchAsync, mayWatch: true);
+        routes.ForStore("/ui/watch", HttpMethods.Get, new WatchApi(node, limits) { WithValues = false }.WatchAsync, mayWatch: true);
         routes.ForStore("/lease", HttpMethods.Get, leases.ShowAsync);
         routes.ForStore("/leases", HttpMethods.Get, leases.ListAsync);
         routes.ForStore("/lease/grant", HttpMethods.Post, leases.GrantAsync);

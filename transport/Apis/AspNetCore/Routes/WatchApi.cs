@@ -18,6 +18,9 @@ internal sealed class WatchApi(NodeHandle node, HttpRequestLimits limits)
 
     private static readonly string[] Names = ["key", "prefix", "start", "end", "from_revision", "previous", "skip_puts", "skip_deletes", "encoding", "times"];
 
+    /// <summary>Gets whether the events contain values. The web UI watches without them until its user asks.</summary>
+    public bool WithValues { get; init; } = true;
+
     public async Task WatchAsync(HttpContext context, IKeyValueClient client)
     {
         QueryText query = new(context.Request.QueryString.Value, Names);
@@ -42,7 +45,8 @@ internal sealed class WatchApi(NodeHandle node, HttpRequestLimits limits)
         using CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, node.Stopping);
         if (lastSeen is { } seen && seen > parts.View.Metrics.AppliedIndex)
             await ConfirmHistoryAsync(client, keys, seen, ending.Token).ConfigureAwait(false);
-        using WatchStream stream = new(context, parts.Store.Service, parts.View.Metrics, client, wantsBase64, limits, ending.Token) { WithTimes = withTimes };
+        using WatchStream stream =
+            new(context, parts.Store.Service, parts.View.Metrics, client, wantsBase64, WithValues, limits, ending.Token) { WithTimes = withTimes };
         await stream.RunAsync(keys, options).ConfigureAwait(false);
     }
 

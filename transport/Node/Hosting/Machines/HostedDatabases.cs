@@ -1,4 +1,6 @@
 using System.Diagnostics.Metrics;
+using System.Text.Json;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Named;
 
 namespace DEngine.StateMachines;
@@ -13,6 +15,33 @@ internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases
 
     /// <summary>Returns the size of a database's write-ahead log, or null if no database has this name.</summary>
     public long? WalBytesOf(string name) => databases.FirstOrDefault(database => database.Name == name)?.Database!.WalBytes;
+
+    /// <summary>Writes the tables and migrations of a database as the property "outline", unless it has no schema yet or cannot be read now.</summary>
+    public void WriteOutlineOf(string name, Utf8JsonWriter json)
+    {
+        if (databases.First(database => database.Name == name).Database!.TryReadOutline() is not { } outline) return;
+        json.WriteStartObject("outline"u8);
+        json.WriteStartArray("tables"u8);
+        foreach (TableOutline table in outline.Tables)
+        {
+            json.WriteStartObject();
+            json.WriteString("name"u8, table.Name);
+            json.WriteString("type"u8, table.Type);
+            WriteTexts("columns", table.Columns);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+        WriteTexts("migrations", outline.Migrations);
+        json.WriteEndObject();
+
+        void WriteTexts(string property, IEnumerable<string> texts)
+        {
+            json.WriteStartArray(property);
+            foreach (string text in texts) json.WriteStringValue(text);
+            json.WriteEndArray();
+        }
+    }
 
     /// <summary>Returns the databases whose schema is older than the cluster's version.</summary>
     public IEnumerable<(string Name, int Version, int SchemaVersion)> FindFailedMigrations()

@@ -34,21 +34,21 @@ function listOf({ rows, next }, here) {
 
 const valueOf = (value, length) => isBinary(value) ? el('pre.dump', hexDump(value)) : el('pre', asText(value, { max: Infinity, length, keepsLines: true }));
 
-function versionOf(row, isNewest) {
+function versionOf(row, isNewest, values) {
   const title = el('b', `Revision ${whole(row.revision)}`);
   if (!row.version) return el('div.version', el('p', title, el('span.pill.bad', 'Deleted')));
   const value = atob(row.value);
   return el('div.version',
     el('p.row', el('span', title, isNewest && el('span.pill.good', 'Current')), el('span.muted', `${row.version === 1 ? 'created' : `version ${whole(row.version)}`} · ${size(row.bytes)}`)),
-    value ? valueOf(value, row.bytes) : el('p.muted', 'The value is empty.'),
+    value ? valueOf(value, row.bytes) : el('p.muted', row.bytes ? 'The value is hidden. Choose "Show values" to see it.' : 'The value is empty.'),
     row.lease && el('p.muted', 'Attached to lease ', isNewest ? el('a', { href: link('leases', { from: row.lease }) }, row.lease) : row.lease),
-    value.length < row.bytes && el('p.row', el('span.muted', `Showing the first ${size(value.length)}.`),
+    values && value.length < row.bytes && el('p.row', el('span.muted', `Showing the first ${size(value.length)}.`),
       el('button', isNewest ? {} : { value: row.revision }, 'Download all')));
 }
 
-const historyOf = ({ rows, next }, here, revision) => [
+const historyOf = ({ rows, next }, here, revision, values) => [
   el('div.title.row', el('h2', asText(here.key, { max: Infinity })), el('a', { href: link('keys', { ...here, key: null }) }, 'Close')),
-  rows.length ? rows.map((row, at) => versionOf(row, !revision && at === 0)) : empty('This key has no history.'),
+  rows.length ? rows.map((row, at) => versionOf(row, !revision && at === 0, values)) : empty('This key has no history.'),
   !next && rows.length > 0 && rows.at(-1).version !== 1 && el('p.note', 'Earlier versions have been compacted.'),
   pager(revision && link('keys', here), next && link('keys', { ...here, revision: next.revision }), ['Newest', 'Older']),
 ];
@@ -67,17 +67,17 @@ async function download(key, button) {
   }
 }
 
-export function openKeys({ prefix = '', from, key, revision }, signal) {
+export function openKeys({ prefix = '', from, key, revision, values }, signal) {
   const here = { prefix, from, key };
   search.elements.prefix.value = toField(prefix);
   byId('watch-prefix').href = link('watch', { prefix });
   show(byId('path'), pathOf(prefix));
   if (!key) byId('key-list').querySelector('ul')?.scrollTo(0, 0);
-  keepShowing(byId('key-list'), signal, 'ui/keys', { prefix, from }, answer => listOf(answer, here));
+  keepShowing(byId('key-list'), signal, 'ui/keys', { prefix, from, values }, answer => listOf(answer, here));
   details.parentElement.classList.toggle('chosen', Boolean(key));
   details.onclick = ({ target }) => void (target.matches('button') && download(key, target));
-  if (key) keepShowing(details, signal, 'ui/history', { key, from: revision }, answer => historyOf(answer, here, revision));
-  else show(details, empty('Choose a key to see its value and its history.'));
+  if (key) keepShowing(details, signal, 'ui/history', { key, from: revision, values }, answer => historyOf(answer, here, revision, values));
+  else show(details, empty('Choose a key to see its history.'));
 }
 
 search.onsubmit = event => {

@@ -17,7 +17,7 @@ function leaseRow(lease) {
 
 const lockRow = lock => [
   el('a', { href: link('keys', { prefix: `${atob(lock.name)}/` }) }, asText(atob(lock.name))),
-  [lock.holder.current.bytes > 0 && el('p', preview(lock.holder.current)), el('a', { href: link('leases', { from: lock.holder.current.lease }) }, `lease ${lock.holder.current.lease}`)],
+  [lock.holder.current.value && el('p', preview(lock.holder.current)), el('a', { href: link('leases', { from: lock.holder.current.lease }) }, `lease ${lock.holder.current.lease}`)],
   timeLeft(lock),
   whole(lock.fencing_number),
   whole(lock.waiting),
@@ -29,7 +29,7 @@ export const openLeases = ({ from }, signal) => keepShowing(byId('lease-list'), 
   pager(from && link('leases'), next && link('leases', { from: next.id })),
 ]);
 
-export const openLocks = ({ from }, signal) => keepShowing(byId('lock-list'), signal, 'ui/locks', { from }, ({ rows, next }) => [
+export const openLocks = ({ from, values }, signal) => keepShowing(byId('lock-list'), signal, 'ui/locks', { from, values }, ({ rows, next }) => [
   rows.length ? table(['Name', 'Held by', 'Time left', 'Fencing token', 'Waiting'], rows.map(lockRow))
     : empty('There are no locks to show. `dengine lock report -- sleep 60` acquires one.'),
   pager(from && link('locks'), next && link('locks', { from: atob(next.name) })),

@@ -18,10 +18,16 @@ const PATIENCE_MS = 3000;
 
 const VIEWS = new Map([['services', openServices], ['top', openTop], ['keys', openKeys], ['leases', openLeases], ['locks', openLocks], ['watch', openWatch]]);
 
-let state, heardAt, failure, view, leaving;
+let state, heardAt, failure, view, leaving, showsValues = false;
 
 /** The views beside the cluster's that this node has for this user. */
 const offered = () => [...VIEWS.keys()].filter(name => state?.[{ services: 'shows_services', top: 'shows_top' }[name] ?? 'may_read_keys']);
+
+/** Values can be secrets, so they are fetched only after the user has asked, and only until the user goes to another address. */
+function setValuesShown(isShown) {
+  if (showsValues) document.querySelectorAll('[data-has-values]').forEach(list => show(list));
+  showsValues = isShown;
+}
 
 function navigate() {
   leaving?.abort();
@@ -34,7 +40,9 @@ function navigate() {
     tab.setAttribute('aria-current', tab.hash === `#${view}`);
   }
   for (const section of document.querySelectorAll('[data-view]')) section.hidden = section.dataset.view !== view;
-  VIEWS.get(view)?.(asked.parameters, leaving.signal);
+  byId('values').hidden = !document.querySelector('[data-view]:not([hidden]) [data-has-values]');
+  show(byId('values'), showsValues ? 'Hide values' : 'Show values');
+  VIEWS.get(view)?.({ ...asked.parameters, values: showsValues }, leaving.signal);
   render();
 }
 
@@ -56,6 +64,7 @@ function askForLogin() {
   show(byId('login-error'), hasToken() && 'Your session has ended. Log in again.');
   forgetToken();
   state = failure = undefined;
+  setValuesShown(false);
   navigate();
   form.hidden = false;
   form.elements.user.focus();
@@ -92,6 +101,13 @@ byId('logout').onclick = () => {
   forgetToken();
   location.reload();
 };
-addEventListener('hashchange', navigate);
+byId('values').onclick = () => {
+  setValuesShown(!showsValues);
+  navigate();
+};
+addEventListener('hashchange', () => {
+  setValuesShown(false);
+  navigate();
+});
 renewToken();
 follow();

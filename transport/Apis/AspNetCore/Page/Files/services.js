@@ -6,6 +6,7 @@ import { count, duration, size, whole } from './format.js';
 import { keepShowing } from './lists.js';
 
 const NEVER_MS = 1000 * 365 * 86400e3;
+const MIGRATIONS_MAX = 10;
 
 const text = (string, max = 120) => asText(ofText(string), { max });
 
@@ -99,6 +100,29 @@ function workOf(service) {
   ]];
 }
 
+const tablesPart = ({ tables }) => part('Tables', tables.length, ['Name', 'Columns'],
+  tables.map(({ name, type, columns }) => [text(name), type === 'table' ? text(columns.join(', '), 1000) : el('span.muted', type === 'view' ? 'view' : 'virtual table')]));
+
+/** EF Core lists its migrations in the database. Those of any other database are its versions, of which a node's code may know more than the cluster uses. */
+function migrationsOf({ outline, schema_version: applied = 0, version, members }) {
+  if (outline.migrations.length) return outline.migrations.map(id => [text(id), 'Applied']);
+  const known = Math.max(version, ...members.map(member => member.version ?? 0));
+  const stateOf = number => number <= applied ? 'Applied' : number <= version ? el('span.warn', 'Not applied') : el('span.muted', 'Waits for the version to be raised');
+  return Array.from({ length: known }, (_, at) => [`Version ${at + 1}`, stateOf(at + 1)]);
+}
+
+function migrationsPart(database) {
+  const rows = migrationsOf(database).reverse();
+  return part('Migrations', rows.length, ['Migration', 'State'], rows.slice(0, MIGRATIONS_MAX));
+}
+
+const commandsPart = ({ commands }) => part('Recent commands', commands.length, ['Date', 'Command', 'Index', 'Result'], commands.toReversed().map(row => [
+  row.date ? dateOf(row.date) : none(),
+  row.kind === 'version' ? 'Migration' : messageOf(row, 'command'),
+  el('code.whole', row.index),
+  row.outcome === 'applied' ? ['Applied ', el('span.muted', text(jsonOf(row, 'reply')))] : el('span.bad', text(row.failure ?? row.outcome, 200)),
+]));
+
 const databaseOf = database => [Boolean(database.migration_problem), [
   database.migration_problem && el('p.title.warn', text(database.migration_problem, 2000)),
   figures({
@@ -106,6 +130,8 @@ const databaseOf = database => [Boolean(database.migration_problem), [
     'Write-ahead log': size(database.wal_bytes),
     'Schema version': 'schema_version' in database ? el(database.migration_problem ? 'span.warn' : 'span', whole(database.schema_version)) : none(),
   }),
+  database.outline && [tablesPart(database.outline), migrationsPart(database)],
+  commandsPart(database),
 ]];
 
 function cardOf(service) {
@@ -122,5 +148,5 @@ function cardOf(service) {
 }
 
 // A leader that does not answer makes the request slow without any work, so the view keeps its pace.
-export const openServices = (_, signal) => keepShowing(byId('service-list'), signal, 'ui/services', {}, ({ services }) =>
+export const openServices = ({ values }, signal) => keepShowing(byId('service-list'), signal, 'ui/services', { values }, ({ services }) =>
   services.length ? services.map(cardOf) : el('div.card', empty('Your roles do not have the `inspect` permission on any service.')), 0);

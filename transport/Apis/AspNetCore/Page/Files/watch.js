@@ -29,7 +29,7 @@ function cellsOf(row) {
     whole(row.revision),
     isPut ? el('span.pill.good', 'Put') : el('span.pill.bad', 'Delete'),
     keyLink(row.key_encoding ? atob(row.key) : ofText(row.key)),
-    isPut && asText(row.value),
+    isPut && (row.value === undefined ? el('span.muted', 'hidden') : asText(row.value)),
   ];
 }
 
@@ -39,7 +39,7 @@ function draw() {
 }
 
 function add({ revision, events }) {
-  const added = events.slice(-ROWS_MAX).map(event => ({ ...event, revision, time: Date.now(), value: atob(event.value?.slice(0, 200) ?? '') }));
+  const added = events.slice(-ROWS_MAX).map(event => ({ ...event, revision, time: Date.now(), value: event.value && atob(event.value.slice(0, 200)) }));
   rows = [...added.reverse(), ...rows].slice(0, ROWS_MAX);
   drawing ??= setTimeout(draw, 200);
 }
@@ -82,12 +82,12 @@ function nameOf({ start, end }) {
 }
 
 /** Resumes behind the last revision after a broken connection. Returns why it cannot go on. */
-async function follow(prefix, part, signal) {
+async function follow(prefix, part, values, signal) {
   for (const headers = {}; !signal.aborted; await rest(1000)) {
     try {
       const parts = await partsOf(prefix);
       const chosen = parts[Number(part)] ?? parts[0];
-      const response = await request('watch', { ...chosen, encoding: 'base64' }, { signal, headers });
+      const response = await request(values ? 'watch' : 'ui/watch', { ...chosen, encoding: 'base64' }, { signal, headers });
       headers['DEngine-History'] = response.headers.get('DEngine-History') ?? '';
       const others = parts.map((other, at) => other !== chosen && [' · ', el('a', { href: link('watch', { prefix, part: at }) }, 'switch to ', nameOf(other))]);
       tell('good', 'Watching ', nameOf(chosen), others);
@@ -103,7 +103,7 @@ async function follow(prefix, part, signal) {
   }
 }
 
-export function openWatch({ prefix = '', part }, leaving) {
+export function openWatch({ prefix = '', part, values }, leaving) {
   let running;
   function pause(reason) {
     running.abort();
@@ -116,7 +116,7 @@ export function openWatch({ prefix = '', part }, leaving) {
     const signal = AbortSignal.any([leaving, running.signal]);
     show(toggle, 'Pause');
     tell('muted', 'Connecting…');
-    const reason = await follow(prefix, part, signal);
+    const reason = await follow(prefix, part, values, signal);
     if (!signal.aborted) pause(reason);
   }
 
