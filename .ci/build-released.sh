@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Builds the last release from this repository's history, once, and prints the folder that holds it: artifacts/released.
 # A release never changes, so that folder links to a cache that all clones share: ~/.cache/dengine.
-#     .ci/build-released.sh                  VERSION/dengine with its libraries, and VERSION-database/database-node, which is tests/golden/database/node on them
+#     .ci/build-released.sh                  VERSION/dengine with its libraries, and VERSION-node/golden-node, which is tests/golden/node on them
 #     .ci/build-released.sh VERSION          only the first of these
 #     .ci/build-released.sh --bench VERSION  for benchmarks: VERSION-bench/dist/dengine, native if the current dist/dengine is, and its libraries
+#     .ci/build-released.sh --sqlite         for a benchmark: VERSION-sqlite/replicated-sqlite, the release's examples/sqlite
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
@@ -67,30 +68,37 @@ native_server_for_benchmarks() {
   publish transport/Server bench
 }
 
-database_node_sources=(tests/golden/database/{Meter,Notebook,Workload,node/Program}.cs)
+sqlite_example() {
+  check_out
+  publish examples/sqlite .
+}
 
-# The program has no deps.json, so a test can replace the release's libraries with the current ones.
-database_node() {
-  cp "${database_node_sources[@]}" "$work/sources"
-  cat >"$work/sources/database-node.csproj" <<XML
+node_sources=(tests/golden/{node/Program,database/{Meter,Notebook,Workload},ef-core/Ledger{,Workload},service/Library}.cs)
+
+golden_node() {
+  cp "${node_sources[@]}" "$work/sources"
+  cat >"$work/sources/golden-node.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk.Web">
   <PropertyGroup>
     <TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable><NuGetAudit>false</NuGetAudit>
-    <GenerateDependencyFile>false</GenerateDependencyFile><ServerGarbageCollection>false</ServerGarbageCollection>
+    <ServerGarbageCollection>false</ServerGarbageCollection>
     <InvariantGlobalization>true</InvariantGlobalization><UseCurrentRuntimeIdentifier>true</UseCurrentRuntimeIdentifier><SelfContained>false</SelfContained>
   </PropertyGroup>
   <ItemGroup>
-    <Reference Include="$folder/$version/DEngine.*.dll" Exclude="$folder/$version/DEngine.EntityFrameworkCore.dll" />
+    <Reference Include="$folder/$version/DEngine.*.dll" />
     <PackageReference Include="Microsoft.Data.Sqlite" Version="11.0.0" />
+    <PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="10.0.15" />
   </ItemGroup>
 </Project>
 XML
-  publish database-node.csproj .
+  publish golden-node.csproj .
 }
 
 require_last_release() { [ "$1" = "$version" ] || fail "Cannot build \"$1\": only the last release is built. Use $version."; }
 
-if [ "${1:-}" = --bench ]; then
+if [ "${1:-}" = --sqlite ]; then
+  provide "$version-sqlite" "$commit-sqlite" sqlite_example
+elif [ "${1:-}" = --bench ]; then
   require_last_release "${2:-}"
   if grep -sq '^yes ' dist/.server; then
     provide "$version-bench" "$commit-native" native_server_for_benchmarks
@@ -101,6 +109,6 @@ else
   require_last_release "${1:-$version}"
   provide "$version" "$commit" server_and_libraries
   # These sources come from the working tree, so their checksum is part of the name in the cache.
-  [ $# -gt 0 ] || provide "$version-database" "$commit-database-$(cat "${database_node_sources[@]}" | cksum | cut -d' ' -f1)" database_node
+  [ $# -gt 0 ] || provide "$version-node" "$commit-node-$(cat "${node_sources[@]}" | cksum | cut -d' ' -f1)" golden_node
 fi
 echo "$folder"

@@ -21,6 +21,13 @@ internal sealed class GoldenArchive : IDisposable
         kinds.SelectMany(kind => Directory.GetFiles(Folder(), $"*-{kind}{Suffix}"))
             .Select(path => Path.GetFileName(path)[..^Suffix.Length]).Order(StringComparer.Ordinal);
 
+    /// <summary>Returns the path of the program of a project in tests/golden, built in the same configuration as the tests.</summary>
+    public static string ProgramOf(string project)
+    {
+        var output = new DirectoryInfo(AppContext.BaseDirectory);
+        return Path.Combine(Folder(), project, "bin", output.Parent!.Name, output.Name, $"golden-{project}");
+    }
+
     public string PathOf(string name) => Path.Combine(_directory.FullName, name);
 
     public void Dispose() => _directory.Delete(recursive: true);

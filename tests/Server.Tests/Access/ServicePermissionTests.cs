@@ -1,7 +1,6 @@
 using DEngine.Server.CommandLine;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Processes;
-using DEngine.Server.Tests.Releases;
 
 namespace DEngine.Server.Tests.Access;
 
@@ -85,20 +84,6 @@ public sealed class ServicePermissionTests(SecuredNode node) : IClassFixture<Sec
 
         Assert.Equal(200, (await Send("/role/services/revoke", "{'role':'web','service':'seats','message':'Hold'}")).Status);
         Assert.Equal((200, """{"service_permissions":[]}"""), await Send("/role/services?role=web"));
-    }
-
-    [ReleasedTheory]
-    [InlineData("0.3.0")]
-    public async Task A_client_of_an_older_release_still_reads_a_role_with_service_permissions(string release)
-    {
-        string name = $"of-{release}";
-        await SecuredNode.AddUserAsync(Auth, name, new KeyPermission("old-key", KeyAccess.Read));
-        await Auth.GrantServicePermissionAsync(name, "seats", ServiceAccess.All);
-        using RealNode released = RealNode.Run(
-            ReleasedTheoryAttribute.ProgramOf(release), "user", "get", name, "--detail", "--user",
-            $"{name}:{SecuredNode.PasswordOf(name)}", "-e", node.Address, "--timeout", "60");
-        await released.UntilOutputContainsAsync("read key old-key");
-        Assert.Equal(0, await released.WaitForExitAsync());
     }
 
     private DEngineClient Connect(string user) => new(new DEngineClientOptions

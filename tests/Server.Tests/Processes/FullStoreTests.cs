@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
-using DEngine.Server.Tests.Releases;
 
 namespace DEngine.Server.Tests.Processes;
 
@@ -108,21 +107,6 @@ public sealed class FullStoreTests : IDisposable
 
         await PostExpectingSuccessAsync(cluster, "delete", new { prefix = "k" });
         await RealCluster.UntilAsync(async () => (await cluster.ViewOfAsync(1)).GetProperty("disk_free_bytes").GetInt64() > 50 << 20);
-    }
-
-    [ReleasedTheory(NeedsSmallDisk = true)]
-    [InlineData("0.3.0")]
-    public async Task A_volume_that_an_earlier_release_has_filled_gets_free_space_from_deletions(string release)
-    {
-        using RealCluster cluster = new(nodes: 1);
-        cluster.Start(1, new SmallDisk(cluster.MakeDataOf(1), megabytes: 48).AroundAfter(ReleasedTheoryAttribute.ProgramOf(release)));
-        await cluster.LeaderAsync();
-        int count = await FillAsync(cluster);
-        await cluster[1].SignalChildAsync("KILL");
-        await RealCluster.UntilAsync(async () => (await cluster.Run("cluster", "--json")).Out.Contains("disk_free_bytes", StringComparison.Ordinal));
-        await cluster.LeaderAsync();
-
-        await DeleteEverySecondKeyAndWriteAsync(cluster, count);
     }
 
     [Fact]

@@ -48,10 +48,6 @@ internal sealed class SmallDisk(string directory, int megabytes)
         }
     }
 
-    /// <summary>Returns a wrapper command that first runs another server binary with the same arguments, until that one is stopped.</summary>
-    public string[] AroundAfter(string program) =>
-        [.. Unshare, "sh", "-c", $"mount -t tmpfs -o size={megabytes}m tmpfs \"$0\" || exit 1; '{program}' \"$2\" \"$3\"; exec \"$@\"", directory];
-
     /// <summary>Fills the file system, except for the given number of bytes.</summary>
     public void Fill(RealNode node, long leftBytes)
     {

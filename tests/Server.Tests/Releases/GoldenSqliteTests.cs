@@ -6,14 +6,14 @@ using DEngine.Server.Tests.Processes;
 namespace DEngine.Server.Tests.Releases;
 
 /// <summary>
-/// The SQLite example of 0.6.0 had its own state machine. That program opens its data with today's libraries (tests/golden/README.md), and today's example
-/// imports the rows.
+/// The SQLite example of 0.6.0 had its own state machine. Its source code (tests/golden/sqlite) opens its data on today's libraries, and today's
+/// example imports the rows.
 /// </summary>
 public sealed class GoldenSqliteTests
 {
     private const string Release = "0.6.0-sqlite";
 
-    [ReleasedTheory]
+    [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task The_released_example_serves_its_rows_on_this_engine_and_the_current_example_imports_them(bool isFromBackup)
@@ -27,7 +27,7 @@ public sealed class GoldenSqliteTests
 
         JsonElement served = JsonElement.Parse(await File.ReadAllTextAsync(golden.PathOf("sqlite.json")));
         long lastOrder = served.GetProperty("last_order").GetInt64();
-        using (var old = new Instance(CopyWithCurrentLibraries(golden),
+        using (var old = new Instance(GoldenArchive.ProgramOf("sqlite"),
             golden.PathOf(isFromBackup ? "restored" : "sqlite"), "--scratch", golden.PathOf("scratch")))
         {
             await old.AssertServesAsync(served);
@@ -43,20 +43,6 @@ public sealed class GoldenSqliteTests
 
         // The newest order was canceled, so only the AUTOINCREMENT counter prevents its ID from being reused.
         Assert.Equal(lastOrder + 1, await current.PlaceAndCancelAsync());
-    }
-
-    /// <returns>The path of the program.</returns>
-    private static string CopyWithCurrentLibraries(GoldenArchive golden)
-    {
-        string copy = Directory.CreateDirectory(golden.PathOf("program")).FullName;
-        foreach (string released in Directory.GetFiles(Path.GetDirectoryName(ReleasedTheoryAttribute.ProgramOf(Release))!))
-        {
-            string name = Path.GetFileName(released), current = Path.Combine(AppContext.BaseDirectory, name);
-            bool isEngine = name.StartsWith("DEngine.", StringComparison.Ordinal) && name.EndsWith(".dll", StringComparison.Ordinal);
-            File.Copy(isEngine ? current : released, Path.Combine(copy, name));
-        }
-
-        return Path.Combine(copy, "replicated-sqlite");
     }
 
     /// <summary>A single-node cluster of either example.</summary>

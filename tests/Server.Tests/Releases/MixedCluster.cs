@@ -6,10 +6,9 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Releases;
 
-/// <summary>Three processes, each of a release or of the current binary, with a writer that continues through their restarts.</summary>
-/// <param name="release">The release's version, such as 0.2.0.</param>
+/// <summary>Three processes, each of the last release or of the current binary, with a writer that continues through their restarts.</summary>
 /// <param name="settings">More lines of every node's configuration.</param>
-internal sealed class MixedCluster(string release, string settings = "") : IDisposable
+internal sealed class MixedCluster(string settings = "") : IDisposable
 {
     /// <summary>The prefix of the writer's keys.</summary>
     public const string Prefix = "k";
@@ -28,7 +27,7 @@ internal sealed class MixedCluster(string release, string settings = "") : IDisp
 
     public RealCluster Nodes { get; } = new($"{RealCluster.Quick}\n{Snapshots}\n{settings}");
 
-    public void StartReleased(int node) => Nodes.StartOther(node, ReleasedTheoryAttribute.ProgramOf(release));
+    public void StartReleased(int node) => Nodes.StartOther(node, LastRelease.Server);
 
     /// <summary>Stops a node, which must not have exited by itself.</summary>
     public async Task StopAsync(int node)

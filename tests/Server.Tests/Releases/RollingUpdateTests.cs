@@ -6,65 +6,17 @@ using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Releases;
 
-/// <summary>The steps of docs/operating/upgrading.md, in a cluster that mixes a release with the current binary.</summary>
-/// <remarks>.ci/run picks the cases of the last release by its version. <c>make release-check</c> runs them all.</remarks>
-[Trait("Size", "Long")]
+/// <summary>The steps of docs/operating/upgrading.md, in a cluster that mixes the last release with the current binary.</summary>
 public sealed class RollingUpdateTests
 {
     private const string Password = "a password";
 
     private static readonly string Newest = $"{FeatureLevel.Newest}", InstallAdvice = $"Install DEngine {Newest}";
 
-    private static readonly Dictionary<string, string> Levels = new()
+    [ReleasedFact]
+    public async Task A_cluster_is_updated_under_writes_and_keeps_its_users_leases_locks_watches_and_history()
     {
-        ["0.1.0"] = "0.1",
-        ["0.2.0"] = "0.2",
-        ["0.3.0"] = "0.3",
-        ["0.4.0"] = "0.4",
-        ["0.5.0"] = "0.5",
-        ["0.6.0"] = "0.5",
-        ["0.7.0"] = "0.5",
-    };
-
-    /// <summary>The releases with a lower feature level. They include the last release as soon as the current code has a newer level.</summary>
-    public static TheoryData<string> ReleasesOfLowerLevel => [.. Levels.Keys.Where(release => Levels[release] != Newest)];
-
-    [ReleasedTheory]
-    [InlineData("0.1.0")]
-    public async Task A_cluster_without_history_is_updated_under_writes_and_gets_the_full_store_API_from_the_upgrade(string release)
-    {
-        using var cluster = new MixedCluster(release);
-        for (int node = 1; node <= 3; node++) cluster.StartReleased(node);
-        await cluster.Nodes.PutAsync("released", "old");
-        await cluster.UnderWritesAsync(async () =>
-        {
-            await UpdateAndGoBackAsync(cluster, Levels[release]);
-
-            // An entry that the released node cannot apply would make its state diverge.
-            await using DEngineClient first = cluster.Connect(1);
-            var rejection = await Assert.ThrowsAsync<InvalidRequestException>(() => first.PutAsync("early", "x", TimeSpan.FromHours(1)).AsTask());
-            Assert.Equal(ErrorCodes.UpgradeRequired, rejection.Code);
-
-            await UpgradeForGoodAsync(cluster, Levels[release]);
-        });
-
-        await using DEngineClient store = cluster.Connect(3);
-        TxnResult changed = await store.CommitAsync(Txn.If(Txn.Value("released").Is("old")).Then(Txn.Put("released", "new")));
-        Assert.True(changed.Succeeded);
-        Assert.Equal("old", (await store.GetAtAsync("released", changed.Revision - 1))?.ValueText);
-        await AssertKeyExpiresAsync(store, "session");
-    }
-
-    [ReleasedTheory]
-    [InlineData("0.2.0")]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
-    [InlineData("0.6.0")]
-    [InlineData("0.7.0")]
-    public async Task A_cluster_is_updated_under_writes_and_keeps_its_users_leases_locks_watches_and_history(string release)
-    {
-        using var cluster = new MixedCluster(release, "[auth]\ntoken_ttl_secs = 3600");
+        using var cluster = new MixedCluster("[auth]\ntoken_ttl_secs = 3600");
         for (int node = 1; node <= 3; node++) cluster.StartReleased(node);
         await cluster.Nodes.PutAsync("secret", "s");
         await using (DEngineClient anyone = cluster.Connect()) await RequireAuthenticationAsync(anyone.Auth);
@@ -81,7 +33,7 @@ public sealed class RollingUpdateTests
 
         await cluster.UnderWritesAsync(async () =>
         {
-            await UpdateAndGoBackAsync(cluster, Levels[release]);
+            await UpdateAndGoBackAsync(cluster);
 
             // A leader on the current binary writes these entries, and the released node applies them.
             await root.Auth.AddUserAsync("late", Password);
@@ -89,7 +41,7 @@ public sealed class RollingUpdateTests
             await AssertKeyExpiresAsync(worker, "jobs/mixed");
             await AssertEveryNodeKnowsAsync();
 
-            await UpgradeForGoodAsync(cluster, Levels[release]);
+            await UpgradeForGoodAsync(cluster);
         });
 
         await AssertEveryNodeKnowsAsync();
@@ -119,17 +71,16 @@ public sealed class RollingUpdateTests
         }
     }
 
-    [ReleasedTheory]
-    [MemberData(nameof(ReleasesOfLowerLevel))]
-    public async Task The_released_binary_neither_restores_a_backup_of_a_new_cluster_nor_joins_it(string release)
+    [ReleasedFact]
+    public async Task The_released_binary_neither_restores_a_backup_of_a_new_cluster_nor_joins_it()
     {
-        using var cluster = new MixedCluster(release);
+        using var cluster = new MixedCluster();
         RealCluster nodes = cluster.Nodes;
         for (int node = 1; node <= 3; node++) nodes.Start(node);
         await nodes.PutAsync("first", "1");
         string backup = nodes.DataOf(1) + ".backup";
         await cluster.RunAsync("snapshot", "save", backup);
-        using RealNode restore = RealNode.Run(ReleasedTheoryAttribute.ProgramOf(release), "snapshot", "restore", backup, "--data-dir", nodes.DataOf(9));
+        using RealNode restore = RealNode.Run(LastRelease.Server, "snapshot", "restore", backup, "--data-dir", nodes.DataOf(9));
         await restore.UntilOutputContainsAsync(InstallAdvice);
         Assert.NotEqual(0, await restore.WaitForExitAsync());
 
@@ -147,16 +98,11 @@ public sealed class RollingUpdateTests
         await cluster.UntilReadyAsync(3);
     }
 
-    [ReleasedTheory]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
-    [InlineData("0.6.0")]
-    [InlineData("0.7.0")]
-    public async Task The_released_binary_restores_a_backup_of_an_updated_node_until_the_upgrade(string release)
+    [ReleasedFact]
+    public async Task The_released_binary_restores_a_backup_of_an_updated_node_until_the_upgrade()
     {
         using RealCluster source = new(nodes: 1), restored = new(nodes: 1);
-        string program = ReleasedTheoryAttribute.ProgramOf(release), backup = source.DataOf(1) + ".backup";
+        string program = LastRelease.Server, backup = source.DataOf(1) + ".backup";
         source.StartOther(1, program);
         await source.PutAsync("first", "1");
         Assert.Equal(0, await source[1].TerminateAsync());
@@ -174,35 +120,27 @@ public sealed class RollingUpdateTests
     /// Updates all nodes, and rolls node 3 back to the release. Then the release and the current binary each lead once. Finally checks that
     /// <c>upgrade</c> leaves the feature level as it is while node 3 runs the release.
     /// </summary>
-    private static async Task UpdateAndGoBackAsync(MixedCluster cluster, string level)
+    private static async Task UpdateAndGoBackAsync(MixedCluster cluster)
     {
         for (int node = 1; node <= 3; node++) await cluster.RestartAsync(node, isReleased: false);
         await cluster.RestartAsync(3, isReleased: true);
         await cluster.RunAsync("transfer", "3");
         await cluster.RestartAsync(2, isReleased: false);
         await cluster.RunAsync("transfer", "1");
-        Session response = await cluster.UntilPrintsAsync($"feature level {level}", "upgrade");
-        Assert.Equal(level == Newest ? 0 : 1, response.ExitCode);
-        if (level == Newest) return;
+        Session response = await cluster.UntilPrintsAsync($"feature level {LastRelease.Level}", "upgrade");
+        Assert.Equal(1, response.ExitCode);
         Assert.Contains("node 3 runs an older version", response.Error, StringComparison.Ordinal);
         await RealCluster.UntilAsync(
             () => Task.FromResult(cluster.Nodes.HasLogged(1, "node 3 runs a release") || cluster.Nodes.HasLogged(2, "node 3 runs a release")));
     }
 
-    /// <summary>Updates node 3 again and upgrades. A release of a lower level then rejects that node's directory, and leaves it unchanged.</summary>
-    /// <remarks>The node can still roll back to a release of the current level.</remarks>
-    private static async Task UpgradeForGoodAsync(MixedCluster cluster, string level)
+    /// <summary>Updates node 3 again and upgrades. The release then rejects that node's directory, and leaves it unchanged.</summary>
+    private static async Task UpgradeForGoodAsync(MixedCluster cluster)
     {
         await cluster.RestartAsync(3, isReleased: false);
-        Assert.Equal(level, await cluster.LevelAtAsync(3));
+        Assert.Equal(LastRelease.Level, await cluster.LevelAtAsync(3));
         Assert.Contains($"feature level {Newest}", await cluster.RunAsync("upgrade"), StringComparison.Ordinal);
         await RealCluster.UntilAsync(async () => await cluster.LevelAtAsync(3) == Newest);
-        if (level == Newest)
-        {
-            await cluster.RestartAsync(3, isReleased: true);
-            await cluster.RestartAsync(3, isReleased: false);
-            return;
-        }
 
         await cluster.StopAsync(3);
         string[] data = HashDataFiles(cluster.Nodes.DataOf(3));

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using System.Runtime.Loader;
 
 namespace DEngine.Server.Tests.S3;
 
@@ -23,8 +22,6 @@ internal static class AwsEnvironment
     [ModuleInitializer]
     public static void Isolate()
     {
-        // OlderLibraryBatchTests loads a second copy of this assembly, which must not reset the variables while other tests run.
-        if (AssemblyLoadContext.GetLoadContext(typeof(AwsEnvironment).Assembly)?.Name == nameof(Releases.OlderLibraryBatchTests)) return;
         Closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         foreach (string name in Environment.GetEnvironmentVariables().Keys.Cast<string>()
             .Where(static name => name.StartsWith("AWS_", StringComparison.Ordinal)))

@@ -5,6 +5,7 @@ using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Etcd.Support;
 using DEngine.Server.Tests.Kubernetes.Support;
 using DEngine.Server.Tests.Limits;
+using DEngine.Server.Tests.Releases;
 using Xunit.Abstractions;
 
 namespace DEngine.Server.Tests.Kubernetes.Chart;
@@ -157,7 +158,7 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
     public async Task A_cluster_goes_back_to_the_earlier_release_pod_by_pod_or_from_a_backup_file()
     {
         await using Installation release = await Installation.CreateAsync(plane, "back");
-        string[] earlier = ["--set", "image=dengine:0.4.0,toolsImage=dengine:0.9.0,settings.cluster.replace_empty_after_secs=null"];
+        string[] earlier = ["--set", $"image=dengine:{LastRelease.Version}"];
         await release.HelmAsync("install", earlier);
         using Writer writer = await release.ConnectAsync();
         await release.HelmAsync("upgrade", "--reset-values");
@@ -209,30 +210,6 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await writer.AssertNothingIsLostAsync();
     }
 
-    [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare")]
-    public async Task A_cluster_of_the_earlier_template_moves_to_the_chart_while_it_serves()
-    {
-        await using Installation release = await Installation.CreateAsync(plane, "earlier");
-        Assert.Equal(0, (await Session.Run(["certs", "init", release.Directory, "dengine", .. Pods.Select(pod => $"{pod}.dengine-peers")])).ExitCode);
-        await CreateSecretAsync(release, "dengine-tls", "ca.pem", "node.pem", "node-key.pem", "client.pem", "client-key.pem");
-        string template = await File.ReadAllTextAsync(Helm.PathOf("tests", "Server.Tests", "Kubernetes", "Chart", "template-0.4.0.yaml"));
-        await release.ApplyAsync(Regex.Replace(template, "[89]081", port => $"{release.Ports[port.Value == "9081" ? 0 : 1]}"));
-
-        using Writer writer = new($"https://dengine:{release.Ports[0]}", release.Kubelet, release.Directory);
-        await release.UntilAllVoteAsync(writer);
-        await using Repeater writing = writer.Start();
-        await writing.WaitForSuccessesAsync(10);
-
-        await OrphanPodsAsync(release);
-        await release.HelmAsync("install", "--take-ownership", "--set", "shortNames=true,tls.secret=dengine-tls");
-
-        Assert.Equal(Pods.Select(pod => (pod, 2)), release.Kubelet.Stops.Order());
-        await writing.WaitForSuccessesAsync(10);
-        await writing.StopAsync();
-        output.WriteLine($"{writing}");
-        await writer.AssertNothingIsLostAsync();
-    }
-
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, "unshare", "git")]
     public async Task A_release_of_the_earlier_chart_keeps_its_values_its_CA_and_its_data_through_upgrades()
     {
@@ -244,15 +221,14 @@ public sealed class ChartTests(ChartControlPlane plane, ITestOutputHelper output
         await writing.WaitForSuccessesAsync(10);
         JsonNode certificates = await CertificatesAsync(release);
 
-        // These are the earlier chart's defaults: they lack every later value, and name the image of 0.5.0.
+        // These are the earlier chart's defaults: they lack every later value, and name the image of the last release.
         release.Chart = Helm.Chart;
         await release.HelmAsync("upgrade", "--reuse-values");
-        Assert.Equal(Pods.Select(pod => (pod, 2)), release.Kubelet.Stops.Order());
         await release.AssertRejectedAsync("Set fullnameOverride=dengine", "upgrade", "--set", "fullnameOverride=store");
 
         await OrphanPodsAsync(release);
         await release.HelmAsync("upgrade", "--reset-then-reuse-values", "--set", "storage.size=20Gi,image=dengine:0.9.0");
-        Assert.Equal([2, 2, 2, 2, 2, 2], release.Kubelet.Stops.Select(stop => stop.OthersReady));
+        Assert.Equal(Pods.Select(pod => (pod, 2)), release.Kubelet.Stops.Distinct().Order());
         JsonNode claim = (await Api.GetAsync(SetOf(release)))["spec"]!["volumeClaimTemplates"]![0]!;
         Assert.Equal("20Gi", (string?)claim["spec"]!["resources"]!["requests"]!["storage"]);
 

@@ -75,10 +75,10 @@ internal sealed partial class Containers(ControlPlane plane, string space) : IDi
 
     public void Dispose() => _directory.Dispose();
 
-    /// <summary>An image tagged with a release runs that release, if it has been built. Any other image runs the current binary.</summary>
+    /// <summary>An image tagged with the last release runs that release, if it has been built. Any other image runs the current binary.</summary>
     private static string ProgramOf(JsonNode container) =>
-        ReleasedTheoryAttribute.ProgramOf(((string)container["image"]!).Split(':')[^1]) is var released && File.Exists(released)
-            ? released
+        LastRelease.IsBuilt && ((string)container["image"]!).EndsWith($":{LastRelease.Version}", StringComparison.Ordinal)
+            ? LastRelease.Server
             : RealNode.Executable;
 
     private static void Write(string path, string? text)

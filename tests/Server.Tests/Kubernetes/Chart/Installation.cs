@@ -4,6 +4,7 @@ using DEngine.Server.Tests.CommandLine;
 using DEngine.Server.Tests.Etcd.Admin;
 using DEngine.Server.Tests.Etcd.Support;
 using DEngine.Server.Tests.Kubernetes.Support;
+using DEngine.Server.Tests.Releases;
 
 namespace DEngine.Server.Tests.Kubernetes.Chart;
 
@@ -70,11 +71,12 @@ internal sealed class Installation : IAsyncDisposable
         await AssertSucceedsAsync(kubectl);
     }
 
-    /// <summary>Uses the chart as it was released in 0.5.0.</summary>
+    /// <summary>Uses the chart of the last release.</summary>
     public async Task UseEarlierChartAsync()
     {
-        Chart = Path.Combine(Directory, "dengine-0.5.0.tgz");
-        using Tool git = new("git", ["-C", Helm.PathOf(), "archive", "--prefix=dengine/", "--output", Chart, "0f1bc479:examples/deployment/chart"]);
+        Chart = Path.Combine(Directory, $"dengine-{LastRelease.Version}.tgz");
+        using Tool git = new(
+            "git", ["-C", Helm.PathOf(), "archive", "--prefix=dengine/", "--output", Chart, $"{LastRelease.Commit}:examples/deployment/chart"]);
         await AssertSucceedsAsync(git);
     }
 

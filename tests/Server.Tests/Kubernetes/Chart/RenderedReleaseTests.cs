@@ -56,54 +56,6 @@ public sealed class RenderedReleaseTests(ChartControlPlane plane) : IClassFixtur
         await DeleteFailedJobsAsync(release);
     }
 
-    [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, Installation.Kubectl, "unshare", "git")]
-    public async Task A_release_that_the_earlier_chart_rendered_keeps_its_certificates_when_it_is_pruned()
-    {
-        await using Installation release = await Installation.CreateAsync(plane, "inherited");
-        await release.UseEarlierChartAsync();
-        await ApplyAndPruneAsync(release, await release.RenderAsync());
-        await UntilJobsSucceedAsync(release, RolloutJob);
-        using Writer writer = await release.ConnectAsync();
-        await writer.PutAsync();
-        string[] before = await CertificatesAsync(release);
-
-        // Argo CD completes the PreSync hooks before it prunes, and skips objects that have Prune=false in the cluster.
-        release.Chart = Helm.Chart;
-        string manifest = await release.RenderAsync("--set", "image=dengine:0.5.0");
-        await DeleteJobsAsync(release);
-        await ApplyAsync(release, string.Join("---\n", manifest.Split("---\n").Where(item => item.Contains("hook: PreSync", StringComparison.Ordinal))));
-        await UntilJobsSucceedAsync(release, CertificateJob);
-        foreach (string name in new[] { Authority, Node })
-            Assert.Equal("Prune=false", (string?)(await SecretAsync(release, name))["metadata"]!["annotations"]!["argocd.argoproj.io/sync-options"]);
-        await ApplyAndPruneAsync(release, manifest);
-        await UntilJobsSucceedAsync(release, RolloutJob);
-        Assert.Equal(before, await CertificatesAsync(release));
-        await writer.AssertNothingIsLostAsync();
-
-        await DeleteJobsAsync(release);
-        await ApplyAsync(release, await release.RenderAsync([.. OnlyTheJob, "--set", "tls.hosts={store.example.test}"]));
-        await UntilJobsSucceedAsync(release, CertificateJob);
-        Assert.Equal(before[0], (await CertificatesAsync(release))[0]);
-        await AssertNodeCertificateAsync(release, "store.example.test");
-    }
-
-    [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, Installation.Kubectl, "unshare", "git")]
-    public async Task The_upgrade_guides_command_protects_the_earlier_charts_Secrets_from_a_prune_that_precedes_the_Job()
-    {
-        await using Installation release = await Installation.CreateAsync(plane, "annotated");
-        await release.UseEarlierChartAsync();
-        await ApplyAsync(release, await release.RenderAsync("--show-only", "templates/certificates.yaml"));
-        string[] before = await CertificatesAsync(release);
-
-        string[] guide = await File.ReadAllLinesAsync(Helm.PathOf("docs", "operating", "upgrading.md"));
-        await release.KubectlAsync("", guide.Single(line => line.StartsWith("    kubectl annotate", StringComparison.Ordinal)).Trim().Split(' ')[1..]);
-        release.Chart = Helm.Chart;
-        await ApplyAndPruneAsync(release, await release.RenderAsync(OnlyTheJob));
-        await UntilJobsSucceedAsync(release, CertificateJob);
-
-        Assert.Equal(before, await CertificatesAsync(release));
-    }
-
     [FactWith(ApiServer.Program, ControllerManager.Program, Helm.Program, Installation.Kubectl, "unshare")]
     public async Task Concurrent_Jobs_create_one_CA()
     {
