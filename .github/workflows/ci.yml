@@ -34,13 +34,13 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          # The releases are built from the history.
+          # The last release is built from the history.
           fetch-depth: 0
       - uses: actions/setup-dotnet@v5
         id: sdk
         with:
           global-json-file: global.json
-      # A release never changes, so it is built only when the list of releases or the SDK changes.
+      # A release never changes, so it is built only when the script or the SDK changes.
       - uses: actions/cache@v5
         if: matrix.stages == 'remainder' || contains(matrix.stages, 'released')
         with:

@@ -1,9 +1,6 @@
-// An application of release 0.2.0. It uses the whole store, embedded and at a server. See test-released-binary.sh.
+// A client that test-released.sh compiles against the last release, and runs against the current server. It prints the version of its library.
 using DEngine;
 using static DEngine.Txn;
-
-// The directory stays from the run on the released libraries to the run on today's.
-await using (EmbeddedEngine engine = await EmbeddedEngine.StartInDirectoryAsync("data")) await UseAsync(engine.Client);
 
 await using DEngineClient client = DEngineClient.Connect(args[0]);
 await UseAsync(client);
@@ -15,7 +12,7 @@ await using var root = new DEngineClient(new DEngineClientOptions { Endpoints = 
 await UseAsync(root);
 try
 {
-    await client.PutAsync("a", "without a login");
+    await client.PutAsync("a", "without credentials");
 }
 catch (UnauthenticatedException)
 {
@@ -42,6 +39,16 @@ static async Task UseAsync(IKeyValueClient store)
     string[] events = await store.WatchAsync(KeyRange.Prefix(prefix), new KeyWatchOptions { FromRevision = stocked }).SelectMany(batch => batch.Events)
         .Select(change => $"{change.Type} {change.Entry.KeyText[prefix.Length..]}").Take(6).ToArrayAsync();
     Expect("Put stock, Put stock, Put leased, Delete leased, Put offer, Delete offer", string.Join(", ", events));
+
+    await using (KeyView<int> view = await store.OpenJsonViewAsync<int>(prefix + "counters/"))
+    {
+        long counted = await store.PutJsonAsync(prefix + "counters/visits", 1, CancellationToken.None);
+        Expect(1, (await view.WaitForAsync(counted))["visits"]);
+        Expect(2, await store.UpdateJsonAsync<int>(prefix + "counters/visits", visits => visits + 1));
+    }
+
+    using (RevertPlan plan = await store.PlanRevertAsync(KeyRange.Key(stock), stocked)) await plan.ApplyAsync();
+    Expect("3", (await store.GetAsync(stock))?.ValueText);
 
     await using KeyLock held = await store.LockAsync(prefix + "lock", new KeyLockOptions { TimeToLive = TimeSpan.FromMinutes(1) });
     Expect(null, await store.TryLockAsync(prefix + "lock"));
