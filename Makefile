@@ -2,6 +2,7 @@
 
 CONFIGURATION := Release
 EXAMPLE := examples/three-nodes-standalone
+LAST_RELEASE := 0.8.0
 SEEDS ?= 1-1000
 PROPERTY_SEEDS ?= 360
 FLIPS ?= 1-5000
@@ -125,7 +126,7 @@ bench: server ## load on three servers and on three embedded engines; then puts 
 beside_release = $(if $(2),releases=$$(.ci/build-released.sh --bench $(2)) &&) \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- $(1) dist/dengine artifacts/bench $(if $(2),--release "$$releases/$(2)-bench")
 
-bench-etcd: server ## three nodes compared with etcd, in interleaved runs: artifacts/bench/ratios.json and a page with plots; RELEASE=0.7.0 also compares with that release
+bench-etcd: server ## three nodes compared with etcd, in interleaved runs: artifacts/bench/ratios.json and a page with plots; RELEASE=0.8.0 also compares with that release
 	@$(call beside_release,etcd,$(RELEASE)) $(ETCD_BENCH)
 
 bench-distance: server ## three nodes 10 ms apart compared with etcd, and a client 70 ms away; three minutes; DISTANCE="--cases follower"
@@ -135,47 +136,47 @@ bench-distance: server ## three nodes 10 ms apart compared with etcd, and a clie
 library_bench = $(if $(1),releases=$$(.ci/build-released.sh $(1)) &&) \
 	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- library artifacts/bench $(if $(1),--release "$$releases/$(1)")
 
-bench-library: ## a custom state machine compared with dotNext, on loopback and 10 ms apart; RELEASE=0.7.0 also compares with that release; LIBRARY_BENCH="--cases 2000"
+bench-library: ## a custom state machine compared with dotNext, on loopback and 10 ms apart; RELEASE=0.8.0 also compares with that release; LIBRARY_BENCH="--cases 2000"
 	@$(call library_bench,$(RELEASE)) $(LIBRARY_BENCH)
 
-bench-check: bench-check-store bench-check-library ## fails if a figure is worse than that of RELEASE=0.7.0 by more than 5% plus the noise
+bench-check: bench-check-store bench-check-library ## fails if a figure is worse than that of the last release by more than 5% plus the noise
 
 bench-check-store: server ## only the cases of bench-etcd in that check
-	@$(call beside_release,etcd,$(or $(RELEASE),0.7.0)) --cases check --etcd none --window 0.9 --warm-up 7 $(ETCD_BENCH)
+	@$(call beside_release,etcd,$(LAST_RELEASE)) --cases check --etcd none --window 0.9 --warm-up 7 $(ETCD_BENCH)
 
 bench-check-library: ## only the cases of bench-library in that check
-	@$(call library_bench,$(or $(RELEASE),0.7.0)) --cases check --systems today,release,twin $(LIBRARY_BENCH)
+	@$(call library_bench,$(LAST_RELEASE)) --cases check --systems today,release,twin $(LIBRARY_BENCH)
 
-bench-services: ## a service's commands compared with puts, 100,000 timers, and a JsonStateMachine compared with RELEASE=0.7.0; four minutes
-	@releases=$$(.ci/build-released.sh $(or $(RELEASE),0.7.0)) && \
-	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(or $(RELEASE),0.7.0)"
+bench-services: ## a service's commands compared with puts, 100,000 timers, and a JsonStateMachine compared with the last release; four minutes
+	@releases=$$(.ci/build-released.sh $(LAST_RELEASE)) && \
+	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- services "$$releases/$(LAST_RELEASE)"
 
 bench-sqlite: bench-sqlite-rates bench-sqlite-large ## replicated SQLite: both of the following
 
 DQLITE_SOURCE := $(wildcard /usr/share/gocode/src/github.com/canonical/go-dqlite)
 
-bench-sqlite-rates: ## lookups and inserts, also through EF Core, compared with plain SQLite, and with dqlite if it is installed; RELEASE=0.7.0 also compares with that release
+bench-sqlite-rates: ## lookups and inserts, also through EF Core, compared with plain SQLite, and with dqlite if it is installed; RELEASE=0.8.0 also compares with that release
 	@$(if $(DQLITE_SOURCE),GO111MODULE=off GOPATH=/usr/share/gocode CGO_LDFLAGS_ALLOW='-Wl$(COMMA)-z$(COMMA)now' \
 		go build -tags libsqlite3 -o artifacts/bench/dqlite-node bench/Library/Nodes/dqlite.go)
 	@$(call library_bench,$(RELEASE)) --cases sqlite,ef $(if $(DQLITE_SOURCE),--dqlite artifacts/bench/dqlite-node) $(LIBRARY_BENCH)
 
-bench-sqlite-large: ## examples/sqlite with 1 GB of rows in heaps of 512 MiB, compared with that of 0.6.0: bytes written, restart, insert rate and CPU; 30 GB of disk; SQLITE_MB=1000
+bench-sqlite-large: ## examples/sqlite with 1 GB of rows in heaps of 512 MiB, compared with that of the last release: bytes written, restart, insert rate and CPU; 30 GB of disk; SQLITE_MB=1000
 	@dotnet build examples/sqlite -c $(CONFIGURATION) --nologo -v quiet -p:RunAnalyzers=false >/dev/null
 	@releases=$$(.ci/build-released.sh --sqlite) && dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- \
-		sqlite examples/sqlite/bin/$(CONFIGURATION)/net10.0/replicated-sqlite "$$releases/0.6.0-sqlite/replicated-sqlite" $(or $(SQLITE_MB),1000)
+		sqlite examples/sqlite/bin/$(CONFIGURATION)/net10.0/replicated-sqlite "$$releases/$(LAST_RELEASE)-sqlite/replicated-sqlite" $(or $(SQLITE_MB),1000)
 
 bench-calls: ## a service's external calls: their rate, and the idle cost of 100,000 pending ones; three minutes
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- calls
 
-bench-archive: server ## a restore from a distant S3 compared with 0.4.0, listings, and puts with an unencrypted and an encrypted archive; 6 GB of disk; ARCHIVE_BENCH="--release-hours 24"
-	@releases=$$(.ci/build-released.sh 0.4.0) && \
-	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- archive dist/dengine --release "$$releases/0.4.0" $(ARCHIVE_BENCH)
+bench-archive: server ## a restore from a distant S3 compared with the last release, listings, and puts with an unencrypted and an encrypted archive; 6 GB of disk; ARCHIVE_BENCH="--hours 6"
+	@releases=$$(.ci/build-released.sh $(LAST_RELEASE)) && \
+	dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- archive dist/dengine --release "$$releases/$(LAST_RELEASE)" $(ARCHIVE_BENCH)
 	@work=$$(mktemp -d) && trap 'rm -rf "$$work"' EXIT && mkdir "$$work/clear" "$$work/encrypted" && dist/dengine backup key "$$work/key" >/dev/null && \
 	$(call beside_release,etcd,) --etcd none --cases memfirst-put-100,diskfirst-put-100,native-put-100 --with "archive=,backup.to=$$work/clear" \
 		--with "encrypted=,backup.to=$$work/encrypted,backup.encryption_key_path=$$work/key" $(ETCD_BENCH) && \
 	dotnet run --project bench -c $(CONFIGURATION) --no-build -- replay "$$work/clear"
 
-bench-large: server ## 1 GB on one node compared with etcd: memory, disk and startup time; RELEASE=0.7.0; LARGE="--data-mb 4000 --heap-mib 384" or "--cluster"
+bench-large: server ## 1 GB on one node compared with etcd: memory, disk and startup time; RELEASE=0.8.0; LARGE="--data-mb 4000 --heap-mib 384" or "--cluster"
 	@$(call beside_release,large,$(RELEASE)) $(LARGE)
 
 bench-flat: server ## puts at full speed over 20,000 keys; fails if the memory or disk usage of a node grows; FLAT_SECONDS=600
@@ -192,17 +193,18 @@ perf-cluster: ## records three nodes under load: artifacts/profiles/*.speedscope
 
 console-cluster: ## loop lag, queues, thread pool and GC of the three nodes; starts them if needed
 tokio-console-cluster: console-cluster
-start-cluster: ## three nodes in the foreground; Ctrl+C stops all three; STORAGE=faster TLS=1
+start-cluster: ## three nodes with the default settings in the foreground; Ctrl+C stops all three; STORAGE=faster TLS=1
 start-node1 start-node2 start-node3: ## one node in the foreground
 join-node4 join-node5: ## one more node in the foreground, which joins as a learner
 promote: ## nodes 4 and 5 become voters
-clean-log-db: ## removes the example's logs and data
+clean-log-db: ## removes that cluster's logs and data
 
 start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote console-cluster clean-log-db:
 	@$(MAKE) --no-print-directory -C $(EXAMPLE) $@
 
-clean: ## removes build output, and the example's logs and data
-	@if [ -f $(EXAMPLE)/Makefile ]; then $(MAKE) --no-print-directory -C $(EXAMPLE) clean-log-db; fi
+clean: ## removes build output, and the examples' logs and data
+	@$(MAKE) --no-print-directory -C $(EXAMPLE) clean-log-db
+	@$(MAKE) --no-print-directory -C examples/three-nodes-standalone clean-log-db
 	@$(MAKE) --no-print-directory -C examples/single-node-expansion clean-log-db
 	@$(MAKE) --no-print-directory -C examples/three-nodes-embedded clean-log-db
 	rm -rf dist artifacts examples/web-farm/db examples/sqlite/db examples/box-office/db examples/box-office/bank examples/box-office/mail

@@ -97,8 +97,8 @@ switch (args)
                                           and a JsonStateMachine compared with the release's
             sqlite EXAMPLE RELEASED_EXAMPLE MEGABYTES
                                           examples/sqlite compared with a release's, in heaps of 512 MiB: bytes written, restart, insert rate, CPU and catch-up
-            archive EXECUTABLE [--release DIRECTORY] [--hours N] [--release-hours N] [--days N]
-                                          a restore of 24 hours of one put per second from a distant S3, compared with 1 hour on 0.4.0; listings after 7 days
+            archive EXECUTABLE [--release DIRECTORY] [--hours N] [--days N]
+                                          a restore of 24 hours of one put per second from a distant S3, compared with a release; listings after 7 days
             tenants EXECUTABLE [CONNECTIONS]
                                           a quiet tenant during a flood of requests, leases and 2,000 connections;
                                           fails if its p99 more than triples despite quotas

@@ -8,21 +8,19 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Bench.Archives;
 
 /// <summary>
-/// Measures the cost of an S3 archive at one put per second: the restore time compared with release 0.4.0, and the number of the leader's listing calls.
+/// Measures the cost of an S3 archive at one put per second: the restore time compared with the last release, and the number of the leader's listing calls.
 /// </summary>
 /// <param name="Program">The path of the current executable.</param>
 internal sealed record ArchiveCommand(string Program)
 {
+    private static readonly FeatureLevel ReleaseLevel = FeatureLevel.Sixth;
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(25), Day = TimeSpan.FromDays(1);
 
-    /// <summary>The executable of release 0.4.0, or null to skip the comparison.</summary>
+    /// <summary>The executable of the last release, or null to skip the comparison.</summary>
     private string? Release { get; init; }
 
     /// <summary>The duration of the writes that a restore replays.</summary>
     private TimeSpan Span { get; init; } = Day;
-
-    /// <summary>The duration of the writes that the release replays. If it is shorter than <see cref="Span"/>, the release's time is extrapolated.</summary>
-    private TimeSpan ReleaseSpan { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>The duration of the writes before the day whose listings are counted, or zero to skip counting them.</summary>
     private TimeSpan Age { get; init; } = 7 * Day;
@@ -81,9 +79,8 @@ internal sealed record ArchiveCommand(string Program)
     {
         ["--release", string directory] => this with { Release = Build.Parse(directory).Server },
         ["--hours", string value] => this with { Span = TimeSpan.FromHours(EtcdOptions.Number(pair[0], value, 0.01, 240)) },
-        ["--release-hours", string value] => this with { ReleaseSpan = TimeSpan.FromHours(EtcdOptions.Number(pair[0], value, 0.01, 240)) },
         ["--days", string value] => this with { Age = EtcdOptions.Number(pair[0], value, 0.0, 30) * Day },
-        _ => throw new ArgumentException($"\"{string.Join(' ', pair)}\" is not one of --release DIRECTORY, --hours N, --release-hours N and --days N."),
+        _ => throw new ArgumentException($"\"{string.Join(' ', pair)}\" is not one of --release DIRECTORY, --hours N and --days N."),
     };
 
     private async Task CompareRestoresAsync(CancellationToken cancellationToken)
@@ -92,21 +89,14 @@ internal sealed record ArchiveCommand(string Program)
         double? reference = null;
         if (Release is not null)
         {
-            Restore measured = await RestoreAsync(Release, FeatureLevel.Fourth, ReleaseSpan < Span ? ReleaseSpan : Span, cancellationToken);
+            Restore measured = await RestoreAsync(Release, ReleaseLevel, Span, cancellationToken);
             reference = measured.Seconds;
-            rows.Add(measured.ToRow("0.4.0, its own format", reference: null));
-            if (measured.Span < Span)
-            {
-                // The release downloads files one at a time, so its time, beyond that for an archive without writes, is proportional to the number of files.
-                double start = (await RestoreAsync(Release, FeatureLevel.Fourth, TimeSpan.Zero, cancellationToken)).Seconds;
-                reference = start + ((measured.Seconds - start) * (Span / measured.Span));
-                rows.Add(["0.4.0, extrapolated and not measured", $"{Span.TotalHours:0.##}", "", "", "", $"{reference:0.0}", ""]);
-            }
+            rows.Add(measured.ToRow("the release", reference: null));
         }
 
-        rows.Add((await RestoreAsync(Program, FeatureLevel.Fourth, Span, cancellationToken)).ToRow("current build, the format of 0.4.0", reference));
-        rows.Add((await RestoreAsync(Program, FeatureLevel.Newest, Span, cancellationToken)).ToRow("current build, its own format", reference));
-        MarkdownTable.Write(["restored by", "hours", "files", "KiB", "calls", "seconds", "over 0.4.0's"], rows, textColumns: 1);
+        rows.Add((await RestoreAsync(Program, FeatureLevel.Fourth, Span, cancellationToken)).ToRow("current build, unmerged files", reference));
+        rows.Add((await RestoreAsync(Program, FeatureLevel.Newest, Span, cancellationToken)).ToRow("current build", reference));
+        MarkdownTable.Write(["restored by", "hours", "files", "KiB", "calls", "seconds", "over the release's"], rows, textColumns: 1);
         Console.WriteLine();
     }
 

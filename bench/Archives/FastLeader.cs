@@ -36,7 +36,7 @@ internal sealed class FastLeader : INetwork, IPersistence, ISnapshotPort, IReply
 
     /// <param name="archive">The archive to write to. The caller keeps ownership of it.</param>
     /// <param name="options">The archive options.</param>
-    /// <param name="level">The cluster's feature level. At level 0.4, the archive has the format of release 0.4.0.</param>
+    /// <param name="level">The cluster's feature level. At level 0.4, the leader does not merge files.</param>
     public FastLeader(IArchive archive, ArchiveOptions options, FeatureLevel level)
     {
         _archive = archive;

@@ -78,7 +78,7 @@ internal sealed class LibraryCluster : IDisposable
     /// <summary>Runs a load, and returns as soon as its last command is acknowledged.</summary>
     public async Task<TurnResult> LoadAsync(LibraryCase line, double seconds, bool isWarmUp, CancellationToken cancellationToken)
     {
-        var load = new LoadTurn(line.InFlight, System == LibrarySystem.Today ? line.BatchSize : 1, seconds, line.Sql, isWarmUp);
+        var load = new LoadTurn(line.InFlight, line.BatchSize, seconds, line.Sql, isWarmUp);
         TurnResult turn = (await AskAsync(line.IsAtFollower ? 1 : 0, new NodeRequest(Load: load), cancellationToken)).Turn!;
         if (line.Sql is SqlOperation.None or SqlOperation.Insert) _acknowledged += turn.Commands;
         return turn;

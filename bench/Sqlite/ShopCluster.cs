@@ -38,8 +38,7 @@ internal sealed class ShopCluster(string executable, CancellationToken stop) : I
             Path.Combine(Folder, $"{node}.toml"),
             $"[cluster]\nnode_id = {node}\nlisten_address = \"127.0.0.1:{_ports[node + 2]}\"\ndb_root_dir = \"db\"\ninitial_cluster = [{members}]\n");
 
-        // Only the example of 0.6.0 reads --scratch.
-        string[] arguments = ["--urls", WebOf(node, "").ToString(), "--config", $"{node}.toml", "--scratch", $"scratch-{node}"];
+        string[] arguments = ["--urls", WebOf(node, "").ToString(), "--config", $"{node}.toml"];
         var start = new ProcessStartInfo("sh", ["-c", $"exec \"$@\" >>{node}.log 2>&1", "sh", Path.GetFullPath(executable), .. arguments])
         {
             WorkingDirectory = Folder,

@@ -1,6 +1,6 @@
 namespace DEngine.Bench.Library.Nodes;
 
-/// <summary>The SQLite cases on a DEngine node. Only the bodies of these methods name the package, which releases before 0.7.0 lack.</summary>
+/// <summary>The SQLite cases on a DEngine node.</summary>
 internal static class DatabaseWorkload
 {
     public static void AddTo(EngineServices services, string name) => services.StateMachines[name] = () => new Items();
