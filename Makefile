@@ -1,7 +1,7 @@
 # DEngine. `make help` lists the targets. Needs the .NET SDK and make, nothing else.
 
 CONFIGURATION := Release
-EXAMPLE := examples/three-nodes-standalone
+CLUSTER := examples/quick-start
 LAST_RELEASE := 0.8.0
 SEEDS ?= 1-1000
 PROPERTY_SEEDS ?= 360
@@ -200,10 +200,10 @@ promote: ## nodes 4 and 5 become voters
 clean-log-db: ## removes that cluster's logs and data
 
 start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote console-cluster clean-log-db:
-	@$(MAKE) --no-print-directory -C $(EXAMPLE) $@
+	@$(MAKE) --no-print-directory -C $(CLUSTER) $@
 
 clean: ## removes build output, and the examples' logs and data
-	@$(MAKE) --no-print-directory -C $(EXAMPLE) clean-log-db
+	@$(MAKE) --no-print-directory -C $(CLUSTER) clean-log-db
 	@$(MAKE) --no-print-directory -C examples/three-nodes-standalone clean-log-db
 	@$(MAKE) --no-print-directory -C examples/single-node-expansion clean-log-db
 	@$(MAKE) --no-print-directory -C examples/three-nodes-embedded clean-log-db

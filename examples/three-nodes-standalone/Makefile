@@ -1,6 +1,8 @@
 # Runs a local three-node cluster. Run `make help` to list the targets.
 
 DENGINE := ../../dist/dengine
+# ../quick-start includes this file, so the scripts may be in another directory than config/.
+SCRIPTS := $(dir $(lastword $(MAKEFILE_LIST)))
 ROOT := $(MAKE) --no-print-directory -C ../..
 
 # STORAGE=faster stores the log and the state in FASTER (docs/operating/storage.md). Without it, the files in config/ select the storage.
@@ -31,7 +33,7 @@ build: ## builds the server if it is missing or out of date; NATIVE=yes waits fo
 	@$(MAKE_CERTIFICATES)
 
 start-cluster: build ## runs three nodes in the foreground; Ctrl+C stops all three; TLS=1 enables TLS
-	@$(STORAGE_SETTINGS) DENGINE=$(DENGINE) exec ./cluster.sh
+	@$(STORAGE_SETTINGS) DENGINE=$(DENGINE) exec $(SCRIPTS)cluster.sh
 
 start-node1 start-node2 start-node3: start-node%: build ## runs one node in the foreground
 	@$(STORAGE_SETTINGS) exec $(DENGINE) start CONFIG_PATH=config/n$*
@@ -46,7 +48,7 @@ perf-cluster: ## profiles a separate three-node cluster under load, and writes s
 	@$(ROOT) perf-cluster
 
 console-cluster: build ## shows loop lag, queues, thread pool and GC for the three nodes; starts them if needed
-	@$(STORAGE_SETTINGS) DENGINE=$(DENGINE) exec ./console.sh
+	@$(STORAGE_SETTINGS) DENGINE=$(DENGINE) exec $(SCRIPTS)console.sh
 
 tokio-console-cluster: console-cluster
 
@@ -57,4 +59,4 @@ clean-log-db: ## removes logs, data and certificates
 	rm -rf logs db certs
 
 help: ## shows this help
-	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / { sub(/: (start|join)-node%/, "", $$1); printf "  make %-42s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / { sub(/: (start|join)-node%/, "", $$1); printf "  make %-42s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

@@ -36,7 +36,7 @@ show() {
 trap 'trap "" INT TERM HUP; [ -n "$cluster" ] && kill "$cluster" 2>/dev/null; wait; exit 0' INT TERM HUP
 before=$(fetch)
 if [ -z "$before" ]; then
-    ./cluster.sh >/dev/null &
+    "$(dirname "$0")/cluster.sh" >/dev/null &
     cluster=$!
 fi
 
