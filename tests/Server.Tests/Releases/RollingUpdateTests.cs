@@ -140,6 +140,9 @@ public sealed class RollingUpdateTests
         await cluster.RestartAsync(3, isReleased: false);
         Assert.Equal(LastRelease.Level, await cluster.LevelAtAsync(3));
         Assert.Contains($"feature level {Newest}", await cluster.RunAsync("upgrade"), StringComparison.Ordinal);
+
+        // The upgrade ends the tokens that were signed with the password hash alone.
+        await cluster.LogInAsync("root", Password);
         await RealCluster.UntilAsync(async () => await cluster.LevelAtAsync(3) == Newest);
 
         await cluster.StopAsync(3);
