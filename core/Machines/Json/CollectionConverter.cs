@@ -53,6 +53,12 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
             return;
         }
 
+        if (JsonScope.Current is { IsRestore: true, Holes: [_, ..] holes } && PositionOf(value, holes) is >= 0 and var position)
+        {
+            writer.WriteRawValue(Hole.Placeholder(position), skipInputValidation: true);
+            return;
+        }
+
         WriteStart(writer, value, isFirst: true);
         foreach (TItem item in ItemsOf(value)) WriteItem(writer, item, options);
         WriteEnd(writer);
@@ -87,6 +93,8 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
         if (scope.Rules.IsOrdinal) return isDefault && !scope.Rules.IsInvariant ? ExactText.CultureMark : null;
         return isOrdinal ? ExactText.OrdinalMark : null;
     }
+
+    private static int PositionOf(object collection, List<Hole> holes) => holes.FindIndex(hole => hole.Collection.Equals(collection));
 
     private static bool IsFull(Utf8JsonWriter writer) => writer.BytesCommitted + writer.BytesPending >= DocumentWriter.BatchBytes;
 
@@ -185,19 +193,31 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
     private sealed class BatchReader(CollectionConverter<TCollection, TItem> converter, JsonSerializerOptions options) : IBatchReader
     {
         private readonly List<TItem> _items = [];
+        private readonly List<TItem> _batch = [];
         private TCollection _collection = converter.Empty(null);
-        private bool _hasBegun;
+        private TCollection _empty = converter.Empty(null);
+        private int _batches;
+        private int _count;
 
         public void Read(ref Utf8JsonReader reader)
         {
-            TCollection empty = converter.ReadItems(ref reader, _items, options);
-            if (!_hasBegun) _collection = empty;
-            _hasBegun = true;
-            if (converter.IsCopiedByAppend) return;
-            _collection = converter.Append(_collection, _items);
-            _items.Clear();
+            _batch.Clear();
+            TCollection empty = converter.ReadItems(ref reader, _batch, options);
+            if (++_batches == 1) _collection = _empty = empty;
+            _count += _batch.Count;
+            if (converter.IsCopiedByAppend) _items.AddRange(_batch);
+            else _collection = converter.Append(_collection, _batch);
         }
 
-        public object Finish() => converter.Append(_collection, _items);
+        public void WriteBack(Utf8JsonWriter writer)
+        {
+            converter.WriteStart(writer, _empty, isFirst: _batches == 1);
+            foreach (TItem item in converter.IsDictionary ? _batch : converter.ItemsOf(converter.Append(_empty, _batch)))
+                converter.WriteItem(writer, item, options);
+            converter.WriteEnd(writer);
+        }
+
+        public object? Finish() =>
+            converter.Append(_collection, _items) is var all && (_batches == 1 || converter.HasMoreThan(all, _count - 1)) ? all : null;
     }
 }

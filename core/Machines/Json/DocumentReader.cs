@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -29,7 +30,7 @@ internal sealed class DocumentReader<T>
         (_options, _rules) = (json.Options, rules);
 
         // The state is the only item of a list whose brackets are left out.
-        _open.Push(new Frame(new Batch(new CollectionConverters.Lists<T>(), _options, rules)));
+        _open.Push(new Frame(new Batch(new CollectionConverters.Lists<T>(), _options, rules, "the state")));
     }
 
     /// <summary>The path of the members that are being read, such as <c>state.Orders[]</c>.</summary>
@@ -103,7 +104,7 @@ internal sealed class DocumentReader<T>
             json = _options.GetTypeInfo(inner);
         string name = member is not null ? $".{member}" : _open.Count > 1 ? "[]" : "";
         if (json.Converter is ICollectionConverter items)
-            return items.IsDictionary == isObject ? new Frame(new Batch(items, _options, _rules)) { Name = name } : null;
+            return items.IsDictionary == isObject ? new Frame(new Batch(items, _options, _rules, Path + name)) { Name = name } : null;
         return json.Kind == JsonTypeInfoKind.Object && isObject ? new Frame(outer.Batch) { Object = json, Name = name } : null;
     }
 
@@ -162,10 +163,14 @@ internal sealed class DocumentReader<T>
     private sealed class Batch
     {
         private readonly IBatchReader _items;
+        private readonly JsonSerializerOptions _options;
+        private readonly string _path;
+        private readonly ArrayBufferWriter<byte> _writtenBack = new();
 
-        public Batch(ICollectionConverter converter, JsonSerializerOptions options, JsonRules rules)
+        public Batch(ICollectionConverter converter, JsonSerializerOptions options, JsonRules rules, string path)
         {
-            (Converter, _items, Scope) = (converter, converter.BeginRead(options), new JsonScope(rules));
+            (Converter, _items, Scope) = (converter, converter.BeginRead(options), new JsonScope(rules) { IsRestore = true });
+            (_options, _path) = (options, path);
             Begin();
         }
 
@@ -181,13 +186,30 @@ internal sealed class DocumentReader<T>
             var reader = new Utf8JsonReader(Bytes.WrittenSpan, new JsonReaderOptions { MaxDepth = RoundTrip.DepthMax + 1 });
             reader.Read();
             using (Scope.Enter()) _items.Read(ref reader);
+            if (TryWriteBack()) new RestoreCheck(_options, Scope.Rules).Verify(Bytes.WrittenMemory, _writtenBack.WrittenMemory, Converter, _path);
             Begin();
         }
 
         public Hole Finish()
         {
             Flush();
-            return new Hole(Converter, _items.Finish());
+            return new Hole(Converter, _items.Finish() ?? throw RestoreCheck.Changed(_path));
+        }
+
+        [SuppressMessage("Design", "CA1031", Justification = "A state that cannot be written never replaces the stored one, and halts at its next snapshot.")]
+        private bool TryWriteBack()
+        {
+            _writtenBack.ResetWrittenCount();
+            try
+            {
+                using var writer = new Utf8JsonWriter(_writtenBack, new JsonWriterOptions { Encoder = _options.Encoder });
+                using (Scope.Enter()) _items.WriteBack(writer);
+                return true;
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                return false;
+            }
         }
 
         private void Begin()

@@ -36,6 +36,8 @@ internal sealed class Hole(ICollectionConverter converter, object collection)
 
     public static byte[] Placeholder(int index) => Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"\"{Prefix}{index}\""));
 
+    public static bool IsPlaceholder(ReadOnlySpan<byte> json) => json is [(byte)'"', .. var text] && text.StartsWith(PrefixBytes);
+
     /// <summary>Returns the collection that the current token represents, or null if the token is not a placeholder.</summary>
     public static object? Resolve(ref Utf8JsonReader reader)
     {

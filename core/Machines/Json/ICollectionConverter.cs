@@ -40,5 +40,9 @@ internal interface IBatchReader
 {
     void Read(ref Utf8JsonReader reader);
 
-    object Finish();
+    /// <summary>Writes the items of the last batch as a collection of this type holds them, which may be sorted and without duplicates.</summary>
+    void WriteBack(Utf8JsonWriter writer);
+
+    /// <returns>The collection, or null if it has fewer items than were read.</returns>
+    object? Finish();
 }

@@ -25,6 +25,9 @@ internal sealed class JsonScope(JsonRules rules)
     /// <summary>The maximum number of items in a collection that is written inline. A collection with more items counts as large.</summary>
     public int InlineItemsMax { get; init; }
 
+    /// <summary>Whether a snapshot is being read. A collection in <see cref="Holes"/> is then written back as the placeholder that it was read from.</summary>
+    public bool IsRestore { get; init; }
+
     /// <summary>Whether a message is being read. If so, the order in which its sender wrote the keys is not significant.</summary>
     public bool IsMessage { get; init; }
 
