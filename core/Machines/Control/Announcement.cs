@@ -48,6 +48,9 @@ internal sealed record MachineCode(int Version, List<uint> Words, List<byte[]> I
     /// <summary>A marker that precedes the fields added in feature level 0.4. It is written at the position where earlier releases have the version.</summary>
     private const int FourthLevelMark = int.MinValue;
 
+    /// <summary>A marker that precedes the fields added in feature level 0.9, which come before all others.</summary>
+    private const int SeventhLevelMark = int.MinValue + 1;
+
     public static ImmutableSortedDictionary<string, string> NoDefaults { get; } = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
     public static MachineCode None { get; } = new(0, [], []);
@@ -58,9 +61,25 @@ internal sealed record MachineCode(int Version, List<uint> Words, List<byte[]> I
     /// <summary>The member's memory shortage. It always has the default value below feature level 0.4.</summary>
     public MemoryShortage Shortage { get; init; }
 
+    /// <summary>See <see cref="Named.NamedStateMachine.Build"/>. It is 0 below feature level 0.9.</summary>
+    public ulong Build { get; init; }
+
+    /// <summary>See <see cref="Named.MemberDefaults.StateMembers"/>. Empty below feature level 0.9, and for a custom state machine.</summary>
+    public IReadOnlyList<uint> StateMembers { get; init; } = [];
+
+    /// <summary>See <see cref="Durable.IDatabaseStateMachine.Library"/>. Empty below feature level 0.9.</summary>
+    public string Library { get; init; } = "";
+
     public static MachineCode Read(BinaryReader reader)
     {
         int first = reader.ReadInt32();
+        if (first != SeventhLevelMark) return ReadEarlierFields(first, reader);
+        (ulong build, List<uint> members, string library) = (reader.ReadUInt64(), reader.ReadList(reader.ReadUInt32), reader.ReadString());
+        return ReadEarlierFields(reader.ReadInt32(), reader) with { Build = build, StateMembers = members, Library = library };
+    }
+
+    private static MachineCode ReadEarlierFields(int first, BinaryReader reader)
+    {
         if (first != FourthLevelMark) return ReadFrom(first);
         var shortage = new MemoryShortage(reader.ReadInt64(), reader.ReadBoolean());
         List<KeyValuePair<string, string>> defaults = reader.ReadList(() => KeyValuePair.Create(reader.ReadString(), reader.ReadString()));
@@ -73,6 +92,14 @@ internal sealed record MachineCode(int Version, List<uint> Words, List<byte[]> I
 
     public void Write(BinaryWriter writer)
     {
+        if (Build != 0 || StateMembers.Count > 0 || Library.Length > 0)
+        {
+            writer.Write(SeventhLevelMark);
+            writer.Write(Build);
+            writer.WriteList(StateMembers, writer.Write);
+            writer.Write(Library);
+        }
+
         if (!Defaults.IsEmpty || Shortage != default)
         {
             writer.Write(FourthLevelMark);

@@ -25,6 +25,9 @@ internal enum HaltKind : byte
 
     /// <summary>The application gives a stored member a default value that differs from the cluster's. Used from feature level 0.4.</summary>
     ChangedDefault = 7,
+
+    /// <summary>Another build has executed a command, and nothing confirms that this build gives it the same effect. Used from feature level 0.9.</summary>
+    Unconfirmed = 8,
 }
 
 /// <summary>Why a replica has halted.</summary>
@@ -59,6 +62,10 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     /// The prefix of the cause of a halt that is due to the files of a durable state machine. Older releases could not read a new kind of halt.
     /// </summary>
     public const string FilesCausePrefix = "its files cannot be used at entry ";
+
+    public static MachineFault UnconfirmedAt(long index) => new(
+        HaltKind.Unconfirmed, index,
+        $"another build of the application has applied entry {index}, and no hash in the log confirms that this build gives it the same effect");
 
     public static MachineFault Read(BinaryReader reader) => new(reader.ReadEnum<HaltKind>(), reader.ReadInt64(), reader.ReadString());
 
@@ -104,6 +111,10 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         HaltKind.Overruled => "The node copies the state from a healthy replica. If there is none, start the members that are down. Only if they are lost, "
             + $"copy this node's state to all nodes: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.ChangedDefault => $"Nothing is lost. {KeepDefaults}",
+        HaltKind.Unconfirmed =>
+            "No data is lost. This can happen if the application is changed after a crash or a restore. Start any members that are down, because the node "
+            + "copies the state from a healthy replica. If there is none, and the change does not affect what existing commands do, continue with this "
+            + $"build: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync). Otherwise, run the previous build once, and stop it gracefully.",
         _ => throw new InvariantViolationException($"unknown fault {Kind}"),
     };
 
@@ -129,6 +140,11 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
                 + $"{Index} no longer give the same results. No data is lost. Undo the change, start the application, and stop it gracefully before you "
                 + $"change the code again. Or keep the new results: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync). "
                 + $"During development, {delete}",
+            HaltKind.Unconfirmed =>
+                $"The state machine \"{name}\" has halted on node {node.Value}: its code has changed after a crash or a restore, and no hash in the log "
+                + $"confirms that entry {Index} still has the same effect. No data is lost. If the change does not affect what existing commands do, "
+                + $"continue with this build: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync). Otherwise, undo the change, start the "
+                + $"application, and stop it gracefully before you change the code again. During development, {delete}",
             _ when isUnreadable => $"{Describe(name, node)} If the code has changed during development, {delete}",
             _ => Describe(name, node),
         };

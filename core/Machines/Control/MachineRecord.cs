@@ -7,8 +7,8 @@ internal sealed class MachineRecord
     public bool IsUsed { get; set; }
 
     /// <summary>
-    /// The version of the code that is in effect in the cluster, the hashes of the names that its commands may use, and the default values of the
-    /// stored members in all versions so far.
+    /// The version of the code that is in effect in the cluster, the hashes of the names that its commands may use, the members of the state that
+    /// replicas compare, and the default values of the stored members in all versions so far.
     /// </summary>
     public MachineCode Code { get; set; } = MachineCode.None;
 

@@ -58,6 +58,25 @@ internal sealed class MachineRegistry
             ? oldest
             : MachineCode.None;
 
+    /// <summary>
+    /// Returns the build that executes a state machine's commands at this point of the log, as a node sees it, or 0 if that is unknown. It is the build that
+    /// the node has announced. For a node that has announced none, it is that of another member, preferably the given one.
+    /// </summary>
+    public ulong BuildOf(string name, NodeId node, ulong preferred)
+    {
+        if (CodeOf(node, name) is { Build: not 0 } own) return own.Build;
+        ulong[] builds = [.. _members.OrderBy(member => RecordOf(name).Halts.ContainsKey(member.Value))
+            .Select(member => CodeOf(member, name)?.Build ?? 0).Where(build => build != 0)];
+        return builds.Contains(preferred) ? preferred : builds.FirstOrDefault();
+    }
+
+    /// <summary>
+    /// Returns whether a majority has halted on the same command, at or before an index. No caller has then been told about that entry's effect.
+    /// </summary>
+    public bool HasMajorityFailedBy(MachineRecord record, long index) => record.Halts.Count > 0 && record.Halts
+        .Where(halt => halt.Value.Fault.Kind == HaltKind.Command && halt.Value.Fault.Index <= index && Voters.Contains(new NodeId(halt.Key)))
+        .CountBy(halt => halt.Value.Fault.Index).Any(same => same.Value > Voters.Length / 2);
+
     public void OnMembers(Membership membership)
     {
         Member[] withData = Array.FindAll(membership.Members.ToArray(), member => !member.IsWitness);
@@ -82,8 +101,7 @@ internal sealed class MachineRegistry
         Invariant.Holds(!record.IsUsed, "a state machine's version and initial state are fixed once (U9)", name, context.Index);
         MachineCode oldest = OldestOf(name);
         record.IsUsed = true;
-        record.TakeVersion(oldest);
-        KeepDefaults(name, record);
+        TakeVersion(name, record, oldest);
         if (oldest.Initial.Count == 0) return null;
         byte[] pieces = Fields.Write([], writer => writer.WriteList(oldest.Initial, piece => writer.WriteBlock(piece)));
         return new MachineStep(StepKind.Begin, context with { Version = oldest.Version }, pieces);
@@ -110,6 +128,7 @@ internal sealed class MachineRegistry
         {
             record.Comparison.OnChanged();
             KeepDefaults(name, record);
+            KeepStateMembers(name, record);
         }
     }
 
@@ -125,7 +144,8 @@ internal sealed class MachineRegistry
                 break;
             case MachineControl.Check check when record.IsUsed:
                 record.Comparison.OnCheck(context.Index, check.WithState);
-                steps.Add(new MachineStep(StepKind.Check, context, Subject: check.WithState ? 1 : 0));
+                byte[] compared = record.Code.StateMembers is [_, ..] members ? Fields.Write([], writer => writer.WriteList(members, writer.Write)) : [];
+                steps.Add(new MachineStep(StepKind.Check, context, compared, Subject: check.WithState ? 1 : 0));
                 break;
             case MachineControl.Result result when result.CheckIndex == record.Comparison.CheckIndex && result.CheckIndex > 0 && Voters.Contains(result.Node):
                 (bool replies, bool state) = record.Comparison.OnResult(result.Node, result.Digests, Voters);
@@ -137,7 +157,7 @@ internal sealed class MachineRegistry
 
             // The request has no effect if a second member has joined since it was sent, because that member may not know the new commands (U7).
             case MachineControl.AcceptEdit when context.Level >= FeatureLevel.Sixth && record.IsUsed && _members is [var only]:
-                if (CodeOf(only, control.Name) is { } edited && edited.Version == record.Code.Version) record.TakeVersion(edited);
+                if (CodeOf(only, control.Name) is { } edited && edited.Version == record.Code.Version) TakeVersion(control.Name, record, edited);
                 break;
             case MachineControl.Skip skip when !record.Skipped.Contains(skip.Index):
                 rejection = RejectionOf(skip, record, context.Index);
@@ -159,6 +179,26 @@ internal sealed class MachineRegistry
     {
         record.Comparison.Restart();
         steps.Add(step);
+    }
+
+    private void TakeVersion(string name, MachineRecord record, MachineCode code)
+    {
+        record.TakeVersion(code);
+        KeepDefaults(name, record);
+        KeepStateMembers(name, record);
+    }
+
+    /// <summary>
+    /// Records which members of the state the replicas compare. A member that a release adds is compared only once all nodes have it in the cluster's
+    /// version. Until then, old and new code hash the same members, so a changed handler cannot hide behind a changed type.
+    /// </summary>
+    private void KeepStateMembers(string name, MachineRecord record)
+    {
+        MachineCode[] codes = [.. _members.Select(member => CodeOf(member, name)).OfType<MachineCode>()];
+        if (codes.Length == 0 || Array.Exists(codes, code => code.StateMembers.Count == 0)) return;
+        MachineCode oldest = codes.MinBy(code => (code.Version, code.StateMembers.Count))!;
+        bool isUniform = Array.TrueForAll(codes, code => code.Version == record.Code.Version && code.StateMembers.SequenceEqual(oldest.StateMembers));
+        if (isUniform || record.Code.StateMembers.Count == 0) record.Code = record.Code with { StateMembers = oldest.StateMembers };
     }
 
     /// <summary>
@@ -216,8 +256,7 @@ internal sealed class MachineRegistry
         if (oldest.Version > version)
         {
             if (ChangedDefaultOf(name, record) is { } rejection) return new ControlReply(version, rejection);
-            record.TakeVersion(oldest);
-            KeepDefaults(name, record);
+            TakeVersion(name, record, oldest);
             steps.Add(new MachineStep(StepKind.Version, context with { Version = oldest.Version }, Subject: version + 1L));
 
             // The application's hook may change the state.

@@ -20,7 +20,10 @@ internal enum StepKind : byte
     /// </summary>
     Version = 3,
 
-    /// <summary>Records the digest of the replies so far. If the subject is 1, it also records the digest of the state.</summary>
+    /// <summary>
+    /// Records the digest of the replies so far. If the subject is 1, it also records the digest of the state. From feature level 0.9, the step's bytes
+    /// list the <see cref="MachineCode.StateMembers"/> that this digest covers.
+    /// </summary>
     Check = 4,
 
     /// <summary>A majority reported the step's digest for their replies, at the check whose index is the subject.</summary>
@@ -53,6 +56,12 @@ internal readonly record struct MachineStep(
 
     public long Index => Context.Index;
 
+    /// <summary>
+    /// The build of the application that has executed the step when it was new, or 0 if that is unknown or does not matter. Only an adoption and a step
+    /// that <see cref="RunsCode"/> can have one. It is stored in <see cref="Digest"/>, which those steps do not otherwise use.
+    /// </summary>
+    public ulong Build => Kind is StepKind.RepliesAgreed or StepKind.StateAgreed ? 0 : Digest;
+
     /// <summary>The version before the upgrade, for a <see cref="StepKind.Version"/> step.</summary>
     public int PreviousVersion => (Subject > 0 ? (int)Subject : Context.Version) - 1;
 
@@ -77,6 +86,9 @@ internal readonly record struct MachineStep(
     /// ignores, so it can be written at every feature level.
     /// </summary>
     public static MachineStep EndOfArchive(in MachineStep last) => new(StepKind.RepliesAgreed, last.Context);
+
+    /// <summary>Returns this step with the given <see cref="Build"/>.</summary>
+    public MachineStep ExecutedBy(ulong build) => this with { Digest = build };
 
     public static MachineStep Read(BinaryReader reader) =>
         new(reader.ReadEnum<StepKind>(), ReadContext(reader), reader.ReadBlock(), reader.ReadInt64(), reader.ReadUInt64(), reader.ReadUInt32());

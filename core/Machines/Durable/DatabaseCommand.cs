@@ -22,6 +22,9 @@ internal static class DatabaseCommand
     /// </summary>
     public static bool IsMigration(ReadOnlySpan<byte> command) => command.StartsWith(Migrate.AsSpan(0, MigrateName.Length));
 
+    /// <summary>Returns whether a command is built in and contains its SQL, so that its effect does not depend on the application's code.</summary>
+    public static bool ContainsSql(ReadOnlySpan<byte> command) => command is [(byte)'$', ..] && !command.SequenceEqual(Migrate);
+
     public static byte[] Write(string name, ReadOnlySpan<byte> json)
     {
         byte[] command = [.. Encoding.ASCII.GetBytes(name), (byte)' ', .. json, (byte)' ', .. new byte[ChecksumLength]];

@@ -12,6 +12,9 @@ internal interface IDatabaseStateMachine
     /// <summary>Gets the size of the database's write-ahead log on disk. Thread-safe.</summary>
     long WalBytes { get; }
 
+    /// <summary>Gets the identity of the database library that this process has loaded, which the node announces, or an empty string if it has none.</summary>
+    string Library => "";
+
     /// <summary>Reads the schema. Returns null if there is none yet, or it cannot be read now. Never call it on the event loop.</summary>
     DatabaseOutline? TryReadOutline();
 

@@ -78,6 +78,13 @@ internal static class OfflineReplica
                 continue;
             }
 
+            // The log is complete, so no further hash can arrive.
+            if ((replica.IndexAwaitingHash is > 0 and var waiting ? waiting : replica.UnconfirmedIndex) is > 0 and var index)
+            {
+                replica.Halt(MachineFault.UnconfirmedAt(index));
+                return;
+            }
+
             using MachineJob? job = replica.BeginJob(snapshot);
             job?.Finish();
             if (job is null || !replica.OnJobDone(job) || job.Failure is not null) return;

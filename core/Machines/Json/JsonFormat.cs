@@ -141,6 +141,10 @@ internal sealed record JsonFormat<T>
     public JsonCapture Capture(T state, int pieceBytes, FeatureLevel level, bool isChecked = true) =>
         new(DocumentWriter.Write(state, Exact, SnapshotRules, isChecked), pieceBytes, level);
 
+    /// <summary>Captures a state in another release's layout. The pieces are only for hashing.</summary>
+    public JsonCapture CaptureAs(StateLayout layout, T state, int pieceBytes, FeatureLevel level) =>
+        new(DocumentWriter.Write(state, layout.ApplyTo(Exact), SnapshotRules, isChecked: false), pieceBytes, level);
+
     /// <summary>
     /// Returns the settings of this machine that may affect a state without a declared version: the culture, which affects the order of string keys, and the
     /// time zone, which affects local times.

@@ -204,6 +204,8 @@ public abstract class JsonStateMachine<TState, TCommand, TReply> : IVersionedSta
 
     EarlierShape? IDescribedStateMachine.ShapeWithout(IReadOnlySet<(Type Owner, string Name)> added) => _service.ShapeWithout(added);
 
+    IStateCapture IDescribedStateMachine.CaptureAs(StateLayout layout) => _service.Capture(PieceBytes, Level, layout);
+
     internal TCommand Decode(ReadOnlySpan<byte> command, FeatureLevel? level = null) =>
         _commandJson.Read(command[..^sizeof(uint)], "A command in the log", level ?? Level);
 

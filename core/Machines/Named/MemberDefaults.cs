@@ -22,11 +22,14 @@ internal sealed class MemberDefaults
     /// </summary>
     private const int PathsOfTypeMax = 4;
 
+    /// <summary>The bit in an item of <see cref="StateMembers"/> that marks an optional member.</summary>
+    private const uint OptionalBit = 1;
+
     /// <summary>The default of each member, by path. The value is null if the member has no default.</summary>
     private readonly SortedDictionary<string, string?> _members = new(StringComparer.Ordinal);
 
-    /// <summary>The members of the state that have a default. A member precedes those inside it.</summary>
-    private readonly List<(string Path, Type Owner, string Name)> _optionalInState = [];
+    /// <summary>The members of the state. A member precedes those inside it.</summary>
+    private readonly List<(string Path, Type Owner, string Name)> _inState = [];
 
     /// <param name="state">The contract with which the state is stored.</param>
     /// <param name="service">The service that defines the commands, timers and events.</param>
@@ -40,10 +43,32 @@ internal sealed class MemberDefaults
         foreach (CallType call in service.Messages.All.OfType<CallType>()) Add(CallType.ResponseNameOf(call.Name), call.ReplyFormat!.Contract);
         Declared = MachineCode.NoDefaults.AddRange(
             _members.Where(member => member.Value is not null).Select(member => KeyValuePair.Create(member.Key, member.Value!)));
+        StateMembers = [0, .. _inState.Select(member => IdOf(member.Path))];
     }
 
     /// <summary>The text of each default value, by the path of its member.</summary>
     public ImmutableSortedDictionary<string, string> Declared { get; }
+
+    /// <summary>
+    /// Identifies the members of the state, in the order in which they are written. Each item is a hash of a member's path, whose lowest bit is set if the
+    /// member is optional. The first item is 0 and stands for the state itself, so the list is never empty.
+    /// </summary>
+    public IReadOnlyList<uint> StateMembers { get; }
+
+    /// <summary>Returns how to write the state with the <see cref="StateMembers"/> of another release, or null if those are the same as this one's.</summary>
+    public StateLayout? LayoutOf(List<uint> compared)
+    {
+        if (compared.SequenceEqual(StateMembers)) return null;
+        Dictionary<(Type Owner, string Name), StateLayout.Place?> places = [];
+        foreach ((string path, Type owner, string name) in _inState)
+        {
+            uint id = IdOf(path);
+            int order = compared.FindIndex(other => (other | OptionalBit) == (id | OptionalBit));
+            places[(owner, name)] = places.GetValueOrDefault((owner, name)) ?? (order < 0 ? null : new(order, WritesDefault: id > compared[order]));
+        }
+
+        return new StateLayout(places);
+    }
 
     /// <summary>
     /// Returns a clause that describes a member whose default in this application is missing or differs from the cluster's, or null if all defaults agree. If
@@ -68,9 +93,9 @@ internal sealed class MemberDefaults
     {
         HashSet<(Type Owner, string Name)> added = [];
         List<string> addedPaths = [];
-        foreach ((string path, Type owner, string name) in _optionalInState)
+        foreach ((string path, Type owner, string name) in _inState)
         {
-            if (hadDefault(path) || addedPaths.Exists(outer => IsInside(path, outer))) continue;
+            if (_members[path] is null || hadDefault(path) || addedPaths.Exists(outer => IsInside(path, outer))) continue;
             added.Add((owner, name));
             addedPaths.Add(path);
         }
@@ -111,6 +136,8 @@ internal sealed class MemberDefaults
         : property.CustomConverter is null && property.Options.TryGetTypeInfo(value.GetType(), out JsonTypeInfo? json) ? JsonSerializer.Serialize(value, json)
         : $"\"{value}\"";
 
+    private uint IdOf(string path) => (Vocabulary.HashOf(path) & ~OptionalBit) | (_members[path] is null ? 0 : OptionalBit);
+
     private void Add(string name, JsonTypeInfo root, bool isState = false)
     {
         Dictionary<Type, int> visits = [];
@@ -129,7 +156,7 @@ internal sealed class MemberDefaults
             {
                 string path = $"{next.Path}.{property.Name}";
                 _members[path] = DefaultOf(property);
-                if (isState && _members[path] is not null) _optionalInState.Add((path, type, property.Name));
+                if (isState) _inState.Add((path, type, property.Name));
                 if (property.CustomConverter is null) pending.Enqueue((path, property.PropertyType));
             }
         }

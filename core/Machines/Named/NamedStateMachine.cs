@@ -77,6 +77,12 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal int Version { get; } = (machine as IVersionedStateMachine)?.Version ?? 0;
 
     /// <summary>
+    /// Identifies the compiled code, or is 0 if it is not identified, as in a tool that compares two releases. Equal builds give a command the same effect, and
+    /// different builds may not. The host sets it.
+    /// </summary>
+    internal ulong Build { get; init; }
+
+    /// <summary>
     /// Identifies the format in which the code writes its state: see <see cref="CheckResult.Shape"/>. It is 0 for a custom state machine without a
     /// version, so that its state is never compared, because one that has already been released may write equal states as different pieces.
     /// </summary>
@@ -205,10 +211,12 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         }
     }
 
-    internal IStateCapture Capture()
+    /// <param name="layout">The layout of another release, in which case the pieces are only for hashing, or null for this release's own.</param>
+    internal IStateCapture Capture(StateLayout? layout = null)
     {
         using IDisposable? call = _calls?.Enter(nameof(IStateMachine.Capture));
-        var capture = new CheckedCapture(machine.Capture(), Prefix.Length, _calls);
+        IStateCapture state = layout is null ? machine.Capture() : ((IDescribedStateMachine)machine).CaptureAs(layout);
+        var capture = new CheckedCapture(state, Prefix.Length, _calls);
         return Durable?.Directories.Track(capture) ?? capture;
     }
 
@@ -362,7 +370,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal void Begin(List<byte[]> pieces, long appliedIndex)
     {
         bool isOwnInitial = pieces.Count == _initial?.Count && pieces.Zip(_initial).All(pair => pair.First.AsSpan().SequenceEqual(pair.Second));
-        if (!isOwnInitial) Restore(Build(pieces), appliedIndex);
+        if (!isOwnInitial) Restore(BuildState(pieces), appliedIndex);
     }
 
     /// <param name="restore">The state to restore, or null for the initial state.</param>
@@ -372,8 +380,8 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         using IDisposable? call = _calls?.Enter(nameof(IStateMachine.Restore), appliedIndex);
         _isTouched |= restore is not null;
         if (!_isTouched) machine.Publish(appliedIndex);
-        else if (Durable is { } durable) durable.Restore(restore ?? Build(InitialPieces), appliedIndex);
-        else machine.Restore(restore ?? Build(InitialPieces), appliedIndex);
+        else if (Durable is { } durable) durable.Restore(restore ?? BuildState(InitialPieces), appliedIndex);
+        else machine.Restore(restore ?? BuildState(InitialPieces), appliedIndex);
         IsInSnapshots = _isUsed = restore is not null;
     }
 
@@ -416,10 +424,11 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     private void MoveIntoDirectory(long appliedIndex)
     {
         if (Durable is not { IsOpen: false }) return;
-        Restore(Build(_initial ?? throw new InvalidOperationException($"The initial state cannot be stored, because {_initialNotKeptReason}.")), appliedIndex);
+        List<byte[]> initial = _initial ?? throw new InvalidOperationException($"The initial state cannot be stored, because {_initialNotKeptReason}.");
+        Restore(BuildState(initial), appliedIndex);
     }
 
-    private IStateRestore Build(IReadOnlyList<byte[]> pieces)
+    private IStateRestore BuildState(IReadOnlyList<byte[]> pieces)
     {
         IStateRestore restore = BeginRestore();
         try

@@ -14,6 +14,11 @@ internal static class SetPieces
     /// <summary>The prefix of a piece with steps that the preceding state machine has yet to execute.</summary>
     public static ReadOnlySpan<byte> Steps => [0xFF, 0xFF, 0xFF, 0xFF, 0, 129];
 
+    /// <summary>
+    /// The prefix of the piece with the <see cref="Named.StateMachineSet.AbandonedTerm"/>, which follows the registry. Used from feature level 0.9.
+    /// </summary>
+    public static ReadOnlySpan<byte> AbandonedTerm => [0xFF, 0xFF, 0xFF, 0xFF, 0, 130];
+
     /// <summary>Returns the first piece of a state machine's part.</summary>
     public static byte[] WriteHeader(byte[] prefix, ImageHeader header, bool hasSteps) => Fields.Write(prefix, writer =>
     {

@@ -30,6 +30,8 @@ public sealed partial class StateMachineSet
         else if (!Registry.IsBlank)
         {
             parts.Add(new ListCapture([Fields.Write(SetPieces.Registry, Registry.Write)]));
+            if (IsStopping && purpose.IsOwnSave && AbandonedTerm is { } term)
+                parts.Add(new ListCapture([Fields.Write(SetPieces.AbandonedTerm, writer => writer.Write(term))]));
             parts.AddRange(_replicas.Where(replica => replica.Record.IsUsed).Select(replica => replica.Capture(purpose)));
         }
 
@@ -46,7 +48,7 @@ public sealed partial class StateMachineSet
         built.EndPart();
         _store?.Restore(built.Store!, appliedIndex);
         (Registry, IsIsolating, PublishedIndex, NeedsAttention) = (built.Registry ?? new MachineRegistry(), built.Registry is not null, appliedIndex, true);
-        _level = default;
+        (_level, AbandonedTerm) = (default, built.AbandonedTerm);
         Changes++;
         foreach (string name in built.Parts.Keys) Registry.RecordOf(name).IsUsed = true;
         foreach (string name in Registry.Records.Keys) _ = ReplicaOf(name);
@@ -71,6 +73,9 @@ public sealed partial class StateMachineSet
     internal List<string> PrepareCapture(ISnapshotStorage storage, SnapshotId snapshot, bool discardsUnusable = false)
     {
         Images = new ImageSpace((storage as IImageFileProvider)?.ImageFiles);
+
+        // A catch-up has no copy of the state that it has continued from, and a backup needs one.
+        foreach (Replica replica in _replicas.Where(replica => replica.Steps is not null)) replica.Rebuild();
         string?[] warnings = [.. _replicas.Select(replica => OfflineReplica.Recover(replica, snapshot, isSalvage: discardsUnusable))];
         foreach (Replica replica in _replicas.Where(replica => IsIsolating && replica is { IsRunning: true, Record.IsUsed: true })) replica.TrySave();
         foreach (Replica replica in _replicas.Where(replica => replica is { IsRunning: false, LastGoodState: null, Record.IsUsed: true }))
@@ -132,6 +137,8 @@ public sealed partial class StateMachineSet
 
         public MachineRegistry? Registry { get; private set; }
 
+        public long? AbandonedTerm { get; private set; }
+
         public SortedDictionary<string, PartRestore> Parts { get; } = new(StringComparer.Ordinal);
 
         public ulong StateDigest => Registry is not null ? Store?.StateDigest ?? 0
@@ -141,6 +148,8 @@ public sealed partial class StateMachineSet
         {
             if (MachineName.Of(piece) is not { } name) (Store ?? throw Missing("A snapshot holds", piece)).Read(piece);
             else if (piece.StartsWith(SetPieces.Registry)) Registry = Fields.Read(piece[SetPieces.Registry.Length..], MachineRegistry.Read);
+            else if (piece.StartsWith(SetPieces.AbandonedTerm))
+                AbandonedTerm = Fields.Read(piece[SetPieces.AbandonedTerm.Length..], static reader => reader.ReadInt64());
             else if (Parts.TryGetValue(name, out PartRestore? part)) part.Read(piece[NamePrefix.LengthOf(name)..]);
             else if (Registry is null || !piece.StartsWith(SetPieces.Steps)) BeginPart(name, piece);
         }

@@ -89,6 +89,15 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
     internal long PublishedIndex { get; private set; }
 
+    /// <summary>Whether the node has begun to stop gracefully, so that it proposes no further commands for its state machines.</summary>
+    internal bool IsStopping { get; set; }
+
+    /// <summary>
+    /// A term whose leader had lost its majority when it stopped gracefully, or null if there is none. That leader records the term in its last snapshot. It
+    /// has committed no later entry, so no caller has seen their effects, and any build may execute them.
+    /// </summary>
+    internal long? AbandonedTerm { get; set; }
+
     /// <summary>The time that the simulator has added to the times of the entries that are applied.</summary>
     internal TimeSpan TimeAhead { get; set; }
 
@@ -247,7 +256,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
         command = command[replica.Prefix.Length..];
         ReadOnlyMemory<byte> kept = Payload.Span.Overlaps(command, out int offset) ? Payload.Slice(offset, command.Length) : command.ToArray();
-        replica.Take(MachineRegistry.OnCommand(replica.Record, kind, context, kept), reply);
+        replica.Take(replica.WithBuild(MachineRegistry.OnCommand(replica.Record, kind, context, kept)), reply);
     }
 
     private void ApplyControl(MachineControl control, in ApplyContext context, IBufferWriter<byte> reply)
@@ -262,7 +271,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         _steps.Clear();
         reply.Write(Registry.Apply(ofMachine, context, _steps).ToBytes());
         if (control is MachineControl.Raise) _ = replica.HaltsForChangedDefault(context.Index);
-        foreach (MachineStep step in _steps) replica.Take(step);
+        foreach (MachineStep step in _steps) replica.Take(replica.WithBuild(step));
         if (wasDisputed == replica.Record.Comparison.DisputedIndex > 0 || !replica.IsRunning) return;
         QueueEvent(wasDisputed ? new MachineResumed(replica.Name, context.Index) : new MachineHalted(replica.Name, replica.Outage!, null));
         replica.ReportOutage();

@@ -22,6 +22,9 @@ internal interface IDescribedStateMachine
 
     /// <inheritdoc cref="EarlierShape.Find"/>
     EarlierShape? ShapeWithout(IReadOnlySet<(Type Owner, string Name)> added);
+
+    /// <summary>Captures the state in another release's layout, for hashing.</summary>
+    IStateCapture CaptureAs(StateLayout layout);
 }
 
 /// <summary>

@@ -40,6 +40,14 @@ internal sealed class CatchUp
 
     public bool HasNext => Position < _journal.Count;
 
+    /// <summary>The next step to execute. Read it only while <see cref="HasNext"/>.</summary>
+    public MachineStep Next => _journal[Position];
+
+    /// <summary>
+    /// The index of the newest executed step that another build had executed first, or 0 if there is none or an agreed hash has confirmed the result since.
+    /// </summary>
+    public long UnconfirmedIndex { get; set; }
+
     public ArchivedCommands Archive { get; }
 
     /// <summary>The newest step in which an operator has adopted this node's state, or null if there is none.</summary>
@@ -57,6 +65,12 @@ internal sealed class CatchUp
     {
         Invariant.Holds(Position >= 0, "the journal has every step that a catching-up replica needs (U8)", Position, _journal.Count);
         return _journal[Position++];
+    }
+
+    /// <summary>Records that the replica has the hash that a majority agreed on at a check.</summary>
+    public void OnConfirmed(long checkIndex)
+    {
+        if (checkIndex > UnconfirmedIndex) UnconfirmedIndex = 0;
     }
 
     public void OnJournalTrimmed(int removedSteps) => Position -= removedSteps;

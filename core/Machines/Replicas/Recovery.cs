@@ -16,6 +16,11 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// reached. In that case a third stage, replaying, follows: each step is matched with its record in the files instead of being executed, until the
 /// node has caught up with the files (U15). A failure in any stage halts the replica again, within the same recovery.
 /// </para>
+/// <para>
+/// Changed code must not change what callers were told (U18). So a running replica also enters a catch-up when it reaches a step that another build has
+/// executed. It executes such a step only once the journal has a later agreed hash, and runs again only if it has the same hash. Otherwise it needs a
+/// peer's state, or an operator's adoption.
+/// </para>
 /// </summary>
 internal sealed class Recovery(Replica replica, StateMachineSet set)
 {
@@ -52,7 +57,13 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     /// <inheritdoc cref="Replica.MayRetry"/>
     public bool MayRetry => IsIdle && TransientFailure is not null && !_wantsRebuild;
 
-    public bool HasStepsToTake => CatchUp is not null && (CatchUp.HasNext || replica.IsVerified);
+    public bool HasStepsToTake => CatchUp is { } catchUp && (catchUp.HasNext ? MayTakeNext(catchUp) : replica.IsVerified);
+
+    /// <inheritdoc cref="Replica.IndexAwaitingHash"/>
+    public long IndexAwaitingHash => CatchUp is { HasNext: true, Next: var next } catchUp && AwaitsHash(next, catchUp) ? next.Index : 0;
+
+    /// <inheritdoc cref="Replica.UnconfirmedIndex"/>
+    public long UnconfirmedIndex { get; private set; }
 
     private ReplicaHistory History => replica.History;
 
@@ -67,6 +78,16 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     /// <summary>Abandons the catch-up or the replay.</summary>
     public void OnHalted() => (CatchUp, IsReplaying) = (null, false);
 
+    /// <summary>Begins to catch up from the state that the replica has now, which contains every step before the given entry.</summary>
+    public void ContinueAt(long index) => CatchUp = new CatchUp(History.Journal, index - 1, set.Node, _skippedBySalvage, _adoptsFiles);
+
+    /// <inheritdoc cref="Replica.StopUnconfirmed"/>
+    public void StopUnconfirmed(long index)
+    {
+        UnconfirmedIndex = index;
+        replica.Stop();
+    }
+
     public void OnFetched(MachineImage image)
     {
         if (WantsPeerState) _fetched = image;
@@ -75,7 +96,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     /// <inheritdoc cref="Replica.Rebuild"/>
     public void Rebuild()
     {
-        _wantsRebuild = true;
+        (_wantsRebuild, UnconfirmedIndex) = (true, 0);
         if (!IsHalted) replica.Stop();
     }
 
@@ -165,11 +186,19 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     {
         if (catchUp.HasNext)
         {
-            replica.Execute(catchUp.TakeNext(), reply: null);
+            MachineStep step = catchUp.TakeNext();
+            if (NeedsConfirmation(step, catchUp)) catchUp.UnconfirmedIndex = step.Index;
+            replica.Execute(step, reply: null);
         }
         else if (catchUp.AdoptedIndex == 0 && catchUp.Archive.Fault is { } unconfirmed)
         {
             replica.Halt(unconfirmed);
+        }
+        else if (catchUp.UnconfirmedIndex > 0)
+        {
+            // No hash has confirmed the results, so a restart must not find them in a durable state machine's files and serve them.
+            replica.Code?.Durable?.MarkDiverged(catchUp.UnconfirmedIndex);
+            StopUnconfirmed(catchUp.UnconfirmedIndex);
         }
         else if (AreFilesAhead())
         {
@@ -177,7 +206,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
         }
         else if (replica.TryPublish(set.PublishedIndex))
         {
-            replica.WantsSnapshot = true;
+            replica.WantsSnapshot |= replica.Fault is not null || UnconfirmedIndex > 0 || !replica.MayBeRolledBack;
             if (replica.RedefinedIndex > 0) replica.RedefinedIndex = Math.Max(replica.RedefinedIndex, set.PublishedIndex);
             replica.Resume(set.PublishedIndex);
         }
@@ -190,6 +219,18 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
         replica.WantsSnapshot |= History.Image is not null;
         replica.Resume(index);
     }
+
+    /// <summary>An operator's decision cancels the open comparisons, so it waits for those that can confirm the steps before it.</summary>
+    private bool MayTakeNext(CatchUp catchUp) => catchUp.Next is var next && !AwaitsHash(next, catchUp)
+        && (next.Kind is not (StepKind.Skip or StepKind.Adopt) || catchUp.UnconfirmedIndex == 0 || replica.IsVerified);
+
+    /// <summary>An archive gets no further hashes. So its steps are executed unless they would change files, which gives a more specific error.</summary>
+    private bool AwaitsHash(in MachineStep step, CatchUp catchUp) => step.Index >= replica.HashedIndex && NeedsConfirmation(step, catchUp)
+        && !(catchUp.Archive.Has(step.Index) && replica.Code?.Durable is null);
+
+    /// <summary>A step that an operator has overruled, or that a durable state machine's files contain already, needs no confirmation.</summary>
+    private bool NeedsConfirmation(in MachineStep step, CatchUp catchUp) => replica.IsOfAnotherBuild(step)
+        && step.Index >= catchUp.AdoptedIndex && !catchUp.Skips(step.Index) && replica.Code?.Durable?.Replay is not { IsAhead: true };
 
     private bool AreFilesAhead() => replica.Code?.Durable?.Replay?.Next is not null;
 

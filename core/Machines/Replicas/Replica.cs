@@ -30,6 +30,9 @@ internal sealed class Replica
     private Recovery? _recovery;
     private bool _hasReportedOutage;
 
+    /// <summary>The cached value of <see cref="LoggedBuild"/>, and the <see cref="StateMachineSet.Changes"/> for which it is valid.</summary>
+    private (int? Changes, ulong Build) _logged;
+
     /// <param name="name">The name of the state machine.</param>
     /// <param name="code">The state machine's code, or null if this application does not have it.</param>
     /// <param name="set">The set that the replica belongs to.</param>
@@ -78,6 +81,32 @@ internal sealed class Replica
 
     public bool HasStepsToTake => _recovery is { HasStepsToTake: true };
 
+    /// <summary>The index of the next step if another build has executed it and the journal has no later agreed hash yet, and otherwise 0.</summary>
+    public long IndexAwaitingHash => _recovery?.IndexAwaitingHash ?? 0;
+
+    /// <summary>
+    /// The index of another build's step whose effect this replica could not confirm, so that it needs a peer's state, or 0 if there is none.
+    /// </summary>
+    public long UnconfirmedIndex => _recovery?.UnconfirmedIndex ?? 0;
+
+    /// <inheritdoc cref="MachineRegistry.BuildOf"/>
+    public ulong LoggedBuild =>
+        (_logged.Changes == _set.Changes ? _logged : _logged = (_set.Changes, _set.Registry.BuildOf(Name, _set.Node, Code?.Build ?? 0))).Build;
+
+    /// <summary>Whether the cluster hashes the state. If it does not, the hash of the replies confirms the effect of commands.</summary>
+    public bool IsConfirmedByState => HasShape && (Code!.Service is not null || Record.Code.Version > 0);
+
+    /// <summary>The index of the newest check in the journal whose agreed hash can confirm the effect of the steps before it.</summary>
+    public long HashedIndex => IsConfirmedByState ? History.StateAgreedIndex : History.RepliesAgreedIndex;
+
+    /// <summary>Whether this release has a version that the cluster does not use yet, so that the previous release may still have to read the data.</summary>
+    public bool MayBeRolledBack => Record.IsUsed && Code?.Version > Record.Code.Version;
+
+    /// <summary>
+    /// Whether the node's snapshots contain the last saved state and the steps since, as they do during a halt, instead of the current state.
+    /// </summary>
+    public bool KeepsSavedState { get; set; }
+
     /// <summary>How many steps of the journal a rebuilt state has executed, or null if the replica is not catching up.</summary>
     public (int Taken, int Count)? Steps => _recovery?.CatchUp is { } catchUp ? (catchUp.Position, History.Journal.Count) : null;
 
@@ -115,6 +144,9 @@ internal sealed class Replica
 
     /// <summary>The result of the newest check, or null if it is not known or an earlier agreement is still unverified.</summary>
     public CheckResult? LatestCheckResult => IsRunning ? _checks?.Result : null;
+
+    /// <summary>The shape in which the state was captured at the newest check, or 0 if it was not captured.</summary>
+    public uint CheckedShape => _checks?.NewestShape ?? 0;
 
     /// <summary>Whether the state can be compared, in addition to the replies.</summary>
     public bool HasShape => Code is { Shape: not 0 };
@@ -163,6 +195,14 @@ internal sealed class Replica
     /// <param name="reply">Receives the reply for the proposer of a command.</param>
     public void Take(in MachineStep step, IBufferWriter<byte>? reply = null)
     {
+        if (IsRunning && IsOfAnotherBuild(step))
+        {
+            _recovery = new Recovery(this, _set);
+            _recovery.ContinueAt(step.Index);
+            _set.NeedsAttention = true;
+            ReportOutage();
+        }
+
         // A step that is not executed now gets a copy of its bytes. They are part of a frame of many entries, which a long journal must not keep
         // alive.
         bool executes = IsRunning || IsReplaying;
@@ -175,6 +215,32 @@ internal sealed class Replica
         if (reply is not null && !IsReplaying) NamedStateMachine.WriteDeferred(reply, step, Outage!);
         if (step.Kind == StepKind.Skip || (step.Kind == StepKind.Adopt && step.Subject == _set.Node.Value)) Rebuild();
     }
+
+    /// <summary>
+    /// Returns a step of the entry that is being applied, with the <see cref="LoggedBuild"/> if its effect depends on the application's code.
+    /// </summary>
+    public MachineStep WithBuild(in MachineStep step)
+    {
+        if (LoggedBuild == 0) return step;
+        return step.RunsCode || step.Kind == StepKind.Adopt ? step.ExecutedBy(LoggedBuild) : step;
+    }
+
+    /// <summary>Returns whether callers may have seen the effect that another build gave a step, which this build must therefore reproduce (U18).</summary>
+    public bool IsOfAnotherBuild(in MachineStep step) => step.Build != 0 && Code is { Build: not 0 } code && step.Build != code.Build
+        && DependsOnBuild(step) && step.Context.Term != _set.AbandonedTerm && !_set.Registry.HasMajorityFailedBy(Record, step.Index);
+
+    /// <summary>Returns whether the effect of a step depends on the build of the application that executes it.</summary>
+    public bool DependsOnBuild(in MachineStep step) => step.Build != 0 && step.Kind switch
+    {
+        StepKind.Adopt => step.Subject == _set.Node.Value,
+        StepKind.Command => Code?.Database is null || !DatabaseCommand.ContainsSql(step.Bytes.Span),
+        _ => true,
+    };
+
+    /// <summary>
+    /// Gives up waiting for a hash, and asks for a peer's state instead. That is not a fault. Call it while <see cref="IndexAwaitingHash"/> is set.
+    /// </summary>
+    public void StopUnconfirmed() => _recovery?.StopUnconfirmed(IndexAwaitingHash);
 
     /// <summary>Executes a step that is already in the journal.</summary>
     public void Execute(in MachineStep step, IBufferWriter<byte>? reply)
@@ -289,7 +355,7 @@ internal sealed class Replica
     /// <summary>Captures the replica's part of a snapshot: the published state if it runs, and otherwise the last good state and the steps since.</summary>
     public IStateCapture Capture(CapturePurpose purpose)
     {
-        if (IsRunning && _captures?.CapturePart(purpose) is { } part) return part;
+        if (IsRunning && !(KeepsSavedState && purpose.IsOwnSave) && _captures?.CapturePart(purpose) is { } part) return part;
         return (History.Image ?? History.InitialImageIfNeverSaved(Record)) is { } image
             ? HaltedPartCapture.OfImage(this, image, [.. History.StepsAfter(image.Index)], purpose)
             : HaltedPartCapture.OfSnapshot(this, _set.Images.Files, History.BaseIndex, History.Journal.ToArray(), purpose);
@@ -307,7 +373,9 @@ internal sealed class Replica
     {
         // A lost image can be read again from the newest snapshot.
         if (History.Image is { IsLost: true } && _recovery is { IsHalted: true } && Job is null) History.Image = null;
-        int removedSteps = History.Trim(index);
+
+        // A catch-up that has continued from the running state has no image that would keep its steps.
+        int removedSteps = History.Trim(_recovery?.CatchUp is { HasNext: true } catchUp ? Math.Min(index, catchUp.Next.Index - 1) : index);
         _recovery?.CatchUp?.OnJournalTrimmed(removedSteps);
     }
 
@@ -354,6 +422,7 @@ internal sealed class Replica
     /// <summary>Ends the recovery, now that the state is that of the given entry.</summary>
     public void Resume(long index)
     {
+        Invariant.Holds(_recovery?.CatchUp is not { UnconfirmedIndex: > 0 }, "another build's steps are served only once confirmed (U18)", Name, index);
         _recovery = null;
         Code?.OnReplaced();
         if (Fault is not null) _set.QueueEvent(new MachineResumed(Name, index));

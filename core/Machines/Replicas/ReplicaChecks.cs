@@ -1,6 +1,8 @@
+using System.Text;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
@@ -11,6 +13,9 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// </summary>
 internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, StateMachineSet set)
 {
+    /// <summary>The shape of every database from feature level 0.9. The engine writes its rows, so their format does not depend on the version.</summary>
+    private const uint DatabaseShape = 1;
+
     /// <summary>
     /// The checks whose state a majority has agreed on, and which this replica has not begun to hash, oldest first. It has the newest one of each shape, so a
     /// check that cannot be compared never displaces one that can.
@@ -22,12 +27,18 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
 
     /// <summary>The cached result of <see cref="FindEarlierShape"/>, and the <see cref="StateMachineSet.Changes"/> for which it is valid.</summary>
     private (int? Changes, EarlierShape? Shape) _earlier;
+
+    /// <summary>The cached result of <see cref="MemberDefaults.LayoutOf"/>, and the shape for which it is valid.</summary>
+    private (uint Shape, StateLayout? Layout) _compared;
     private OwnCheck? _newest;
     private OwnCheck? _hashing;
 
     /// <summary>The result of the check that the cluster is waiting for, or null if it is not known or an earlier agreement is still unverified.</summary>
     public CheckResult? Result => IsVerified && _newest is { Capture: null } check && check != _hashing
         && check.Index == replica.Record.Comparison.CheckIndex ? check.Result : null;
+
+    /// <inheritdoc cref="Replica.CheckedShape"/>
+    public uint NewestShape => _newest?.Shape ?? 0;
 
     /// <inheritdoc cref="Replica.IsVerified"/>
     public bool IsVerified => _agreed.Count == 0 && _hashing?.AgreedState is null;
@@ -40,13 +51,23 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
 
     /// <summary>Records the hash of the replies, and captures the state if the check asks for it.</summary>
     /// <param name="step">The check.</param>
-    /// <param name="archive">The archive of the catch-up that executes the step, or null outside a catch-up.</param>
-    public void Begin(in MachineStep step, ArchivedCommands? archive)
+    /// <param name="catchUp">The catch-up that executes the step, or null outside a catch-up.</param>
+    public void Begin(in MachineStep step, CatchUp? catchUp)
     {
         if (_newest is not null && !_agreed.Contains(_newest)) _newest.DropCapture();
-        _newest = new OwnCheck(step.Index, archive) { Result = new CheckResult(replica.ReplyHash, 0, 0) };
+        _newest = new OwnCheck(step.Index, catchUp) { Result = new CheckResult(replica.ReplyHash, 0, 0) };
         if (step.Subject == 0 || code.Shape == 0 || code.Durable?.MatchOrRecordPassiveStep(step, replica.ReplyHash) == true) return;
         code.Publish(step.Index);
+        if (!step.Bytes.IsEmpty && code is { Defaults: { } members, Service: { } service })
+        {
+            _newest.Shape = ShapeOf(step.Bytes.Span, service.DescribeEnvironment);
+            if (_compared.Shape != _newest.Shape)
+                _compared = (_newest.Shape, members.LayoutOf(Fields.Read(step.Bytes.Span, reader => reader.ReadList(reader.ReadUInt32))));
+            _newest.Capture = code.Capture(_compared.Layout);
+            return;
+        }
+
+        _newest.Shape = code.Database is not null && step.Context.Level >= FeatureLevel.Seventh ? DatabaseShape : code.Shape;
         EarlierShape? earlier = FindEarlierShape();
         IStateCapture capture = code.Capture();
         _newest.Search = earlier?.SearchIn(capture);
@@ -58,8 +79,9 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
         if (_newest is not { } check || check.Index != step.Subject) return;
         if (step.Kind == StepKind.RepliesAgreed)
         {
-            if (check.Result.Replies == step.Digest) return;
-            replica.Halt(DiffersAt(check.Index, check.Archive, $"its replies up to entry {check.Index} are not those that a majority gave"));
+            if (check.Result.Replies != step.Digest)
+                replica.Halt(DiffersAt(check.Index, check.Archive, $"its replies up to entry {check.Index} are not those that a majority gave"));
+            else if (!replica.IsConfirmedByState) check.CatchUp?.OnConfirmed(check.Index);
             return;
         }
 
@@ -94,7 +116,7 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
         _hashing = null;
         if (job.Failure is null)
         {
-            check.Result = check.Result with { Shape = code.Shape, State = job.Hash };
+            check.Result = check.Result with { Shape = check.Shape, State = job.Hash };
             Compare(check);
         }
         else if (code.Version > 0 && code.IsPermanent(job.Failure))
@@ -111,6 +133,15 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
         foreach (OwnCheck check in _agreed) check.DropCapture();
         _agreed.Clear();
         _newest = _hashing = null;
+    }
+
+    /// <summary>Returns the shape of a state that is written with the members that a check lists. It is the same for every release.</summary>
+    private static uint ShapeOf(ReadOnlySpan<byte> members, string environment)
+    {
+        var hash = default(StateHash);
+        hash.Add(members);
+        hash.Add(Encoding.UTF8.GetBytes(environment));
+        return (uint)hash.Value() | 1;
     }
 
     private static MachineFault DiffersAt(long index, ArchivedCommands? archive, string cause) =>
@@ -141,8 +172,9 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
             return;
         }
 
+        if (isEqual) check.CatchUp?.OnConfirmed(check.Index);
         if (check.IsArchived || check.AgreedShape == check.Result.Shape) check.Archive?.OnCompared(check.Index, isEqual);
-        else if (!isEqual && _uncheckedShapes.Add(check.AgreedShape)) ReportUnchecked(check.Index);
+        else if (!isEqual && check.CatchUp is not { UnconfirmedIndex: > 0 } && _uncheckedShapes.Add(check.AgreedShape)) ReportUnchecked(check.Index);
     }
 
     private void ReportUnchecked(long index)
@@ -151,11 +183,16 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
         set.QueueEvent(new MachineUnchecked(replica.Name, index));
     }
 
-    private sealed class OwnCheck(long index, ArchivedCommands? archive)
+    private sealed class OwnCheck(long index, CatchUp? catchUp)
     {
         public long Index => index;
 
-        public ArchivedCommands? Archive => archive;
+        public CatchUp? CatchUp => catchUp;
+
+        public ArchivedCommands? Archive => catchUp?.Archive;
+
+        /// <summary>The shape in which the state was captured.</summary>
+        public uint Shape { get; set; }
 
         public CheckResult Result { get; set; }
 

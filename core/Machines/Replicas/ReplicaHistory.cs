@@ -18,11 +18,18 @@ internal sealed class ReplicaHistory(long baseIndex)
     /// <summary>The last good state, from a halt until the replica has saved a newer one. While this is null, that state is in the node's snapshot.</summary>
     public MachineImage? Image { get; set; }
 
+    /// <summary>The index of the newest check whose agreed hash of the replies has been in the journal, or 0 if there is none.</summary>
+    public long RepliesAgreedIndex { get; private set; }
+
+    /// <summary>The index of the newest check whose agreed hash of the state has been in the journal, or 0 if there is none.</summary>
+    public long StateAgreedIndex { get; private set; }
+
     public void Add(in MachineStep step)
     {
         long newest = Journal.LastIndex ?? BaseIndex;
         Invariant.Holds(step.Index >= newest && step.Index > BaseIndex, "a replica's journal is in the order of the log (U8)", step.Index, newest);
         Journal.Add(step);
+        NoteAgreement(step);
     }
 
     public IEnumerable<MachineStep> StepsAfter(long index) => Journal.From(Journal.CountUpTo(index));
@@ -33,9 +40,10 @@ internal sealed class ReplicaHistory(long baseIndex)
     /// <summary>Extends the history back to an image that was read from the snapshot.</summary>
     /// <param name="image">The last good state.</param>
     /// <param name="steps">The steps from the image to the end of the snapshot.</param>
-    public void Prepend(MachineImage image, IEnumerable<MachineStep> steps)
+    public void Prepend(MachineImage image, List<MachineStep> steps)
     {
         Journal.Prepend(steps);
+        foreach (MachineStep step in steps) NoteAgreement(step);
         (Image, BaseIndex) = (image, image.Index);
     }
 
@@ -49,5 +57,11 @@ internal sealed class ReplicaHistory(long baseIndex)
         Journal.RemoveFirst(count);
         BaseIndex = index;
         return count;
+    }
+
+    private void NoteAgreement(in MachineStep step)
+    {
+        if (step.Kind == StepKind.RepliesAgreed) RepliesAgreedIndex = Math.Max(RepliesAgreedIndex, step.Subject);
+        else if (step.Kind == StepKind.StateAgreed) StateAgreedIndex = Math.Max(StateAgreedIndex, step.Subject);
     }
 }

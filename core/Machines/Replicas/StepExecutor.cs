@@ -40,7 +40,7 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
                     replica.WantsSnapshot = true;
                     break;
                 case StepKind.Check:
-                    checks.Begin(step, catchUp?.Archive);
+                    checks.Begin(step, catchUp);
                     break;
                 case StepKind.RepliesAgreed or StepKind.StateAgreed:
                     if (step.Index > (catchUp?.AdoptedIndex ?? 0)) checks.OnAgreed(step);

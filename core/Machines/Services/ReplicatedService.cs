@@ -107,6 +107,8 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
 
     EarlierShape? IDescribedStateMachine.ShapeWithout(IReadOnlySet<(Type Owner, string Name)> added) => _service.ShapeWithout(added);
 
+    IStateCapture IDescribedStateMachine.CaptureAs(StateLayout layout) => _service.Capture(PieceBytes, FeatureLevel.Fourth, layout);
+
     /// <summary>
     /// Registers the handler for a command. If the handler throws, the command changes no state, schedules no timers and emits no events, and the caller gets
     /// an error.

@@ -116,6 +116,9 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     /// <summary>Warnings about values that may prevent the state from being saved, but are not rejected.</summary>
     public JsonWarnings HaltWarnings { get; } = new();
 
+    /// <summary>The circumstances of this process that may affect how the state is written. States are comparable only if these are the same.</summary>
+    public abstract string DescribeEnvironment { get; }
+
     protected abstract JsonRules Rules { get; }
 
     /// <summary>

@@ -49,7 +49,7 @@ internal sealed class ServiceState<TState> : ServiceCore
 
     protected override JsonRules Rules => Format.Rules;
 
-    private string DescribeEnvironment => field ??= (Rules.IsStrict ? "versioned" : Format.DescribeEnvironment()) + Format.NativeDifference();
+    public override string DescribeEnvironment => field ??= (Rules.IsStrict ? "versioned" : Format.DescribeEnvironment()) + Format.NativeDifference();
 
     /// <inheritdoc cref="EarlierShape.Find"/>
     public EarlierShape? ShapeWithout(IReadOnlySet<(Type Owner, string Name)> added) => EarlierShape.Find(Format.First, added, DescribeEnvironment);
@@ -92,10 +92,11 @@ internal sealed class ServiceState<TState> : ServiceCore
 
     /// <param name="pieceBytes">The size of each piece except the last.</param>
     /// <param name="level">The cluster's feature level. Every member must be able to read the snapshot.</param>
-    public IStateCapture Capture(int pieceBytes, FeatureLevel level)
+    /// <param name="layout">The layout of another release, in which case the pieces are only for hashing, or null for this release's own.</param>
+    public IStateCapture Capture(int pieceBytes, FeatureLevel level, StateLayout? layout = null)
     {
         Version published = _published;
-        JsonCapture state = Format.Capture(published.State, pieceBytes, level);
+        JsonCapture state = layout is null ? Format.Capture(published.State, pieceBytes, level) : Format.CaptureAs(layout, published.State, pieceBytes, level);
         return published.Data.IsBlank ? state : new ServiceCapture(state, published.Data, pieceBytes);
     }
 

@@ -59,39 +59,14 @@ internal sealed class CodeEdits(StateMachineSet set, RaftNode raft, NodeOptions 
         _changes = set.Changes;
         foreach (Replica replica in set.Replicas)
         {
+            // A replica that is confirming another build's commands resumes without a change to the registry.
+            if (!replica.IsRunning) _changes = null;
             if (!MayAccept(replica)) continue;
             IEnumerable<string> members = replica.Code!.Defaults?.Declared.Keys.Except(replica.Record.Code.Defaults.Keys) ?? [];
             string[] added = [.. NewWordsOf(replica).Union(members)];
             if (added.Length > 0) _ = _unrecorded.TryAdd(replica, added);
             else if (_unrecorded.Remove(replica, out string[]? accepted)) set.QueueEvent(new MachineEditAccepted(replica.Name, accepted));
         }
-    }
-
-    /// <summary>
-    /// Requests a snapshot of the replicas that have applied commands since the last one, so that the next startup replays none with edited code. Call it only
-    /// if the node has replayed its log and verified the result, because a snapshot makes a wrong replay permanent.
-    /// </summary>
-    /// <returns>False if no snapshot is needed.</returns>
-    public bool RequestSnapshot()
-    {
-        if (Directory is null || !options.Snapshots.IsEnabled) return false;
-
-        // A release whose version has not been raised may be stopping for a rollback, and the old code might not be able to read its snapshot.
-        if (Array.Exists(set.Replicas.ToArray(), static replica => replica.Record.IsUsed && replica.Code?.Version > replica.Record.Code.Version)) return false;
-        bool isRequested = false;
-        foreach (Replica replica in set.Replicas)
-        {
-            // The files of a durable state machine contain its commands already.
-            if (!replica.IsRunning || replica.IsSavedByReference) continue;
-            Invariant.Holds(replica.IsVerified && !replica.IsUnchecked, "a snapshot at a stop saves only a replay that has been compared with the log (U6)");
-
-            // A snapshot that was written during a halt contains an earlier state, and the commands to replay on it.
-            long savedIndex = Math.Min(replica.LastGoodState?.Index ?? long.MaxValue, raft.Snapshot.Last.Index);
-            if (replica.History.StepsAfter(savedIndex).Any(static step => step.Kind is StepKind.Command or StepKind.Service))
-                replica.WantsSnapshot = isRequested = true;
-        }
-
-        return isRequested;
     }
 
     private bool MayAccept(Replica replica) => Directory is not null && set.Level >= FeatureLevel.Sixth

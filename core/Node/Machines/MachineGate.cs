@@ -40,7 +40,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     public Rejection? RejectionOf(ClassifiedCommand command, bool isOfHandler, TimeSpan now, string? user)
     {
         if (replica.Code is not { } code) return Reject(RejectionCause.MachineMissing, mayBeTransient: replica.Record.IsUsed);
-        if ((RejectionForHalt(now) ?? RejectionForMembers(now)) is { } rejection) return rejection;
+        if ((RejectionForHalt(now) ?? RejectionForBuild() ?? RejectionForMembers(now)) is { } rejection) return rejection;
 
         // Capacity is freed by a handler's progress, which needs the handler's commands. So only callers' commands are held back (U14).
         bool isOfNode = command.IsServiceBookkeeping;
@@ -61,7 +61,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     }
 
     /// <summary>Whether the leader may propose its own entries for the state machine.</summary>
-    public bool IsOpen(TimeSpan now) => (RejectionForHalt(now) ?? RejectionForMembers(now)) is null;
+    public bool IsOpen(TimeSpan now) => (RejectionForHalt(now) ?? RejectionForBuild() ?? RejectionForMembers(now)) is null;
 
     /// <inheritdoc cref="MachineBackpressure"/>
     public MachineBackpressure Backpressure => _backpressure;
@@ -143,6 +143,14 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
         return null;
     }
+
+    /// <summary>
+    /// A leader accepts commands only while the log names the build that will execute them (U18): after it has announced that build, and until it stops.
+    /// </summary>
+    private Rejection? RejectionForBuild() => !raft.IsLeader ? null
+        : set.IsStopping ? Rejection.LeaderCatchingUp
+        : replica.LoggedBuild != 0 && replica.LoggedBuild != replica.Code?.Build ? Reject(RejectionCause.MachinesUnannounced, mayBeTransient: true).At(raft.Id)
+        : null;
 
     private Rejection? RejectionForMembers(TimeSpan now)
     {

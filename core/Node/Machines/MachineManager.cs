@@ -43,6 +43,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     private TimeSpan _nextTickAt;
     private TimeSpan _handOverAt = TimeSpan.MaxValue;
     private LoneHalt? _loneHalt;
+    private long _ledTerm;
+    private StopPreparation? _stop;
 
     public StateMachineSet Set => set;
 
@@ -246,10 +248,24 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// <inheritdoc cref="CodeEdits.IsReplayUnverified"/>
     public bool IsReplayUnverified(long appliedIndex) => _edits.IsReplayUnverified(appliedIndex, IsVerified);
 
-    /// <summary>Called before a graceful stop. Returns true if the node should wait until <see cref="WantsSnapshot"/> is false.</summary>
-    /// <remarks>A replay that is incomplete or unchecked is not saved, because a rollback needs the log that the snapshot would replace.</remarks>
-    public bool RequestSnapshotBeforeStop() =>
-        IsActive && raft.IsLeader && _appliedTerm == raft.Term && IsVerified && !IsUnchecked && _edits.RequestSnapshot();
+    /// <summary>Advances the <see cref="StopPreparation"/>. Before a graceful stop, call it between passes until it returns true.</summary>
+    /// <remarks>
+    /// A replay that is incomplete or unchecked is not saved, because a rollback needs the log that the snapshot would replace. A requested checkpoint is
+    /// awaited too, because the next startup opens the directory of a durable state machine only if a checkpoint references it.
+    /// </remarks>
+    public bool PrepareStop(TimeSpan now)
+    {
+        set.IsStopping = set.NeedsAttention = true;
+        _stop ??= new StopPreparation(set, raft, options, _isConnected);
+        bool isReplayed = _edits.Directory is null || (raft.IsLeader && _appliedTerm == raft.Term);
+        if (!_stop.IsDone && IsActive && isReplayed && !IsUnchecked)
+        {
+            _stop.Step(_ledTerm, now);
+            if (!_stop.IsDone) return false;
+        }
+
+        return !WantsSnapshot || !(_stop.HasRequestedSnapshot || Array.Exists(set.Replicas.ToArray(), static replica => replica.Code?.Durable is not null));
+    }
 
     /// <summary>Whether a state may be what fills a heap of this size.</summary>
     public bool MayHaveLargeState(long heapBytes)
@@ -338,6 +354,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         // restart.
         set.NeedsAttention |= _appliedTerm != applied.Term && IsActive;
         _appliedTerm = applied.Term;
+        if (raft.IsLeader) _ledTerm = raft.Term;
         if (raft.Snapshot.Last.Index <= applied.Index)
         {
             foreach (Replica replica in set.Replicas) replica.OnSnapshot(raft.Snapshot.Last.Index);
@@ -362,6 +379,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             context.Files?.Tick(applied, isFetching: context.Transfer.Progress is not null, now);
             context.Source.Tick(now);
             context.Transfer.Tick(applied.Index, now);
+            if (_halts.IsAnnounced) context.Confirmation.Tick(now);
             BeginJob(replica, context, applied, now);
             if (mayPropose && NextControlCommand(replica, context, now) is { } control && (control != context.LastProposed || now >= context.RetryAt))
             {
@@ -427,12 +445,17 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
     private static bool MayBeLarge(Replica replica, long heapBytes) => replica.IsBeingSized || IsLarge(replica, heapBytes);
 
-    private ReplicaContext ContextOf(Replica replica) =>
-        _contexts.TryGetValue(replica, out ReplicaContext? context) ? context : _contexts[replica] = new ReplicaContext(
-        new MachineGate(set, replica, Feeds, raft, ports.Network, options),
-        new StateSource(replica, raft, sender, ports.Snapshots, options),
-        new StateTransfer(replica, set.Images, raft, sender, ports, options),
-        replica.Code?.Durable is { } durable ? new MachineDirectoryManager(replica, durable.Directories, ports.Snapshots, RetryInterval) : null);
+    private ReplicaContext ContextOf(Replica replica)
+    {
+        if (_contexts.TryGetValue(replica, out ReplicaContext? context)) return context;
+        var transfer = new StateTransfer(replica, set.Images, raft, sender, ports, options);
+        return _contexts[replica] = new ReplicaContext(
+            new MachineGate(set, replica, Feeds, raft, ports.Network, options),
+            new StateSource(replica, raft, sender, ports.Snapshots, options),
+            transfer,
+            new ConfirmationWait(replica, set, transfer, options),
+            replica.Code?.Durable is { } durable ? new MachineDirectoryManager(replica, durable.Directories, ports.Snapshots, RetryInterval) : null);
+    }
 
     /// <summary>
     /// Advances the commit index to the last entry that the files of a durable state machine contain. Otherwise a leader could wait forever: it sends no
@@ -486,7 +509,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     }
 
     /// <summary>
-    /// Adds to this node's announcement what only releases with feature level 0.4 can read: its defaults, and which state machines are short of memory.
+    /// Adds to this node's announcement what only releases with feature level 0.4 can read: its defaults, and which state machines are short of memory. From
+    /// feature level 0.9, it also identifies the code.
     /// </summary>
     private void UpdateAnnouncement()
     {
@@ -496,8 +520,14 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             MachineCode old = _announcement.Machines[replica.Name];
             ImmutableSortedDictionary<string, string> defaults = code.Defaults?.Declared ?? old.Defaults;
             MemoryShortage shortage = FullHeapBytes > 0 && MayBeLarge(replica, FullHeapBytes) ? new(FullHeapBytes, IsLarge(replica, FullHeapBytes)) : default;
-            if (defaults.Count == old.Defaults.Count && shortage == old.Shortage) continue;
-            MachineCode renewed = old with { Defaults = defaults, Shortage = shortage };
+            MachineCode renewed = set.Level < FeatureLevel.Seventh ? old : old with
+            {
+                Build = code.Build,
+                StateMembers = code.Defaults?.StateMembers ?? old.StateMembers,
+                Library = code.Database?.Library ?? "",
+            };
+            if (renewed == old && defaults.Count == old.Defaults.Count && shortage == old.Shortage) continue;
+            renewed = renewed with { Defaults = defaults, Shortage = shortage };
             _announcement = _announcement with { Machines = new(_announcement.Machines, StringComparer.Ordinal) { [replica.Name] = renewed } };
             (_announced, _announceAt, _announcements) = (null, default, 0);
         }
@@ -539,10 +569,15 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             return new MachineControl.Result(replica.Name, raft.Id, comparison.CheckIndex, checkResult);
 
         if (comparison.CheckIndex != context.CheckIndex) (context.CheckIndex, context.CheckSeenAt) = (comparison.CheckIndex, now);
-        if (!raft.IsLeader || !replica.IsRunning || replica.IsBusy) return null;
+        if (!raft.IsLeader || !(replica.IsRunning || replica.IndexAwaitingHash > 0) || replica.IsBusy) return null;
+
+        // A member that has announced a new build waits for a hash of the state, and so does a graceful stop.
+        ulong builds = set.Registry.Announcements.Values.Aggregate(0UL, (sum, program) => sum + (program.Machines.GetValueOrDefault(replica.Name)?.Build ?? 0));
+        bool isLastCheck = _stop is { IsDone: false } && set.Registry.Voters.Length == 1 && comparison.IsSettled;
+        if (builds != context.Builds || isLastCheck) (context.Builds, context.StateCheckAt) = (builds, now);
 
         // A new check invalidates the responses to the previous one, for which slower nodes may still be hashing.
-        TimeSpan checkAt = context.CheckIndex == 0 ? now : context.CheckSeenAt + options.DigestInterval;
+        TimeSpan checkAt = context.CheckIndex == 0 || isLastCheck ? now : context.CheckSeenAt + options.DigestInterval;
         if (!comparison.IsSettled) checkAt = Later(checkAt + (2 * options.DigestInterval), context.StateCheckAt);
         bool withState = replica.HasShape && comparison.IsStateUnchecked && now >= context.StateCheckAt;
         return now >= checkAt && (withState || comparison.AreRepliesUnchecked) ? new MachineControl.Check(replica.Name, withState) : null;
@@ -577,13 +612,16 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         _handOverAt = now + (!successor.IsNone && raft.TransferLeadership(successor, now) ? 10 * RetryInterval : options.Raft.HeartbeatInterval);
     }
 
-    private sealed class ReplicaContext(MachineGate gate, StateSource source, StateTransfer transfer, MachineDirectoryManager? files)
+    private sealed class ReplicaContext(
+        MachineGate gate, StateSource source, StateTransfer transfer, ConfirmationWait confirmation, MachineDirectoryManager? files)
     {
         public MachineGate Gate => gate;
 
         public StateSource Source => source;
 
         public StateTransfer Transfer => transfer;
+
+        public ConfirmationWait Confirmation => confirmation;
 
         /// <summary>Null unless the state machine is durable.</summary>
         public MachineDirectoryManager? Files => files;
@@ -603,5 +641,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         public TimeSpan CheckSeenAt { get; set; }
 
         public TimeSpan StateCheckAt { get; set; }
+
+        /// <summary>The sum of the members' builds when this node last looked for a change.</summary>
+        public ulong Builds { get; set; }
     }
 }

@@ -29,6 +29,9 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     /// </summary>
     public (NodeId Source, int Received, int Count)? Progress => _fetch is { } fetch ? (fetch.Source, fetch.Received, fetch.PieceCount) : null;
 
+    /// <summary>When a peer last responded to a request for its state.</summary>
+    public TimeSpan LastChunkAt { get; private set; }
+
     /// <summary>Returns true if a peer with a running replica is sending its state, or can be asked for it soon.</summary>
     public bool HasAvailableSource(TimeSpan now) => replica.WantsPeerState && (_fetch is not null || (_nextFetchAt <= now + _timeout && !NextSource().IsNone));
 
@@ -58,7 +61,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     public void OnChunk(NodeId from, in StateChunk chunk, ReadOnlySpan<byte> bytes, TimeSpan now)
     {
         if (_fetch is not { Appending: null } fetch || from != fetch.Source) return;
-        fetch.LastContactAt = now;
+        fetch.LastContactAt = LastChunkAt = now;
 
         // The source is still serializing its state.
         if (chunk.Last.Index == 0) fetch.AdvancedAt = now;

@@ -47,7 +47,6 @@ public sealed class RolloutTests
     public async Task A_release_that_gives_other_replies_to_old_commands_stops_at_its_first_node_until_it_is_rolled_back()
     {
         await using EngineCluster cluster = await StartAsync(version: 1);
-        await Waiting.UntilAsync(async () => (await cluster.Any.GetStateMachinesAsync()).Single().ComparedIndex > 0);
         await NeverReadyAsync(await InstallAsync(cluster, 3, () => new Till(version: 2, step: 2)), "copied another member's state");
 
         await InstallAsync(cluster, 3, () => new Till(version: 1));
@@ -126,6 +125,10 @@ public sealed class RolloutTests
         var cluster = new EngineCluster(3) { StateMachines = { ["till"] = () => new Till(version) } };
         for (int node = 1; node <= 3; node++) await cluster.StartNodeAsync(node);
         await cluster.Any.Service("till").SendAsync(new Sell());
+
+        // A node that stops before it has a hash of the command writes a snapshot, and the next release would have nothing to replay.
+        foreach (EmbeddedEngine engine in cluster.Running)
+            await Waiting.UntilAsync(async () => (await engine.GetStateMachinesAsync()).Single().ComparedIndex > 0);
         await UntilAllAreReadyAsync(cluster);
         return cluster;
     }

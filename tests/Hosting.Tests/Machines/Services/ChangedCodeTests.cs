@@ -1,6 +1,7 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Hosting.Tests.Engine;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Hosting.Tests.Services;
 
@@ -22,10 +23,24 @@ public sealed class ChangedCodeTests
         await UntilBalanceAsync(cluster, 100);
     }
 
-    [Fact]
-    public async Task A_release_whose_replay_cannot_be_checked_runs_and_logs_a_warning()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_release_that_stores_a_new_member_runs_unless_it_changes_an_old_rule(int fee)
     {
         await using EngineCluster cluster = await StartWithBalanceAsync();
+
+        await RestartAsync(cluster,
+            () => new Bank<Counted>(new(0), (state, amount) => new(state.Balance + amount - fee, state.Deposits + 1), state => state.Balance));
+
+        if (fee == 0) Assert.Equal(100, await BalanceAsync(cluster));
+        else await Assert.ThrowsAsync<StateMachineHaltedException>(() => BalanceAsync(cluster));
+    }
+
+    [Fact]
+    public async Task Before_the_cluster_is_upgraded_a_release_whose_replay_cannot_be_checked_runs_and_logs_a_warning()
+    {
+        await using EngineCluster cluster = await StartWithBalanceAsync(FeatureLevel.Sixth);
 
         await RestartAsync(cluster,
             () => new Bank<Counted>(new(0), (state, amount) => new(state.Balance + amount, state.Deposits + 1), state => state.Balance));
@@ -37,7 +52,7 @@ public sealed class ChangedCodeTests
     [Fact]
     public async Task A_rollback_after_the_warning_restores_the_data()
     {
-        await using EngineCluster cluster = await StartWithBalanceAsync();
+        await using EngineCluster cluster = await StartWithBalanceAsync(FeatureLevel.Sixth);
         await RunUncheckedReleaseAsync(cluster);
 
         await RestartAsync(cluster, FirstRelease);
@@ -48,7 +63,7 @@ public sealed class ChangedCodeTests
     [Fact]
     public async Task A_changed_default_halts_while_the_snapshot_of_an_unchecked_release_is_postponed()
     {
-        await using EngineCluster cluster = await StartWithBalanceAsync();
+        await using EngineCluster cluster = await StartWithBalanceAsync(FeatureLevel.Sixth);
         await RunUncheckedReleaseAsync(cluster);
 
         await RestartAsync(cluster, () => new Bank<CountedFromOne>(new(0), (state, amount) => new(state.Balance + amount), state => state.Balance));
@@ -80,9 +95,9 @@ public sealed class ChangedCodeTests
     private static Bank<Account> FirstRelease() => new(new(0), (state, amount) => new(state.Balance + amount), state => state.Balance);
 
     /// <summary>Starts one node and deposits 100. Returns when the log has a hash of the state.</summary>
-    private static async Task<EngineCluster> StartWithBalanceAsync()
+    private static async Task<EngineCluster> StartWithBalanceAsync(FeatureLevel? level = null)
     {
-        var cluster = new EngineCluster(1) { StateMachines = { ["bank"] = FirstRelease } };
+        var cluster = new EngineCluster(1) { StateMachines = { ["bank"] = FirstRelease }, KnownLevel = level ?? FeatureLevel.Newest };
 
         // Without a snapshot at the stop, the next release replays the log, as it does after a crash or in a larger cluster.
         EmbeddedEngine engine = await cluster.StartNodeAsync(1, options => options.Snapshot.Enable = false);

@@ -56,6 +56,39 @@ public sealed class EditAndRunTests
     }
 
     [Fact]
+    public async Task A_version_that_is_not_raised_yet_does_not_keep_another_service_from_being_edited_and_can_be_rolled_back()
+    {
+        await using var cluster = new EngineCluster(1) { StateMachines = { ["tips"] = () => new Bank() } };
+        await RunFirstAsync(cluster);
+        await cluster.Any.Service("tips").SendAsync(new Deposit(1));
+        cluster.StateMachines["tips"] = () => new BankWithTips(version: 2, extraTip: 1);
+        IServiceClient bank = await RestartAsync(cluster, () => new Bank());
+        await cluster.Any.Service("tips").SendAsync(new DepositWithTip(2));
+        Assert.Equal(110, await bank.SendAsync(new Deposit(10)));
+
+        bank = await RestartAsync(cluster, () => new Bank(fee: 1));
+        Assert.Equal(119, await bank.SendAsync(new Deposit(10)));
+
+        cluster.StateMachines["tips"] = () => new Bank();
+        await RestartAsync(cluster, () => new Bank(fee: 1));
+        Assert.Equal(3, await cluster.Any.Service("tips").SendAsync(new Deposit(0)));
+    }
+
+    [Fact]
+    public async Task A_graceful_restart_with_continuous_backup_keeps_a_command_of_the_last_moment()
+    {
+        using var archive = new TestArchiveDirectory();
+        await using var cluster = new EngineCluster(1, archive.Configure);
+        await RunFirstAsync(cluster);
+        await cluster.Any.Service("bank").SendAsync(new Deposit(10));
+
+        IServiceClient bank = await RestartAsync(cluster, () => new BankWithTips());
+
+        Assert.Equal(110, await bank.SendAsync(new Deposit(0)));
+        Assert.DoesNotContain(cluster.Loggers.LinesOf(EngineLog.EngineCategory), line => line.Contains("has halted", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task New_optional_members_of_the_state_and_of_a_command_are_accepted_and_logged()
     {
         await using var cluster = new EngineCluster(1);
@@ -125,7 +158,7 @@ public sealed class EditAndRunTests
         cluster.StateMachines["bank"] = () => new Bank();
         EmbeddedEngine engine = await cluster.StartNodeAsync(1, change);
         await engine.Service("bank").SendAsync(new Deposit(100));
-        await EngineCluster.UntilAsync(async () => (await engine.GetStateMachinesAsync()).Single().ComparedIndex > 0);
+        await EngineCluster.UntilAsync(async () => (await engine.GetStateMachinesAsync()).Any(machine => machine.ComparedIndex > 0));
     }
 
     private static async Task<IServiceClient> RestartAsync(EngineCluster cluster, Func<IStateMachine> code)

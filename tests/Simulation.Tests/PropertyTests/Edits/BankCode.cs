@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using System.IO.Hashing;
+using System.Text;
 using DEngine.Core.StateMachine;
 
 namespace DEngine.Simulation.Tests.PropertyTests.Edits;
@@ -12,10 +14,27 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
 {
     public static readonly ImmutableArray<string> Commands = [nameof(Deposit), nameof(Refund), nameof(Bonus), nameof(Interest)];
 
-    public static (ImmutableArray<int> Postings, int Tips) StateOf(IStateMachine service) =>
-        service is BankWithTips { State: var state } ? (state.Postings, state.Tips) : (((Bank)service).State.Postings, 0);
+    /// <summary>The number of edits elsewhere in the application, which change the build but not the service.</summary>
+    public int UnrelatedEdits { get; init; }
 
-    public IStateMachine Create() => HasTips ? new BankWithTips(this) : new Bank(this);
+    /// <summary>Whether the state has a property with an initializer, which is always stored. It cannot be combined with tips.</summary>
+    public bool HasCurrency { get; init; }
+
+    /// <summary>Whether every reply is 0, so that only the state shows a changed handler.</summary>
+    public bool HidesBalance { get; init; }
+
+    public ulong Build => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(ToString()));
+
+    public static (ImmutableArray<int> Postings, int Tips) StateOf(IStateMachine service) => service switch
+    {
+        BankWithTips { State: var state } => (state.Postings, state.Tips),
+        BankWithCurrency { State: var state } => (state.Postings, 0),
+        _ => (((Bank)service).State.Postings, 0),
+    };
+
+    public IStateMachine Create() => HasTips ? new BankWithTips(this) : HasCurrency ? new BankWithCurrency(this) : new Bank(this);
+
+    public override string ToString() => $"{(Fee, CommandCount, HasTips, UnrelatedEdits, HasCurrency)}";
 
     private sealed record Deposit(int Amount) : ICommand<int>;
 
@@ -32,15 +51,23 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
 
     private sealed record AccountWithTips(string Note, ImmutableArray<int> Postings, int Tips = 0);
 
+    private sealed record AccountWithCurrency(string Note, ImmutableArray<int> Postings)
+    {
+        public string Currency { get; init; } = "EUR";
+    }
+
     private abstract class BankBase<TState> : ReplicatedService<TState>
     {
         protected BankBase(BankCode code, TState initial)
             : base(initial)
         {
+            Code = code;
             if (code.CommandCount > 1) AddCommand<Refund, int>((state, refund, _) => Post(state, refund.Amount - code.Fee));
             if (code.CommandCount > 2) AddCommand<Bonus, int>((state, bonus, _) => Post(state, bonus.Amount - code.Fee));
             if (code.CommandCount > 3) AddCommand<Interest, int>((state, interest, _) => Post(state, interest.Amount - code.Fee));
         }
+
+        protected BankCode Code { get; }
 
         /// <summary>Appends a posting, and replies with the balance.</summary>
         protected abstract (TState State, int Balance) Post(TState state, int amount);
@@ -53,7 +80,17 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
             AddCommand<Deposit, int>((state, deposit, _) => Post(state, deposit.Amount - code.Fee));
 
         protected override (Account State, int Balance) Post(Account state, int amount) =>
-            (state with { Postings = state.Postings.Add(amount) }, state.Postings.Sum() + amount);
+            (state with { Postings = state.Postings.Add(amount) }, Code.HidesBalance ? 0 : state.Postings.Sum() + amount);
+    }
+
+    private sealed class BankWithCurrency : BankBase<AccountWithCurrency>
+    {
+        public BankWithCurrency(BankCode code)
+            : base(code, new AccountWithCurrency(new string('x', code.NoteLength), [])) =>
+            AddCommand<Deposit, int>((state, deposit, _) => Post(state, deposit.Amount - code.Fee));
+
+        protected override (AccountWithCurrency State, int Balance) Post(AccountWithCurrency state, int amount) =>
+            (state with { Postings = state.Postings.Add(amount) }, Code.HidesBalance ? 0 : state.Postings.Sum() + amount);
     }
 
     private sealed class BankWithTips : BankBase<AccountWithTips>

@@ -16,7 +16,7 @@ internal sealed class BankModel
     /// <summary>The number of postings at the last graceful stop.</summary>
     private int _savedCount;
 
-    /// <summary>The number of postings whose effects no edit may change, because they have been saved or compared.</summary>
+    /// <summary>The number of postings that have been saved or compared.</summary>
     private int _fixedCount;
 
     public int Balance => _postings.Sum(posting => posting.Value);
@@ -36,17 +36,16 @@ internal sealed class BankModel
     /// <summary>Returns whether the service may halt, which requires a command since the last graceful stop to which the code gives another result.</summary>
     public bool MayHalt(int fee) => _postings.Skip(_savedCount).Append(_pending).Any(posting => posting is not null && posting.Fee != fee);
 
-    /// <summary>Checks the state after a restart. The latest commands before a kill may have been replayed with the new fee.</summary>
-    /// <returns>True if an acknowledged command has a new effect.</returns>
-    public bool CheckRestart((ImmutableArray<int> Postings, int Tips) state, int fee, TimeSpan now)
+    /// <summary>Returns whether an edit of any kind may halt the service, which requires a command in the last second before a kill.</summary>
+    public bool MayBeUnconfirmed => _pending is not null || _fixedCount < _postings.Count;
+
+    /// <summary>Checks the state after a restart. Only a command without a response may have been applied with the new fee.</summary>
+    public void CheckRestart((ImmutableArray<int> Postings, int Tips) state, int fee, TimeSpan now)
     {
-        int acknowledged = _postings.Count;
-        if (_pending is not null && state.Postings.Length > acknowledged) _postings.Add(_pending);
+        if (_pending is not null && state.Postings.Length > _postings.Count)
+            _postings.Add(_pending with { Fee = state.Postings[^1] == _pending.Value ? _pending.Fee : fee, AppliedAt = now });
         _pending = null;
-        int kept = _postings.Zip(state.Postings).TakeWhile(pair => pair.First.Value == pair.Second).Count();
-        for (int i = _fixedCount; i < _postings.Count; i++) _postings[i] = _postings[i] with { Fee = i < kept ? _postings[i].Fee : fee, AppliedAt = now };
         Check(state);
-        return kept < acknowledged;
     }
 
     public void Check((ImmutableArray<int> Postings, int Tips) state)

@@ -5,6 +5,7 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Client;
@@ -33,16 +34,16 @@ internal sealed class BankProcess : INetwork, IPersistence, ISnapshotPort, IRepl
     /// <summary>A snapshot that a slow disk has not begun to write, and the number of passes until it does.</summary>
     private (SnapshotRequest? Request, int Passes) _delayedSave;
 
-    public BankProcess(NodeId id, SimulatedDisk disk, BankCode code, NodeOptions options, bool hasPages, TestDice dice, TimeSpan now)
+    public BankProcess(NodeId id, SimulatedDisk disk, BankCode code, NodeOptions options, bool hasPages, TestDice dice, TimeSpan now, int voters = 1)
     {
         _dice = dice;
         disk.ProcessCrash();
         Service = code.Create();
         var pages = new PageFiles(disk, new DiskPageReads(disk), new PageOptions { PageBytes = 4096 });
         PagedStore? paged = hasPages ? new PagedStore(pages) : null;
-        var machines = new StateMachineSet((IStateMachine?)paged ?? new KeyValueStore(), new NamedStateMachine(ServiceName, Service));
+        var machines = new StateMachineSet((IStateMachine?)paged ?? new KeyValueStore(), new NamedStateMachine(ServiceName, Service) { Build = code.Build });
         DirectoryLife incarnation = DirectoryIdentity.Begin(
-            disk, new DirectoryOwner("test", id), WriteAheadLog.IsIn(disk), () => (ulong)dice.Bits(), (uint)dice.Bits(), id.Value == 1);
+            disk, new DirectoryOwner("test", id), WriteAheadLog.IsIn(disk), () => (ulong)dice.Bits(), (uint)dice.Bits(), voters == 1 && id.Value == 1);
         var log = new WriteAheadLog(disk, new WriteAheadLogOptions
         {
             Owner = incarnation.Directory,
@@ -57,9 +58,11 @@ internal sealed class BankProcess : INetwork, IPersistence, ISnapshotPort, IRepl
         _log = new LogWork(log, new LogWorkOptions(), now);
         _snapshots = new SnapshotWork(files, SnapshotWork.RetainCount, () => Node!.BeginRestore());
 
-        // Node 1 forms the cluster, and any other node asks to join it.
-        Member founder = new(new NodeId(1), MembershipRole.Voter, Address: ConnectedAt(new NodeId(1)));
-        Member[] listed = id == founder.Id ? [founder] : [founder, new Member(id, MembershipRole.Learner, Address: ConnectedAt(id))];
+        // The first nodes form the cluster, and any other node asks to join it.
+        Member[] founders =
+            [.. Enumerable.Range(1, voters).Select(number => new NodeId((uint)number)).Select(voter =>
+                new Member(voter, MembershipRole.Voter, Address: ConnectedAt(voter)))];
+        Member[] listed = id.Value <= voters ? founders : [.. founders, new Member(id, MembershipRole.Learner, Address: ConnectedAt(id))];
         NodeStart start = recovery.Begin(id, new Membership(listed, isInitial: true), options, machines, incarnation.Stamp);
         Node = new Node(start, new NodePorts(this, this, this, this, this), dice.Fork(), now);
     }
@@ -83,6 +86,12 @@ internal sealed class BankProcess : INetwork, IPersistence, ISnapshotPort, IRepl
 
     /// <summary>The index up to which the log has a hash of the service's replies.</summary>
     public long ComparedIndex => Node.Machines!.Set.Find(ServiceName)!.Record.Comparison.AgreedIndex;
+
+    /// <summary>Why the service has halted, or null if it runs or is catching up.</summary>
+    public MachineFault? Fault => Node.Machines!.Set.Find(ServiceName)!.Fault;
+
+    /// <summary>Tests whether a peer's process is running.</summary>
+    public Predicate<NodeId> IsUp { get; set; } = static _ => true;
 
     public bool IsSaving => _delayedSave.Request is not null || _snapshots.IsSaving;
 
@@ -126,6 +135,8 @@ internal sealed class BankProcess : INetwork, IPersistence, ISnapshotPort, IRepl
     }
 
     public void Send(NodeId target, ReadOnlySpan<byte> frame) => Outbox.Enqueue((target, _stamp, frame.ToArray()));
+
+    public bool IsConnected(NodeId peer) => IsUp(peer);
 
     public string ConnectedAt(NodeId peer) => $"n{peer.Value}:1";
 

@@ -88,6 +88,7 @@ internal sealed class EditAndRunProperty(TestDice dice, HashSet<EditSituation> r
         if (!dice.OneIn(3)) _code = _code with { Fee = _code.Fee + 1 };
         if (dice.OneIn(3)) _code = _code with { CommandCount = Math.Min(_code.CommandCount + 1, BankCode.Commands.Length - 1) };
         if (dice.OneIn(3)) _code = _code with { HasTips = true };
+        if (dice.OneIn(2)) _code = _code with { UnrelatedEdits = _code.UnrelatedEdits + 1 };
         if (RestartFirst())
         {
             if (!isGraceful || _code.Fee == old.Fee) return;
@@ -96,8 +97,21 @@ internal sealed class EditAndRunProperty(TestDice dice, HashSet<EditSituation> r
             return;
         }
 
-        // Follow the advice in the error: run the old code once, and stop it gracefully.
         bool hasSavedHalt = dice.OneIn(2) && SaveSnapshot();
+        if (!_model.MayHalt(_code.Fee))
+        {
+            // Follow the advice for an edit that does not affect existing commands.
+            RunUntil(() => First.Node.Machines!.Set.Find(BankProcess.ServiceName)!.Record.Halts.Count > 0);
+            Execute(CommandBuffer.Copy(new MachineControl.Adopt(BankProcess.ServiceName, First.Node.Id).ToBytes()));
+            RunUntil(() => First.Outage is null);
+            _model.CheckRestart(BankCode.StateOf(First.Service), _code.Fee, _now);
+            Stop(0);
+            Assert.True(RestartFirst(), "The adopted code halts.");
+            reached.Add(EditSituation.AdoptionAfterUnrelatedEdit);
+            return;
+        }
+
+        // Follow the other advice in the error: run the old code once, and stop it gracefully.
         if (dice.OneIn(2)) Shutdown(0);
         (BankCode edited, _code) = (_code, old);
         Assert.True(RestartFirst(), "The old code halts too.");
@@ -131,7 +145,7 @@ internal sealed class EditAndRunProperty(TestDice dice, HashSet<EditSituation> r
                 else CheckResponse();
                 break;
             case 2:
-                _ = First.Node.Machines!.RequestSnapshotBeforeStop();
+                _ = First.Node.Machines!.PrepareStop(_now);
                 Run(steps: dice.Below(5));
                 if (First.IsSaving) reached.Add(EditSituation.KillDuringGracefulStop);
                 break;
@@ -161,12 +175,12 @@ internal sealed class EditAndRunProperty(TestDice dice, HashSet<EditSituation> r
         WaitForStartup(0);
         if (First.Outage is { } outage)
         {
-            Assert.True(_model.MayHalt(_code.Fee), outage);
+            Assert.True(First.Fault!.Kind == HaltKind.Unconfirmed ? _model.MayBeUnconfirmed : _model.MayHalt(_code.Fee), outage);
             Assert.Contains("its code has changed", outage, StringComparison.Ordinal);
             return false;
         }
 
-        if (_model.CheckRestart(BankCode.StateOf(First.Service), _code.Fee, _now)) reached.Add(EditSituation.ReplayWithNewEffects);
+        _model.CheckRestart(BankCode.StateOf(First.Service), _code.Fee, _now);
         return true;
     }
 
@@ -197,7 +211,9 @@ internal sealed class EditAndRunProperty(TestDice dice, HashSet<EditSituation> r
         _code = _code with { CommandCount = added + 1 };
         for (int node = 0; node < _processes.Length && _processes[node] is not null; node++)
         {
+            // A kill in the last second after a command would halt the edited code.
             if (dice.OneIn(2)) Shutdown(node);
+            else Run(steps: 300);
             Start(node);
             WaitForStartup(node);
         }
@@ -253,7 +269,7 @@ internal sealed class EditAndRunProperty(TestDice dice, HashSet<EditSituation> r
         return First.Response!.Value.Outcome;
     }
 
-    private static CommandBuffer Encode(int command, int amount, int tip)
+    internal static CommandBuffer Encode(int command, int amount, int tip)
     {
         string json = tip == 0 ? $$"""{"Amount":{{amount}}}""" : $$"""{"Amount":{{amount}},"Tip":{{tip}}}""";
         var call = new ServiceCommand.Call(BankCode.Commands[command], IdempotencyKey: "", Encoding.UTF8.GetBytes(json), IsRemote: false);
@@ -278,7 +294,7 @@ internal sealed class EditAndRunProperty(TestDice dice, HashSet<EditSituation> r
         RunUntil(() =>
         {
             if (process.ReadResponse is not (null or ReadStatus.Ready)) process.SubmitRead();
-            return process.ReadResponse == ReadStatus.Ready && process.Node.Machines!.IsVerified;
+            return process.ReadResponse == ReadStatus.Ready && process.Node.Machines!.IsVerified && (process.Outage is null || process.Fault is not null);
         });
     }
 
@@ -292,7 +308,7 @@ internal sealed class EditAndRunProperty(TestDice dice, HashSet<EditSituation> r
     private void Shutdown(int node)
     {
         BankProcess process = _processes[node]!;
-        if (process.Node.Machines!.RequestSnapshotBeforeStop()) RunUntil(() => !process.Node.Machines.WantsSnapshot);
+        RunUntil(() => process.Node.Machines!.PrepareStop(_now));
         process.CloseLog(_now);
         _processes[node] = null;
     }

@@ -9,7 +9,7 @@ internal enum EditSituation
     KillDuringCommand,
     KillDuringGracefulStop,
     KillDuringStartup,
-    ReplayWithNewEffects,
+    AdoptionAfterUnrelatedEdit,
     HaltAndRecoveryWithOldCode,
     HaltAfterKillDuringSnapshot,
     SnapshotDuringHalt,

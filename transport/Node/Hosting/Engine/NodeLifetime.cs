@@ -148,8 +148,8 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         await Task.WhenAny(_dispatching, Task.Delay(context.Services.HandOverTimeout)).ConfigureAwait(false);
         await RunStopStepAsync(Directory.StopAsync, ComponentStopTimeout + DirectoryWatch.RescueTimeout).ConfigureAwait(false);
         await StopAcceptingAsync().ConfigureAwait(false);
+        if (_isStarted && !stop.HasFailed && storage.Machines.All.Count > 0) await PrepareMachinesAsync().ConfigureAwait(false);
         if (Archive is not null) await RunStopStepAsync(Archive.FlushAsync, ComponentStopTimeout).ConfigureAwait(false);
-        if (_isStarted && !stop.HasFailed && storage.Machines.All.Count > 0) await WaitForCheckpointAsync().ConfigureAwait(false);
         await RunStopStepAsync(Loop.StopAsync, context.Services.HandOverTimeout + LoopStopTimeout).ConfigureAwait(false);
         Loop.ReleaseCallers(Service.Unapplied.Peek());
         Archive?.WarnOfUnarchivedWrites();
@@ -167,18 +167,15 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     }
 
     /// <summary>
-    /// Waits briefly for a checkpoint that a state machine has requested, because stopping the loop would abandon it. The next startup opens the directory of a
-    /// durable state machine only if a checkpoint references it. A single-member cluster also saves its state now, so that the application's code can
-    /// be changed without replaying earlier commands through it.
+    /// Waits briefly for the last hash or snapshot that the state machines need, so that the application's code can be changed before the next startup.
+    /// Stopping the loop would abandon that work.
     /// </summary>
-    private async Task WaitForCheckpointAsync()
+    private async Task PrepareMachinesAsync()
     {
         using var timeout = new CancellationTokenSource(ComponentStopTimeout);
         try
         {
-            Task<bool> requested = Loop.CallAsync(static (node, _) => node.Machines!.RequestSnapshotBeforeStop());
-            if (!await requested.WaitAsync(timeout.Token).ConfigureAwait(false) && !storage.Machines.HasDurable) return;
-            while (await Loop.CallAsync(static (node, _) => node.Machines!.WantsSnapshot).WaitAsync(timeout.Token).ConfigureAwait(false))
+            while (!await Loop.CallAsync(static (node, now) => node.Machines!.PrepareStop(now)).WaitAsync(timeout.Token).ConfigureAwait(false))
                 await Task.Delay(LoopCalls.Pause, timeout.Token).ConfigureAwait(false);
         }
         catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)

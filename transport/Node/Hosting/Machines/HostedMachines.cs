@@ -24,7 +24,7 @@ internal sealed class HostedMachines
         if (Array.Find(_all, hosted => !Taken.TryAdd(hosted.Machine, hosted.Name)) is { } used)
             throw new InvalidOperationException(
                 $"The instance of the state machine \"{used.Name}\" has already been used: its factory must return a new instance each time.");
-        Named = Array.ConvertAll(_all, hosted => new NamedStateMachine(hosted.Name, hosted.Machine, hosted));
+        Named = Array.ConvertAll(_all, hosted => new NamedStateMachine(hosted.Name, hosted.Machine, hosted) { Build = BuildIdentity.Of(hosted.Machine) });
         foreach (NamedStateMachine named in Named)
         {
             if (dataDirectory is not null) _ = named.WithDirectories(new MachineDirectories(dataDirectory, named.Name));
@@ -37,8 +37,6 @@ internal sealed class HostedMachines
     public IReadOnlyList<NamedStateMachine> Named { get; }
 
     public HostedDatabases Databases => field ??= new([.. Named.Where(static named => named.Database is not null)]);
-
-    public bool HasDurable => Named.Any(static named => named.Durable is not null);
 
     public StateMachineSet CombineWithStore(IStateMachine? store) => new(store, Named);
 

@@ -44,8 +44,8 @@ internal sealed class ReplayedCode : IStateMachineObserver, IDisposable
 
     public int Version => _code.Version;
 
-    /// <inheritdoc cref="NamedStateMachine.Shape"/>
-    public uint Shape => _code.Shape;
+    /// <inheritdoc cref="Replica.CheckedShape"/>
+    public uint Shape => _replica.CheckedShape;
 
     /// <summary>The size of the state when it was last saved, hashed or read.</summary>
     public long Bytes => _code.Bytes;

@@ -1,0 +1,47 @@
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
+
+namespace DEngine.Core.Nodes.Machines;
+
+/// <summary>
+/// Limits how long a replica waits to confirm the steps that another build has executed (U18). It first waits for the other voters to agree on a hash, and then
+/// for a peer's state. It halts only if neither arrives, so a rolling update reports no halt.
+/// </summary>
+internal sealed class ConfirmationWait(Replica replica, StateMachineSet set, StateTransfer transfer, NodeOptions options)
+{
+    /// <summary>A rate of hashing that even a slow voter reaches.</summary>
+    private const double HashedBytesPerSecond = 2 << 20;
+
+    /// <summary>A transfer gives up on a silent peer after three election timeouts, so this is enough to get past two such peers.</summary>
+    private const int TimeoutsForPeers = 8;
+
+    private (long Index, bool IsForHash) _awaited;
+    private TimeSpan _since;
+
+    private TimeSpan HashTimeout =>
+        (3 * options.DigestInterval) + options.Raft.ElectionTimeoutMax + TimeSpan.FromSeconds((replica.Code?.Bytes ?? 0) / HashedBytesPerSecond);
+
+    private bool CanOthersAgree =>
+        set.Registry.Voters.Count(voter => voter != set.Node && !replica.Record.Halts.ContainsKey(voter.Value)) > set.Registry.Voters.Length / 2;
+
+    private bool HasPeer => set.Registry.Announcements.Keys.Any(node => node != set.Node.Value && !replica.Record.Halts.ContainsKey(node));
+
+    /// <summary>Call it only after the node has applied the announcement of its own startup, so that the journal has all earlier hashes.</summary>
+    public void Tick(TimeSpan now)
+    {
+        (long Index, bool IsForHash) awaited = replica.IndexAwaitingHash is > 0 and var index ? (index, true)
+            : (replica is { WantsPeerState: true, Fault: null } ? replica.UnconfirmedIndex : 0, false);
+        if (awaited != _awaited) (_awaited, _since) = (awaited, now);
+        if (awaited.Index == 0) return;
+        if (awaited.IsForHash)
+        {
+            if (CanOthersAgree && now - _since < HashTimeout) return;
+            replica.StopUnconfirmed();
+            return;
+        }
+
+        if (transfer.LastChunkAt > _since) _since = transfer.LastChunkAt;
+        if (!HasPeer || now - _since > TimeoutsForPeers * options.Raft.ElectionTimeoutMax) replica.Halt(MachineFault.UnconfirmedAt(awaited.Index));
+    }
+}

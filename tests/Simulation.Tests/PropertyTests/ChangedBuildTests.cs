@@ -1,0 +1,135 @@
+using DEngine.Core.StateMachine.Control;
+using DEngine.Simulation.Tests.PropertyTests.Edits;
+using DEngine.Tests.Shared;
+
+namespace DEngine.Simulation.Tests.PropertyTests;
+
+/// <summary>Scenarios in which a cluster moves to another build. A node serves what callers were told, or halts with a remedy that works (U18).</summary>
+public sealed class ChangedBuildTests
+{
+    private const int Runs = 25;
+
+    private static readonly BankCode First = new(Fee: 0, CommandCount: 1, HasTips: false, NoteLength: 0) { HidesBalance = true };
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_rolling_update_under_load_with_unchanged_handlers_never_halts(int voters) => Check(voters, (cluster, dice) =>
+    {
+        cluster.IsLoaded = true;
+        foreach (BankCode release in new[] { First with { UnrelatedEdits = 1 }, First with { HasCurrency = true } })
+        {
+            foreach (int node in cluster.Nodes)
+            {
+                cluster.Run(steps: dice.Below(400));
+                cluster.Stop(node);
+                cluster.Run(steps: dice.Below(600));
+                cluster.Start(node, release);
+                cluster.CheckServes(node);
+            }
+        }
+
+        cluster.Run(steps: 600);
+        Array.ForEach(cluster.Nodes, cluster.CheckServes);
+        Assert.Empty(cluster.Halts);
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_graceful_restart_of_a_loaded_cluster_with_an_unrelated_edit_never_halts(bool isConcurrent) => Check(voters: 3, (cluster, dice) =>
+    {
+        cluster.IsLoaded = true;
+        cluster.Run(steps: dice.Below(600));
+        if (isConcurrent) cluster.Stop(cluster.Nodes);
+        foreach (int node in isConcurrent ? [] : cluster.Nodes.OrderBy(_ => dice.Below(100)).ToArray())
+        {
+            cluster.Stop(node);
+            cluster.Run(steps: dice.Below(900));
+        }
+
+        foreach (int node in cluster.Nodes) cluster.Start(node, First with { UnrelatedEdits = 1 });
+        Array.ForEach(cluster.Nodes, cluster.CheckServes);
+        cluster.Deposit();
+        Assert.Empty(cluster.Halts);
+    });
+
+    [Fact]
+    public void An_added_property_does_not_hide_a_changed_handler_in_a_rolling_update() => Check(voters: 3, (cluster, dice) =>
+    {
+        int updated = (cluster.Leader + 1) % 3;
+        cluster.IsLoaded = true;
+        cluster.Run(steps: dice.Below(400));
+        cluster.Stop(updated);
+        cluster.Deposit();
+        cluster.Start(updated, First with { Fee = 1, HasCurrency = true });
+
+        cluster.GuardUntil(() => cluster.Halts.Count > 0);
+
+        Assert.Equal(HaltKind.Differs, cluster[updated].Fault?.Kind);
+        cluster.CheckServes(cluster.Leader);
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void A_changed_handler_after_a_crash_never_serves_a_changed_deposit_and_the_old_build_recovers(int voters) => Check(voters, (cluster, dice) =>
+    {
+        Crash(cluster, dice, First with { Fee = 1, HasCurrency = dice.OneIn(2) });
+
+        // A snapshot or a peer's state may contain every deposit, and then nothing halts.
+        int steps = 0;
+        cluster.GuardUntil(() => ++steps > 6000);
+        if (!Array.TrueForAll(cluster.Nodes, node => cluster[node].Fault is not null)) return;
+
+        foreach (int node in cluster.Nodes) cluster.Start(node, First);
+        Array.ForEach(cluster.Nodes, cluster.CheckServes);
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void An_unrelated_edit_after_a_crash_runs_after_an_adoption(int voters)
+    {
+        int adoptions = 0;
+        Check(voters, (cluster, dice) =>
+        {
+            Crash(cluster, dice, First with { UnrelatedEdits = 1, HasCurrency = dice.OneIn(2) });
+            cluster.Run(steps: 6000);
+            if (Array.TrueForAll(cluster.Nodes, node => cluster[node].Fault?.Kind == HaltKind.Unconfirmed))
+            {
+                cluster.Adopt(dice.Below(voters));
+                adoptions++;
+            }
+
+            Array.ForEach(cluster.Nodes, cluster.CheckServes);
+            cluster.Deposit();
+        });
+        Assert.NotEqual(0, adoptions);
+    }
+
+    [Fact]
+    public void A_crash_without_an_edit_never_halts() => Check(voters: 3, (cluster, dice) =>
+    {
+        Crash(cluster, dice, First);
+        Array.ForEach(cluster.Nodes, cluster.CheckServes);
+        Assert.Empty(cluster.Halts);
+    });
+
+    /// <summary>Kills all nodes just after a deposit, and starts them with a release.</summary>
+    private static void Crash(BankCluster cluster, TestDice dice, BankCode release)
+    {
+        cluster.Run(steps: dice.Below(400));
+        cluster.Deposit();
+        cluster.Deposit();
+        foreach (int node in cluster.Nodes) cluster.Start(node, release);
+    }
+
+    private static void Check(int voters, Action<BankCluster, TestDice> scenario) => Seeds.Check(Runs, random =>
+    {
+        var dice = new TestDice(random);
+        using var cluster = new BankCluster(voters, First, dice);
+        scenario(cluster, dice);
+    });
+}
