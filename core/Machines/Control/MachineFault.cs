@@ -28,6 +28,9 @@ internal enum HaltKind : byte
 
     /// <summary>Another build has executed a command, and nothing confirms that this build gives it the same effect. Used from feature level 0.9.</summary>
     Unconfirmed = 8,
+
+    /// <summary>A database's command needs another library than this node has (<see cref="LibraryRule"/>). Used from feature level 0.9.</summary>
+    Library = 9,
 }
 
 /// <summary>Why a replica has halted.</summary>
@@ -115,6 +118,10 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
             "No data is lost. This can happen if the application is changed after a crash or a restore. Start any members that are down, because the node "
             + "copies the state from a healthy replica. If there is none, and the change does not affect what existing commands do, continue with this "
             + $"build: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync). Otherwise, run the previous build once, and stop it gracefully.",
+        HaltKind.Library =>
+            "No data is lost. Run the same library on all nodes, by completing the update or undoing it. The node copies the state from a healthy replica. "
+            + "If there is none, start this node once with the library that the entry needs. Or accept what this library computes, which can differ from "
+            + $"what callers have seen: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         _ => throw new InvariantViolationException($"unknown fault {Kind}"),
     };
 

@@ -30,7 +30,8 @@ internal sealed class MachineRecord
     /// Takes the version, and the names that commands may use, from a member's code. The recorded default values stay, because data that was stored
     /// with them may still exist.
     /// </summary>
-    public void TakeVersion(MachineCode code) => Code = new MachineCode(code.Version, code.Words, []) { Defaults = Code.Defaults };
+    public void TakeVersion(MachineCode code) =>
+        Code = new MachineCode(code.Version, code.Words, []) { Defaults = Code.Defaults, Library = Code.Library };
 
     public static MachineRecord Read(BinaryReader reader)
     {

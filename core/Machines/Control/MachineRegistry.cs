@@ -88,6 +88,8 @@ internal sealed class MachineRegistry
             foreach (uint gone in record.Halts.Keys.Where(IsGone).ToArray()) record.Halts.Remove(gone);
         }
 
+        LibraryRule.Update(this);
+
         bool IsGone(uint node) => !_members.Contains(new NodeId(node));
     }
 
@@ -102,6 +104,7 @@ internal sealed class MachineRegistry
         MachineCode oldest = OldestOf(name);
         record.IsUsed = true;
         TakeVersion(name, record, oldest);
+        LibraryRule.Update(this);
         if (oldest.Initial.Count == 0) return null;
         byte[] pieces = Fields.Write([], writer => writer.WriteList(oldest.Initial, piece => writer.WriteBlock(piece)));
         return new MachineStep(StepKind.Begin, context with { Version = oldest.Version }, pieces);
@@ -117,13 +120,14 @@ internal sealed class MachineRegistry
             record.Comparison.OnChanged();
         }
 
-        return new MachineStep(kind, context with { Version = record.Code.Version }, command);
+        return new MachineStep(kind, context with { Version = record.Code.Version }, command, Shape: LibraryRule.IdOf(record.Code.Library));
     }
 
     public void OnAnnounce(MachineControl.Announce announce)
     {
         if (!_members.Contains(announce.Node) || Announcements.GetValueOrDefault(announce.Node.Value)?.IsSameAs(announce.Program) == true) return;
         Announcements[announce.Node.Value] = announce.Program;
+        LibraryRule.Update(this);
         foreach ((string name, MachineRecord record) in Records.Where(record => record.Value.IsUsed))
         {
             record.Comparison.OnChanged();
@@ -141,6 +145,7 @@ internal sealed class MachineRegistry
         {
             case MachineControl.Report report:
                 OnReport(record, report);
+                LibraryRule.Update(this);
                 break;
             case MachineControl.Check check when record.IsUsed:
                 record.Comparison.OnCheck(context.Index, check.WithState);
@@ -257,7 +262,8 @@ internal sealed class MachineRegistry
         {
             if (ChangedDefaultOf(name, record) is { } rejection) return new ControlReply(version, rejection);
             TakeVersion(name, record, oldest);
-            steps.Add(new MachineStep(StepKind.Version, context with { Version = oldest.Version }, Subject: version + 1L));
+            uint library = LibraryRule.IdOf(record.Code.Library);
+            steps.Add(new MachineStep(StepKind.Version, context with { Version = oldest.Version }, Subject: version + 1L, Shape: library));
 
             // The application's hook may change the state.
             if (context.Level >= FeatureLevel.Fourth) record.Comparison.OnChanged();

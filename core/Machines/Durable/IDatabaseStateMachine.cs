@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization.Metadata;
+
 namespace DEngine.Core.StateMachine.Durable;
 
 /// <summary>
@@ -14,6 +16,9 @@ internal interface IDatabaseStateMachine
 
     /// <summary>Gets the identity of the database library that this process has loaded, which the node announces, or an empty string if it has none.</summary>
     string Library => "";
+
+    /// <summary>Gets the JSON contracts of the application's commands. They omit a parameter that has its default.</summary>
+    IEnumerable<(string Name, JsonTypeInfo Contract)> CommandContracts => [];
 
     /// <summary>Reads the schema. Returns null if there is none yet, or it cannot be read now. Never call it on the event loop.</summary>
     DatabaseOutline? TryReadOutline();

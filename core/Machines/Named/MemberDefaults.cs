@@ -41,9 +41,16 @@ internal sealed class MemberDefaults
         if (service.Unnamed is { } command) Add("command", command.Format.Contract);
         foreach (MessageType message in service.Messages.All.Where(message => message.Role != MessageRole.Query)) Add(message.Name, message.Format.Contract);
         foreach (CallType call in service.Messages.All.OfType<CallType>()) Add(CallType.ResponseNameOf(call.Name), call.ReplyFormat!.Contract);
-        Declared = MachineCode.NoDefaults.AddRange(
-            _members.Where(member => member.Value is not null).Select(member => KeyValuePair.Create(member.Key, member.Value!)));
+        Declared = FindDeclared();
         StateMembers = [0, .. _inState.Select(member => IdOf(member.Path))];
+    }
+
+    /// <param name="commands">The commands of a database, whose state is not JSON.</param>
+    public MemberDefaults(IEnumerable<(string Name, JsonTypeInfo Contract)> commands)
+    {
+        using var culture = new InvariantCultureScope(isWanted: true);
+        foreach ((string name, JsonTypeInfo contract) in commands) Add(name, contract);
+        (Declared, StateMembers) = (FindDeclared(), []);
     }
 
     /// <summary>The text of each default value, by the path of its member.</summary>
@@ -137,6 +144,9 @@ internal sealed class MemberDefaults
         : $"\"{value}\"";
 
     private uint IdOf(string path) => (Vocabulary.HashOf(path) & ~OptionalBit) | (_members[path] is null ? 0 : OptionalBit);
+
+    private ImmutableSortedDictionary<string, string> FindDeclared() =>
+        MachineCode.NoDefaults.AddRange(_members.Where(member => member.Value is not null).Select(member => KeyValuePair.Create(member.Key, member.Value!)));
 
     private void Add(string name, JsonTypeInfo root, bool isState = false)
     {

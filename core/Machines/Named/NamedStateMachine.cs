@@ -169,7 +169,7 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal MachineCode Describe()
     {
         if (Version > 0 || machine is not IDescribedStateMachine) KeepInitial();
-        Defaults = (machine as IDescribedStateMachine)?.FindDefaults();
+        Defaults = (machine as IDescribedStateMachine)?.FindDefaults() ?? (Database is null ? null : new(Database.CommandContracts));
         List<byte[]> initial = Version > 0 && _initial?.Sum(piece => piece.Length) <= AnnouncedBytesMax ? [.. _initial] : [];
         return new MachineCode(Version, [.. (Commands?.Words ?? []).Select(Vocabulary.HashOf).Distinct().Order()], initial);
     }

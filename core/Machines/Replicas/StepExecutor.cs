@@ -26,7 +26,7 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
             switch (step.Kind)
             {
                 case StepKind.Command or StepKind.Service:
-                    if (TryReplay(step, isSkipped, reply)) break;
+                    if (TryReplay(step, isSkipped, reply) || (!isSkipped && HaltsForLibrary(step, catchUp))) break;
                     if (isSkipped) Skip(step);
                     else Apply(step, reply);
                     break;
@@ -34,7 +34,7 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
                     code.Begin(Fields.Read(step.Bytes.Span, reader => reader.ReadList(reader.ReadBlock)), step.Index - 1);
                     break;
                 case StepKind.Version:
-                    if (TryReplay(step, isSkipped, reply: null)) break;
+                    if (TryReplay(step, isSkipped, reply: null) || (!isSkipped && HaltsForLibrary(step, catchUp))) break;
                     if (isSkipped) Skip(step);
                     else RaiseVersion(step);
                     replica.WantsSnapshot = true;
@@ -97,6 +97,18 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
         replica.Recent.OnApplied(next.Reply.GetValueOrDefault().Span);
         if (isSkipped) replica.Halt(HaltKind.Overruled, step.Index, $"its files contain entry {step.Index}, which an operator has skipped");
         else if (reply is not null) NamedStateMachine.WriteRecorded(reply, next);
+        return true;
+    }
+
+    /// <summary>Halts if the step needs another library, unless an operator has adopted this node's results (<see cref="LibraryRule"/>).</summary>
+    private bool HaltsForLibrary(in MachineStep step, CatchUp? catchUp)
+    {
+        if (step.Shape == 0 || step.Index < catchUp?.AdoptedIndex) return false;
+        if (LibraryRule.FindFault(step, code.Database?.Library ?? "", replica.Record) is not { } fault) return false;
+
+        // The other library could not execute the earlier steps again.
+        code.Publish(step.Index - 1);
+        replica.Halt(fault);
         return true;
     }
 

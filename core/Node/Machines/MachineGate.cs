@@ -129,6 +129,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     {
         if (!replica.IsRunning) return Halted(replica.Outage!, mayBeTransient: replica.IsRecovering || Array.Exists(set.Registry.Voters, Runs));
         if (replica.Outage is { } dispute) return Halted(dispute, MayBeDecided);
+        if (raft.IsLeader && LibraryHandOver.FindProblem(set, replica) is { } problem) return Halted(problem, mayBeTransient: true);
         if (replica.Record.Halts.Count == 0) return null;
 
         // A halted replica keeps every command in memory and in its snapshots.

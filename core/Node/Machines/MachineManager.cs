@@ -33,6 +33,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     private readonly Predicate<NodeId> _isConnected = ports.Network.IsConnected;
     private readonly HaltWatch _halts = new(set, options.Raft.ElectionTimeoutMax);
     private readonly CodeEdits _edits = new(set, raft, options);
+    private readonly LibraryHandOver _libraries = new(set, raft, options);
     private readonly ScratchImages _scratch = new(ports.Snapshots);
     private Announcement _announcement = new(raft.Incarnation.Starts, set.LocalMachines);
     private Announcement? _announced;
@@ -591,6 +592,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// </summary>
     public void HandOverIfHalted(TimeSpan now)
     {
+        if (_halts.IsAnnounced) _libraries.Tick(now);
+
         // Only committed entries show which other nodes have halted. Without them, two halted nodes would transfer leadership back and forth forever.
         if (!raft.HasCommittedInTerm || !HasFault)
         {

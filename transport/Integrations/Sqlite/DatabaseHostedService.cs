@@ -11,7 +11,7 @@ internal sealed partial class DatabaseHostedService(string name, IReplicated<Rep
     {
         using SqliteConnection probe = Connections.Open("", SqliteOpenMode.ReadWriteCreate);
         VerifyTemporaryDirectory(probe);
-        LogVersion(logger, name, probe.ServerVersion);
+        LogVersion(logger, name, SqliteLibrary.Identity);
 
         // The event loop raises the event, and must not wait for a logger or fail with it.
         database.Local.Runner.MigrationFailed += (version, failure) => _ = Task.Run(() => LogFailure(logger, name, version, failure), CancellationToken.None);
@@ -35,8 +35,8 @@ internal sealed partial class DatabaseHostedService(string name, IReplicated<Rep
         }
     }
 
-    [LoggerMessage(1401, LogLevel.Information, "The database \"{Name}\" uses SQLite {Version}.")]
-    private static partial void LogVersion(ILogger logger, string name, string version);
+    [LoggerMessage(1401, LogLevel.Information, "The database \"{Name}\" uses {Library}.")]
+    private static partial void LogVersion(ILogger logger, string name, string library);
 
     [LoggerMessage(1402, LogLevel.Warning, "The database \"{Name}\" needs attention. {Problem}")]
     private static partial void LogWarning(ILogger logger, string name, string problem);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Sqlite;
@@ -105,6 +106,10 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     int IDatabaseStateMachine.SchemaVersion => Files.Existing?.Writer.SchemaVersion ?? 0;
 
     long IDatabaseStateMachine.WalBytes => Files.Existing is { } file ? Volumes.FileBytes(file.Directory.WalPath) : 0;
+
+    string IDatabaseStateMachine.Library => Files.Settings.Library;
+
+    IEnumerable<(string Name, JsonTypeInfo Contract)> IDatabaseStateMachine.CommandContracts => Commands.Contracts;
 
     internal CommandTable Commands { get; }
 

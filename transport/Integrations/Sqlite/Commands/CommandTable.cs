@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine.Json;
 
 namespace DEngine.Sqlite;
@@ -11,6 +12,10 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
     private readonly JsonSerializerOptions _commandJson = MessageJson.ForCommands(json), _replyJson = MessageJson.ForReplies(json);
     private readonly Dictionary<string, DatabaseCommandType> _byName = new(StringComparer.Ordinal);
     private readonly Dictionary<Type, DatabaseCommandType> _byType = [];
+
+    /// <summary>Gets the JSON contracts of the application's commands.</summary>
+    public IEnumerable<(string Name, JsonTypeInfo Contract)> Contracts =>
+        _byType.Where(static entry => entry.Value is JsonCommandType).Select(entry => (entry.Value.Name, _commandJson.GetTypeInfo(entry.Key)));
 
     public DatabaseCommandType Add<TCommand, TReply>(Func<DatabaseWriter, TCommand, DatabaseContext, TReply> handler)
     {

@@ -11,6 +11,9 @@ internal sealed class DatabaseSettings
 
     public TimeSpan MigrationTimeout { get; set; } = TimeSpan.FromMinutes(10);
 
+    /// <summary>Gets or sets the identity of the SQLite library. Only a test sets it, because a process can load only one.</summary>
+    public string Library { get; set; } = SqliteLibrary.Identity;
+
     /// <summary>Gets or sets what registers further SQL functions for commands. The schema cannot use them, because a restore does not have them.</summary>
     public Action<SqliteConnection>? AddFunctions { get; set; }
 }

@@ -44,6 +44,7 @@ internal sealed class FileSlot : IDisposable
     {
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         _file?.Dispose();
+        LibraryChange.Handle(directory, Settings.Library, Warnings);
         return _file = new DatabaseFile(directory, Settings, Warnings, _failedAttempt);
     }
 
