@@ -36,9 +36,11 @@ internal static class FencingTokens
     /// </summary>
     public static long OfLeader(ulong branch, long term, long termStartIndex) => OffsetOf(branch) == 0 ? term : Of(branch, termStartIndex);
 
+#pragma warning disable RS0030 // The date comes from the branch ID, and no clock is read.
     /// <summary>Returns the approximate date at which a lineage began, given one of its early indexes, or null if the lineage has no offset.</summary>
     public static DateTimeOffset? StartOf(ulong branch, long index) =>
         OffsetOf(branch) == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(Of(branch, index) / TokensPerMs);
+#pragma warning restore RS0030
 
     /// <summary>Returns the branch ID of a lineage that continues an earlier one.</summary>
     /// <param name="previous">The branch ID of the earlier lineage.</param>

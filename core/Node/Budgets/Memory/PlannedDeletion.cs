@@ -1,5 +1,4 @@
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Protocol.KeyValue;
 
 namespace DEngine.Core.Memory;
 

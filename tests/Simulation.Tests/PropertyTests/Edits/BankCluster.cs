@@ -5,7 +5,6 @@ using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Client;
-using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 using DEngine.Testing.Disk;
