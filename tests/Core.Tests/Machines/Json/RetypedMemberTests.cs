@@ -29,7 +29,7 @@ public sealed class RetypedMemberTests
 
         AssertRejected(numbers.SetItem(12_345, 9007199254740993L), ImmutableList<double>.Empty);
         AssertRejected(numbers.Add(20_000).Insert(0, 20_000), ImmutableSortedSet<long>.Empty);
-        Assert.Equal(numbers, Restore(numbers, ImmutableSortedSet<long>.Empty));
+        Assert.Equal(numbers, Restore(numbers, ImmutableSortedSet<long>.Empty).ToList());
     }
 
     [Fact]
