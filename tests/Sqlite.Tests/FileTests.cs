@@ -47,7 +47,8 @@ public sealed class FileTests : IDisposable
         using Replica replica = Open(schema);
         replica.Snapshot();
         await Waiting.UntilAsync(() =>
-            _warnings.Any(warning => warning.Contains("wrapped") && warning.Contains("does not match")) && !replica.Database.Files.Current.Readers.HasSnapshots);
+            _warnings.Any(warning => warning.Contains("wrapped") && warning.Contains("does not match"))
+            && !replica.Database.Files.Current.Readers.HasSnapshots);
         replica.Machine.CheckHealth();
     }
 

@@ -6,7 +6,7 @@ namespace DEngine.Core.StateMachine.Control;
 /// <summary>
 /// Decides which library runs a database's commands, because two versions of SQLite can store different values for the same SQL. The choice follows from the
 /// members' announcements, so it is the same on every node. Each step names the library that was in effect, and a replica with another one halts instead of
-/// executing it.
+/// executing it (U19).
 /// </summary>
 /// <remarks>
 /// A library stays in effect until a majority of the voters runs the database with another one, or no voter has it any more. A replica that has halted does

@@ -8,7 +8,7 @@ namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>
 /// Transfers leadership if this leader lacks the library that a database's commands need (<see cref="LibraryRule"/>). Such a leader accepts no commands,
-/// because it could not reply to them, and there may be no replica that can apply them.
+/// because it could not reply to them, and there may be no replica that can apply them (U19).
 /// </summary>
 internal sealed class LibraryHandOver(StateMachineSet set, RaftNode raft, NodeOptions options)
 {
