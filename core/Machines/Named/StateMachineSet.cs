@@ -37,6 +37,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     private readonly NamedStateMachine[] _named;
     private readonly List<MachineStep> _steps = [];
     private readonly List<NodeEvent> _events = [];
+    private readonly Dictionary<(NodeId Member, string Name), long> _buildIndexes = [];
     private Replica[] _replicas;
     private FeatureLevel _level;
 
@@ -221,6 +222,9 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
     internal Replica? Find(string name) => Array.Find(_replicas, replica => replica.Name == name);
 
+    /// <summary>Returns the index at which a member last announced another build of a state machine, or 0 if this process has applied no such entry.</summary>
+    internal long BuildIndexOf(NodeId member, string name) => _buildIndexes.GetValueOrDefault((member, name));
+
     internal void QueueEvent(NodeEvent happened) => _events.Add(happened);
 
     internal void DeliverEvents(Action<NodeEvent> observer)
@@ -280,6 +284,11 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     private void OnAnnounce(MachineControl.Announce announce, long index)
     {
         int[] known = Array.ConvertAll(_replicas, replica => replica.Record.Code.Defaults.Count);
+        foreach ((string name, MachineCode code) in announce.Program.Machines)
+        {
+            if (code.Build != Registry.CodeOf(announce.Node, name)?.Build) _buildIndexes[(announce.Node, name)] = index;
+        }
+
         Registry.OnAnnounce(announce);
         foreach ((Replica replica, int before) in _replicas.Zip(known))
         {

@@ -206,7 +206,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
         }
         else if (replica.TryPublish(set.PublishedIndex))
         {
-            replica.WantsSnapshot |= replica.Fault is not null || UnconfirmedIndex > 0 || !replica.MayBeRolledBack;
+            replica.WantsSnapshot |= replica.Fault is not null || UnconfirmedIndex > 0 || !(replica.MayBeRolledBack || replica.IsDisputed);
             if (replica.RedefinedIndex > 0) replica.RedefinedIndex = Math.Max(replica.RedefinedIndex, set.PublishedIndex);
             replica.Resume(set.PublishedIndex);
         }

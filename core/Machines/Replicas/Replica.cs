@@ -107,6 +107,9 @@ internal sealed class Replica
     /// </summary>
     public bool KeepsSavedState { get; set; }
 
+    /// <summary>Whether the replicas differ and no majority agrees. Corrected code ends that by replaying the steps, so saving the state is harmful.</summary>
+    public bool IsDisputed => Record.Comparison.DisputedIndex > 0;
+
     /// <summary>How many steps of the journal a rebuilt state has executed, or null if the replica is not catching up.</summary>
     public (int Taken, int Count)? Steps => _recovery?.CatchUp is { } catchUp ? (catchUp.Position, History.Journal.Count) : null;
 
@@ -185,7 +188,7 @@ internal sealed class Replica
     /// <summary>Why the replica serves no reads, or null if it does.</summary>
     public string? Outage => !IsRunning && Fault is not null ? _set.Describe(Name, Fault)
         : !IsRunning ? $"The state machine \"{Name}\" is catching up on node {_set.Node.Value}."
-        : Record.Comparison.DisputedIndex == 0 ? null
+        : !IsDisputed ? null
         : $"The state machine \"{Name}\" has halted: its replicas differ at entry {Record.Comparison.DisputedIndex}, and no majority agrees. "
             + $"{MachineFault.DivergenceAdvice} Start the voters that are down, roll back what was updated, or choose the node whose state is correct: "
             + $"`dengine machine adopt {Name} NODE` (AdoptStateAsync).";
@@ -227,6 +230,7 @@ internal sealed class Replica
 
     /// <summary>Returns whether callers may have seen the effect that another build gave a step, which this build must therefore reproduce (U18).</summary>
     public bool IsOfAnotherBuild(in MachineStep step) => step.Build != 0 && Code is { Build: not 0 } code && step.Build != code.Build
+        && !(IsDisputed && step.Index >= HashedIndex)
         && DependsOnBuild(step) && step.Context.Term != _set.AbandonedTerm && !_set.Registry.HasMajorityFailedBy(Record, step.Index);
 
     /// <summary>Returns whether the effect of a step depends on the build of the application that executes it.</summary>
@@ -236,6 +240,10 @@ internal sealed class Replica
         StepKind.Command => Code?.Database is null || !DatabaseCommand.ContainsSql(step.Bytes.Span),
         _ => true,
     };
+
+    /// <summary>Returns whether the available voters that have reported no halt are a majority, which an agreed hash needs.</summary>
+    public bool CanAgreeOnHash(Predicate<NodeId> isAvailable) =>
+        _set.Registry.Voters.Count(voter => isAvailable(voter) && !Record.Halts.ContainsKey(voter.Value)) > _set.Registry.Voters.Length / 2;
 
     /// <summary>
     /// Gives up waiting for a hash, and asks for a peer's state instead. That is not a fault. Call it while <see cref="IndexAwaitingHash"/> is set.

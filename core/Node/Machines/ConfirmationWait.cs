@@ -1,6 +1,7 @@
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes.Machines;
 
@@ -8,7 +9,7 @@ namespace DEngine.Core.Nodes.Machines;
 /// Limits how long a replica waits to confirm the steps that another build has executed (U18). It first waits for the other voters to agree on a hash, and then
 /// for a peer's state. It halts only if neither arrives, so a rolling update reports no halt.
 /// </summary>
-internal sealed class ConfirmationWait(Replica replica, StateMachineSet set, StateTransfer transfer, NodeOptions options)
+internal sealed class ConfirmationWait(Replica replica, StateMachineSet set, StateTransfer transfer, NodeOptions options, Predicate<NodeId> isConnected)
 {
     /// <summary>A rate of hashing that even a slow voter reaches.</summary>
     private const double HashedBytesPerSecond = 2 << 20;
@@ -18,12 +19,6 @@ internal sealed class ConfirmationWait(Replica replica, StateMachineSet set, Sta
 
     private (long Index, bool IsForHash) _awaited;
     private TimeSpan _since;
-
-    private TimeSpan HashTimeout =>
-        (3 * options.DigestInterval) + options.Raft.ElectionTimeoutMax + TimeSpan.FromSeconds((replica.Code?.Bytes ?? 0) / HashedBytesPerSecond);
-
-    private bool CanOthersAgree =>
-        set.Registry.Voters.Count(voter => voter != set.Node && !replica.Record.Halts.ContainsKey(voter.Value)) > set.Registry.Voters.Length / 2;
 
     private bool HasPeer => set.Registry.Announcements.Keys.Any(node => node != set.Node.Value && !replica.Record.Halts.ContainsKey(node));
 
@@ -36,7 +31,7 @@ internal sealed class ConfirmationWait(Replica replica, StateMachineSet set, Sta
         if (awaited.Index == 0) return;
         if (awaited.IsForHash)
         {
-            if (CanOthersAgree && now - _since < HashTimeout) return;
+            if (now - _since < HashTimeoutFor(awaited.Index)) return;
             replica.StopUnconfirmed();
             return;
         }
@@ -44,4 +39,17 @@ internal sealed class ConfirmationWait(Replica replica, StateMachineSet set, Sta
         if (transfer.LastChunkAt > _since) _since = transfer.LastChunkAt;
         if (!HasPeer || now - _since > TimeoutsForPeers * options.Raft.ElectionTimeoutMax) replica.Halt(MachineFault.UnconfirmedAt(awaited.Index));
     }
+
+    /// <summary>
+    /// Allows time for hashing a large state only if a majority can be doing that. A voter that has changed its build since the step may be waiting too.
+    /// </summary>
+    private TimeSpan HashTimeoutFor(long index)
+    {
+        if (!CanOthersAgree(static _ => true)) return TimeSpan.Zero;
+        bool areOthersHashing = CanOthersAgree(voter => isConnected(voter) && set.BuildIndexOf(voter, replica.Name) < index);
+        long bytes = areOthersHashing ? replica.Code?.Bytes ?? 0 : 0;
+        return (3 * options.DigestInterval) + options.Raft.ElectionTimeoutMax + TimeSpan.FromSeconds(bytes / HashedBytesPerSecond);
+    }
+
+    private bool CanOthersAgree(Predicate<NodeId> isAvailable) => replica.CanAgreeOnHash(voter => voter != set.Node && isAvailable(voter));
 }

@@ -258,6 +258,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     {
         set.IsStopping = set.NeedsAttention = true;
         _stop ??= new StopPreparation(set, raft, options, _isConnected);
+        _stop.HandOver(now);
         bool isReplayed = _edits.Directory is null || (raft.IsLeader && _appliedTerm == raft.Term);
         if (!_stop.IsDone && IsActive && isReplayed && !IsUnchecked)
         {
@@ -454,7 +455,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             new MachineGate(set, replica, Feeds, raft, ports.Network, options),
             new StateSource(replica, raft, sender, ports.Snapshots, options),
             transfer,
-            new ConfirmationWait(replica, set, transfer, options),
+            new ConfirmationWait(replica, set, transfer, options, _isConnected),
             replica.Code?.Durable is { } durable ? new MachineDirectoryManager(replica, durable.Directories, ports.Snapshots, RetryInterval) : null);
     }
 

@@ -10,6 +10,10 @@ namespace DEngine.Core.Nodes.Machines;
 /// Prepares the state machines for a graceful stop, so that another build can start without a halt (U18). The effect of every applied command must be in a
 /// snapshot, or be confirmed by a hash in the log. A sole voter logs a last hash. Any other node cannot count on a majority, so it writes a snapshot if a hash
 /// is missing. A cluster that accepts edits always writes one, because an edit may change the effect of old commands.
+/// <para>
+/// Two kinds of state stay out of that snapshot. One is a disputed state, which corrected code must be able to replay. The other is that of a release that may
+/// be rolled back, because the previous release might not be able to read it. Such a state is saved only if no hash exists or can follow.
+/// </para>
 /// </summary>
 /// <param name="set">The node's state machines, which get no further commands from this node.</param>
 /// <param name="raft">The node's protocol state.</param>
@@ -18,6 +22,8 @@ namespace DEngine.Core.Nodes.Machines;
 internal sealed class StopPreparation(StateMachineSet set, RaftNode raft, NodeOptions options, Predicate<NodeId> isConnected)
 {
     private readonly long _lastIndex = raft.Log.LastIndex;
+    private TimeSpan _handOverAt;
+    private TimeSpan? _hashDeadline;
 
     public bool HasRequestedSnapshot { get; private set; }
 
@@ -25,7 +31,24 @@ internal sealed class StopPreparation(StateMachineSet set, RaftNode raft, NodeOp
 
     private bool AcceptsEdits => set.DevelopmentDirectory is not null;
 
-    private bool CanCommit => raft.IsLeader && raft.Membership.IsQuorum(voter => voter == raft.Id || isConnected(voter));
+    private bool CanCommit => raft.IsLeader && raft.Membership.IsQuorum(IsUp);
+
+    /// <summary>Returns a number that changes while the preparation waits for a hash and the node is computing one.</summary>
+    public static long HashProgressOf(MachineManager machines) =>
+        machines.WantsSnapshot ? 0 : machines.Set.Replicas.ToArray().Sum(static replica => (replica.Job as MachineJob.Read)?.Bytes ?? 0);
+
+    /// <summary>
+    /// Transfers leadership as soon as the accepted commands are applied, because this node rejects further ones. Call it throughout the stop, in which the
+    /// node can be elected again.
+    /// </summary>
+    public void HandOver(TimeSpan now)
+    {
+        if (!CanCommit || set.PublishedIndex < _lastIndex || now < _handOverAt) return;
+
+        // The pause keeps nodes that stop together from passing leadership around.
+        if (raft.FindSuccessor(peer => isConnected(peer)) is { IsNone: false } successor && raft.TransferLeadership(successor, now))
+            _handOverAt = now + (2 * options.Raft.ElectionTimeoutMax);
+    }
 
     /// <summary>Advances the preparation. Call it until <see cref="IsDone"/>, and only for a replay that may be saved.</summary>
     /// <param name="ledTerm">The last term in which this process was the leader, or 0 if it never was.</param>
@@ -35,6 +58,8 @@ internal sealed class StopPreparation(StateMachineSet set, RaftNode raft, NodeOp
         Replica[] running = Array.FindAll(set.Replicas.ToArray(), static replica => replica is { IsRunning: true, Record.IsUsed: true });
         if ((CanCommit && set.PublishedIndex < _lastIndex) || Array.Exists(running, static replica => !replica.IsVerified)) return;
         if (Array.Exists(running, NeedsLastHash)) return;
+        _hashDeadline ??= now + (2 * options.DigestInterval);
+        if (now < _hashDeadline && Array.Exists(running, ExpectsHash)) return;
         IsDone = true;
         if (!options.Snapshots.IsEnabled) return;
         bool hasUncommitted = raft.Term == ledTerm && !CanCommit && raft.CommitIndex < raft.Log.LastIndex;
@@ -42,24 +67,31 @@ internal sealed class StopPreparation(StateMachineSet set, RaftNode raft, NodeOp
         if (set.AbandonedTerm is null && !Array.Exists(running, NeedsSnapshot)) return;
         foreach (Replica replica in running)
         {
-            // The stop may be for a rollback, and the previous release might not be able to read this one's state.
-            replica.KeepsSavedState = replica is { MayBeRolledBack: true, IsSavedByReference: false } && !LacksHash(replica);
+            replica.KeepsSavedState = MustKeepSavedState(replica);
             replica.WantsSnapshot = HasRequestedSnapshot = true;
         }
-
-        // Callers must not wait for this node's snapshot.
-        if (raft.IsLeader && raft.FindSuccessor(peer => isConnected(peer)) is { IsNone: false } successor) _ = raft.TransferLeadership(successor, now);
     }
 
     /// <summary>Returns whether a restart would execute a step that no hash confirms. The files of a durable state machine contain its steps already.</summary>
-    private static bool LacksHash(Replica replica) =>
-        !replica.IsSavedByReference && replica.History.StepsAfter(replica.HashedIndex).Any(step => replica.DependsOnBuild(step));
+    private static bool LacksHash(Replica replica, long throughIndex = long.MaxValue) => !replica.IsSavedByReference
+        && replica.History.StepsAfter(replica.HashedIndex).Any(step => step.Index <= throughIndex && replica.DependsOnBuild(step));
+
+    private bool IsUp(NodeId voter) => voter == raft.Id || isConnected(voter);
+
+    /// <summary>The other voters may be stopping too, so a node that prefers a hash to a snapshot stays briefly to help them agree on one.</summary>
+    private bool ExpectsHash(Replica replica) =>
+        replica is { MayBeRolledBack: true, IsDisputed: false } && replica.CanAgreeOnHash(IsUp) && LacksHash(replica, _lastIndex);
+
+    private bool MustKeepSavedState(Replica replica) => !replica.IsSavedByReference && (replica.IsDisputed
+        || (replica.MayBeRolledBack && (!LacksHash(replica) || replica.CanAgreeOnHash(voter => voter != raft.Id && isConnected(voter)))));
 
     private bool NeedsLastHash(Replica replica) =>
         CanCommit && set.Registry.Voters.Length == 1 && !(options.Snapshots.IsEnabled && IsAlwaysSaved(replica)) && LacksHash(replica);
 
     private bool NeedsSnapshot(Replica replica)
     {
+        if (MustKeepSavedState(replica)) return false;
+
         // A snapshot that was written during a halt contains an earlier state, and the commands to replay on it.
         long savedIndex = Math.Min(replica.LastGoodState?.Index ?? long.MaxValue, raft.Snapshot.Last.Index);
         return LacksHash(replica) || (IsAlwaysSaved(replica)

@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Simulation.Tests.PropertyTests.Edits;
 using DEngine.Tests.Shared;
 
@@ -116,6 +117,106 @@ public sealed class ChangedBuildTests
         Array.ForEach(cluster.Nodes, cluster.CheckServes);
         Assert.Empty(cluster.Halts);
     });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Corrected_code_ends_a_dispute_after_a_graceful_restart(bool isConcurrent) => Check(voters: 3, (cluster, _) =>
+    {
+        // A periodic snapshot makes a dispute permanent, and leaves only an adoption.
+        if (cluster.SavesOften) return;
+
+        // The first deposit must be in every snapshot before the fees differ.
+        cluster.Run(steps: 1000);
+        foreach (int node in cluster.Nodes) ReplicaOn(cluster, node).WantsSnapshot = true;
+        cluster.Run(steps: 2000);
+        foreach (int node in cluster.Nodes) Restart(cluster, node, First with { Fee = node, IsFeeLocal = true });
+        cluster.Deposit();
+        cluster.Run(steps: 1000);
+        Assert.All(cluster.Nodes, node => Assert.True(ReplicaOn(cluster, node).IsDisputed));
+
+        if (isConcurrent) cluster.Stop(cluster.Nodes);
+        foreach (int node in cluster.Nodes)
+        {
+            cluster.Stop(node);
+            cluster.Start(node, First with { UnrelatedEdits = 1 });
+            if (!isConcurrent) cluster.Run(steps: 1000);
+        }
+
+        Array.ForEach(cluster.Nodes, cluster.CheckServes);
+        cluster.Deposit();
+    });
+
+    [Fact]
+    public void Nodes_with_a_large_state_do_not_wait_for_a_hash_that_none_of_them_can_compute()
+    {
+        int waits = 0;
+        Check(voters: 3, (cluster, dice) =>
+        {
+            Crash(cluster, dice, First with { UnrelatedEdits = 1 });
+
+            // The time for hashing this size is far above the limit of the wait below.
+            cluster.GuardUntil(() =>
+            {
+                foreach (int node in cluster.Nodes) ReplicaOn(cluster, node).Code!.Bytes = 1 << 30;
+                return cluster.Halts.Count > 0 || Array.TrueForAll(cluster.Nodes, node => cluster[node].Outage is null
+                    && ReplicaOn(cluster, node).LoggedBuild == ReplicaOn(cluster, node).Code!.Build);
+            });
+            if (cluster.Halts.Count > 0) waits++;
+        });
+        Assert.NotEqual(0, waits);
+    }
+
+    [Fact]
+    public void A_release_whose_version_is_not_raised_is_rolled_back_under_load_without_a_halt() => Check(voters: 3, (cluster, dice) =>
+    {
+        // The old code cannot read the currency in a periodic snapshot either.
+        if (cluster.SavesOften) return;
+        int updated = (cluster.Leader + 1) % 3;
+        cluster.IsLoaded = true;
+        foreach (BankCode release in new[] { First with { Version = 2, HasCurrency = true }, First })
+        {
+            Restart(cluster, updated, release);
+            cluster.Run(steps: dice.Between(100, 400));
+        }
+
+        Assert.Empty(cluster.Halts);
+    });
+
+    [Fact]
+    public void A_loaded_cluster_whose_version_is_not_raised_is_stopped_and_rolled_back_without_a_halt() => Check(voters: 3, (cluster, dice) =>
+    {
+        if (cluster.SavesOften) return;
+        foreach (int node in cluster.Nodes) Restart(cluster, node, First with { Version = 2, UnrelatedEdits = 1 });
+        cluster.IsLoaded = true;
+        cluster.Run(steps: dice.Between(100, 600));
+
+        cluster.Stop(cluster.Nodes);
+        foreach (int node in cluster.Nodes) cluster.Start(node, First);
+
+        Array.ForEach(cluster.Nodes, cluster.CheckServes);
+        Assert.Empty(cluster.Halts);
+    });
+
+    [Fact]
+    public void A_stopping_leader_hands_over_even_if_it_needs_no_snapshot() => Check(voters: 3, (cluster, _) =>
+    {
+        cluster.Run(steps: 1000);
+        int stopping = cluster.Leader;
+
+        cluster.GuardUntil(() => cluster[stopping].Node.Machines!.PrepareStop(cluster.Now) && cluster.Leader != stopping);
+
+        cluster.Deposit();
+    });
+
+    private static Replica ReplicaOn(BankCluster cluster, int node) => cluster[node].Node.Machines!.Set.Find(BankProcess.ServiceName)!;
+
+    private static void Restart(BankCluster cluster, int node, BankCode release)
+    {
+        cluster.Stop(node);
+        cluster.Start(node, release);
+        cluster.CheckServes(node);
+    }
 
     /// <summary>Kills all nodes just after a deposit, and starts them with a release.</summary>
     private static void Crash(BankCluster cluster, TestDice dice, BankCode release)

@@ -45,8 +45,13 @@ internal sealed class BankCluster : IDisposable
     /// <summary>Whether the caller makes one deposit after another.</summary>
     public bool IsLoaded { get; set; }
 
+    /// <summary>Whether the nodes write snapshots of their own accord within a short run.</summary>
+    public bool SavesOften => _options.Snapshots.EntriesMax < new SnapshotPolicy().EntriesMax;
+
     /// <summary>The halts that any process has reported.</summary>
     public List<MachineHalted> Halts { get; } = [];
+
+    public TimeSpan Now => _now;
 
     public int Leader => Array.FindIndex(_processes, process => process is { Node.Raft.IsLeader: true });
 

@@ -5,7 +5,7 @@ using DEngine.Core.StateMachine;
 
 namespace DEngine.Simulation.Tests.PropertyTests.Edits;
 
-/// <summary>One revision of a service's source code. All revisions declare the same version.</summary>
+/// <summary>One revision of a service's source code.</summary>
 /// <param name="Fee">The amount that every handler subtracts. A different fee is a changed handler.</param>
 /// <param name="CommandCount">How many of <see cref="Commands"/> the service has.</param>
 /// <param name="HasTips">Whether the state and the first command have an optional member for tips.</param>
@@ -23,7 +23,12 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
     /// <summary>Whether every reply is 0, so that only the state shows a changed handler.</summary>
     public bool HidesBalance { get; init; }
 
-    public ulong Build => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(ToString()));
+    public int Version { get; init; } = 1;
+
+    /// <summary>Whether the fee comes from the node's environment, so that one build can give different results.</summary>
+    public bool IsFeeLocal { get; init; }
+
+    public ulong Build => XxHash3.HashToUInt64(Encoding.UTF8.GetBytes((IsFeeLocal ? this with { Fee = -1 } : this).ToString()));
 
     public static (ImmutableArray<int> Postings, int Tips) StateOf(IStateMachine service) => service switch
     {
@@ -59,7 +64,7 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
     private abstract class BankBase<TState> : ReplicatedService<TState>
     {
         protected BankBase(BankCode code, TState initial)
-            : base(initial)
+            : base(initial, code.Version)
         {
             Code = code;
             if (code.CommandCount > 1) AddCommand<Refund, int>((state, refund, _) => Post(state, refund.Amount - code.Fee));
