@@ -59,6 +59,7 @@ public sealed class SnapshotWork(
     private long _received;
     private (SnapshotId Snapshot, int Steps) _furthestRestore;
     private int _restoreSteps;
+    private long _saveSteps;
     private int _shortJobsInARow;
     private Lane _lastTurn = Lane.Requests;
 
@@ -73,6 +74,9 @@ public sealed class SnapshotWork(
 
     /// <summary>Gets whether a snapshot of the node's own state is being written or is queued.</summary>
     public bool IsSaving => _saving is not null || _captures.Count > 0;
+
+    /// <summary>The number of steps that all saves have taken, which shows whether a save is making progress. Any thread may read it.</summary>
+    internal long SaveSteps => Volatile.Read(ref _saveSteps);
 
     /// <summary>See <see cref="SnapshotRequest.Hurry"/>.</summary>
     internal bool IsHurried { get; private set; }
@@ -233,6 +237,7 @@ public sealed class SnapshotWork(
 
     private SnapshotResult? StepSave()
     {
+        Volatile.Write(ref _saveSteps, _saveSteps + 1);
         try
         {
             if (_saving is null)

@@ -1,4 +1,6 @@
 using DEngine.Archive;
+using DEngine.Core.Nodes;
+using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Recovery;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Events;
@@ -24,6 +26,9 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     /// exceeds it.
     /// </summary>
     private static readonly TimeSpan LoopStopTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>The limit for the state machines' last hash or snapshot even if it makes progress, because an application's capture may never end.</summary>
+    private static readonly TimeSpan PreparationTimeout = TimeSpan.FromMinutes(10);
 
     private Task _dispatching = Task.CompletedTask;
     private bool _isStarted;
@@ -148,8 +153,15 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         await Task.WhenAny(_dispatching, Task.Delay(context.Services.HandOverTimeout)).ConfigureAwait(false);
         await RunStopStepAsync(Directory.StopAsync, ComponentStopTimeout + DirectoryWatch.RescueTimeout).ConfigureAwait(false);
         await StopAcceptingAsync().ConfigureAwait(false);
-        if (_isStarted && !stop.HasFailed && storage.Machines.All.Count > 0) await PrepareMachinesAsync().ConfigureAwait(false);
-        if (Archive is not null) await RunStopStepAsync(Archive.FlushAsync, ComponentStopTimeout).ConfigureAwait(false);
+
+        // The preparation transfers leadership, perhaps to a node that is stopping too, so the archive is flushed first. It may also log a last hash.
+        await FlushArchiveAsync().ConfigureAwait(false);
+        if (_isStarted && !stop.HasFailed && storage.Machines.All.Count > 0)
+        {
+            await PrepareMachinesAsync().ConfigureAwait(false);
+            await FlushArchiveAsync().ConfigureAwait(false);
+        }
+
         await RunStopStepAsync(Loop.StopAsync, context.Services.HandOverTimeout + LoopStopTimeout).ConfigureAwait(false);
         Loop.ReleaseCallers(Service.Unapplied.Peek());
         Archive?.WarnOfUnarchivedWrites();
@@ -166,17 +178,26 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         SafeLoggerFactory.Flush(context.Services.LoggerFactory);
     }
 
+    private Task FlushArchiveAsync() => Archive is null ? Task.CompletedTask : RunStopStepAsync(Archive.FlushAsync, ComponentStopTimeout);
+
     /// <summary>
-    /// Waits briefly for the last hash or snapshot that the state machines need, so that the application's code can be changed before the next startup.
-    /// Stopping the loop would abandon that work.
+    /// Waits for the last hash or snapshot that the state machines need, so that the application's code can be changed before the next startup.
+    /// Stopping the loop would abandon that work. The wait continues while the work makes progress.
     /// </summary>
     private async Task PrepareMachinesAsync()
     {
         using var timeout = new CancellationTokenSource(ComponentStopTimeout);
+        TimeSpan deadline = context.Clock.Now + PreparationTimeout;
+        (long Hashed, long Saved) progress = default;
         try
         {
-            while (!await Loop.CallAsync(static (node, now) => node.Machines!.PrepareStop(now)).WaitAsync(timeout.Token).ConfigureAwait(false))
+            while (await Loop.CallAsync(Advance).WaitAsync(timeout.Token).ConfigureAwait(false) is (false, var hashed))
+            {
+                (long, long) current = (hashed, Loop.SaveSteps);
+                if (current != progress && context.Clock.Now < deadline) timeout.CancelAfter(ComponentStopTimeout);
+                progress = current;
                 await Task.Delay(LoopCalls.Pause, timeout.Token).ConfigureAwait(false);
+            }
         }
         catch (Exception error) when (error is OperationCanceledException or ObjectDisposedException)
         {
@@ -185,6 +206,8 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
                 EngineLog.Notice(context.Log, context.NodeId,
                     "The node stops without a new snapshot, which has failed or is too slow. The next startup replays the log instead");
         }
+
+        static (bool IsDone, long Hashed) Advance(Node node, TimeSpan now) => (node.Machines!.PrepareStop(now), StopPreparation.HashProgressOf(node.Machines));
     }
 
     private void LogAbandonedThread()

@@ -16,6 +16,9 @@ public sealed partial class NodeLoop
     /// </summary>
     public Task StorageReleased => _released.Task;
 
+    /// <inheritdoc cref="Snapshots.SnapshotWorker.SaveSteps"/>
+    internal long SaveSteps => _snapshots.SaveSteps;
+
     /// <summary>
     /// Rejects new work, stops the node in the order that disrupts clients least (<see cref="StopSequence"/>), and ends the threads. It never throws, and
     /// always completes within the limits of <see cref="NodeLoopOptions"/>, even if the disk hangs. Nothing is acknowledged afterwards.

@@ -14,6 +14,7 @@ namespace DEngine.Runtime.Snapshots;
 /// </summary>
 internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
 {
+    private readonly SnapshotWork _work;
     private readonly SnapshotLoop _loop;
     private readonly Action<SnapshotResult> _onResult;
     private readonly Action<Exception> _onFailed;
@@ -33,7 +34,8 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
         Func<TimeSpan, SnapshotWork> work, string name, Action<SnapshotResult> onResult, Action<Exception> onFailed, Action<ScrubStep>? onScrubbed = null)
     {
         _onScrubbed = onScrubbed;
-        _loop = new SnapshotLoop(work(Now), this);
+        _work = work(Now);
+        _loop = new SnapshotLoop(_work, this);
         _onResult = onResult;
         _onFailed = onFailed;
         _thread = NodeThread.Create(name, Run);
@@ -44,6 +46,9 @@ internal sealed class SnapshotWorker : ISnapshotPort, ISnapshotLoopHost
 
     /// <summary>Returns the node's applied index. It is called on the worker's thread.</summary>
     public Func<long>? ReadAppliedIndex { get; init; }
+
+    /// <inheritdoc cref="SnapshotWork.SaveSteps"/>
+    public long SaveSteps => _work.SaveSteps;
 
     long ISnapshotLoopHost.AppliedIndex => ReadAppliedIndex?.Invoke() ?? 0;
 
