@@ -100,6 +100,24 @@ public sealed class LibraryUpdateTests : IDisposable
         Assert.Equal("", updated.CheckIntegrity());
     }
 
+    [Fact]
+    public void A_database_whose_indexes_cannot_be_rebuilt_for_another_library_does_not_open()
+    {
+        const string Indexed = "CREATE TABLE t (a); CREATE INDEX computed ON t (a || 'old')";
+        using (Replica initial = new(Indexed), first = new(new Stamping(Old, Indexed)))
+        {
+            first.RestoreFrom(initial, _directory);
+            first.Run("INSERT INTO t VALUES ('row')");
+            first.Publish();
+        }
+
+        // The new key overflows, so the rebuild fails.
+        using (SqliteConnection file = Connections.Open(Path.Combine(_directory, "database.db"), SqliteOpenMode.ReadWrite))
+            file.Run("PRAGMA writable_schema = ON; UPDATE sqlite_schema SET sql = replace(sql, '''old''', 'abs(-9223372036854775807 - 1)')");
+        using Replica updated = new(new Stamping(New, Indexed));
+        Assert.Contains("overflow", Assert.Throws<IOException>(() => updated.Machine.Open(_directory)).Message, StringComparison.Ordinal);
+    }
+
     private static string Insert(int id) => $"INSERT OR IGNORE INTO t VALUES ({id}, library()); SELECT * FROM t WHERE id = {id}";
 
     /// <returns>The row, as the reply has it.</returns>

@@ -9,20 +9,30 @@ namespace DEngine.Sqlite;
 internal static class LibraryChange
 {
     /// <summary>Call it while no connection writes to the database. After a failure, the next call tries again.</summary>
+    /// <exception cref="IOException">The indexes could not be rebuilt, so the database must not be used.</exception>
     public static void Handle(DatabaseDirectory directory, string library, DatabaseWarnings warnings)
     {
         if (directory.IsScratch || !File.Exists(directory.DatabasePath)) return;
         string path = Path.Combine(directory.Path, "library");
+        string? previous = File.Exists(path) ? File.ReadAllText(path) : null;
+        if (previous == library) return;
         try
         {
-            string? previous = File.Exists(path) ? File.ReadAllText(path) : null;
-            if (previous == library) return;
             if (previous is not null) RebuildIndexes(directory);
+        }
+        catch (SqliteException failure)
+        {
+            throw SqliteErrors.ToLocalFailure(failure, directory.DatabasePath);
+        }
+
+        try
+        {
             File.WriteAllText(path, library);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or SqliteException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            warnings.Report($"The indexes in {directory.DatabasePath} could not be prepared for {library}. Fix the cause and restart: {failure.Message}");
+            // The indexes are correct, so a full disk must not keep the database from opening.
+            warnings.Report($"{path} could not be written, so the next startup tries again: {failure.Message}");
         }
     }
 
