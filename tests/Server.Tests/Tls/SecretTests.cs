@@ -175,6 +175,18 @@ public sealed class SecretTests
     public void An_error_in_a_connection_string_does_not_show_the_secret(string text) =>
         Assert.DoesNotContain("e2a94f63", Assert.Throws<ArgumentException>(() => DEngineClientOptions.Parse(text)).Message, StringComparison.Ordinal);
 
+    [Fact]
+    public async Task An_error_does_not_show_a_secret_that_was_given_in_place_of_a_path()
+    {
+        string[][] commands = [["check", "--config", "n1.toml", $"cluster.secret={_first}", _second], ["get", "a", "--secret-file", _second]];
+        foreach (string[] command in commands)
+        {
+            Session session = await Session.Run(command);
+            Assert.Contains("looks like", session.Error, StringComparison.Ordinal);
+            Assert.DoesNotContain(_second, session.Out + session.Error, StringComparison.Ordinal);
+        }
+    }
+
     private static DEngineClient Connect(TlsCluster cluster, string option) =>
         DEngineClient.Connect([.. cluster.Nodes.Endpoints, "requestTimeout=60s", option]);
 

@@ -54,10 +54,15 @@ internal sealed class ClusterSecret
         : OpenSsl.IsMissing ? throw new IOException(OpenSsl.Needed("TLS"))
         : new ClusterSecret(Split(text));
 
+    /// <summary>Returns whether a path names no file and looks like generated secrets, so that an error must not repeat it.</summary>
+    public static bool IsMistakenForPath(string path) =>
+        Path.GetFileName(path) is var name && FindFault(name) is null && Split(name).All(static part => part.All(char.IsAsciiHexDigit)) && !File.Exists(path);
+
     /// <summary>Reads the text of a secret file, in the encoding that its byte order mark declares.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
     public static string ReadFile(string path)
     {
+        if (IsMistakenForPath(path)) throw new IOException($"the path of the secret file looks like the secret itself: give a path, or set {Variable}");
         using StreamReader reader = new(new MemoryStream(PemFile.Read(path).Bytes));
         return reader.ReadToEnd();
     }

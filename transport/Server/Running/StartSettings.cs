@@ -1,6 +1,7 @@
 using System.Collections;
 using DEngine.Configuration.Loading;
 using DEngine.Server.CommandLine.Shared;
+using DEngine.Tls;
 
 namespace DEngine.Server.Running;
 
@@ -28,6 +29,8 @@ internal static class StartSettings
             string name = equals < 0 ? PathVariable : assignment[..equals];
             if (equals == 0)
                 errors.Add($"{ScreenText.Quote(assignment)} has no name before the '=': use section.field=VALUE, without spaces");
+            else if (equals < 0 && ClusterSecret.IsMistakenForPath(assignment))
+                errors.Add("an argument looks like a secret: use cluster.secret=SECRET, or cluster.secret=\"OLD NEW\" with quotes");
             else if (name == PathVariable && path is not null)
                 errors.Add($"{ScreenText.Quote(assignment)} specifies a second configuration file in addition to {ScreenText.Quote(path)}: "
                     + "specify only one file, and override settings with section.field=VALUE");
