@@ -41,6 +41,9 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
 {
     private const int MessageLengthMax = 600;
 
+    /// <summary>Replaces the kind of a <see cref="HaltKind.Command"/> fault whose <see cref="Replies"/> follow its cause.</summary>
+    private const byte RepliesMark = byte.MaxValue;
+
     private const string FilesAdvice =
         "If the disk is full, free some space, and the node continues automatically. Otherwise, the node copies the state from a healthy replica. "
         + "If there is none, see \"Recovery\" in docs/guides/durable-state-machines.md.";
@@ -66,11 +69,22 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     /// </summary>
     public const string FilesCausePrefix = "its files cannot be used at entry ";
 
+    /// <summary>
+    /// The hash of all replies before the command that has failed. If a majority reports the same one, it confirms the earlier commands for the build that
+    /// fixes the failure (U18). It is null for any other kind of halt, and below feature level 0.9.
+    /// </summary>
+    public ulong? Replies { get; init; }
+
     public static MachineFault UnconfirmedAt(long index) => new(
         HaltKind.Unconfirmed, index,
         $"another build of the application has applied entry {index}, and no hash in the log confirms that this build gives it the same effect");
 
-    public static MachineFault Read(BinaryReader reader) => new(reader.ReadEnum<HaltKind>(), reader.ReadInt64(), reader.ReadString());
+    public static MachineFault Read(BinaryReader reader)
+    {
+        byte first = reader.ReadByte();
+        if (first == RepliesMark) return new(HaltKind.Command, reader.ReadInt64(), reader.ReadString()) { Replies = reader.ReadUInt64() };
+        return Enum.IsDefined((HaltKind)first) ? new((HaltKind)first, reader.ReadInt64(), reader.ReadString()) : throw Fields.Unreadable();
+    }
 
     /// <summary>
     /// Formats an exception for use in a <see cref="Cause"/>. Its message may contain text from users, so control characters are replaced to prevent forged log
@@ -85,9 +99,10 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
 
     public void Write(BinaryWriter writer)
     {
-        writer.Write((byte)Kind);
+        writer.Write(Replies is null ? (byte)Kind : RepliesMark);
         writer.Write(Index);
         writer.Write(Cause);
+        if (Replies is { } replies) writer.Write(replies);
     }
 
     /// <summary>Returns a message that says what has happened and what to do.</summary>

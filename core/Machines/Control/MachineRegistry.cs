@@ -73,9 +73,28 @@ internal sealed class MachineRegistry
     /// <summary>
     /// Returns whether a majority has halted on the same command, at or before an index. No caller has then been told about that entry's effect.
     /// </summary>
-    public bool HasMajorityFailedBy(MachineRecord record, long index) => record.Halts.Count > 0 && record.Halts
-        .Where(halt => halt.Value.Fault.Kind == HaltKind.Command && halt.Value.Fault.Index <= index && Voters.Contains(new NodeId(halt.Key)))
-        .CountBy(halt => halt.Value.Fault.Index).Any(same => same.Value > Voters.Length / 2);
+    public bool HasMajorityFailedBy(MachineRecord record, long index) => FindMajorityFailure(record)?.Index <= index;
+
+    /// <summary>Returns the fault of a majority that has halted on the same command after the same replies, or null if there is none.</summary>
+    public MachineFault? FindMajorityFailure(MachineRecord record) => record.Halts.Count == 0 ? null
+        : Voters.Select(voter => record.Halts.GetValueOrDefault(voter.Value)?.Fault).OfType<MachineFault>().Where(fault => fault.Kind == HaltKind.Command)
+            .GroupBy(fault => (fault.Index, fault.Replies)).FirstOrDefault(same => same.Count() > Voters.Length / 2)?.First();
+
+    /// <summary>Returns whether a majority of the voters has announced one build that is not a member's, and any of them runs the state machine.</summary>
+    public bool IsOutvoted(NodeId member, string name)
+    {
+        ulong own = CodeOf(member, name)?.Build ?? 0;
+        foreach (NodeId voter in Voters)
+        {
+            ulong build = CodeOf(voter, name)?.Build ?? 0;
+            if (build == 0 || build == own || RecordOf(name).Halts.ContainsKey(voter.Value)) continue;
+            int count = 0;
+            foreach (NodeId other in Voters) count += CodeOf(other, name)?.Build == build ? 1 : 0;
+            if (count > Voters.Length / 2) return true;
+        }
+
+        return false;
+    }
 
     public void OnMembers(Membership membership)
     {

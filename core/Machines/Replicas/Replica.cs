@@ -96,8 +96,10 @@ internal sealed class Replica
     /// <summary>Whether the cluster hashes the state. If it does not, the hash of the replies confirms the effect of commands.</summary>
     public bool IsConfirmedByState => HasShape && (Code!.Service is not null || Record.Code.Version > 0);
 
-    /// <summary>The index of the newest check in the journal whose agreed hash can confirm the effect of the steps before it.</summary>
-    public long HashedIndex => IsConfirmedByState ? History.StateAgreedIndex : History.RepliesAgreedIndex;
+    /// <summary>The index of the newest check or failed command whose agreed hash can confirm the effect of the steps before it.</summary>
+    public long HashedIndex => Math.Max(
+        IsConfirmedByState ? History.StateAgreedIndex : History.RepliesAgreedIndex,
+        _set.Registry.FindMajorityFailure(Record) is { Replies: not null } failure ? failure.Index : 0);
 
     /// <summary>Whether this release has a version that the cluster does not use yet, so that the previous release may still have to read the data.</summary>
     public bool MayBeRolledBack => Record.IsUsed && Code?.Version > Record.Code.Version;

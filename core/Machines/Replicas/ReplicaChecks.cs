@@ -79,8 +79,7 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
         if (_newest is not { } check || check.Index != step.Subject) return;
         if (step.Kind == StepKind.RepliesAgreed)
         {
-            if (check.Result.Replies != step.Digest)
-                replica.Halt(DiffersAt(check.Index, check.Archive, $"its replies up to entry {check.Index} are not those that a majority gave"));
+            if (check.Result.Replies != step.Digest) replica.Halt(RepliesDifferAt(check.Index, check.Archive));
             else if (!replica.IsConfirmedByState) check.CatchUp?.OnConfirmed(check.Index);
             return;
         }
@@ -99,6 +98,24 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
         }
 
         _agreed.Add(check);
+    }
+
+    /// <summary>
+    /// Compares the replies so far with those of a majority that has halted on this step. No check can cover the commands just before such a halt.
+    /// </summary>
+    /// <returns>True if the replica has halted because they differ.</returns>
+    public bool HaltsBeforeFailedCommand(in MachineStep step, CatchUp catchUp)
+    {
+        if (set.Registry.FindMajorityFailure(replica.Record) is not { Replies: { } agreed } failure || failure.Index != step.Index) return false;
+        if (replica.ReplyHash == agreed)
+        {
+            catchUp.OnConfirmed(step.Index);
+            return false;
+        }
+
+        replica.Halt(RepliesDifferAt(step.Index, catchUp.Archive));
+        code.Durable?.MarkDiverged(step.Index);
+        return true;
     }
 
     /// <summary>Returns a job that hashes the oldest captured state, or null if none is waiting.</summary>
@@ -143,6 +160,9 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
         hash.Add(Encoding.UTF8.GetBytes(environment));
         return (uint)hash.Value() | 1;
     }
+
+    private static MachineFault RepliesDifferAt(long index, ArchivedCommands? archive) =>
+        DiffersAt(index, archive, $"its replies up to entry {index} are not those that a majority gave");
 
     private static MachineFault DiffersAt(long index, ArchivedCommands? archive, string cause) =>
         archive?.Has(index) == true ? archive.FaultAt(index, cause) : new MachineFault(HaltKind.Differs, index, cause);

@@ -18,6 +18,8 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
     /// <param name="catchUp">The attempt that has taken the step from the journal, or null if the node is applying the step now.</param>
     public void Execute(in MachineStep step, IBufferWriter<byte>? reply, CatchUp? catchUp)
     {
+        if (catchUp is { UnconfirmedIndex: > 0 } && checks.HaltsBeforeFailedCommand(step, catchUp)) return;
+        ulong replies = replica.ReplyHash;
         catchUp?.Archive.OnExecuting(step, code.Version);
         bool isSkipped = catchUp?.Skips(step.Index) == true;
         bool hadDirectory = code.Durable is { IsOpen: true };
@@ -69,7 +71,8 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
                 StepKind.Begin => (HaltKind.Restore, "the application's code cannot read the initial state"),
                 _ => (HaltKind.Save, "the application's code cannot capture the state"),
             };
-            replica.Halt(kind, step.Index, $"{what} at entry {step.Index} ({MachineFault.Quote(failure)})", failure, step);
+            var fault = new MachineFault(kind, step.Index, $"{what} at entry {step.Index} ({MachineFault.Quote(failure)})");
+            replica.Halt(kind == HaltKind.Command && step.Context.Level >= FeatureLevel.Seventh ? fault with { Replies = replies } : fault, failure, step);
         }
     }
 

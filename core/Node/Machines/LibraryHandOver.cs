@@ -22,6 +22,11 @@ internal sealed class LibraryHandOver(StateMachineSet set, RaftNode raft, NodeOp
                 + "Start the voters that are down, and run the same library on all nodes."
             : null;
 
+    /// <summary>Returns whether a peer has no halt and no library that would make it transfer leadership again.</summary>
+    public static bool CanLead(StateMachineSet set, NodeId peer) => Array.TrueForAll(set.Replicas.ToArray(), replica =>
+        !replica.Record.Halts.ContainsKey(peer.Value)
+        && (set.Registry.CodeOf(peer, replica.Name)?.Library ?? "") == LibraryRule.InEffect(set.Registry, replica.Name, replica.Record));
+
     /// <summary>Call it only after this node's announcement has been applied, because that can change the library in effect.</summary>
     public void Tick(TimeSpan now)
     {
@@ -38,11 +43,7 @@ internal sealed class LibraryHandOver(StateMachineSet set, RaftNode raft, NodeOp
     private void HandOver(TimeSpan now)
     {
         TimeSpan timeout = options.Raft.ElectionTimeoutMax;
-        NodeId successor = raft.FindSuccessor(peer => now - raft.ProgressOf(peer)?.HeardAt < timeout && CanLead(peer));
+        NodeId successor = raft.FindSuccessor(peer => now - raft.ProgressOf(peer)?.HeardAt < timeout && CanLead(set, peer));
         if (!successor.IsNone && raft.TransferLeadership(successor, now)) _nextAttemptAt = now + (2 * timeout);
     }
-
-    /// <summary>The successor must have no reason to transfer leadership itself.</summary>
-    private bool CanLead(NodeId peer) => Array.TrueForAll(set.Replicas.ToArray(), replica => !replica.Record.Halts.ContainsKey(peer.Value)
-        && (set.Registry.CodeOf(peer, replica.Name)?.Library ?? "") == LibraryRule.InEffect(set.Registry, replica.Name, replica.Record));
 }

@@ -34,6 +34,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     private readonly HaltWatch _halts = new(set, options.Raft.ElectionTimeoutMax);
     private readonly CodeEdits _edits = new(set, raft, options);
     private readonly LibraryHandOver _libraries = new(set, raft, options);
+    private readonly BuildHandOver _builds = new(set, raft, options);
     private readonly ScratchImages _scratch = new(ports.Snapshots);
     private Announcement _announcement = new(raft.Incarnation.Starts, set.LocalMachines);
     private Announcement? _announced;
@@ -222,14 +223,17 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
     private TimeSpan RetryInterval => options.Raft.ElectionTimeoutMax;
 
-    /// <summary>Counts the state machines that the log shows as halted on a member, or as in use but missing from that member's application.</summary>
+    /// <summary>
+    /// Counts the state machines that a member could not serve as the leader: those that have halted on it, that are in use but missing from its application,
+    /// or for which a majority has another build.
+    /// </summary>
     public int CountUnavailableOn(NodeId member)
     {
         int count = 0;
         foreach ((string name, MachineRecord record) in set.Registry.Records)
         {
             bool isMissing = record.IsUsed && set.Find(name)?.Code is not null && set.Registry.CodeOf(member, name) is null;
-            if (isMissing || record.Halts.ContainsKey(member.Value)) count++;
+            if (isMissing || record.Halts.ContainsKey(member.Value) || set.Registry.IsOutvoted(member, name)) count++;
         }
 
         return count;
@@ -452,7 +456,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         if (_contexts.TryGetValue(replica, out ReplicaContext? context)) return context;
         var transfer = new StateTransfer(replica, set.Images, raft, sender, ports, options);
         return _contexts[replica] = new ReplicaContext(
-            new MachineGate(set, replica, Feeds, raft, ports.Network, options),
+            new MachineGate(set, replica, Feeds, _builds, raft, ports.Network, options),
             new StateSource(replica, raft, sender, ports.Snapshots, options),
             transfer,
             new ConfirmationWait(replica, set, transfer, options, _isConnected),
@@ -594,6 +598,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     public void HandOverIfHalted(TimeSpan now)
     {
         if (_halts.IsAnnounced) _libraries.Tick(now);
+        if (_halts.IsAnnounced && _appliedTerm == raft.Term) _builds.Tick(now);
 
         // Only committed entries show which other nodes have halted. Without them, two halted nodes would transfer leadership back and forth forever.
         if (!raft.HasCommittedInTerm || !HasFault)

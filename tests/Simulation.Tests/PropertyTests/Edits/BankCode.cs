@@ -17,6 +17,9 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
     /// <summary>The number of edits elsewhere in the application, which change the build but not the service.</summary>
     public int UnrelatedEdits { get; init; }
 
+    /// <summary>Whether every tenth deposit needs code that cannot be loaded, which halts the service.</summary>
+    public bool HasBug { get; init; }
+
     /// <summary>Whether the state has a property with an initializer, which is always stored. It cannot be combined with tips.</summary>
     public bool HasCurrency { get; init; }
 
@@ -39,7 +42,7 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
 
     public IStateMachine Create() => HasTips ? new BankWithTips(this) : HasCurrency ? new BankWithCurrency(this) : new Bank(this);
 
-    public override string ToString() => $"{(Fee, CommandCount, HasTips, UnrelatedEdits, HasCurrency)}";
+    public override string ToString() => $"{(Fee, CommandCount, HasTips, UnrelatedEdits, HasCurrency, HasBug)}";
 
     private sealed record Deposit(int Amount) : ICommand<int>;
 
@@ -82,7 +85,8 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
     {
         public Bank(BankCode code)
             : base(code, new Account(new string('x', code.NoteLength), [])) =>
-            AddCommand<Deposit, int>((state, deposit, _) => Post(state, deposit.Amount - code.Fee));
+            AddCommand<Deposit, int>((state, deposit, _) =>
+                code.HasBug && deposit.Amount % 1000 == 0 ? throw new TypeLoadException() : Post(state, deposit.Amount - code.Fee));
 
         protected override (Account State, int Balance) Post(Account state, int amount) =>
             (state with { Postings = state.Postings.Add(amount) }, Code.HidesBalance ? 0 : state.Postings.Sum() + amount);
