@@ -232,7 +232,7 @@ internal sealed class Replica
 
     /// <summary>Returns whether callers may have seen the effect that another build gave a step, which this build must therefore reproduce (U18).</summary>
     public bool IsOfAnotherBuild(in MachineStep step) => step.Build != 0 && Code is { Build: not 0 } code && step.Build != code.Build
-        && !(IsDisputed && step.Index >= HashedIndex)
+        && !DisputeRule.AllowsReplay(this, _set, step)
         && DependsOnBuild(step) && step.Context.Term != _set.AbandonedTerm && !_set.Registry.HasMajorityFailedBy(Record, step.Index);
 
     /// <summary>Returns whether the effect of a step depends on the build of the application that executes it.</summary>
