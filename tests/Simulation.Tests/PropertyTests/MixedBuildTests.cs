@@ -44,6 +44,25 @@ public sealed class MixedBuildTests
         Assert.All(cluster.Nodes, node => Assert.Equal(acknowledged, PostingsOf(cluster, node).ToArray()));
     });
 
+    [Fact]
+    public void A_follower_that_is_updated_during_a_deposit_does_not_overrule_the_leader() => Check(voters: 3, First, (cluster, _) =>
+    {
+        int leader = cluster.Leader, first = (leader + 1) % 3, second = (leader + 2) % 3;
+        SaveAndStop(cluster, first);
+        cluster.Start(first, First with { Fee = 1 });
+        cluster.CheckServes(first);
+        SaveAndStop(cluster, second);
+        cluster.Deposit();
+        cluster.Run(steps: 1000);
+
+        cluster.Start(second, First with { Fee = 1 });
+        cluster.GuardUntil(() => cluster[second].Fault is not null);
+
+        cluster.Start(second, First);
+        cluster.CheckServes(leader);
+        cluster.CheckServes(second);
+    });
+
     [Theory]
     [InlineData(2, false)]
     [InlineData(3, false)]
