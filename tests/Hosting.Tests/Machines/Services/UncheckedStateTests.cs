@@ -22,7 +22,8 @@ public sealed class UncheckedStateTests
         engine = await cluster.StartNodeAsync(1);
 
         // A state that cannot be saved has no hash, so nothing confirms that the fixed build reproduces it.
-        await cluster.UntilLoggedAsync("continue with this build: `dengine machine adopt shop 1`");
+        // If a check has hashed an earlier state, that hash includes the ignored property. The remedy is the same for both halts.
+        await cluster.UntilLoggedAsync("`dengine machine adopt shop 1`");
         await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => engine.AdoptStateAsync("shop", 1)) is null);
         await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(async () => await engine.Service("shop").SendAsync(new Fill([]))) is null);
         await engine.WriteSnapshotAsync(Stream.Null);
