@@ -119,7 +119,8 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
             + "application that had that version. To continue with the state that this code computes from the restored commands, and verify it yourself: "
             + $"`dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.Differs =>
-            $"{DivergenceAdvice} The node copies the state from a healthy replica. If it halts again, roll its code back before you stop another node. "
+            $"{DivergenceAdvice} The node copies the state from a healthy replica, unless a majority runs another build. "
+            + "If it stays halted or halts again, roll its code back before you stop another node. "
             + "Only if no replica is healthy and this code is correct, copy its state to all nodes: "
             + $"`dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.Save => "Its commands are kept. Fix the application's code and restart it.",

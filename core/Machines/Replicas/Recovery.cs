@@ -49,7 +49,8 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     /// <summary>Whether this application gives a stored member a default that differs from the cluster's. If so, the replica must not run.</summary>
     public bool HasChangedDefault { get; set; }
 
-    public bool CanRun => replica.Code is { HotReloadProblem: null } code && code.Version >= replica.Record.Code.Version && !HasChangedDefault;
+    public bool CanRun =>
+        replica.Code is { HotReloadProblem: null } code && code.Version >= replica.Record.Code.Version && !HasChangedDefault && !IsBuildDisproved;
 
     /// <inheritdoc cref="Replica.WantsPeerState"/>
     public bool WantsPeerState => IsIdle && CanRun && (!(_wantsRebuild || TransientFailure is DiskFullException) || IsLastGoodStateLost);
@@ -66,6 +67,9 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     public long UnconfirmedIndex { get; private set; }
 
     private ReplicaHistory History => replica.History;
+
+    /// <summary>Whether this build has given other results than the majority's build. With a peer's state, it would serve wrong results again.</summary>
+    private bool IsBuildDisproved => replica.CodeFault is { Kind: HaltKind.Differs } && set.Registry.IsOutvoted(set.Node, replica.Name);
 
     /// <summary>Whether the replica is halted, is not building a state, and has no peer's state to build.</summary>
     private bool IsIdle => IsHalted && _fetched is null && replica.Job is not MachineJob.Build;

@@ -41,7 +41,29 @@ public sealed class MixedBuildTests
         int[] acknowledged = [.. PostingsOf(cluster, cluster.Leader)];
         cluster.Run(steps: 2000);
 
-        Assert.All(cluster.Nodes, node => Assert.Equal(acknowledged, PostingsOf(cluster, node).ToArray()));
+        int[] serving = Array.FindAll(cluster.Nodes, node => cluster[node].Outage is null);
+        Assert.InRange(serving.Length, 2, 3);
+        Assert.All(serving, node => Assert.Equal(acknowledged, PostingsOf(cluster, node).ToArray()));
+    });
+
+    [Fact]
+    public void A_build_that_has_given_other_results_than_the_majority_serves_nothing_until_it_is_rolled_back() => Check(voters: 3, First, (cluster, _) =>
+    {
+        int updated = (cluster.Leader + 1) % 3;
+        SaveAndStop(cluster, updated);
+        cluster.Start(updated, First with { Fee = 1 });
+        cluster.CheckServes(updated);
+        cluster.IsLoaded = true;
+        for (int step = 0; step < 3000 && cluster[updated].Fault is null; step++) cluster.Run(steps: 1);
+
+        for (int step = 0; step < 1000; step++)
+        {
+            Assert.NotNull(cluster[updated].Outage);
+            cluster.Run(steps: 1);
+        }
+
+        cluster.Start(updated, First);
+        cluster.CheckServes(updated);
     });
 
     [Fact]
