@@ -69,5 +69,6 @@ internal sealed class FileSlot : IDisposable
     {
         _isDisposed = true;
         _file?.Dispose();
+        _integrityCheck?.WaitUntilStopped();
     }
 }

@@ -14,7 +14,10 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
 {
     private const int StepsBetweenChecks = 100_000;
 
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
+
     private readonly HashSet<string> _checkedTables = new(StringComparer.Ordinal);
+    private volatile Thread? _thread;
     private int _isRunningOrDone;
 
     /// <summary>Starts the check, or continues one that was interrupted. Can be called from any thread.</summary>
@@ -22,8 +25,13 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
     {
         if (file.Directory.DatabasePath != path || Interlocked.Exchange(ref _isRunningOrDone, 1) != 0) return;
         file.Directory.AddUser();
-        new Thread(() => Run(file)) { IsBackground = true, Name = "DEngine SQLite integrity check" }.Start();
+        var thread = new Thread(() => Run(file)) { IsBackground = true, Name = "DEngine SQLite integrity check" };
+        thread.Start();
+        _thread = thread;
     }
+
+    /// <summary>Call it after the file has been closed. Until the check has stopped, its connection can create files in the database's directory.</summary>
+    public void WaitUntilStopped() => _thread?.Join(StopTimeout);
 
     /// <summary>Like a snapshot, the check keeps the write-ahead log from being truncated, so it pauses before that fills the disk.</summary>
     private static bool MustPause(DatabaseFile file) =>
