@@ -24,11 +24,9 @@ public sealed class ReleaseTests
         });
         await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "damaged"));
 
-        // The canary leads. Its new command is rejected, and its fix does not apply yet.
+        // A node with the majority's build leads. The canary's new command is rejected, and its fix does not apply yet.
         EmbeddedEngine canary = await InstallAsync(cluster, 3, () => new Till());
-        await canary.TransferLeadershipAsync(3);
-        var tooNew = await Assert.ThrowsAsync<InvalidRequestException>(async () => await canary.StateMachine<Till>().ProposeAsync(new SetLimit(5)));
-        Assert.Contains("command=limit", tooNew.Message, StringComparison.Ordinal);
+        await UntilRejectedAsync(canary, "node 3 runs newer code");
         await Assert.ThrowsAsync<ApplyFailedException>(async () => await canary.StateMachine<Till>().ProposeAsync(new Refund(100)));
         Assert.Equal(2, await canary.StateMachine<Till>().ProposeAsync(new Refund(1, "late")));
         var tooEarly = await Assert.ThrowsAsync<InvalidRequestException>(() => canary.RaiseVersionAsync("till"));
@@ -65,10 +63,8 @@ public sealed class ReleaseTests
     {
         await using EngineCluster cluster = await StartAsync(3, () => new FirstTill(version: 0));
         await cluster.Any.StateMachine<FirstTill>().ProposeAsync(new FirstCommand.Refund(1, "damaged"));
-        EmbeddedEngine canary = await InstallAsync(cluster, 3, () => new Till(version: 0));
-        await canary.TransferLeadershipAsync(3);
-        var tooNew = await Assert.ThrowsAsync<InvalidRequestException>(async () => await canary.StateMachine<Till>().ProposeAsync(new SetLimit(5)));
-        Assert.Contains("on node 1 cannot read", tooNew.Message, StringComparison.Ordinal);
+        await InstallAsync(cluster, 2, () => new Till(version: 0));
+        await UntilRejectedAsync(await InstallAsync(cluster, 3, () => new Till(version: 0)), "on node 1 cannot read");
     }
 
     [Fact]
@@ -154,6 +150,13 @@ public sealed class ReleaseTests
         await engine.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         return engine;
     }
+
+    /// <summary>The new command must always be rejected. The reason settles once the leader has applied every member's announcement.</summary>
+    private static async Task UntilRejectedAsync(EmbeddedEngine engine, string reason) => await EngineCluster.UntilAsync(async () =>
+    {
+        var tooNew = await Assert.ThrowsAsync<InvalidRequestException>(async () => await engine.StateMachine<Till>().ProposeAsync(new SetLimit(5)));
+        return tooNew.Message.Contains(reason, StringComparison.Ordinal);
+    });
 
     private static async Task<Books> ReadAsync(EmbeddedEngine engine) =>
         await engine.StateMachine<Till>().ReadAsync(ReadConsistency.Linearizable, till => till.State);

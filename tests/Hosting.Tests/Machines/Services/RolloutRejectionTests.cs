@@ -30,7 +30,7 @@ public sealed class RolloutRejectionTests
         Assert.True(rejection.IsConfidential);
 
         await UpdateAsync(second);
-        await leader.TransferLeadershipAsync((uint)first);
+        await EngineCluster.UntilAsync(async () => await Record.ExceptionAsync(() => leader.TransferLeadershipAsync((uint)first)) is null);
         await UpdateAsync((int)leader.NodeId);
         Assert.Equal(2, await updated.RaiseVersionAsync("till"));
         Assert.Equal(0, await Named("till").SendAsync(new Refund(1)));
