@@ -58,6 +58,27 @@ public sealed class JsonIndexTests : IDisposable
         Assert.Equal("", restored.CheckIntegrity());
     }
 
+    /// <summary>Below feature level 0.8, a backup lacks the values of stored generated columns.</summary>
+    [Theory]
+    [InlineData("CREATE TABLE t (id, a, s AS (id + 1) STORED); CREATE UNIQUE INDEX once ON t (json_array(a))")]
+    [InlineData("CREATE TABLE t (id PRIMARY KEY DESC, a, g AS (json_array(a)) UNIQUE, s AS (id + 1) STORED UNIQUE) WITHOUT ROWID")]
+    [InlineData("CREATE TABLE t (s TEXT AS (v * 2) STORED, id INTEGER PRIMARY KEY, v REAL AS (id), a, g AS (json_array(a)) STORED UNIQUE)")]
+    [InlineData("CREATE TABLE t (id INT, a TEXT COLLATE NOCASE, g ANY AS (json_array(a)) UNIQUE, s ANY AS ('0' || (a = 'OTHER') -- (,\n) STORED) STRICT")]
+    [InlineData("CREATE TABLE t (id, a, s AS (id) STORED, g AS (nullif(json_quote(a) || id, '\"1\"1')) STORED NOT NULL)")]
+    public void A_backup_without_stored_columns_is_restored_although_its_rows_now_violate_a_constraint(string schema)
+    {
+        const string Query = "SELECT id, a, quote(s) FROM t ORDER BY id";
+        using Replica original = new(schema) { Level = FeatureLevel.Fifth }, restored = new(schema) { Level = FeatureLevel.Fifth };
+        original.Run(Rows);
+        restored.RestoreFrom(original);
+        Assert.Equal(original.Digest(), restored.Digest());
+        Assert.Equal(original.Run(Query), restored.Run(Query));
+
+        restored.Run("DELETE FROM t WHERE id = 1");
+        restored.Publish();
+        Assert.Equal("", restored.CheckIntegrity());
+    }
+
     [Fact]
     public void A_backup_is_restored_although_a_generated_column_now_violates_its_constraint()
     {

@@ -9,7 +9,8 @@ namespace DEngine.Sqlite;
 /// A plain INSERT cannot do that in three cases. It computes stored generated columns again, and JSON functions can then give another result than they did for
 /// the original statement. For the same reason, it can find that a row violates a constraint. And it converts 1.0 to 1 in a numeric column, where CREATE TABLE
 /// AS can have stored 1.0. Such rows go through an alias: a second entry in the schema, for the same B-tree, whose columns have no types, expressions or
-/// constraints. The table's indexes are rebuilt afterward.
+/// constraints. The table's indexes are rebuilt afterward. A snapshot below feature level 0.8 lacks the stored generated columns, so its alias computes them,
+/// and has no constraints either.
 /// </remarks>
 internal sealed partial class TableLoader : IDisposable
 {
@@ -19,7 +20,10 @@ internal sealed partial class TableLoader : IDisposable
     private readonly SqliteConnection _connection;
     private readonly TableLayout _table;
 
-    /// <summary>For each value of a row, whether an insert into the table itself would convert 1.0 to 1. It is empty if the alias cannot be used.</summary>
+    /// <summary>Whether a row of the snapshot has every stored value, so that none has to be computed.</summary>
+    private readonly bool _hasAllValues;
+
+    /// <summary>For each value of a row, whether an insert into the table itself would convert 1.0 to 1, and one into the alias would not.</summary>
     private readonly bool[] _prefersIntegers;
     private sqlite3_stmt _insert;
     private bool _usesAlias;
@@ -27,13 +31,13 @@ internal sealed partial class TableLoader : IDisposable
     private TableLoader(SqliteConnection connection, TableLayout table, string sql)
     {
         (_connection, _table) = (connection, table);
-        bool hasAllValues = sql == table.InsertSql(withStoredColumns: true);
-        _prefersIntegers = !hasAllValues ? []
+        _hasAllValues = sql == table.InsertSql(withStoredColumns: true);
+        _prefersIntegers = !_hasAllValues ? []
             : [.. table.Rowid is null ? [] : (bool[])[false],
                 .. table.SnapshotColumns(withStoredColumns: true).Select(static column => column.PrefersIntegers)];
 
         // The table's own conflict clause could replace or ignore a row.
-        _insert = hasAllValues && sql != table.InsertSql(withStoredColumns: false)
+        _insert = _hasAllValues && sql != table.InsertSql(withStoredColumns: false)
             ? PrepareAlias()
             : connection.Prepare($"INSERT OR FAIL{sql["INSERT".Length..]}");
     }
@@ -72,11 +76,10 @@ internal sealed partial class TableLoader : IDisposable
     /// <returns>False if the row needs the alias. SQLite checks all constraints before it writes anything, so the table is then unchanged.</returns>
     private bool TryInsert(BinaryReader row)
     {
-        bool hasAlternative = !_usesAlias && _prefersIntegers.Length > 0;
         for (int i = 0, count = raw.sqlite3_bind_parameter_count(_insert); i < count; i++)
         {
             bool isWholeReal = DatabaseSnapshotFormat.BindValue(row, _connection, _insert, i + 1);
-            if (isWholeReal && hasAlternative && _prefersIntegers[i]) return false;
+            if (isWholeReal && !_usesAlias && _hasAllValues && _prefersIntegers[i]) return false;
         }
 
         try
@@ -84,7 +87,7 @@ internal sealed partial class TableLoader : IDisposable
             _connection.Run(_insert);
             return true;
         }
-        catch (SqliteException failure) when (hasAlternative && SqliteErrors.IsSameOnEveryNode(failure))
+        catch (SqliteException failure) when (!_usesAlias && SqliteErrors.IsSameOnEveryNode(failure))
         {
             return false;
         }
@@ -92,7 +95,8 @@ internal sealed partial class TableLoader : IDisposable
 
     private sqlite3_stmt PrepareAlias()
     {
-        string columns = string.Join(", ", _table.SnapshotColumns(withStoredColumns: true).Select(static column => column.QuotedName));
+        string columns = string.Join(
+            ", ", _hasAllValues ? _table.SnapshotColumns(withStoredColumns: true).Select(static column => column.QuotedName) : DefineComputingColumns());
         string sql = _table.Rowid is null
             ? $"CREATE TABLE {Alias} ({columns}, PRIMARY KEY ({string.Join(", ", _table.Order)})) WITHOUT ROWID"
             : $"CREATE TABLE {Alias} ({columns})";
@@ -101,6 +105,26 @@ internal sealed partial class TableLoader : IDisposable
             FROM sqlite_schema WHERE type = 'table' AND name = {Literal(_table.Name)}
             """);
         _usesAlias = true;
-        return _connection.Prepare((_table with { Name = Alias }).InsertSql(withStoredColumns: true));
+        return _connection.Prepare((_table with { Name = Alias }).InsertSql(withStoredColumns: _hasAllValues));
+    }
+
+    /// <summary>Defines the table's columns with only what the value of a generated column depends on: types, collations and expressions.</summary>
+    private IEnumerable<string> DefineComputingColumns()
+    {
+        List<(string Name, SqlToken[] Expression)> generated =
+            SchemaObject.ReadAll(_connection, _table.Name).First(static item => item.Type == "table").ReadGeneratedColumns();
+        bool isStrict = _connection.Pragma("table_list", _table.Name, static row => row.GetBoolean(5))[0];
+        foreach (TableLayout.Column column in _table.Columns)
+        {
+            _connection.Check(
+                raw.sqlite3_table_column_metadata(_connection.Handle, "main", _table.Name, column.Name, out _, out string collation, out _, out _, out _));
+
+            // ANY converts no value in a STRICT table, but would do so in the alias.
+            bool isUntyped = column.Type.Length == 0 || (isStrict && column.Type.Equals("ANY", StringComparison.OrdinalIgnoreCase));
+            string definition = $"{column.QuotedName} {(isUntyped ? "" : Connections.Quote(column.Type))} COLLATE {Connections.Quote(collation)}";
+            yield return generated.Find(item => item.Name == column.Name).Expression is [var first, ..] expression
+                ? $"{definition} AS ({first.Sql[first.Start..expression[^1].End]}) {(column.Kind == TableLayout.ColumnKind.Stored ? "STORED" : "VIRTUAL")}"
+                : definition;
+        }
     }
 }
