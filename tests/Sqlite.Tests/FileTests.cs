@@ -52,6 +52,20 @@ public sealed class FileTests : IDisposable
         replica.Machine.CheckHealth();
     }
 
+    [Theory]
+    [InlineData("CREATE INDEX wrapped ON users (json_array(id))")]
+    [InlineData("CREATE TABLE t (a); CREATE INDEX wrapped ON t (json_array(a))")]
+    [InlineData("CREATE TABLE t (a); CREATE UNIQUE INDEX wrapped ON t (json_array(a)); INSERT INTO t VALUES (json('1')), ('1')")]
+    public void A_command_reports_corruption_although_the_database_has_a_JSON_index(string index)
+    {
+        string schema = $"CREATE TABLE users (id, email); CREATE INDEX by_email ON users (email); INSERT INTO users VALUES (1, 'bob@example.com'); {index}";
+        Store(schema);
+        CorruptIndex();
+        using Replica replica = Open(schema);
+        string message = Assert.Throws<StorageDamagedException>(() => replica.Run("DELETE FROM users WHERE id = 1")).Message;
+        Assert.Contains("by_email", message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_file_of_the_previous_release_is_rebuilt_with_its_rowids_and_receipts_so_that_it_can_shrink()
     {

@@ -101,4 +101,14 @@ public sealed class JsonIndexTests : IDisposable
         Assert.Contains("wrapped", Assert.Throws<IOException>(() => replica.Run(command)).Message, StringComparison.Ordinal);
         replica.Run(command);
     }
+
+    [Fact]
+    public void A_command_that_causes_the_mismatch_itself_is_not_reported_as_corruption_so_that_it_can_be_skipped()
+    {
+        const string Command = "INSERT INTO t (a, z) VALUES (json('1'), 0); UPDATE t SET z = 1; DELETE FROM t WHERE z = 1";
+        using var replica = new Replica("CREATE TABLE t (a, z, g AS (json_quote(a)) STORED); CREATE INDEX wrapped ON t (g)") { Level = FeatureLevel.Sixth };
+        replica.Run("SELECT 1");
+        replica.Publish();
+        Assert.Contains("wrapped", Assert.Throws<IOException>(() => replica.Run(Command)).Message, StringComparison.Ordinal);
+    }
 }

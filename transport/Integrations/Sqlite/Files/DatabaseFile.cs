@@ -17,12 +17,14 @@ internal sealed class DatabaseFile : IDisposable
     /// <param name="settings">The application's settings.</param>
     /// <param name="warnings">Receives the warnings about the files.</param>
     /// <param name="failedAttempt">The last write that did not fit, which outlives this object.</param>
-    public DatabaseFile(DatabaseDirectory directory, DatabaseSettings settings, DatabaseWarnings warnings, FailedAttempt failedAttempt)
+    /// <param name="jsonIndexRepair">Outlives this object too, so that the retry of a command does not repeat its check.</param>
+    public DatabaseFile(
+        DatabaseDirectory directory, DatabaseSettings settings, DatabaseWarnings warnings, FailedAttempt failedAttempt, JsonIndexRepair jsonIndexRepair)
     {
         (Directory, _warnings, Pool) = (directory, warnings, new ConnectionPool(directory));
         if (!File.Exists(directory.DatabasePath)) throw new StorageDamagedException($"The database {directory.DatabasePath} is missing.");
         _truncator = new WalTruncator(directory, Readers, settings.MaxWalBytes, Fail, warnings);
-        Writer = new WriteConnection(directory, settings, _truncator, failedAttempt);
+        Writer = new WriteConnection(directory, settings, _truncator, failedAttempt, jsonIndexRepair);
         foreach (string index in Writer.JsonIndexNames)
             warnings.Report($"The index {Connections.Quote(index)} is unreliable, so add a migration that drops it. {JsonIndexes.Reason}");
     }

@@ -6,6 +6,7 @@ internal sealed class FileSlot : IDisposable
     private const int MaxConcurrentQueries = 64;
 
     private readonly FailedAttempt _failedAttempt = new();
+    private readonly JsonIndexRepair _jsonIndexRepair = new();
     private volatile DatabaseFile? _file;
     private volatile bool _isDisposed;
 
@@ -45,7 +46,7 @@ internal sealed class FileSlot : IDisposable
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         _file?.Dispose();
         LibraryChange.Handle(directory, Settings.Library, Warnings);
-        return _file = new DatabaseFile(directory, Settings, Warnings, _failedAttempt);
+        return _file = new DatabaseFile(directory, Settings, Warnings, _failedAttempt, _jsonIndexRepair);
     }
 
     /// <summary>

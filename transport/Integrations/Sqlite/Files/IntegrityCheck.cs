@@ -20,6 +20,33 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
     private volatile Thread? _thread;
     private int _isRunningOrDone;
 
+    /// <summary>Opens a connection for <see cref="Verify"/>.</summary>
+    public static SqliteConnection Open(string path)
+    {
+        SqliteConnection connection = Connections.Open(path, SqliteOpenMode.ReadOnly);
+        try
+        {
+            connection.Run("PRAGMA ignore_check_constraints = ON; PRAGMA cache_size = -16384");
+            return connection;
+        }
+        catch (SqliteException)
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Checks a table and its indexes.</summary>
+    /// <returns>The table's <see cref="JsonIndexes"/> that do not match their rows, which is not corruption.</returns>
+    /// <exception cref="SqliteException">The table or one of its indexes is corrupted.</exception>
+    public static List<string> Verify(SqliteConnection connection, string table)
+    {
+        List<string> problems = connection.Pragma("integrity_check", table, static row => row.GetString(0)).FindAll(static text => !Harmless().IsMatch(text));
+        List<string> mismatched = problems.Count == 0 ? []
+            : JsonIndexes.Find(connection, table).FindAll(index => problems.RemoveAll(text => text.EndsWith($" index {index}", StringComparison.Ordinal)) > 0);
+        return problems is [var problem, ..] ? throw new SqliteException(problem, raw.SQLITE_CORRUPT) : mismatched;
+    }
+
     /// <summary>Starts the check, or continues one that was interrupted. Can be called from any thread.</summary>
     public void Start(DatabaseFile file)
     {
@@ -45,8 +72,7 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
     {
         try
         {
-            using SqliteConnection connection = Connections.Open(file.Directory.DatabasePath, SqliteOpenMode.ReadOnly);
-            connection.Run("PRAGMA ignore_check_constraints = ON; PRAGMA cache_size = -16384");
+            using SqliteConnection connection = Open(path);
             raw.sqlite3_progress_handler(connection.Handle, StepsBetweenChecks, _ => MustPause(file) ? 1 : 0, null);
             foreach (string table in TableLayout.ReadNames(connection).Where(table => !_checkedTables.Contains(table)))
             {
@@ -79,16 +105,9 @@ internal sealed partial class IntegrityCheck(string path, DatabaseWarnings warni
         try
         {
             connection.BeginRead();
-            List<string> problems = connection.Pragma("integrity_check", table, static row => row.GetString(0))
-                .FindAll(static text => !Harmless().IsMatch(text));
-            foreach (string index in problems.Count > 0 ? JsonIndexes.Find(connection, table) : [])
-            {
-                if (problems.RemoveAll(text => text.EndsWith($" index {index}", StringComparison.Ordinal)) > 0)
-                    warnings.Report($"The index {Connections.Quote(index)} in {path} does not match its rows. {JsonIndexes.Reason}");
-            }
-
+            foreach (string index in Verify(connection, table))
+                warnings.Report($"The index {Connections.Quote(index)} in {path} does not match its rows. {JsonIndexes.Reason}");
             connection.Run("COMMIT");
-            if (problems is [var problem, ..]) throw new SqliteException(problem, raw.SQLITE_CORRUPT);
         }
         finally
         {

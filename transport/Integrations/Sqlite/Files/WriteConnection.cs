@@ -26,15 +26,17 @@ internal sealed class WriteConnection : IDisposable
     private readonly DatabaseDirectory _directory;
     private readonly WalTruncator _truncator;
     private readonly FailedAttempt _failedAttempt;
+    private readonly JsonIndexRepair _jsonIndexRepair;
     private readonly SqliteConnection _connection;
     private readonly OwnStatements _own;
     private readonly SqlHandlerRunner _handlers;
     private bool _isInTransaction, _checksEachCommand;
     private long _deletedBefore, _lastIndex;
 
-    public WriteConnection(DatabaseDirectory directory, DatabaseSettings settings, WalTruncator truncator, FailedAttempt failedAttempt)
+    public WriteConnection(
+        DatabaseDirectory directory, DatabaseSettings settings, WalTruncator truncator, FailedAttempt failedAttempt, JsonIndexRepair jsonIndexRepair)
     {
-        (_directory, _truncator, _failedAttempt) = (directory, truncator, failedAttempt);
+        (_directory, _truncator, _failedAttempt, _jsonIndexRepair) = (directory, truncator, failedAttempt, jsonIndexRepair);
         string path = directory.DatabasePath;
         try
         {
@@ -258,27 +260,21 @@ internal sealed class WriteConnection : IDisposable
         if (local is DiskFullException && !Space.IsCauseOf(sql)) (local, directory) = (SqliteErrors.TemporaryDirectoryFull(sql), Volumes.TemporaryDirectory);
         RollBack();
         if (local is DiskFullException full) _failedAttempt.Record(index, full, directory);
-        throw local is StorageDamagedException && index > 0 && JsonIndexNames.Count > 0 ? RepairJsonIndexes(sql) : local;
+        bool mayBeJsonIndex = local is StorageDamagedException && index > 0 && JsonIndexNames.Count > 0;
+        throw mayBeJsonIndex ? _jsonIndexRepair.Run(_directory.DatabasePath, index, sql, TryRebuildIndex) : local;
     }
 
-    /// <summary>
-    /// Rebuilds the indexes in which SQLite can find corruption on every node. Corruption would make the replica wait for a peer's state. After the returned
-    /// exception, the engine also tries the command again, and lets an operator skip it.
-    /// </summary>
-    private IOException RepairJsonIndexes(SqliteException cause)
+    private bool TryRebuildIndex(string name)
     {
-        foreach (string index in JsonIndexNames)
+        try
         {
-            try
-            {
-                Write(() => _connection.Run($"REINDEX main.{Connections.Quote(index)}"));
-            }
-            catch (IOException failure) when (failure is not StorageDamagedException)
-            {
-                // The rows have equal keys in a unique index, or the disk is full.
-            }
+            Write(() => _connection.Run($"REINDEX main.{Connections.Quote(name)}"));
+            return true;
         }
-
-        return new IOException($"The index {string.Join(" or ", JsonIndexNames)} does not match its rows. Add a migration that drops it.", cause);
+        catch (IOException failure) when (failure is not StorageDamagedException)
+        {
+            // The rows have equal keys in a unique index, or the disk is full.
+            return false;
+        }
     }
 }
