@@ -91,8 +91,9 @@ format: ## fixes the whitespace of the C# sources; CI runs this with FORMAT=--ve
 	@dotnet format whitespace --folder $(FORMAT) --include \
 		$$(find * .ci -type d \( -name bin -o -name obj -o -name artifacts \) -prune -o -name '*.cs' -print)
 
-sweep: simulator ## simulated runs under faults; SEEDS=1-1000
-	dist/dengine-sim sweep --seeds $(SEEDS)
+# The journal is named after the seeds and the build, so that a sweep starts again after a change to the code.
+sweep: simulator ## simulated runs under faults, on all cores; after Ctrl+C, the same command resumes; SEEDS=1-1000
+	@dist/dengine-sim sweep --seeds $(SEEDS) --journal artifacts/sweeps/$(SEEDS)-$$(cat dist/DEngine.*.dll dist/dengine-sim.dll | cksum | cut -d ' ' -f 1).jsonl
 
 bit-flips: simulator ## flips one bit of a data directory in each simulated run; FLIPS=1-5000; three minutes
 	dist/dengine-sim flip-bits --seeds $(FLIPS)

@@ -11,4 +11,7 @@ internal static class ExitCodes
 
     /// <summary>The arguments are invalid, or a file cannot be read or parsed.</summary>
     public const int UsageError = 2;
+
+    /// <summary>A signal stopped a sweep before it had run every seed. A shell reports the same code for Ctrl+C.</summary>
+    public const int Stopped = 130;
 }

@@ -35,14 +35,13 @@ internal sealed class SweepCoverage
     /// <summary>The pairs that did not occur together in any run that passed.</summary>
     public IEnumerable<string> MissingPairs => _troubles.Missing.Concat(_features.Missing);
 
-    public void Add(RunResult run)
+    public void Add(RunResult run) => Add(run.Seed, run.Verdict == RunVerdict.Passed, run.Contents);
+
+    public void Add(ulong seed, bool hasPassed, IReadOnlyDictionary<Quantity, long> counts)
     {
-        _runs.Add(run.Contents);
-        foreach (Quantity quantity in Enum.GetValues<Quantity>().Where(quantity => run.Contents[quantity] > 0))
-            _firstSeeds[quantity] = Math.Min(run.Seed, _firstSeeds.GetValueOrDefault(quantity, ulong.MaxValue));
-        if (run.Verdict != RunVerdict.Passed) return;
-        _troubles.Add(run.Contents);
-        _features.Add(run.Contents);
+        var run = new RunCoverage();
+        foreach ((Quantity quantity, long count) in counts) run.RecordMax(quantity, count);
+        Add(seed, hasPassed, run);
     }
 
     public long Percentile(Quantity quantity, int percent) => _runs.Select(run => run[quantity]).Order().ElementAtOrDefault((_runs.Count - 1) * percent / 100);
@@ -69,6 +68,16 @@ internal sealed class SweepCoverage
             output.WriteLine(seed.Key);
             foreach (Quantity quantity in seed) output.WriteLine($"  {quantity}");
         }
+    }
+
+    private void Add(ulong seed, bool hasPassed, RunCoverage run)
+    {
+        _runs.Add(run);
+        foreach (Quantity quantity in Enum.GetValues<Quantity>().Where(quantity => run[quantity] > 0))
+            _firstSeeds[quantity] = Math.Min(seed, _firstSeeds.GetValueOrDefault(quantity, ulong.MaxValue));
+        if (!hasPassed) return;
+        _troubles.Add(run);
+        _features.Add(run);
     }
 
     /// <summary>Returns the quantity that proves that a feature was exercised under faults. It is not enough that the plan enables the feature.</summary>
