@@ -57,6 +57,8 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
 
     private LoneHalt? FindLoneHalt(Replica replica, HaltHistory history, Membership members, Predicate<NodeId> mayBeUp, TimeSpan now)
     {
+        bool isTolerated = IsAnnounced && history.Library.Tolerates(set.Registry, replica.Name, set.Node, replica.Fault, mayBeUp, now);
+
         // A replayed state is hashed off the event loop, and may still turn out to differ.
         if (replica.IsRunning && (history.HasRun || replica is { IsVerified: true, CodeFault: null }))
         {
@@ -67,6 +69,7 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
         if (history.Runners is null) history.HaltedAt = now;
         history.Runners = [.. history.CountsInterruptions ? RunnersOf(replica).Intersect(history.Runners!) : RunnersOf(replica)];
         history.CountsInterruptions = IsAnnounced;
+        if (isTolerated) return null;
 
         // The log does not show a halt that was hidden by copying a peer's state. Any member that started after this node may have such a halt too.
         MachineFault? covered = replica.IsRunning ? replica.CodeFault : null;
@@ -84,10 +87,11 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
 
     /// <summary>
     /// Returns true if a majority of the voters may be affected by halts, because halts must never take a majority out of service. The member that still runs
-    /// the state machine may only be lagging, or may halt another state machine.
+    /// the state machine may only be lagging, or may halt another state machine. A halt for a missing library does not count, because the members that have
+    /// that library keep running, and an update must not stop them yet.
     /// </summary>
     private bool MayBeMajority(Membership members, bool countsRestarts) => members.IsQuorum(voter => voter == set.Node
-        || set.Registry.Records.Values.Any(record => record.Halts.ContainsKey(voter.Value))
+        || set.Registry.Records.Values.Any(record => record.Halts.GetValueOrDefault(voter.Value) is { Fault.Kind: not HaltKind.Library })
         || (countsRestarts && Others().Except(_startsBefore).Any(started => started.Member == voter)));
 
     private IEnumerable<(NodeId Member, uint Starts)> RunnersOf(Replica replica) =>
@@ -113,6 +117,8 @@ internal sealed class HaltWatch(StateMachineSet set, TimeSpan patience)
         public bool CountsInterruptions { get; set; }
 
         public TimeSpan HaltedAt { get; set; }
+
+        public LibraryReadiness Library { get; } = new();
 
         public void ClearHalt(bool isAnnounced) => (HasRun, Runners, CountsInterruptions) = (HasRun || isAnnounced, null, false);
     }

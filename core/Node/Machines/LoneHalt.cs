@@ -19,6 +19,9 @@ internal sealed record LoneHalt(string Name, NodeId Runner, MachineFault? Fault,
     /// </summary>
     public string Describe() => Fault is null
         ? $"This node is still building or verifying the state of \"{Name}\". No action is needed."
+        : Fault.Kind == HaltKind.Library
+        ? $"This node cannot apply the commands of \"{Name}\", because they need the SQLite library of node {Runner.Value}. During an update, this ends when "
+            + "a majority of the voters has this node's library. Otherwise, run the same library on all nodes."
         : $"The state machine \"{Name}\" has halted on this node, but not on node {Runner.Value}: "
             + (Fault.Kind == HaltKind.Outdated ? Fault.Cause : $"see this node's log output for what happened at entry {Fault.Index}")
             + ". Do not stop any other node until this one is ready. "

@@ -33,6 +33,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     private readonly Predicate<NodeId> _isConnected = ports.Network.IsConnected;
     private readonly HaltWatch _halts = new(set, options.Raft.ElectionTimeoutMax);
     private readonly CodeEdits _edits = new(set, raft, options);
+    private readonly LibrarySwitch _librarySwitch = new(set, raft, options, ports.Network.IsConnected);
     private readonly LibraryHandOver _libraries = new(set, raft, options);
     private readonly BuildHandOver _builds = new(set, raft, options);
     private readonly ScratchImages _scratch = new(ports.Snapshots);
@@ -307,6 +308,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         if (set.Find(command.Named) is not { } replica) return null;
         if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && raft.Membership.Level >= FeatureLevel.Second)
             return Rejection.LeaderCatchingUp;
+        if (_librarySwitch.RejectionOf(replica, now) is { } ofSwitch) return ofSwitch;
         if (sender is not null && set.Find(sender) is { } source) Feeds.Add(source, replica, set.Replicas);
         if (!set.IsIsolating || GateOf(replica).RejectionOf(command, isOfHandler: sender is not null, now, user) is not { } rejection) return null;
 
@@ -383,6 +385,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             ReplicaContext context = ContextOf(replica);
             RejectsGrowth |= context.Gate.Backpressure.RejectionOfGrowth(now) is { Status: CommandStatus.StorageFull };
             context.Files?.Tick(applied, isFetching: context.Transfer.Progress is not null, now);
+            _librarySwitch.Tick(replica, context.Transfer, now);
             context.Source.Tick(now);
             context.Transfer.Tick(applied.Index, now);
             if (_halts.IsAnnounced) context.Confirmation.Tick(now);

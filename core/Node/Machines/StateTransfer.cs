@@ -35,6 +35,9 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     /// <summary>Returns true if a peer with a running replica is sending its state, or can be asked for it soon.</summary>
     public bool HasAvailableSource(TimeSpan now) => replica.WantsPeerState && (_fetch is not null || (_nextFetchAt <= now + _timeout && !NextSource().IsNone));
 
+    /// <summary>Abandons the current fetch, and lets the next one begin without a pause.</summary>
+    public void Restart() => (_fetch, _fetches, _nextFetchAt) = (null, 0, default);
+
     public bool Uses(MachineImage image) => image == _fetch?.Image;
 
     public void Tick(long appliedIndex, TimeSpan now)
