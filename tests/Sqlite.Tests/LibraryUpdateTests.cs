@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite.Tests;
@@ -57,6 +58,52 @@ public sealed class LibraryUpdateTests : IDisposable
         }
 
         Assert.Equal($"7,{New}", acknowledged[^1]);
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(5)]
+    public async Task A_rolling_update_that_waits_for_readiness_completes_under_constant_commands(int nodes)
+    {
+        await using EmbeddedTestCluster cluster = await StartAsync(nodes);
+        using var stop = new CancellationTokenSource();
+        ConcurrentDictionary<int, string> acknowledged = new() { [1] = $"1,{Old}" };
+        int lastId = 1;
+        uint through = (uint)nodes;
+        Task[] writers = [.. Enumerable.Range(0, 4).Select(_ => Task.Run(async () =>
+        {
+            while (!stop.IsCancellationRequested && Interlocked.Increment(ref lastId) is var id)
+                acknowledged[id] = await WriteAsync(() => cluster[Volatile.Read(ref through)], id);
+        }))];
+        try
+        {
+            for (uint node = 1; node <= nodes; node++)
+            {
+                if (node == nodes) Volatile.Write(ref through, 1);
+                await cluster.StopNodeAsync(node);
+                await UntilAcknowledgedAsync();
+                await cluster.StartNodeAsync(node, ServicesWith(New));
+                await UntilReadyAsync(cluster);
+
+                // The next node may be the last one that can run the old library's commands, so the others must have taken over by now.
+                if (node > nodes / 2) Assert.EndsWith(New, acknowledged[-(int)node] = await WriteAsync(cluster, node, -(int)node), StringComparison.Ordinal);
+                await UntilAcknowledgedAsync();
+                await UntilReadyAsync(cluster);
+            }
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await Task.WhenAll(writers);
+        }
+
+        await AssertRowsAsync(cluster, string.Join(';', acknowledged.OrderBy(static row => row.Key).Select(static row => row.Value)));
+
+        Task UntilAcknowledgedAsync()
+        {
+            int count = acknowledged.Count + 20;
+            return Waiting.UntilAsync(() => acknowledged.Count >= count);
+        }
     }
 
     [Fact]
@@ -120,16 +167,27 @@ public sealed class LibraryUpdateTests : IDisposable
 
     private static string Insert(int id) => $"INSERT OR IGNORE INTO t VALUES ({id}, library()); SELECT * FROM t WHERE id = {id}";
 
+    private static Task<string> WriteAsync(EmbeddedTestCluster cluster, uint through, int id) => WriteAsync(() => cluster[through], id);
+
     /// <returns>The row, as the reply has it.</returns>
-    private static async Task<string> WriteAsync(EmbeddedTestCluster cluster, uint through, int id)
+    private static async Task<string> WriteAsync(Func<EmbeddedEngine> through, int id)
     {
         string row = "";
         Exception? failure = null;
         await Waiting.UntilAsync(
             async () => (failure = await Record.ExceptionAsync(
-                async () => row = await cluster[through].StateMachine<Stamping>().SendAsync(new Sql(Insert(id))))) is null,
+                async () => row = await through().StateMachine<Stamping>().SendAsync(new Sql(Insert(id))))) is null,
             () => $"{failure}");
         return row;
+    }
+
+    /// <summary>Waits until all nodes are ready in one round of probes, as Kubernetes does before it stops the next one.</summary>
+    private static Task UntilReadyAsync(EmbeddedTestCluster cluster)
+    {
+        Readiness[] probes = [];
+        return Waiting.UntilAsync(
+            async () => (probes = await Task.WhenAll(cluster.Running.Select(static node => node.GetReadinessAsync()))).All(static probe => probe.IsReady),
+            () => string.Join('\n', probes.Select(static probe => probe.Reason)));
     }
 
     /// <summary>Waits until every node responds. No response may differ.</summary>

@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Control;
 
@@ -30,6 +31,25 @@ internal static class LibraryRule
             if (record.IsUsed && Choose(registry, name, record) is var library && library != record.Code.Library)
                 record.Code = record.Code with { Library = library };
         }
+    }
+
+    /// <summary>Returns the library that takes effect as soon as the available voters that have it have copied the state, or null if there is none.</summary>
+    public static string? FindPending(MachineRegistry registry, string name, MachineRecord record, Predicate<NodeId> isAvailable)
+    {
+        foreach (NodeId voter in registry.Voters)
+        {
+            if (!record.IsUsed || registry.CodeOf(voter, name)?.Library is not [_, ..] library || library == record.Code.Library) continue;
+            int count = 0;
+            foreach (NodeId other in registry.Voters)
+            {
+                bool mayResume = record.Halts.GetValueOrDefault(other.Value)?.Fault.Kind is null or HaltKind.Library;
+                if (mayResume && registry.CodeOf(other, name)?.Library == library && isAvailable(other)) count++;
+            }
+
+            if (count > registry.Voters.Length / 2) return library;
+        }
+
+        return null;
     }
 
     /// <summary>Returns why a replica with the given library cannot execute a step, or null if it can.</summary>
