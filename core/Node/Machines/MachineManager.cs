@@ -356,8 +356,10 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     public string? ProblemOf(Replica replica) => RepairOf(replica) is { } repair ? $"{replica.Outage} {repair}" : replica.Outage;
 
     /// <summary>Does the periodic work for each replica. Called at the end of a pass, when everything that was applied has been published.</summary>
-    public void Tick(LogPosition applied, TimeSpan now)
+    public void Tick(in AppliedEntry entry, TimeSpan now)
     {
+        LogPosition applied = entry.Position;
+
         // A node announces its release immediately. Otherwise a first command or a version upgrade would be based on the release that the node ran before its
         // restart.
         set.NeedsAttention |= _appliedTerm != applied.Term && IsActive;
@@ -389,7 +391,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             context.Source.Tick(now);
             context.Transfer.Tick(applied.Index, now);
             if (_halts.IsAnnounced) context.Confirmation.Tick(now);
-            BeginJob(replica, context, applied, now);
+            BeginJob(replica, context, entry, now);
             if (mayPropose && NextControlCommand(replica, context, now) is { } control && (control != context.LastProposed || now >= context.RetryAt))
             {
                 // Each retry adds an entry, which a lagging node sees late. Retries at a constant rate could keep it from ever catching up.
@@ -558,7 +560,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         }
     }
 
-    private void BeginJob(Replica replica, ReplicaContext context, LogPosition applied, TimeSpan now)
+    private void BeginJob(Replica replica, ReplicaContext context, in AppliedEntry applied, TimeSpan now)
     {
         if (replica.BeginJob(now >= context.ReloadAt ? raft.Snapshot : default) is not { } job) return;
         if (job is MachineJob.Read { Written: not null }) context.Source.OnOffering(applied);
