@@ -6,6 +6,7 @@ using DEngine.Core.Members;
 using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Access;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Sessions;
@@ -74,6 +75,9 @@ public sealed class Applier
 
     /// <summary>The date of the newest applied entry, in milliseconds since 1970, or 0 if it has none.</summary>
     internal long DateMs => Date?.DateMsAt(Time) ?? 0;
+
+    /// <summary>Identifies the newest applied entry among the entries of all histories.</summary>
+    internal AppliedEntry AppliedEntry => new(Applied, Time, Branch);
 
     /// <summary>The cluster's feature level as of the newest entry applied.</summary>
     internal FeatureLevel Level { get; private set; }
@@ -155,8 +159,9 @@ public sealed class Applier
     /// </summary>
     private bool HasAccessControl => HasStore && Level >= FeatureLevel.Second;
 
-    private ApplyContext Context =>
-        new(Applied.Index, Applied.Term, Time) { Level = Level, DateMs = DateMs, History = Level >= FeatureLevel.Fourth ? _sessions.Branch : 0 };
+    private ulong Branch => Level >= FeatureLevel.Fourth ? _sessions.Branch : 0;
+
+    private ApplyContext Context => new(Applied.Index, Applied.Term, Time) { Level = Level, DateMs = DateMs, History = Branch };
 
     /// <summary>
     /// Returns whether an entry's reply is excluded from the node's digest. From feature level 0.2, each named state machine is compared separately, so that

@@ -332,7 +332,7 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
         if (node.AppliedIndex > raft.CommitIndex)
             throw new ViolationException($"SMS {node.Id}: applied {node.AppliedIndex} beyond commit index {raft.CommitIndex}");
         if (raft.IsLeader && raft.CommitIndex > seen.Commit && raft.Log.TryTermAt(raft.CommitIndex, out long committed) && committed != term
-            && !IsProvedByDurableFiles(node, new LogPosition(committed, raft.CommitIndex)))
+            && !MayCommitAgain(node, new LogPosition(committed, raft.CommitIndex)))
         {
             throw new ViolationException($"CT {node.Id} leads term {term} and has committed up to {raft.CommitIndex}, an entry of term {committed}");
         }
@@ -343,13 +343,12 @@ internal sealed class SafetyChecker(int nodeCount, CommittedBranches branches, C
     }
 
     /// <summary>
-    /// Returns true if the entry is the last one recorded in the files of one of the node's durable state machines. Those files prove that it was committed,
-    /// so a leader may commit it again even if it is from an earlier term (U15). The files may come from another history, so this checker must also have
-    /// seen that very entry committed before.
+    /// Returns true if this checker has seen that very entry committed before, and the node has a durable state machine. Its files, or a peer's copy of its
+    /// state, can prove that to a leader, which then commits the entry again even if it is from an earlier term (U15).
     /// </summary>
-    private bool IsProvedByDurableFiles(Node node, LogPosition position) => branches.Contains(position)
+    private bool MayCommitAgain(Node node, LogPosition position) => branches.Contains(position)
         && (position.Index <= node.Raft.Log.Base.Index || branches.Of(position).EntryAt(position.Index).Stamp == node.Raft.Log[position.Index].Stamp)
-        && node.Machines?.Set.Replicas.ToArray().Any(replica => replica.Code?.Durable?.Replay?.Last?.Position == position) == true;
+        && node.Machines?.Set.Replicas.ToArray().Any(replica => replica.Code?.Durable is not null) == true;
 
     /// <summary>Checks that the entry which a node considers committed at an index is the one that all nodes consider committed there.</summary>
     private void OnCommitted(Node node, in Entry entry)

@@ -56,7 +56,7 @@ public sealed partial class RaftNode
     }
 
     /// <summary>
-    /// Advances the commit index at startup to an entry that an earlier process is known to have applied. If the log has that entry, it is committed,
+    /// Advances the commit index to an entry that an earlier process or a peer is known to have applied. If the log has that entry, it is committed,
     /// even if the log had not yet recorded that commit index (D11). The record that it was applied is stored outside the log, and may predate an
     /// accepted data loss, after which another entry can have the same position. So the entry's timestamp and history branch must match too.
     /// </summary>

@@ -2,7 +2,9 @@ using DEngine.Core.Output;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
@@ -20,7 +22,7 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
     /// <summary>For each peer, the piece that was last read for it from the offer's file.</summary>
     private readonly List<Loading> _loadings = [];
     private readonly TimeSpan _offerTime = 10 * options.Raft.ElectionTimeoutMax;
-    private LogPosition _offered;
+    private AppliedEntry _offered;
     private TimeSpan _offerEndsAt;
 
     /// <summary>Requests are ignored until this time, because the disk had no space for an offer. A peer that gets no response asks another member.</summary>
@@ -33,7 +35,7 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
     }
 
     /// <summary>Called just before the replica's state is serialized as of the given entry.</summary>
-    public void OnOffering(LogPosition applied) => _offered = applied;
+    public void OnOffering(in AppliedEntry applied) => _offered = applied;
 
     public void OnRequest(NodeId from, in StateRequest request, long appliedIndex, TimeSpan now)
     {
@@ -52,7 +54,10 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
         ReadOnlySpan<byte> rest = offset <= piece.Length ? piece.AsSpan(offset) : [];
         ReadOnlySpan<byte> bytes = rest[..Math.Min(rest.Length, Math.Min(ChunkBytesMax, options.Snapshots.ChunkBytes))];
         var chunk = new StateChunk(
-            replica.Name, _offered, offer.Header.Replies, offer.Header.StateDigest ?? 0, offer.Count, number, offset, bytes.Length == rest.Length);
+            replica.Name, _offered.Position, offer.Header.Replies, offer.Header.StateDigest ?? 0, offer.Count, number, offset, bytes.Length == rest.Length)
+        {
+            Stamp = raft.StampOf(from).Incarnation.Level >= FeatureLevel.Seventh ? (_offered.Time, _offered.Branch) : null,
+        };
         sender.Send(from, chunk, new(bytes));
     }
 

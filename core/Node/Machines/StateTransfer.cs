@@ -2,6 +2,7 @@ using System.Buffers;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -23,6 +24,9 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
     private int _fetches;
     private int _slowSources;
 
+    /// <summary>The last entry of the newest state that a peer has sent, until the replica runs again.</summary>
+    private AppliedEntry? _appliedByPeer;
+
     /// <summary>
     /// The source, the number of pieces received, and the total number of pieces, which is 0 while the source is serializing its state. It is null if no fetch
     /// is in progress.
@@ -42,6 +46,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
 
     public void Tick(long appliedIndex, TimeSpan now)
     {
+        CommitAppliedByPeer();
         if (!replica.WantsPeerState || now - _fetch?.LastContactAt > 3 * _timeout) _fetch = null;
 
         // A peer whose disk hangs responds forever that it is serializing its state. A peer with a large state does the same for a while, so the next peer gets
@@ -79,6 +84,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
             fetch.Image = new CopiedImage(new ImageHeader(chunk.Last.Index, chunk.Replies, chunk.StateDigest), space, expectedBytes);
             (fetch.Received, fetch.PieceCount) = (0, chunk.Pieces);
             fetch.Piece.ResetWrittenCount();
+            if (chunk.Stamp is var (time, branch)) _appliedByPeer = new AppliedEntry(chunk.Last, time, branch);
         }
 
         if (chunk.Piece != fetch.Received || chunk.Offset != fetch.Piece.WrittenCount || chunk.Offset > SnapshotFormat.ChunkBytesMax) return;
@@ -103,6 +109,17 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
         if (job.Failure is null) Continue(fetch, now);
         else _fetch = null;
         return true;
+    }
+
+    /// <summary>
+    /// Advances the commit index to the last entry of the peer's state, because the state is built only when the node has applied that entry. A leader whose
+    /// durable replica does not run sends no snapshot, so it could otherwise wait forever for a follower that needs one (U15). The log may receive the entry
+    /// later than the state, so this is tried in every tick.
+    /// </summary>
+    private void CommitAppliedByPeer()
+    {
+        if (replica.IsRunning) _appliedByPeer = null;
+        if (_appliedByPeer is { } entry && replica.Code?.Durable is not null) raft.OnAppliedBefore(entry.Position, entry.Time, entry.Branch);
     }
 
     private void Continue(Fetch fetch, TimeSpan now)

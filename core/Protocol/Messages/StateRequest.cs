@@ -43,22 +43,37 @@ internal readonly record struct StateRequest(string Name, long MinIndex, long In
 internal readonly record struct StateChunk(string Name, LogPosition Last, ulong Replies, ulong StateDigest, int Pieces, int Piece, int Offset, bool EndsPiece)
     : IPeerMessage<StateChunk>
 {
+    private const byte EndsPieceBit = 1, HasStampBit = 2;
+
     public static MessageKind Kind => MessageKind.StateChunk;
 
     public static int ExtraBytesMax => 2 + BodyReader.AddressBytesMax;
+
+    /// <summary>
+    /// The time and the history branch of the entry at <see cref="Last"/>, which distinguish it from an entry of another history at that position. Only
+    /// binaries that support feature level 0.9 send and read them.
+    /// </summary>
+    public (TimeSpan Time, ulong Branch)? Stamp { get; init; }
 
     public TermRule SentIn => TermRule.Any;
 
     public static StateChunk Read(ref BodyReader body)
     {
         var message = new StateChunk(
-            body.Address() ?? "", body.Position(), body.UInt64(), body.UInt64(), body.Int32(min: 0), body.Int32(min: 0), body.Int32(min: 0), body.Boolean());
+            body.Address() ?? "", body.Position(), body.UInt64(), body.UInt64(), body.Int32(min: 0), body.Int32(min: 0), body.Int32(min: 0), EndsPiece: false);
+        byte bits = body.Byte();
+        body.Require(bits <= (EndsPieceBit | HasStampBit));
+        message = message with { EndsPiece = (bits & EndsPieceBit) != 0, Stamp = (bits & HasStampBit) != 0 ? (body.Time(), body.UInt64()) : null };
         _ = body.Attachment();
         return message;
     }
 
-    public void Write(ref BodyWriter body) =>
-        body.Address(Name).Position(Last).UInt64(Replies).UInt64(StateDigest).Int32(Pieces).Int32(Piece).Int32(Offset).Boolean(EndsPiece);
+    public void Write(ref BodyWriter body)
+    {
+        body.Address(Name).Position(Last).UInt64(Replies).UInt64(StateDigest).Int32(Pieces).Int32(Piece).Int32(Offset);
+        body.Byte((byte)((EndsPiece ? EndsPieceBit : 0) | (Stamp is null ? 0 : HasStampBit)));
+        if (Stamp is var (time, branch)) body.Time(time).UInt64(branch);
+    }
 
     public string Describe() => $"{Name} as of {Last}, piece {Piece} of {Pieces} at {Offset}";
 }

@@ -59,6 +59,7 @@ public sealed class GoldenFramesTests
         Sample.Of(new JoinProbe(11, "four:9081", IsReadOnly: false, IsPromotable: true)),
         Sample.Of(new StateRequest("till", 30, 40, 2, 512)),
         Sample.Of(new StateChunk("till", new LogPosition(3, 40), 0xFEDCBA9876543210, 7, 5, 2, 512, EndsPiece: true), [1, 2, 3]),
+        Sample.Of(new StateChunk("till", new LogPosition(3, 40), 6, 7, 5, 2, 512, EndsPiece: false) { Stamp = (TimeSpan.FromSeconds(5), 9) }, [1, 2, 3]),
         Sample.Of(new CredentialProof(40, new UInt128(0xFEDCBA9876543210, 7), 1_800_000_000_000)),
         Sample.Of(new ValueRequest(40, 0xFEDCBA9876543210, 512), [1, 2, 3]),
         Sample.Of(new ValueAnswer(0xFEDCBA9876543210), [4, 5]),

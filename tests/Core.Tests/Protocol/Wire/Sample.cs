@@ -205,7 +205,8 @@ internal static class SampleGenerators
         [MessageKind.StateChunk] =
             from id in Id
             from piece in Gen.Choose(0, int.MaxValue - 1)
-            select Sample.Of(new StateChunk("till", new LogPosition(3, 40), id, ~id, piece + 1, piece, piece / 2, id % 2 == 0), [1, 2, 3]),
+            let chunk = new StateChunk("till", new LogPosition(3, 40), id, ~id, piece + 1, piece, piece / 2, id % 2 == 0)
+            select Sample.Of(chunk with { Stamp = piece % 2 == 0 ? (TimeSpan.FromMilliseconds(piece), id) : null }, [1, 2, 3]),
         [MessageKind.ValueRequest] =
             from id in Id
             from length in Gen.Choose(0, int.MaxValue - 1)
