@@ -28,9 +28,6 @@ internal sealed record MachineDefinition(
     /// <summary>Whether it is a service, whose commands are <see cref="Services.CallText"/>.</summary>
     public bool IsService { get; init; }
 
-    /// <summary>Whether the state machine may use everything in the newest feature level, so that its cluster must be formed at that level.</summary>
-    public bool NeedsNewCluster { get; init; }
-
     /// <summary>Whether some of its runs change users and roles, so that its calls may be rejected.</summary>
     public bool MayRequireAuthentication { get; init; }
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Services;
+using DEngine.Protocol.Identity;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
@@ -56,7 +57,7 @@ public sealed class MachineSimulation
     private MachineDefinition _own;
 
     private MachineSimulation(MachineDefinition own, Func<Applied<IStateMachine, byte[], byte[]>, MachineCoverage.Decoded> decode) =>
-        (_own, _decode) = (own with { NeedsNewCluster = true }, decode);
+        (_own, _decode) = (own, decode);
 
     /// <summary>
     /// Gets or sets approximately how many runs the simulator tries when it searches for a shorter run that reproduces a failure. It must be 0 or more. The
@@ -465,11 +466,7 @@ public sealed class MachineSimulation
     {
         try
         {
-            Scenario scenario = ScenarioParser.Read("scenario", text).With(MachineOwnedBy(instances));
-
-            // A cluster that is already formed starts at the first feature level, which rejects every service call.
-            if (_own.IsService) scenario.Plan = scenario.Plan with { IsForming = true };
-            return scenario;
+            return ScenarioParser.Read("scenario", text).With(MachineOwnedBy(instances));
         }
         catch (ScenarioSyntaxException wrong)
         {
@@ -488,8 +485,8 @@ public sealed class MachineSimulation
         plan = plan with { Node = plan.Node with { Memory = null } };
         WorkloadPlan load = plan.Workload.With(ClientFunction.Add, 2 * plan.Workload.TotalWeight) with { CounterCount = 1 };
 
-        // Only a new cluster that runs the newest release is at the newest feature level from its first command.
-        plan = plan with { IsForming = true, OldNodes = 0, Faults = plan.Faults with { Updates = Updates.None } };
+        // The cluster is at the newest feature level from its first command.
+        plan = plan with { IsForming = true, FormedLevel = FeatureLevel.Newest, OldNodes = 0, Faults = plan.Faults with { Updates = Updates.None } };
         if (!_own.Responders.IsEmpty && seed % 2 == 0) plan = plan with { Faults = plan.Faults.With(Moment.Call, CallStrikeChance) };
         return plan with { Machine = MachineOwnedBy(instances), Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
     }

@@ -74,6 +74,9 @@ public sealed record RunPlan
     /// <summary>The state machine that runs next to the store, or null. Its commands take the place of counter increments.</summary>
     internal MachineDefinition? Machine { get; init; }
 
+    /// <summary>The feature level of a cluster that was formed before the run, unless <see cref="OldNodes"/> limits it.</summary>
+    internal FeatureLevel FormedLevel { get; init; } = FeatureLevel.Newest;
+
     /// <summary>The number of nodes, the first ones, that begin with a release that supports only <see cref="OldLevel"/>.</summary>
     internal int OldNodes { get; init; }
 
@@ -113,6 +116,9 @@ public sealed record RunPlan
     internal NodeFill TreeFill { get => field with { Limits = Node.Limits }; init; } = NodeFill.Default;
 
     internal MemberAttributes AttributesOf(int position) => position is 2 or 4 && position <= 2 * Witnesses ? MemberAttributes.Witness : default;
+
+    /// <summary>The feature level at which the cluster starts, unless its old nodes are updated before it forms.</summary>
+    internal FeatureLevel InitialLevel => new[] { IsForming ? FeatureLevel.Newest : FormedLevel, FirstReleaseOf(0).Level }.Min();
 
     internal NodeRelease FirstReleaseOf(int position) => position < OldNodes ? new NodeRelease(OldLevel) : NodeRelease.New;
 

@@ -76,7 +76,7 @@ internal sealed partial class SimulatedWorld
                 new Member(
                     id, MembershipRole.Voter, IdentityOf(i, 0), new(1, NonceOf(i, 0), plan.FirstReleaseOf(i).Level), plan.AttributesOf(i), Addresses.Of(i))),
         ];
-        _formed = new Membership(members, history: FormedHistory(), level: FeatureLevel.First);
+        _formed = new Membership(members, history: FormedHistory(), level: plan.InitialLevel);
         _configuredMembers = new Membership(members.Select(member => member with { Identity = default, Incarnation = default }), isInitial: true);
         Checker = new SafetyChecker(plan.NodeCount, Branches, Commands, Exemptions, plan.IsForming ? null : _formed);
         Levels = new LevelChecker(Checker);

@@ -34,7 +34,6 @@ internal sealed class RelayService : ReplicatedService<RelayService.Tally>
     public static MachineDefinition Pair { get; } = new(() => new RelayService(), _ => OrderText, () => _ => { })
     {
         IsService = true,
-        NeedsNewCluster = true,
         CreatePartner = () => new RelayService(),
     };
 

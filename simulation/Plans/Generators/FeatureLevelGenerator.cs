@@ -31,10 +31,12 @@ internal static class FeatureLevelGenerator
             int oldNodes = (int)random.Between(1, plan.NodeCount);
             FeatureLevel older = random.Chance(0.4) ? FeatureLevel.Third : random.Chance(0.5) ? FeatureLevel.Second : FeatureLevel.First;
             bool isRecent = random.Chance(0.55);
+            FeatureLevel recent = random.Chance(0.5) ? FeatureLevel.Sixth : FeatureLevel.Fourth;
             return plan with
             {
                 OldNodes = oldNodes,
-                OldLevel = isRecent ? FeatureLevel.Fourth : older,
+                OldLevel = isRecent ? recent : older,
+                FormedLevel = plan.IsForming || isRecent ? plan.FormedLevel : FeatureLevel.First,
                 IsForming = plan.IsForming || isRecent,
                 Faults = plan.Faults with { Updates = Updates.Rolling },
             };
@@ -42,6 +44,7 @@ internal static class FeatureLevelGenerator
 
         // Witnesses and custom state machines behave differently at each level.
         bool isRaised = (plan.Witnesses > 0 || plan.Machine is not null) && random.Chance(0.7);
-        return plan with { IsForming = false, Faults = isRaised ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults };
+        FaultPlan faults = isRaised ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults;
+        return plan with { IsForming = false, FormedLevel = FeatureLevel.First, Faults = faults };
     }
 }

@@ -93,7 +93,8 @@ internal sealed class ConditionParser(RunPlan plan)
                 return node => new OutdatedCondition($"{Name(node)} outdated", node);
             case "level":
                 FeatureLevel level = StepParser.ReadLevel(words);
-                return node => new LevelCondition($"{Name(node)} level {level}", node, level) { IsOfNewRelease = level > plan.OldLevel };
+                bool isOfNewRelease = level > plan.OldLevel && (level > plan.FormedLevel || plan.FormedLevel == FeatureLevel.Newest);
+                return node => new LevelCondition($"{Name(node)} level {level}", node, level) { IsOfNewRelease = isOfNewRelease };
             case "members":
                 return ReadMembers(words);
             case "is":

@@ -40,6 +40,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("witnesses", p => p.Witnesses, (p, n) => p with { Witnesses = n }, 0, 2),
         Count("old-nodes", p => p.OldNodes, (p, n) => p with { OldNodes = n }, 0, 9),
         new("forming", p => p.IsForming ? "yes" : "no", (p, w) => p with { IsForming = YesNo(w) }),
+        new("level", p => $"{p.FormedLevel}", (p, w) => p with { FormedLevel = StepParser.ReadLevel(w) }),
         new("addresses", p => p.HasAddresses ? "yes" : "no", (p, w) => p with { HasAddresses = YesNo(w) }),
         new("own-machine", p => WordOf(p.Machine), (p, w) => p with { Machine = ReadMachine(p.Machine, w) }),
         Count("machine-forms", p => p.Application.FormsSeed, (p, n) => p with { Application = p.Application with { FormsSeed = n } }, 0),
@@ -105,7 +106,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Time("archive-month", p => p.Node.Archive.Monthly.MonthLength, (p, t) => WithMonthly(p, p.Node.Archive.Monthly with { MonthLength = t })),
         Period("archive-pause", p => p.Node.Archive.Pause, (p, t) => WithArchive(p, p.Node.Archive with { Pause = t })),
         Count("release5-nodes", p => p.Release5Nodes, (p, n) => p with { Release5Nodes = n }, 0, 9),
-        Count("old-minor", p => p.OldLevel.Minor, (p, n) => p with { OldLevel = new FeatureLevel(0, (byte)n) }, 1, FeatureLevel.Fifth.Minor),
+        new("old-minor", p => $"{p.OldLevel.Minor}", ReadOldMinor),
         Count("budget", p => (int)(p.Node.Memory?.Bytes ?? 0), (p, n) => WithMemory(p, n, p.Node.Memory?.DataBytes ?? n), 0),
         Count("budget-data", p => (int)(p.Node.Memory?.DataBytes ?? 0), (p, n) => WithMemory(p, p.Node.Memory?.Bytes ?? n, n), 0),
         new("mix", p => WriteMix(p.Workload), ReadMix),
@@ -277,6 +278,14 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     {
         int nodes = (int)words.Number("number of nodes", 1, 9);
         return plan with { NodeCount = nodes, Aftermath = new Aftermath[nodes] };
+    }
+
+    private static RunPlan ReadOldMinor(RunPlan plan, Words words)
+    {
+        var level = new FeatureLevel(0, (byte)words.Number("old-minor", 1, FeatureLevel.Sixth.Minor));
+        return level <= FeatureLevel.Fifth || level == FeatureLevel.Sixth
+            ? plan with { OldLevel = level }
+            : throw words.SyntaxError($"there is no feature level {level}; the level after {FeatureLevel.Fifth} is {FeatureLevel.Sixth}");
     }
 
     private static string WordOf(MachineDefinition? own) => own is null ? "no" : own == Warehouse.Own ? "json" : own == Ledger.Own ? "yes"

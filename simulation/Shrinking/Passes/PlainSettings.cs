@@ -10,11 +10,6 @@ internal sealed class PlainSettings(Attempts attempts)
 
     private Candidate Best => attempts.Best;
 
-    /// <summary>
-    /// Whether the run must form a new cluster. At a lower feature level, the application's commands would also fail, but for a different reason.
-    /// </summary>
-    private bool MustForm => Best.Plan is { IsForming: true, Machine.NeedsNewCluster: true };
-
     public void Run()
     {
         RunPlan plain = PlainPlan.Create();
@@ -23,7 +18,6 @@ internal sealed class PlainSettings(Attempts attempts)
         {
             Seed = Best.Plan.Seed,
             Machine = Best.Plan.Machine,
-            IsForming = MustForm,
             NodeCount = Best.Plan.NodeCount,
             SafetyPhase = Best.Plan.SafetyPhase,
             Aftermath = Best.Plan.Aftermath,
@@ -31,7 +25,7 @@ internal sealed class PlainSettings(Attempts attempts)
         });
         foreach (PlanSetting setting in Best.SettingsNotPlain())
         {
-            if (setting.Name is "seed" or "nodes" or "clients" || (setting.Name == "forming" && MustForm) || attempts.IsTimeUp) continue;
+            if (setting.Name is "seed" or "nodes" or "clients" || attempts.IsTimeUp) continue;
             if (TrySetting(setting, setting.Write(plain))) continue;
             foreach (string simpler in Simpler(setting.Write(Best.Plan)))
             {

@@ -7,6 +7,7 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -258,6 +259,9 @@ internal sealed partial class SimulatedNode
         NodeStart start = recovery.Begin(Id, membership, OptionsOfRelease(incarnation.Incarnation.Starts), machine,
             incarnation.Stamp with { AuthenticationRule = _world.Administrators.RememberedBy(incarnation.Directory) }) with
         { Listed = _world.FileOf(this) };
+
+        // The log of a cluster that was formed before the run lacks the entry from which the state machines would learn the members.
+        if (start.Restore is null && !membership.IsInitial && membership.Level > FeatureLevel.First) (machine as IMachineSetHolder)?.Set.OnMembers(membership);
         _worker.Start(watched);
         var ports = new NodePorts(this, this, this, this, this)
         {

@@ -16,7 +16,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 /// </summary>
 public sealed class AccessCheckerTests
 {
-    private readonly Stage _stage = new("upgrade n1; wait 50ms");
+    private readonly Stage _stage = new("wait 50ms");
 
     public AccessCheckerTests()
     {

@@ -87,7 +87,7 @@ public sealed class CredentialSharingTests
 
     private static Stage Secured(string settings = "")
     {
-        var stage = new Stage("upgrade n1; wait 50ms", settings);
+        var stage = new Stage("wait 50ms", settings);
         foreach (int number in (int[])[1, 2, 3]) ProofsAt(stage, number).UnixMs = () => NowMs(stage);
         Change(stage, RootAccount.EnablingCommands);
         return stage;

@@ -16,15 +16,15 @@ public sealed class LevelCheckerTests
     [Fact]
     public void An_entry_must_have_the_feature_level_in_effect()
     {
-        Append(new Stage(), First);
-        AssertViolation("LVL", "after an entry of level 0.1", () => Append(new Stage(), Second));
+        Append(Old(), First);
+        AssertViolation("LVL", "after an entry of level 0.1", () => Append(Old(), Second));
         AssertViolation("LVL", "after an entry of level 0.9", () => Append(Upgraded(), First));
     }
 
     [Fact]
     public void The_level_rises_only_to_what_all_members_run_and_never_falls()
     {
-        Append(new Stage(), Second, namesMembers: true);
+        Append(Old(), Second, namesMembers: true);
         AssertViolation("LVL", "have level 0.1 in common", () => Append(new Stage(settings: "old-nodes 1"), Second, namesMembers: true));
         AssertViolation("LVL", "after an entry of level 0.9", () => Append(Upgraded(), First, namesMembers: true));
     }
@@ -57,7 +57,9 @@ public sealed class LevelCheckerTests
         AssertViolation("LVL", "which is incorrect", () => stage.World.Levels.OnOutdated(N1, new OutdatedProgram(N2, First, Second)));
     }
 
-    private static Stage Upgraded() => new("upgrade n1; wait 50ms");
+    private static Stage Old() => new(settings: "level 0.1");
+
+    private static Stage Upgraded() => new("upgrade n1; wait 50ms", "level 0.1");
 
     private static void Append(Stage stage, FeatureLevel level, bool namesMembers = false)
     {

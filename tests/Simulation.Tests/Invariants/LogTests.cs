@@ -26,7 +26,7 @@ public sealed class LogTests
         AssertViolation("ES", "has two leaders", () => Elect(2, term: 1));
         Elect(2, term: 2);
         AssertViolation("LC", "n3 leads term 3 without", () => Elect(3, term: 3));
-        checker.OnAppended(stage.Node(2), BatchOf(EntryAt(1, 1)));
+        checker.OnAppended(stage.Node(2), BatchOf(stage.Raft(1).Log[1]));
         AssertViolation("LM", "elsewhere it is", () => checker.OnAppended(stage.Node(2), BatchOf(EntryAt(1, 1, EntryKind.Command))));
         checker.Check(2, stage.Node(3));
         AssertViolation("MON", "commit index fell", () => checker.Check(1, stage.Node(3)));

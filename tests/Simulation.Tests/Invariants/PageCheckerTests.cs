@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 
 public sealed class PageCheckerTests
 {
-    private const string Paged = "wait 50ms; upgrade n1; c0 put x 1 length 200; until c0 ok; snapshot n1; wait 100ms";
+    private const string Paged = "wait 50ms; c0 put x 1 length 200; until c0 ok; snapshot n1; wait 100ms";
 
     [Fact]
     public void A_page_exists_while_readers_need_it_and_is_not_read_on_the_loop()

@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Tests.Invariants;
 /// <summary>Each test manipulates the files of real checkpoints as no correct node would.</summary>
 public sealed class SaveCheckerTests
 {
-    private const string Saved = "wait 50ms; upgrade n1; c0 put x 1 length 2000; until c0 ok; snapshot n1; wait 100ms";
+    private const string Saved = "wait 50ms; c0 put x 1 length 2000; until c0 ok; snapshot n1; wait 100ms";
     private const string SavedTwice = $"{Saved}; c0 put y 2 length 200; until c0 ok; snapshot n1; wait 100ms";
     private const string Emptied =
         $"c0 put z 3; until c0 ok; {Saved}; c0 delete x; until c0 ok; c0 put y 2; until c0 ok; c0 store compactall; until c0 ok; wait 2s";

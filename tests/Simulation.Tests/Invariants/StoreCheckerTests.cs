@@ -13,7 +13,7 @@ public sealed class StoreCheckerTests
 {
     private static readonly ModelLease Lease = new(Id: 7, TimeToLiveMs: 100, DeadlineMs: 100, IsImplicit: false, Granted: 1, Renewed: 1);
 
-    private readonly Stage _stage = new("upgrade n1; wait 50ms; c0 put x 1; c0 put x 2; wait 50ms");
+    private readonly Stage _stage = new("wait 50ms; c0 put x 1; c0 put x 2; wait 50ms");
 
     private CommittedStates States => _stage.World.States;
 

@@ -29,7 +29,7 @@ public sealed class TimeCheckerTests
 
     [Fact]
     public void An_entry_of_the_fourth_feature_level_must_have_a_wall_clock_timestamp() =>
-        AssertViolation("TIME", "without a date", () => Append(new Stage(), EntryKind.Command));
+        AssertViolation("TIME", "without a date", () => Append(new Stage(settings: "level 0.1"), EntryKind.Command));
 
     [Theory]
     [InlineData("nodes 3", "only one clock is wrong")]

@@ -14,7 +14,7 @@ public sealed class ViewCheckerTests
 
     /// <summary>Each value is written to a page, overwritten and compacted, and then its page is released.</summary>
     private static readonly string Overwrites =
-        "wait 50ms; upgrade n1"
+        "wait 50ms"
             + string.Concat(Enumerable.Range(1, 12).Select(value => $"; c0 put x {value} length 200; until c0 ok; snapshot n1; wait 300ms"));
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class DurableMachineTests
     private const string Settings = "own-machine releases; durable-machine 1; pages 128; retained-entries 0";
     private const string NoProgress = "LIVE no progress", NotAtRest = "LIVE not at rest";
     private const string Command = "c0 add count0 proposing a; until c0 ok";
-    private const string Checkpointed = $"wait 50ms; upgrade n1; wait 500ms; {Command}; wait 2s; snapshot n1; wait 200ms";
+    private const string Checkpointed = $"wait 550ms; {Command}; wait 2s; snapshot n1; wait 200ms";
 
     /// <summary>
     /// A durable state machine keeps its state in its own files, together with a receipt for each applied command, which holds the reply. After a
@@ -33,7 +33,7 @@ public sealed class DurableMachineTests
     [Fact]
     public void A_snapshot_releases_receipts_at_the_first_feature_level_too()
     {
-        var stage = new Stage($"{Command}; {Command}; snapshot n1; wait 200ms; {Command}", Settings);
+        var stage = new Stage($"{Command}; {Command}; snapshot n1; wait 200ms; {Command}", $"{Settings}; level 0.1");
         Assert.False(stage.Node(1).Machines!.Set.IsIsolating);
         var meter = (DurableMachine)stage[1].OwnReplica!.Code!.Machine;
         Assert.Null(meter.ReadReceipt(2));
@@ -45,7 +45,7 @@ public sealed class DurableMachineTests
     public void A_restarted_leader_sends_a_snapshot_to_the_only_follower_that_is_left()
     {
         var stage = new Stage(
-            $"wait 50ms; upgrade n1; wait 500ms; crash n3; wait 2s; {Checkpointed}; {Command}; crash n1; crash n2; restart n1; restart n3; wait 5s", Settings);
+            $"wait 550ms; crash n3; wait 2s; {Checkpointed}; {Command}; crash n1; crash n2; restart n1; restart n3; wait 5s", Settings);
         Assert.Equal(stage.Node(1).AppliedIndex, stage.Node(3).AppliedIndex);
         Assert.Null(stage[3].OwnReplica!.Outage);
     }
@@ -57,7 +57,7 @@ public sealed class DurableMachineTests
     [Fact]
     public void A_restarted_leader_sends_that_snapshot_even_if_its_checkpoint_was_written_during_a_halt()
     {
-        var stage = new Stage($"wait 50ms; upgrade n1; wait 500ms; crash n3; wait 2s; {Checkpointed}; {Command}", $"{Settings}; snapshots no");
+        var stage = new Stage($"wait 550ms; crash n3; wait 2s; {Checkpointed}; {Command}", $"{Settings}; snapshots no");
         Replica replica = stage[1].OwnReplica!;
         StateDirectory directory = replica.Code!.Durable!.Directories.Current!;
         stage[1].Durability!.Disk.Faulted.Add(directory.Path);
@@ -160,7 +160,7 @@ public sealed class DurableMachineTests
     [InlineData(10, nameof(Exemption.DurableStateLost))]
     public void A_replica_may_wait_for_its_files_only_if_they_are_ahead_of_the_log(int entriesAhead, string exemption)
     {
-        var stage = new Stage($"wait 50ms; upgrade n1; wait 500ms; crash n3; wait 2s; {Checkpointed}; crash n2; propose n1; wait 20ms", Settings);
+        var stage = new Stage($"wait 550ms; crash n3; wait 2s; {Checkpointed}; crash n2; propose n1; wait 20ms", Settings);
         ApplyContext last = LastEntryOf(stage, laterMs: 1, branch: 0);
         RestartWithCommandInFiles(stage, last with { Index = last.Index + entriesAhead });
         stage.Then("restart n3");

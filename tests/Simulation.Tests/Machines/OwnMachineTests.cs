@@ -98,7 +98,7 @@ public sealed class OwnMachineTests
     [Fact]
     public void Serving_replicas_have_the_same_state()
     {
-        var stage = new Stage("upgrade n1; wait 200ms; c0 add count0 proposing a; wait 9s", "own-machine releases");
+        var stage = new Stage("wait 200ms; c0 add count0 proposing a; wait 9s", "own-machine releases");
         MachineOperator.CompareReplicas(stage.World);
         IStateMachine wrong = stage[2].OwnReplica!.Code!.Machine;
         wrong.Apply(_context, Command, new ArrayBufferWriter<byte>());

@@ -68,7 +68,7 @@ public sealed class CheckerTests
     {
         // Each save writes one small page. The last one merges them all, including its own, which no checkpoint ever names.
         IEnumerable<string> saves = Enumerable.Range(1, 18).Select(key => $"wait 100ms; c0 put k{key} {key} length 100; until c0 ok; snapshot n1");
-        var stage = new Stage($"wait 50ms; upgrade n1; {string.Join("; ", saves)}", "pages 4096");
+        var stage = new Stage($"wait 50ms; {string.Join("; ", saves)}", "pages 4096");
         Assert.True(stage.World.RunUntil(stage.World.Queue.Now + WaitLimit, () => LeftoverChecker.FindLeftovers(stage.World, stage.Plan).Length > 0));
         AssertViolation("LEFT", "n1 keeps page", LeftoverChecker.FindLeftovers(stage.World, stage.Plan));
         if (hasStrayPage) stage[1].Disk.Create(PageName.Of(99)).Dispose();

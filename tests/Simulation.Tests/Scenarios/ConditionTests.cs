@@ -58,5 +58,6 @@ public sealed class ConditionTests
         Assert.Empty(Enum.GetNames<CheckedNumber>().Except(Cases.SelectMany(each => each.Fails.Split(' ')), StringComparer.OrdinalIgnoreCase));
     }
 
-    private static string TextOf(string lines, string condition) => $"elect n1; wait 50ms; {lines}; expect {condition}".Replace(';', '\n');
+    private static string TextOf(string lines, string condition) =>
+        $"{(lines.StartsWith("upgrade", StringComparison.Ordinal) ? "level 0.1" : "")}; elect n1; wait 50ms; {lines}; expect {condition}".Replace(';', '\n');
 }

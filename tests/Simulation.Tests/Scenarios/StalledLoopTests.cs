@@ -14,7 +14,7 @@ public sealed class StalledLoopTests
     {
         const string Compact = "propose n1 x40; wait 1s; snapshot n1; wait 100ms";
         var stage = new Stage(
-            $"upgrade n1; wait 50ms; crash n3; c0 put x 1 length 2000; until c0 ok; {Compact}; {Compact}; restart n3", "pages 128, retained-entries 0");
+            $"wait 50ms; crash n3; c0 put x 1 length 2000; until c0 ok; {Compact}; {Compact}; restart n3", "pages 128, retained-entries 0");
         SimulatedWorld world = stage.World;
         bool HasCaptured() => stage.Raft(1).Effects.Snapshots.Exists(request => request is SnapshotRequest.ForStore { Job: StateOffer });
         Assert.True(world.RunUntil(world.Queue.Now + Ms(2000), HasCaptured));
