@@ -38,10 +38,11 @@ internal sealed class TrafficChecker(RaftNode raft, RaftOptions options, PeerVie
     /// <summary>Checks at the end of a leader's pass that no peer goes too long without a heartbeat.</summary>
     public void OnPass(TimeSpan now)
     {
+        TimeSpan deadline = raft.NextDeadline;
         foreach (PeerView peer in peers.All)
         {
             peer.SentAt ??= now;
-            TimeSpan silence = (raft.NextDeadline > now ? raft.NextDeadline : now) - peer.SentAt.Value;
+            TimeSpan silence = (deadline > now ? deadline : now) - peer.SentAt.Value;
             if (silence > Bounds.ForMessage(options))
                 throw new ViolationException($"WAIT {raft.Id} leaves {peer.Progress.Id} without a heartbeat for {silence.TotalMilliseconds} ms");
         }

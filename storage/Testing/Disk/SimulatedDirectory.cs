@@ -8,12 +8,12 @@ namespace DEngine.Testing.Disk;
 /// </summary>
 internal sealed class SimulatedDirectory
 {
-    private readonly SortedDictionary<string, SimulatedInode> _shown = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<string, SimulatedInode> _durable = new(StringComparer.Ordinal);
+    private readonly SortedList<string, SimulatedInode> _shown = new(StringComparer.Ordinal);
+    private readonly SortedList<string, SimulatedInode> _durable = new(StringComparer.Ordinal);
     private readonly List<Pending> _pending = [];
 
     /// <summary>Files by name, in ordinal order.</summary>
-    public SortedDictionary<string, SimulatedInode> Shown => _shown;
+    public SortedList<string, SimulatedInode> Shown => _shown;
 
     public void Create(string name, SimulatedInode inode) => Do(new Pending(name, null, inode));
 
@@ -114,7 +114,7 @@ internal sealed class SimulatedDirectory
         _pending.Add(operation);
     }
 
-    private static void Apply(SortedDictionary<string, SimulatedInode> names, in Pending operation)
+    private static void Apply(SortedList<string, SimulatedInode> names, in Pending operation)
     {
         if (operation.From is not null) names.Remove(operation.From);
         if (operation.Inode is null) names.Remove(operation.Name);

@@ -234,7 +234,7 @@ public sealed class SimulatedDisk(IDiskFaults? faults = null) : IDisk
 
     /// <summary>Returns true if the last file, in name order, with the given suffix has been changed since its last sync.</summary>
     internal bool IsLastUnsynced(string suffix) =>
-        _directory.Shown.LastOrDefault(file => file.Key.EndsWith(suffix, StringComparison.Ordinal)).Value is { HasPending: true };
+        _directory.Shown.Keys.LastOrDefault(name => name.EndsWith(suffix, StringComparison.Ordinal)) is { } last && Find(last).HasPending;
 
     /// <summary>Simulates the loss of a file that no process deleted, both from the disk and from the cache.</summary>
     internal void Lose(string file)
