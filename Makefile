@@ -4,6 +4,7 @@ CONFIGURATION := Release
 CLUSTER := examples/quick-start
 LAST_RELEASE := 0.8.0
 SEEDS ?= 1-1000
+COVERAGE_SEEDS ?= 500
 PROPERTY_SEEDS ?= 360
 FLIPS ?= 1-5000
 PACKAGES ?= artifacts/packages
@@ -35,7 +36,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries concurrently.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages docs demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-library bench-check bench-check-store bench-check-library bench-services bench-sqlite bench-sqlite-rates bench-sqlite-large bench-calls bench-archive bench-large bench-flat bench-tenants sweep bit-flips search mutants torture limits soak fuzz clean help
+.PHONY: build server simulator dist packages docs demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-library bench-check bench-check-store bench-check-library bench-services bench-sqlite bench-sqlite-rates bench-sqlite-large bench-calls bench-archive bench-large bench-flat bench-tenants sweep sweep-coverage bit-flips search mutants torture limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -94,6 +95,9 @@ format: ## fixes the whitespace of the C# sources; CI runs this with FORMAT=--ve
 # The journal is named after the seeds and the build, so that a sweep starts again after a change to the code.
 sweep: simulator ## simulated runs under faults, on all cores; after Ctrl+C, the same command resumes; SEEDS=1-1000
 	@dist/dengine-sim sweep --seeds $(SEEDS) --journal artifacts/sweeps/$(SEEDS)-$$(cat dist/DEngine.*.dll dist/dengine-sim.dll | cksum | cut -d ' ' -f 1).jsonl
+
+sweep-coverage: ## the branches of core and storage that no simulated run takes: artifacts/sweep-coverage/untaken.txt; COVERAGE_SEEDS=500
+	@.ci/sweep-coverage.sh $(COVERAGE_SEEDS)
 
 bit-flips: simulator ## flips one bit of a data directory in each simulated run; FLIPS=1-5000; three minutes
 	dist/dengine-sim flip-bits --seeds $(FLIPS)
