@@ -22,9 +22,6 @@ namespace DEngine.Simulation.LastingFaults;
 /// </summary>
 internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
 {
-    /// <summary>A command is retried after each forward timeout, until its own timeout ends.</summary>
-    private const int AttemptsMax = 3;
-
     private const byte Command = (byte)'z';
 
     /// <summary>
@@ -152,7 +149,6 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
         (ProposalChecker checker, TimeSpan sentAt) = (world.Machine!.Proposals, world.Queue.Now);
         Proposal proposal = checker.OnSending(Encode(commands));
         _inFlight[node.Position]++;
-        world.Floods.Expect(AttemptsMax);
         node.SubmitOperation(new HostOperation(proposal.Command, RequestTimeout, (outcome, reply) =>
         {
             _inFlight[node.Position]--;

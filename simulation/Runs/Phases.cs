@@ -142,6 +142,7 @@ internal static class Phases
     /// <summary>Applies operator actions and single faults to the settled cluster, and then runs the final checks.</summary>
     private static string Operate(SimulatedWorld world, RunPlan plan, TimeSpan bound, TimeSpan quiet)
     {
+        if (SettledClusterChecker.FindFailure(world, plan) is { Length: > 0 } failure) return $"{failure}: {Describe(world)}";
         if (new CostBoundChecker(world, plan, quiet).FindExcess() is { } excess) return $"PRICE {excess}: {Describe(world)}";
         string handOver = HandOver(world, plan, bound);
         if (handOver.Length > 0) return handOver;

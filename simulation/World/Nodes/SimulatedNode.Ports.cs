@@ -77,6 +77,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// <summary>How many of the reads that the simulator submitted directly, without a client, the node has reported as ready to serve.</summary>
     public int OwnReadsServed { get; private set; }
 
+    /// <summary>How many of the reads and writes that the simulator submitted directly have found no leader, or have an unknown outcome.</summary>
+    public int OwnRequestsFailed { get; private set; }
+
     public void OnFrame(int from, SimulatedFrame sent)
     {
         FrameResult frame = FrameParser.Parse(sent.Bytes, FrameFormat.PeerFrameBytesMax);
@@ -129,13 +132,6 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         }
 
         _behavior!.Begin(Now);
-        bool isRead = request.Kind is RequestKind.Read or RequestKind.Scan;
-        if (isRead ? request.Consistency != ReadConsistency.Eventual : request.Kind != RequestKind.Operation)
-        {
-            var command = new UnwrappedCommand(request.EntryKind, request.Payload);
-            _behavior.Requests.OnAsked((ulong)number, isRead, Now, request.Consistency == ReadConsistency.Lease, request.MachinePrefix, command);
-        }
-
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:
@@ -167,7 +163,6 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
 
     public void TransferLeadership(NodeId target)
     {
-        _behavior!.Successors.OnNamed(target, Now);
         Running.TransferLeadership(target, Now);
         OnInput();
     }
@@ -190,7 +185,6 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     public PendingOrder SubmitAdminRequest(MemberOrder order, TimeSpan timeout, CallerMark? caller = null)
     {
         PendingOrder pending = caller is { } named ? Running.SubmitOrder(order, Now + timeout, named) : Running.SubmitOrder(order, Now + timeout);
-        _behavior!.OnAdminRequest(pending);
         _administration!.OnAdminRequest(pending);
         _world.AdminRequests.OnGiven(this, order, pending);
         OnInput();
@@ -426,16 +420,12 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         CountEffect();
         _pendingHostTokens.Remove(token);
-
-        // A single node rejects a write that needs a value which it has just failed to read.
-        bool mayReject = status == CommandStatus.NoLeader
-            && ((Faults.HasFailedRead && Pages?.Store.HasFailedReads == true) || Pages?.Store.Corruption is not null);
-        _behavior!.Requests.OnResponded(token, isFailed: !mayReject && status is CommandStatus.NoLeader or CommandStatus.Unknown, Now);
+        if (token == NoClientToken && status is CommandStatus.NoLeader or CommandStatus.Unknown) OwnRequestsFailed++;
         bool areKeysFull = OwnReplica?.Code?.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
         bool isOfQuota = RejectionCodec.CauseIn(status, reply) == RejectionCause.QuotaUndecided;
         bool isOfSlowCode = RejectionCodec.CauseIn(status, reply) == RejectionCause.SlowMachine && _applicationClock is { HasBeenSlow: true };
         if (isOfSlowCode) _world.Contents.Add(Quantity.SlowMachineRefusals);
-        _behavior.Deadlines.OnResponded(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull && !isOfQuota && !isOfSlowCode);
+        _behavior!.Deadlines.OnResponded(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull && !isOfQuota && !isOfSlowCode);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);
         _world.Respond(this, (long)token, new NodeResponse { Status = status, Leader = leader, Reply = reply.ToArray() });
         if (status == CommandStatus.Applied) _world.OnMoment(this, Moment.Answer);
@@ -459,9 +449,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     void IReplySink.OnReadResult(ulong token, ReadStatus status, long appliedIndex)
     {
         CountEffect();
-        _behavior!.Requests.OnResponded(token, isFailed: status == ReadStatus.NoLeader, Now);
-        _behavior.Deadlines.OnResponded(token, isServed: status == ReadStatus.Ready, isOverloaded: status == ReadStatus.Overloaded);
+        _behavior!.Deadlines.OnResponded(token, isServed: status == ReadStatus.Ready, isOverloaded: status == ReadStatus.Overloaded);
         if (token == NoClientToken && status == ReadStatus.Ready) OwnReadsServed++;
+        if (token == NoClientToken && status == ReadStatus.NoLeader) OwnRequestsFailed++;
         if (token == NoClientToken) return;
         if (status == ReadStatus.Ready) DivergenceChecker.OnServed(this, Running);
 
