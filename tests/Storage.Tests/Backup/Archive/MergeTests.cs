@@ -64,6 +64,21 @@ public sealed class MergeTests : IDisposable
         Assert.Equal(_tip, Span.Last);
     }
 
+    /// <summary>A new leader does not know how far its predecessor has archived, so its first run can overlap the previous one.</summary>
+    [Fact]
+    public void A_merge_keeps_a_run_that_begins_within_the_merged_file_and_ends_after_it()
+    {
+        var planner = new MergePlanner(Options with { FilesPerMerge = 2 });
+        LoggedRun[] runs = [RunOf(1, 5), RunOf(6, 10), RunOf(8, 15), RunOf(16, 20)];
+        planner.OnListed(runs, tipIndex: 20);
+
+        ArchiveJob.Merge? merge = planner.Plan(Own, TimeSpan.Zero);
+        Assert.Equal(runs[..2], merge?.Sources);
+        Assert.Equal(runs[..2], merge?.Replaced);
+
+        LoggedRun RunOf(long first, long last) => new(first, _tip with { Position = new LogPosition(1, last) }, StartMs, StartMs, Tier: 0, Bytes: 100);
+    }
+
     [Theory]
     [InlineData(Fault.NoReading, 0)]
     [InlineData(Fault.NoDeleting, 1)]
