@@ -1,3 +1,4 @@
+using DEngine.Protocol.Identity;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.World;
@@ -24,6 +25,14 @@ public sealed class SimulatorTests
         RunResult failed = Simulator.Run(RunPlan.Draw(3), new RunOptions { Watcher = new FailingWatcher() });
         Assert.Equal(RunVerdict.Violation, failed.Verdict);
         Assert.Equal("CRASH InvalidOperationException in FailingWatcher.DEngine.Simulation.World.IWorldWatcher.OnSettled: not foreseen", failed.Reason);
+    }
+
+    [Fact]
+    public void Most_seeds_start_at_the_newest_feature_level_and_some_upgrade_from_the_previous_one()
+    {
+        var plans = Enumerable.Range(1, 2000).Select(seed => RunPlan.Draw((ulong)seed)).ToList();
+        Assert.InRange(plans.Count(p => p.InitialLevel == FeatureLevel.Newest), 1700, 1950);
+        Assert.Contains(plans, p => p.InitialLevel == FeatureLevel.Sixth && p.Faults.Updates == Updates.Rolling);
     }
 
     [Fact]
