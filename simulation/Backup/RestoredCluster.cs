@@ -63,7 +63,6 @@ internal sealed class RestoredCluster
         _lost = (oldChecker?.Committed ?? []).Where(step => step is { Kept: null, IsQuery: false } && step.Context.Index > backup.Last.Index)
             .Take(RetriesMax).Select(step => step.Command);
         _world.Checker.Inherit(backup.Entries);
-        _world.Floods.Expect(backup.Entries.Count);
         var store = new OnceOnlyStore(backup.Of, _plan.TreeFill);
         IStateMachine machine = _world.Machine is not { } machineChecker ? store
             : new WatchedMachine(backup.Of, store, machineChecker, [.. machineChecker.All.Select(each => new WatchedReplica(backup.Of, each, each.Create()))]);

@@ -331,6 +331,6 @@ internal enum Quantity : byte
     /// <summary>The most commands that a leader had not applied, in a run whose commands suddenly become slow.</summary>
     CommandBacklog,
 
-    /// <summary>The highest number of unexplained entries at any time. See <see cref="Invariants.FloodChecker"/>.</summary>
+    /// <summary>Entries that a settled cluster has added to its log by itself. See <see cref="Runs.SettledClusterChecker"/>.</summary>
     UnexplainedEntries,
 }

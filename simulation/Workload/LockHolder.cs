@@ -171,7 +171,6 @@ internal sealed class LockHolder : IClientPort, IWireUser
     {
         CommandBuffer buffer = _world.States.Access.IsEnabled ? CallerMark.Trusted.PrependTo(command.Encode().Span) : command.Encode();
         _pendingCommands.Add(++_lastId, (buffer.Span.ToArray(), onEnd));
-        _world.Floods.OnOtherCause();
         _router.Submit(_lastId, buffer, Now + _plan.TimeToLive, Now);
     }
 

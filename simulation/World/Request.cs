@@ -3,7 +3,6 @@ using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
-using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants.Responses;
 
 namespace DEngine.Simulation.World;
@@ -34,9 +33,6 @@ internal sealed record Request(int Client, RequestKind Kind)
     public EntryKind EntryKind { get; init; }
 
     public ReadOnlyMemory<byte> Payload { get; init; }
-
-    /// <summary>The prefix of the state machine that a session's attempt is for, or null if it is not for one.</summary>
-    public byte[]? MachinePrefix => new UnwrappedCommand(EntryKind, Payload).Classified.Name is [_, ..] name ? NamePrefix.Of(name) : null;
 
     public ReadConsistency Consistency { get; init; }
 

@@ -86,7 +86,6 @@ internal sealed partial class SimulatedWorld
         Limits = new LimitsChecker(plan);
         Passes = new PassChecker(plan);
         BackgroundFaults = new BackgroundFaults(this, plan);
-        Floods = new FloodChecker(this, plan);
         Rounds = new RoundChecker(plan.NodeCount);
         Directories = new DirectoryChecker(Checker, plan.NodeCount);
         Checker.HasBeenNotified = Directories.HasBeenNotified;
@@ -135,8 +134,6 @@ internal sealed partial class SimulatedWorld
     public LimitsChecker Limits { get; }
 
     public BackgroundFaults BackgroundFaults { get; }
-
-    public FloodChecker Floods { get; }
 
     public MembershipChecker Memberships { get; }
 
@@ -416,6 +413,5 @@ internal sealed partial class SimulatedWorld
             throw new ViolationException($"LIVE {EventsMax} events have occurred, and the run has not ended: {Runs.Phases.Describe(this)}");
         _trace.Add(happened, Queue.Now);
         Dispatch(happened);
-        Floods.Observe();
     }
 }

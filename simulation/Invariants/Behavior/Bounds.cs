@@ -11,9 +11,9 @@ internal static class Bounds
     /// <summary>Returns the bound for a message that a peer waits for. After this time, the peer would give up on the node.</summary>
     public static TimeSpan ForMessage(RaftOptions options) => options.ElectionTimeoutMin;
 
-    /// <summary>Returns the bound for an action that a timeout triggers, such as a campaign, a step-down or the end of a transfer.</summary>
+    /// <summary>Returns the bound for an action that a timeout triggers, such as a campaign or a step-down.</summary>
     public static TimeSpan ForTimeout(RaftOptions options) => options.ElectionTimeoutMax * 4;
 
-    /// <summary>Returns the duration below which a silence or a wait is no reason to give up on a quorum or a disk.</summary>
+    /// <summary>Returns the duration below which a wait is no reason to give up on a disk.</summary>
     public static TimeSpan MinWaitBeforeGivingUp(RaftOptions options) => options.ElectionTimeoutMin;
 }

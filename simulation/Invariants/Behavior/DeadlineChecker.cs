@@ -28,8 +28,11 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
 
     public void OnOperation(ulong token, TimeSpan deadline) => _open.Add(new Open(token, deadline));
 
-    public void OnRead(ulong token, ReadConsistency consistency) =>
+    public void OnRead(ulong token, ReadConsistency consistency)
+    {
         _open.Add(new Open(token, TimeSpan.MinValue) { HasCapacity = consistency != ReadConsistency.Eventual && node.PendingReads < options.PendingReadsMax });
+        if (consistency != ReadConsistency.Eventual) reads.OnRead(token, mayUseLease: consistency == ReadConsistency.Lease);
+    }
 
     public void OnResponded(ulong token, bool isServed = false, bool isOverloaded = false)
     {
@@ -47,6 +50,8 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
 
     public void OnPass(TimeSpan now)
     {
+        if (node.PendingWrites == 0 && node.PendingWriteBytes != 0)
+            throw new ViolationException($"TOLD {node.Id} counts {node.PendingWriteBytes} bytes of pending writes, but no write is pending");
         foreach (Open request in _open)
         {
             if (now < request.NotBefore || (_raft.IsLeader && request.LedTerm == _raft.Term)) continue;

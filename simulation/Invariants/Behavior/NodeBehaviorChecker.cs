@@ -7,7 +7,6 @@ using DEngine.Core.Recovery;
 using DEngine.Core.Replication;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Core.Stopping;
 using DEngine.Core.Witnesses;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
@@ -23,7 +22,6 @@ namespace DEngine.Simulation.Invariants.Behavior;
 /// </summary>
 internal sealed class NodeBehaviorChecker
 {
-    private readonly List<PendingOrder> _adminRequests = [];
     private readonly Node _node;
     private readonly RaftNode _raft;
     private readonly INetwork _network;
@@ -32,7 +30,6 @@ internal sealed class NodeBehaviorChecker
     private readonly CampaignChecker _campaigns;
     private readonly VoteChecker _votes;
     private readonly LeadershipChecker _leadership;
-    private readonly PreferenceChecker _preference;
     private readonly FollowerChecker _follower;
     private readonly TrafficChecker _traffic;
     private readonly ReplyChecker _replies;
@@ -59,9 +56,6 @@ internal sealed class NodeBehaviorChecker
         _campaigns = new CampaignChecker(_raft, options.Raft, _disk, now);
         _votes = new VoteChecker(_raft, _campaigns);
         _leadership = new LeadershipChecker(_raft, options.Raft, _disk, _peers);
-        _preference = new PreferenceChecker(node, options);
-        Successors = new SuccessorChecker(
-            node, options.Raft, _peers, peer => network.IsConnected(peer) && (network as IStopView)?.IsConnected(peer) != false);
         _follower = new FollowerChecker(_raft, _campaigns);
         _traffic = new TrafficChecker(_raft, options.Raft, _peers);
         _replies = new ReplyChecker(_raft, options.Raft, _disk);
@@ -70,28 +64,17 @@ internal sealed class NodeBehaviorChecker
         _saving = new SavingChecker(node.Id, options.Snapshots);
         _notices = new RecoveryNoticeChecker(_raft);
         _stamps = new StampChecker(_raft);
-        Requests = new RequestChecker(node, options, network, reads);
         Deadlines = new DeadlineChecker(node, options, reads);
         GateChecker.Check(node, now);
     }
 
-    public RequestChecker Requests { get; }
-
     public DeadlineChecker Deadlines { get; }
-
-    public SuccessorChecker Successors { get; }
 
     /// <summary>See <see cref="ReceivedFrame.IsValid"/>.</summary>
     public bool WasFrameValid { get; private set; }
 
     /// <summary>Called when an input or a pass begins.</summary>
-    public void Begin(TimeSpan now)
-    {
-        _now = now;
-
-        // A leader whose application state machine has halted may transfer leadership.
-        if (_node.Machines is { HasFault: true }) _leadership.OnTransferAsked(now);
-    }
+    public void Begin(TimeSpan now) => _now = now;
 
     public void BeforeFrame(NodeId from, in DirectoryStamp sender, byte[] frame, TimeSpan now)
     {
@@ -103,13 +86,6 @@ internal sealed class NodeBehaviorChecker
         Member known = _raft.Membership.FindOrDefault(from);
         _isExpected = _raft.History.IsRelatedTo(sender.History)
             && (known.Identity.IsNone || (known.Identity == sender.Directory && sender.Continues(known.Incarnation)));
-        bool isRejection = received.Kind switch
-        {
-            MessageKind.ReadIndexResponse => received.As<ReadIndexResponse>().Index < 0,
-            MessageKind.ForwardedResult => received.As<ForwardedResult>().Status != CommandStatus.Applied,
-            _ => false,
-        };
-        if (isRejection) Requests.OnDisruption();
     }
 
     public void AfterFrame(NodeId from, in DirectoryStamp sender, byte[] frame, bool isForged)
@@ -119,9 +95,6 @@ internal sealed class NodeBehaviorChecker
         WasFrameValid = received.IsValid;
         RoleState before = _roleState;
         _campaigns.OnFrame(received, before, _now);
-        _leadership.OnFrame(received, before, _now);
-        _preference.OnFrame(received, _now);
-        Successors.OnFrame(received, _now);
         VoteAnswered? vote = FindEvent<VoteAnswered>();
         if (received.Kind is MessageKind.PreVoteRequest or MessageKind.VoteRequest) _votes.OnRequest(received, before, vote, _now);
         if (before.IsStillLeader(_raft)) _peers.OnFrame(received, _now);
@@ -143,41 +116,20 @@ internal sealed class NodeBehaviorChecker
         _now = now;
         if (_raft.Term != _roleState.Term || (_roleState.Role == Role.Leader && !_raft.IsLeader))
             throw new ViolationException($"TERM {_raft.Id} leaves term {_roleState.Term}, or steps down, without a frame or a timeout");
-        if (_raft.TransferTarget != _roleState.TransferTarget) _leadership.OnTransferAsked(now);
         Advance();
     }
-
-    /// <summary>Records that the node cannot read its state, which justifies a leadership transfer.</summary>
-    public void OnReadsFailing() => _leadership.OnTransferAsked(_now);
 
     public void OnPass()
     {
         _peers.Refresh(_now);
         _campaigns.OnPass(_roleState, _now);
-        bool hasBegunTransfer = !_raft.TransferTarget.IsNone && _raft.TransferTarget != _roleState.TransferTarget;
-        if (hasBegunTransfer && _preference.TakeAttempt(_raft.TransferTarget))
-        {
-            _leadership.OnTransferAsked(_now);
-            Successors.OnNamed(_raft.TransferTarget, _now);
-        }
-
-        foreach (PendingOrder adminRequest in _adminRequests) Successors.OnAdminRequest(adminRequest.Request, _now);
         _leadership.OnPass(_roleState, _now);
-        if (_leadership.HasAdminRequest) _adminRequests.RemoveAll(adminRequest => adminRequest.Result is not null);
-        _leadership.HasAdminRequest = _adminRequests.Count > 0;
         if (_raft.IsLeader) _traffic.OnPass(_now);
         Advance();
         _replies.OnPass(_now);
         _reports.OnPass();
-        Requests.OnPass();
         Deadlines.OnPass(_now);
         GateChecker.Check(_node, _now);
-    }
-
-    public void OnAdminRequest(PendingOrder adminRequest)
-    {
-        _adminRequests.Add(adminRequest);
-        _leadership.HasAdminRequest = true;
     }
 
     public void OnSent(NodeId target, ReadOnlySpan<byte> frame)
@@ -187,7 +139,6 @@ internal sealed class NodeBehaviorChecker
         _reads.OnSent(target, frame);
         _peers.Refresh(_now);
         _traffic.OnSent(target, frame, _now);
-        if (kind == MessageKind.TimeoutNow) Successors.OnTimeoutNow(target, _roleState, _now);
         if (kind == MessageKind.RecoveryNotice) _notices.OnSent(target, ReceivedFrame.Read<RecoveryNotice>(frame));
         if (kind == MessageKind.ForwardedCommand && !_network.IsConnected(target))
         {
@@ -199,10 +150,8 @@ internal sealed class NodeBehaviorChecker
     public void OnEvent(NodeEvent happened)
     {
         _reports.OnEvent(happened);
-        _preference.OnEvent(happened, _now);
         if (happened is JoinFailed { Answer.IsFinal: false } && _campaigns.MustProtectLeader(_roleState, _now))
             throw new ViolationException($"TOLD {_raft.Id} reports {happened}, although it hears from a leader and has not been rejected");
-        if (happened is RoleChange) Requests.OnDisruption();
     }
 
     public void OnSubmitted(long ticket) => _disk.OnSubmitted(ticket, _now);
@@ -236,7 +185,6 @@ internal sealed class NodeBehaviorChecker
         if (_raft.Term != _roleState.Term) _replies.OnNewTerm();
         if (_raft.IsLeader && _raft.Log.LastIndex > _lastIndex) _stamps.OnAppended(_raft.Log[_raft.Log.LastIndex].Stamp.Time, _now);
         _peers.Refresh(_now);
-        Successors.OnStep(_roleState, _now);
         (_roleState, _lastIndex) = (RoleState.Of(_raft), _raft.Log.LastIndex);
         _reads.Observe();
     }

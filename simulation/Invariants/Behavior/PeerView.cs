@@ -10,9 +10,6 @@ internal sealed class PeerView(PeerProgress progress, TimeSpan since)
 {
     public PeerProgress Progress => progress;
 
-    /// <summary>When the peer's last valid response arrived.</summary>
-    public TimeSpan RespondedAt { get; set; } = since;
-
     /// <summary>When any frame last arrived in the peer's name.</summary>
     public TimeSpan LastContactAt { get; set; } = since;
 

@@ -52,7 +52,6 @@ internal sealed class PeerViews(RaftNode raft)
         // A leader on a stale copy of its directory can receive responses for rounds that it has forgotten.
         long round = received.Round;
         peer.IsDoubtful |= round < 0 || round > raft.Round || !peer.Progress.Counts;
-        if (isKnown && Math.Abs(round) <= raft.Round && peer.Progress.Counts) peer.RespondedAt = now;
     }
 
     private void OnAccepted(PeerView peer, in AppendAccepted response)

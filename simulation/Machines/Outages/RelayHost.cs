@@ -72,7 +72,6 @@ internal sealed class RelayHost(SimulatedWorld world, RunPlan plan, SimulatedNod
             if (courier.From.Name == MachineDefinition.Name) MachineChecker.Deliveries.OnHandled(RelayService.Courier, sent);
             courier.Cursor.OnHandled();
             world.Contents.Add(Quantity.RelayedEvents);
-            world.Floods.OnOtherCause();
         }
 
         if (courier.Cursor.Next() is not { } next || (courier.NeedsOutside && _outage.IsOn(world))) return;

@@ -127,7 +127,6 @@ internal sealed partial class SimulatedNode : IPassPort
         _pass!.Run();
         Pages?.IsOnLoop = false;
         if (Running.Raft.HoldsLeaseAt(now)) _leasedAt = began;
-        if (Faults.AreReadsFailing || Pages?.Store.HasFailedReads == true) _behavior.OnReadsFailing();
         _behavior.OnPass();
         _operations.OnPassEnded();
         Home.Times.Observe(this, began);

@@ -43,7 +43,6 @@ internal sealed partial class SimulatedNode : IStopView
         if (IsStopping) return;
         _stop = new StopSequence(Running, StopLimits, this);
         _stopChecker = new StopChecker(Running, StopLimits, this);
-        _behavior!.Requests.IsStopping = true;
         _stopBegan = Now;
         _stopDown = down;
         _ledAtStop = IsLeader;

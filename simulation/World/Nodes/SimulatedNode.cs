@@ -388,7 +388,6 @@ internal sealed partial class SimulatedNode
     public void Propose(int count)
     {
         _behavior!.Begin(Now);
-        _world.Floods.Expect(count);
         for (int i = 0; i < count; i++)
         {
             byte[] payload = Encoding.UTF8.GetBytes($"proposal {++_proposed} of {Id}");

@@ -63,26 +63,13 @@ public sealed class ElectionBehaviorTests
     }
 
     [Fact]
-    public void A_leader_steps_down_for_a_silent_quorum_or_a_hanging_disk_and_for_nothing_else()
-    {
-        (LeadershipChecker checker, RoleState led) = LeaderTerm();
-        _stage.Raft(1).OnStaleTerm(N2, new StaleTerm(2), _stage[1].Now);
-        AssertViolation("TERM", "although a quorum responds to it", () => checker.OnPass(led, Ms(10)));
-        checker.OnPass(led, Ms(100));
-        _disk.OnSubmitted(ticket: 1, Ms(-100));
-        checker.OnPass(led, Ms(10));
-    }
-
-    [Fact]
-    public void A_leader_neither_outlasts_its_quorum_nor_transfers_leadership_without_a_request()
+    public void A_leader_outlasts_neither_its_quorum_nor_its_disk()
     {
         (LeadershipChecker checker, RoleState led) = LeaderTerm();
         checker.OnPass(led, Ms(400));
         AssertViolation("WAIT", "continues to lead", () => checker.OnPass(led, Ms(1000)));
-        _stage.Raft(1).TransferLeadership(N2, _stage[1].Now);
-        AssertViolation("TERM", "there was no recent request", () => checker.OnPass(led, Ms(1)));
-        checker.HasAdminRequest = true;
-        checker.OnPass(led, Ms(1));
+        _disk.OnSubmitted(ticket: 1, Ms(-1000));
+        AssertViolation("WAIT", "a disk that hangs", () => checker.OnPass(led, Ms(10)));
     }
 
     private CampaignChecker Campaigns() => new(_stage.Raft(2), _stage.Options, _disk, Now - Ms(1000));

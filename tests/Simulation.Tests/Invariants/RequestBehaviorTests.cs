@@ -14,18 +14,6 @@ public sealed class RequestBehaviorTests
     private readonly Stage _stage = new("propose n1 x4; wait 9ms");
 
     [Fact]
-    public void A_request_fails_only_for_a_reason()
-    {
-        TimeSpan now = _stage[1].Now;
-        var checker = new RequestChecker(_stage.Node(1), _stage.Plan.Node, _stage[1], _stage.ReadIndexes(1));
-        checker.OnAsked(token: 1, isRead: true, now);
-        AssertViolation("WAIT", "fails a read", () => checker.OnResponded(token: 1, isFailed: true, now));
-        checker.OnAsked(token: 2, isRead: false, now);
-        checker.OnDisruption();
-        checker.OnResponded(token: 2, isFailed: true, now);
-    }
-
-    [Fact]
     public void A_request_gets_a_response_within_a_time_bound()
     {
         var checker = new DeadlineChecker(_stage.Node(2), _stage.Plan.Node, _stage.ReadIndexes(2));
