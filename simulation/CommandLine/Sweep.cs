@@ -92,7 +92,7 @@ internal sealed class Sweep(SeedRange range, SweepTotals totals) : IDisposable
         SeedOutcome? outcome;
         try
         {
-            if (!TimeLimit.TryRun(() => RunIfSelected(seed), TimeoutSeconds, out outcome, cancellationToken))
+            if (!BoundedWait.TryRun(() => RunIfSelected(seed), TimeoutSeconds, out outcome, cancellationToken))
             {
                 if (cancellationToken.IsCancellationRequested) return;
                 outcome = SeedOutcome.Aborted(seed, "TIMEOUT", $"the run did not end within {TimeoutSeconds} s of wall-clock time (--timeout)");

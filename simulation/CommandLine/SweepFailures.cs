@@ -40,7 +40,7 @@ internal sealed class SweepFailures(IEnumerable<SeedOutcome> failures)
 
             // Shrinking tries new runs, and one of those may never end.
             int limit = int.CreateSaturating((long)shrinkSeconds + timeoutSeconds);
-            bool hasEnded = TimeLimit.TryRun(() => Shrink(plan, shrinkSeconds), limit, out string? shrunk, CancellationToken.None);
+            bool hasEnded = BoundedWait.TryRun(() => Shrink(plan, shrinkSeconds), limit, out string? shrunk, CancellationToken.None);
             output.Write(hasEnded ? shrunk : "  the failure was not shrunk, because one of the smaller runs did not end\n");
         }
     }

@@ -1,7 +1,7 @@
 namespace DEngine.Simulation.CommandLine;
 
 /// <summary>Limits the wait for code that may never return, such as a simulated run in which the engine loops forever.</summary>
-internal static class TimeLimit
+internal static class BoundedWait
 {
     /// <summary>
     /// Runs a function on a new thread, and returns its result or rethrows its exception. .NET cannot stop a thread safely, so if the wait ends first, the
