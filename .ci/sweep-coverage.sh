@@ -12,6 +12,9 @@ dotnet publish tests/Simulation.Tests -c Release --nologo -v quiet -p:RunAnalyze
 echo "Running seeds 1 to $seeds"
 code=0
 coverlet=DataCollectionRunSettings.DataCollectors.DataCollector.Configuration
+
+# Coverlet saves its counts when the test process exits, and by default that process is killed after 100 ms.
+export VSTEST_TESTHOST_SHUTDOWN_TIMEOUT=60000
 DENGINE_SEEDS=$seeds dotnet test "$out/program/DEngine.Simulation.Tests.dll" --nologo --filter RunCoverageTests \
   --settings tests/coverage.runsettings --results-directory "$out/results" \
   -- "$coverlet.Format=lcov" "$coverlet.Include=[DEngine.Protocol]*,[DEngine.Core]*,[DEngine.Storage]*" || code=$?
