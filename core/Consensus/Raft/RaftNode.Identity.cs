@@ -220,6 +220,13 @@ public sealed partial class RaftNode
     /// <summary>Whether the latest configuration records this data directory for the node.</summary>
     private bool IsKnownAs(NodeId node, NodeIdentity identity) => Membership.IdentityOf(node) == identity;
 
+    /// <summary>
+    /// Whether the state at an index includes the entry that admitted this data directory, and with it everything that was committed before the directory was
+    /// created. A node that was wiped, or that restarts while it first catches up, has no such state. A removed node keeps serving the state that it has (R8).
+    /// </summary>
+    private bool HasJoinedBy(long index) =>
+        Identity.IsNone || (MembershipAt(index) is var members && (members.IdentityOf(Id) == Identity || (members.WasRemoved(Id) && MembershipIndex <= index)));
+
     private bool IsOtherThan(NodeIdentity known) => !known.IsNone && !Identity.IsNone && known != Identity;
 
     /// <summary>

@@ -113,7 +113,8 @@ public sealed partial class RaftNode
             "the snapshot ends in the log (K4)", snapshot.Last, log.Last);
         Invariant.Holds(log.Last.Term <= hardState.Term, "no entry's term exceeds the current term", log.Last, hardState);
         bool isLogComplete = recovery is RecoveryReason.None or RecoveryReason.UnsyncedLost;
-        bool isCommitKnown = committed > 0 || (isLogComplete && log.LastIndex == snapshot.Last.Index);
+        bool isNewDirectory = membership.IsInitial && !directory.Directory.IsNone;
+        bool isCommitKnown = committed > 0 || (isLogComplete && log.LastIndex == snapshot.Last.Index && !isNewDirectory);
         _state = new RaftState(id, options, snapshots, log, snapshot, now)
         {
             Commitment = new Commitment(Math.Max(snapshot.Last.Index, committed), isCommitKnown),
@@ -181,7 +182,7 @@ public sealed partial class RaftNode
     public long CommitIndex => _state.Commitment.Index;
 
     /// <summary>Whether a state that has been applied up to this index may be served to readers. See <see cref="Commitment.MayShow"/>.</summary>
-    internal bool MayShow(long appliedIndex) => _state.Commitment.MayShow(appliedIndex);
+    internal bool MayShow(long appliedIndex) => _state.Commitment.MayShow(appliedIndex) && HasJoinedBy(appliedIndex);
 
     /// <summary>The outputs that the current pass has produced so far.</summary>
     public Effects Effects => _state.Effects;

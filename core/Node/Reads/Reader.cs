@@ -119,7 +119,7 @@ internal sealed class Reader(
     {
         if (condition.IsStopping) return ReadStatus.Stopping;
 
-        // A non-member may have a stale state, which is good enough for an eventual read.
+        // A former member may have a stale state, which is good enough for an eventual read.
         bool isEventual = consistency == ReadConsistency.Eventual;
         if (isEventual ? !condition.MayShow : !condition.ServesAsMember) return ReadStatus.NoLeader;
         if (Count >= options.PendingReadsMax) return ReadStatus.Overloaded;

@@ -70,7 +70,7 @@ public sealed class OtherClusterTests
     private Node StartAlone(uint listed)
     {
         var log = new RaftLog();
-        var alone = new Membership([new Member(new NodeId(1), MembershipRole.Voter)], history: Own);
+        var alone = new Membership([new Member(new NodeId(1), MembershipRole.Voter) { Identity = new NodeIdentity(1) }], history: Own);
         log.Append(new Entry(new LogPosition(1, 1), EntryKind.Membership, MembershipFormat.Write(alone)));
         Node node = _world.Start(listed, start => start with
         {

@@ -1,5 +1,7 @@
 using DEngine.Core.Log;
+using DEngine.Core.Members;
 using DEngine.Core.Nodes;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -110,6 +112,45 @@ public sealed class RestartedReadsTests
         node.SubmitRead(1, ReadConsistency.Eventual);
         Assert.Equal([(1UL, expected)], world.Reads);
     }
+
+    [Fact]
+    public void A_node_with_a_new_directory_shows_nothing()
+    {
+        var world = new LoneNode();
+        Node node = world.Start(voters: 3, start => OnDirectory(start, 9));
+        node.SubmitRead(1, ReadConsistency.Eventual);
+        Assert.Equal([(1UL, ReadStatus.NoLeader)], world.Reads);
+        Assert.False(node.Gate.Admits(ReadConsistency.Eventual, default));
+    }
+
+    /// <summary>Entry 1 names the node's lost directory, entry 2 removes the node, and entry 3 admits its new directory.</summary>
+    [Theory]
+    [InlineData(3, 1, false)]
+    [InlineData(1, 1, false)]
+    [InlineData(3, 2, false)]
+    [InlineData(3, 3, true)]
+    public void A_node_that_restarts_while_it_first_catches_up_shows_nothing_from_before_its_admission(int entries, long committed, bool isShown)
+    {
+        Member leader = new(Leader, MembershipRole.Voter), self = new(new NodeId(1), MembershipRole.Learner);
+        Membership[] configurations =
+        [
+            new([leader, self with { Identity = new NodeIdentity(8) }]),
+            new([leader], level: FeatureLevel.Newest, removed: [self.Id]),
+            new([leader, self with { Identity = new NodeIdentity(9) }], level: FeatureLevel.Newest),
+        ];
+        var log = new RaftLog();
+        foreach (Membership members in configurations.Take(entries))
+            log.Append(new Entry(new LogPosition(1, log.LastIndex + 1), EntryKind.Membership, MembershipFormat.Write(members)));
+        Node node = new LoneNode().Start(
+            voters: 2, start => OnDirectory(start, 9) with { HardState = new HardState(1, NodeId.None), Log = log, Committed = committed });
+        Assert.Equal(isShown, node.Gate.Admits(ReadConsistency.Eventual, default));
+    }
+
+    private static NodeStart OnDirectory(in NodeStart start, ulong identity) => start with
+    {
+        Membership = new Membership(start.Membership.Members.ToArray(), isInitial: true),
+        Directory = new DirectoryStamp(new NodeIdentity(identity), new Incarnation(1, 1), HistoryId.None),
+    };
 
     private static void Append(Node node, AppendRequest request, params Entry[] entries)
     {

@@ -96,7 +96,6 @@ public sealed class OneNodeTests
         CancellationToken cancelled = new(canceled: true);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.PutAsync("a", "1", cancelled));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await lonely.Client.GetAsync("a", cancellationToken: cancelled));
-        Assert.Null(await lonely.Client.GetAsync("a", ReadConsistency.Eventual));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => lonely.WaitReadyAsync(cancelled));
     }
 

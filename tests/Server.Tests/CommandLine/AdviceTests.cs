@@ -21,14 +21,16 @@ public sealed class AdviceTests
     }
 
     [Fact]
-    public async Task An_eventual_read_at_a_wiped_node_has_a_warning()
+    public async Task An_eventual_read_at_a_wiped_node_fails_and_names_the_remedy()
     {
         using RealCluster cluster = await StartAsync();
         await WipeAsync(cluster, 3);
         foreach (string verb in (string[])["get first", "scan --json", $"snapshot save {cluster.DataOf(9)} --force"])
         {
-            Task<Session> ReadAsync(int node) => Session.Run([.. verb.Split(' '), "--consistency", "eventual", "--wait", "-e", cluster.Addresses[node - 1]]);
-            Assert.Contains($"{cluster.Addresses[2]} does not count as a member (replaced)", (await ReadAsync(3)).Error, StringComparison.Ordinal);
+            Task<Session> ReadAsync(int node) => Session.Run([.. verb.Split(' '), "--consistency", "eventual", "-e", cluster.Addresses[node - 1]]);
+            Session wiped = await ReadAsync(3);
+            Assert.Equal(3, wiped.ExitCode);
+            Assert.Contains("dengine replace 3", wiped.Error, StringComparison.Ordinal);
             Assert.Equal("", (await ReadAsync(1)).Error);
         }
     }

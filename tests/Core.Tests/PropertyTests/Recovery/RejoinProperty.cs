@@ -296,7 +296,8 @@ internal sealed class RejoinProperty
         Same("whether the node is a witness", _lacksData || Raft.Membership.IsWitness(Self), Raft.IsWitness);
         if (_isAbandoned) Holds(!output.Sent<AppendAccepted>().Any() && !output.Sent<HeartbeatResponse>().Any(), "an abandoned node confirms nothing");
         long applied = _dice.Between(0, _committed);
-        Same("whether a state may be shown", applied >= _shownFrom, Raft.MayShow(applied));
+        bool isAdmitted = Raft.MembershipAt(applied).IdentityOf(Self) == Raft.Identity;
+        Same("whether a state may be shown", applied >= _shownFrom && isAdmitted, Raft.MayShow(applied));
     }
 
     /// <summary>A term's leader, and what the node has received from it.</summary>

@@ -54,8 +54,8 @@ internal sealed class NodeHandle : IDisposable
     public void SetStopping() => _ = _stopping.CancelAsync();
 
     /// <summary>
-    /// Adds a header with the node's membership state if the node does not count as a member. Such a node still serves eventual reads, so that data can be
-    /// rescued from it.
+    /// Adds a header with the node's membership state if the node does not count as a member. A former member still serves eventual reads, so that data
+    /// can be rescued from it.
     /// </summary>
     public void AddMembershipHeader(HttpContext context)
     {

@@ -84,13 +84,6 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
             await loop.AskAsync(by, static (node, _) => node.IsStoreReleased ? null : node.Capture(), CancellationToken.None)
                 .ConfigureAwait(ConfigureAwaitOptions.ForceYielding)
             ?? throw RequestErrors.OfUnavailableStore(new StoreReleasedException());
-        if (capture.Last.Index == 0)
-        {
-            throw new NotReadyException(
-                "This node has not applied any entries, so there is nothing to save: it is new, or does not know yet which entries of its log are committed. "
-                + "Use another node, or stop this one and save its data directory (dengine snapshot save FILE --data-dir DIR).");
-        }
-
         var writer = new BackupWriter(capture);
         try
         {
