@@ -88,6 +88,21 @@ public sealed class JoiningTests
     }
 
     [Fact]
+    public async Task An_admin_request_that_a_removed_node_cannot_deliver_does_not_advise_a_recovery()
+    {
+        await using var cluster = new EngineCluster(2) { RequestTimeout = TimeSpan.FromSeconds(2) };
+        EmbeddedEngine first = await cluster.StartNodeAsync(1), second = await cluster.StartNodeAsync(2);
+        await first.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
+        await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => first.RemoveMemberAsync(2)) is null);
+        await Waiting.UntilAsync(() => second.Standing == "removed");
+        await cluster.StopNodeAsync(1);
+
+        var failure = await Assert.ThrowsAnyAsync<DEngineException>(() => second.JoinMemberAsync(2));
+        Assert.Contains("Node 2 is not a member", failure.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("recover", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_learner_that_makes_no_progress_is_removed_and_the_reason_is_logged()
     {
         await using var cluster = new EngineCluster(2, options => options.Promotion.StaleLearnerThresholdSeconds = 1);

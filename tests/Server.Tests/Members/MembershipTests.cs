@@ -34,6 +34,24 @@ public sealed class MembershipTests(ITestOutputHelper output)
         for (int i = 0; i < written; i++) Assert.Equal($"{i}", (await client.GetAsync($"key{i}"))?.ValueText);
     }
 
+    /// <summary>Recovering from such a node would create a second cluster next to the healthy one.</summary>
+    [Fact]
+    public async Task A_removed_node_that_reaches_no_member_does_not_lead_to_the_advice_to_recover()
+    {
+        using RealCluster cluster = new(RealCluster.Quick);
+        await StartAsync(cluster, 1, 2, 3);
+        await RunAdminCommandAsync(cluster, "remove", "3");
+        await cluster.UntilLoggedAsync(3, Removed);
+        for (int node = 1; node <= 2; node++) await cluster[node].KillAsync();
+
+        foreach (string command in (string[])["put a 1", "cluster"])
+        {
+            Session run = await Session.Run([.. command.Split(' '), "--endpoints", cluster.Addresses[2], "--timeout", "60"]);
+            Assert.Contains("Node 3 is not a member", run.Out + run.Error, StringComparison.Ordinal);
+            Assert.DoesNotContain("dengine recover", run.Out + run.Error, StringComparison.Ordinal);
+        }
+    }
+
     /// <summary>kafka PR 20859.</summary>
     [Fact]
     [Trait("Size", "Long")]

@@ -60,12 +60,13 @@ internal sealed class ClusterSurvey
 
     /// <summary>
     /// Returns a message that names the voters missing from a majority and says what to do, if every node that responds lacks a majority. Otherwise, returns
-    /// null.
+    /// null. A node that is not a member is ignored. The members close their connections to it, so it misses a majority even if the cluster is healthy, and
+    /// recovering from it would create a second cluster.
     /// </summary>
     public async Task<string?> MissingMajorityAsync()
     {
         ProbeResult[] probes = await AllAsync().ConfigureAwait(false);
-        string?[] missing = [.. probes.Where(probe => probe.Attempt.Reply is not null && IsAmongBest(probe, probes))
+        string?[] missing = [.. probes.Where(probe => probe.Attempt.Reply is not null && !probe.IsOutside && IsAmongBest(probe, probes))
             .Select(probe => probe.View is { } view ? DescribeMissingVoters(view, probes) : null)];
         return missing.Contains(null) ? null : missing.FirstOrDefault();
     }
@@ -108,8 +109,7 @@ internal sealed class ClusterSurvey
 
         bool IsDown(MemberResponseBody voter) => voter.Problem == EngineMember.Unreachable || ProbeOf(voter)?.Attempt.End == TryEnd.Broken;
 
-        bool LacksDirectory(MemberResponseBody voter) =>
-            voter.Problem == EngineMember.Replaced || (ProbeOf(voter) is { IsNonMember: true } probe && probe.View != view);
+        bool LacksDirectory(MemberResponseBody voter) => voter.Problem == EngineMember.Replaced || ProbeOf(voter) is { IsNonMember: true };
 
         ProbeResult? ProbeOf(MemberResponseBody voter) => probes.Where((_, place) => IsSameAddress(_endpoints[place], voter.Address)).FirstOrDefault();
     }
@@ -145,5 +145,8 @@ internal sealed class ClusterSurvey
         public bool IsReady => Attempt.Reply is { Status: HttpStatusCode.OK };
 
         public bool IsNonMember => View is { Standing: not EngineStatus.MemberStanding };
+
+        /// <summary>Whether the node is not a member, or has its removal in its log and has not learned that it is committed.</summary>
+        public bool IsOutside => IsNonMember || (View is { } view && view.Members.All(member => member.Id != view.NodeId));
     }
 }

@@ -46,7 +46,12 @@ internal sealed class MembershipAdmin(
         if (adminResponse.Status == OrderStatus.Busy && !mayHaveActed && leaderServices.StopTimeout is { Ticks: > 0 } longer)
             (adminResponse, mayHaveActed) = await SubmitAsync(by, request, longer, cancellationToken).ConfigureAwait(false);
         if (adminResponse.Status == OrderStatus.Done) return mayHaveActed;
-        string reason = context.Advise(AdminRequestText.Of(request, adminResponse));
+
+        // A node that is not a member may find no leader although the cluster has one, so it must not give the advice for a lost quorum.
+        bool hasFoundNoLeader = adminResponse.Status is OrderStatus.NoLeader or OrderStatus.Confirming or OrderStatus.Expired;
+        string reason = hasFoundNoLeader && view.Standing != EngineStatus.MemberStanding && service.Errors.Rejection() is { } outside
+            ? $"{outside.Message.TrimEnd('.')}."
+            : context.Advise(AdminRequestText.Of(request, adminResponse));
         if (mayHaveActed)
             throw new UnknownOutcomeException($"The outcome is unknown: the operation may have taken effect, or still may. Retry it. Last response: {reason}");
         if (by is not null && adminResponse.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)
