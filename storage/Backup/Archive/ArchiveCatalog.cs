@@ -51,8 +51,8 @@ internal sealed class ArchiveCatalog
     }
 
     /// <summary>Returns the matching file with the latest state in any lineage, or null if there is none. It keeps no listing in memory.</summary>
-    public static ArchiveFile? FindLatest(IArchive archive, Func<ArchiveFile, bool> matches) =>
-        archive.List("").Select(static item => ArchiveFile.TryParse(item.Name)).OfType<ArchiveFile>().Where(matches)
+    public static ArchiveFile? FindLatest(IArchive archive, Func<ArchiveFile, bool> matches, string prefix = "") =>
+        archive.List(prefix).Select(static item => ArchiveFile.TryParse(item.Name)).OfType<ArchiveFile>().Where(matches)
             .MaxBy(static file => (file.Last.DateMs, file.Last.Index));
 
     /// <summary>Returns the entries after a span that no run contains, up to the next file of its lineage, or null if the lineage ends with the span.</summary>

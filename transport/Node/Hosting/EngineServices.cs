@@ -100,7 +100,7 @@ public sealed record EngineServices
     /// <summary>Whether the node is the only user of the process's heap. The standalone server sets this, because it hosts no application.</summary>
     internal bool OwnsProcess { get; init; }
 
-    /// <summary>Whether the node is a pod of the Helm chart. See <see cref="Archive.FirstStartCheck"/>.</summary>
+    /// <summary>Whether the node is a pod of the Helm chart. See <see cref="Archive.ArchiveStartupCheck"/>.</summary>
     internal bool IsInHelmChart { get; init; }
 
     /// <summary>Whether the node belongs to a temporary cluster. Its empty data directory is then new, so it does not wait for former peers.</summary>

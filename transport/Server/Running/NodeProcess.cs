@@ -62,7 +62,7 @@ internal sealed partial class NodeProcess(ConfigurationResult configuration, DEn
             // A missing address is reported as fatal, because a service manager does not restart a node that exits with a usage error.
             return EnginePorts.IsAddressMissing(e) ? ExitCode.Fatal : ExitCode.UsageError;
         }
-        catch (IOException e) when (e is WrongDirectoryException or UnusableDirectoryException or FirstStartRejectedException)
+        catch (IOException e) when (e is WrongDirectoryException or UnusableDirectoryException or StartupRejectedException)
         {
             LogRefused(log, options.Cluster.NodeId, e.Message);
             return ExitCode.UsageError;

@@ -116,6 +116,7 @@ public sealed class ArchiveKeyTests : IDisposable
         await WriteOneIncarnationAsync(cluster, FirstKey);
         foreach (string file in Directory.GetFiles(cluster.DirectoryOf(1))) File.Delete(file);
         foreach ((string file, byte[] bytes) in image) await File.WriteAllBytesAsync(file, bytes);
+        await TestArchiveDirectory.HideRollbackAsync(cluster);
 
         EmbeddedEngine engine = await cluster.StartNodeAsync(1);
         await Assert.ThrowsAsync<IOException>(() => engine.BackUpNowAsync());

@@ -113,6 +113,7 @@ public sealed class ArchiveWritingTests : IDisposable
         await cluster.StopNodeAsync(1);
         foreach (string file in Directory.GetFiles(cluster.DirectoryOf(1))) File.Delete(file);
         foreach ((string file, byte[] bytes) in image) await File.WriteAllBytesAsync(file, bytes);
+        await TestArchiveDirectory.HideRollbackAsync(cluster);
 
         await _place.UntilArchivedAsync(await (await cluster.StartNodeAsync(1)).Client.PutAsync("k", "again"), span => span.History != old);
         Assert.StartsWith("k=again", await _place.DescribeAsync(point: null), StringComparison.Ordinal);

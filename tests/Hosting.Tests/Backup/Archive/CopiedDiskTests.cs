@@ -26,6 +26,7 @@ public sealed class CopiedDiskTests : IDisposable
 
         await original.StartNodeAsync(1);
         string own = (await _place.UntilArchivedAsync(await WriteAsync(original, "original", 10))).History;
+        await TestArchiveDirectory.HideRollbackAsync(copy);
         await copy.StartNodeAsync(1);
         RestorableSpan copied = await _place.UntilArchivedAsync(await WriteAsync(copy, "copy", 1), span => span.History != own);
 

@@ -20,6 +20,19 @@ internal sealed class TestArchiveDirectory : IDisposable
     public static async Task<string> DescribeAsync(EmbeddedEngine engine) =>
         string.Join(' ', await engine.Client.ScanAllAsync(KeyRange.All).Select(entry => $"{entry.KeyText}={entry.ValueText}@{entry.Revision}").ToArrayAsync());
 
+    /// <summary>
+    /// Runs a single node on a copy of its directory twice without its archive. Its term then exceeds the one that the original has archived since the copy
+    /// was taken, so the node starts next to that archive.
+    /// </summary>
+    public static async Task HideRollbackAsync(EngineCluster cluster)
+    {
+        for (int run = 0; run < 2; run++)
+        {
+            await (await cluster.StartNodeAsync(1, options => options.Backup = new())).WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
+            await cluster.StopNodeAsync(1);
+        }
+    }
+
     public async Task<IReadOnlyList<RestorableSpan>> ListAsync()
     {
         using var archive = new BackupArchive(Path);

@@ -133,6 +133,52 @@ public sealed class FirstStartTests : IDisposable
         await rebuilt.PutAsync("order", "sent");
     }
 
+    [Theory]
+    [InlineData("restore", "paid")]
+    [InlineData("recover", "new")]
+    public async Task A_single_node_on_an_old_copy_of_its_directory_does_not_start_until_it_is_restored_or_recovered(string remedy, string expected)
+    {
+        Directory.CreateDirectory(Archive);
+        using RealCluster cluster = await RealCluster.StartAsync(1, Settings);
+        await cluster.PutAsync("order", "new");
+        await cluster[1].KillAsync();
+        (string directory, string copy) = (cluster.DataOf(1), _place.CreateSubdirectory("copy").FullName);
+        CopyFiles(directory, copy);
+
+        cluster.Start(1);
+        await using DEngineClient client = await cluster.ConnectAsync();
+        long revision = await client.PutAsync("order", "paid");
+        string lineage = await UntilArchivedAsync(span => span.LastRevision >= revision);
+        await cluster[1].KillAsync();
+        Directory.Delete(directory, recursive: true);
+        CopyFiles(copy, directory);
+
+        string[] exempted = OperatingSystem.IsWindows() ? [] : ["env", $"DENGINE__BACKUP__LEAVE_BEHIND={lineage}"];
+        await AssertRejectedAsync(cluster, [], "its data directory is an old copy");
+        await AssertRejectedAsync(cluster, exempted, $"backup.leave_behind to \"{lineage}\"");
+        if (remedy == "restore")
+        {
+            Directory.Delete(directory, recursive: true);
+            await RestoreAsync(cluster, "--lineage", lineage);
+            cluster.Start(1);
+        }
+        else
+        {
+            if (OperatingSystem.IsWindows()) return;
+            Assert.Equal(0, (await Session.Run("recover", "--config", cluster.Configure(1), "--yes")).ExitCode);
+            cluster.Start(1, exempted);
+        }
+
+        await cluster.LeaderAsync();
+        Assert.Equal($"{expected}\n", (await cluster.Run("get", "order")).Out);
+
+        static void CopyFiles(string from, string to)
+        {
+            Directory.CreateDirectory(to);
+            foreach (string file in Directory.GetFiles(from)) File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
+        }
+    }
+
     [Fact]
     public async Task An_unavailable_archive_blocks_the_first_startup_but_not_later_ones()
     {

@@ -108,7 +108,7 @@ internal static class NodeOpener
             LostLogMarker.ThrowIfIn(EngineStorage.DirectoryOf(options));
 
             // An empty directory is checked before it is opened, because a restore would not write into it afterwards.
-            FirstStartCheck check = new(options, services);
+            ArchiveStartupCheck check = new(options, services);
             bool isEmpty = options.Backup.To is not null && FirstStart.FindReasonNotToFormCluster(options.Cluster, EngineStorage.DirectoryOf(options)) is null;
             FormingObstacle? obstacle = isEmpty ? await check.RunAsync(FirstStart.Empty, cancellationToken).ConfigureAwait(false) : null;
 
@@ -123,6 +123,7 @@ internal static class NodeOpener
             NodeEncryption.ThrowIfLevelTooLow(options.Backup, storage.Recovery.Members);
             if (!isEmpty && FirstStart.Of(options.Cluster, storage.Recovery) is { } start)
                 obstacle = await check.RunAsync(start, cancellationToken).ConfigureAwait(false);
+            await check.ThrowIfRolledBackAsync(storage.Recovery, LogOf(services), cancellationToken).ConfigureAwait(false);
             storage.BeginLeaderProtection(EngineSettings.ToNode(options).Raft.ElectionTimeoutMin);
             return new NodeBuilder(options, services, storage) { FormingObstacle = obstacle }.Build(listener, http);
         }
