@@ -110,6 +110,9 @@ internal static class RejectionErrors
             RejectionCause.FedMachineFull =>
                 $"The handlers of \"{machine}\" send commands to \"{subject}\", which has reached its event limit or memory limit. {NothingWritten}. Run "
                 + $"`dengine machine show {subject}` for the next steps.",
+            RejectionCause.IdempotencyKeys when rejection.Amount > 0 =>
+                $"Too many idempotency keys: \"{machine}\" remembers {rejection.Amount} keys from the last 24 hours, and this caller has used up its share. "
+                + $"{NothingWritten}. New keys are accepted again as old ones expire. Until then, send commands without a key.",
             RejectionCause.IdempotencyKeys when subject is not "" =>
                 $"Too many idempotency keys: the keys that the user {owner} sent in the last minute have used up that user's share of the {rejection.Limit} "
                 + $"bytes that \"{machine}\" reserves for them. Try again later.",

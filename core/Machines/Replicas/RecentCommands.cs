@@ -114,7 +114,7 @@ internal sealed class RecentCommands
         else if (replyBytes is [_, var status, .. var body])
         {
             if (status == (byte)ServiceStatus.Ok) OnApplied(body);
-            else OnFailed(status == (byte)ServiceStatus.KeyReused ? "The idempotency key was used for another command, which was applied."u8 : body, failure);
+            else OnFailed(status == (byte)ServiceStatus.KeyReused ? "The idempotency key belongs to a command that was already applied."u8 : body, failure);
         }
     }
 

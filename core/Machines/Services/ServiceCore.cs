@@ -171,9 +171,9 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         }
     }
 
-    /// <summary>Returns whether a command has already been applied under this idempotency key, so that a retry only gets the stored reply.</summary>
-    public bool Remembers(ServiceCommand.Call call, string? caller, FeatureLevel level) =>
-        call.IdempotencyKey.Length > 0 && KeySpellings.Find(Applied.Keys, caller, call.IdempotencyKey, level) is not null;
+    /// <summary>Returns whether a command has already been applied under this idempotency key, so that a retry changes nothing.</summary>
+    public bool Remembers(ServiceCommand.Call call, string? caller, FeatureLevel level) => call.IdempotencyKey is [_, ..] key
+        && (KeySpellings.Find(Applied.Keys, caller, key, level) is not null || Applied.Keys.IsEvicted(caller, key, TimeSpan.Zero));
 
     /// <summary>Returns the error text for a message that cannot be read.</summary>
     public static string DescribeInvalidJson(MessageType type, Exception unfit) =>
@@ -304,13 +304,19 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
         CommandType type = CommandNamed(call.Message);
 
         // An event handler sends all its commands for one event with the same key. Other callers can guess that key, and must not be able to claim it.
-        string? owner = call.IsFromHandler ? $"\0{type.Name}" : context.Caller;
+        string? owner = call.IsFromHandler ? RememberedKeys.HandlersOf(type.Name) : context.Caller;
         string key = RememberedKeys.KeyOf(owner, call.IdempotencyKey);
         var fingerprint = new MessageFingerprint(type, call.Json, context.Level);
         if (KeySpellings.Find(Applied.Keys, owner, call.IdempotencyKey, context.Level) is { } first)
         {
             if (fingerprint.Matches(first.Fingerprint)) ServiceReply.Write(reply, ServiceStatus.Ok, first.Reply);
             else ServiceReply.Write(reply, ServiceStatus.KeyReused, []);
+            return;
+        }
+
+        if (Applied.Keys.IsEvicted(owner, call.IdempotencyKey, context.Time))
+        {
+            ServiceReply.Write(reply, ServiceStatus.KeyReused, ServiceReply.Evicted);
             return;
         }
 

@@ -22,6 +22,9 @@ internal enum ServicePiece : byte
     Failed = 8,
     DroppedTimers = 9,
     DroppedEvents = 10,
+
+    // From feature level 0.9 on.
+    EvictedKeys = 11,
 }
 
 /// <summary>The pieces of a JSON state, followed by those of its <see cref="ServiceData"/>.</summary>
@@ -53,7 +56,8 @@ internal sealed class ServiceCapture(IStateCapture state, ServiceData data, int 
             .Concat(Split(ServicePiece.Failed, data.FailedTimers.All.Concat(data.FailedResults.All), Write, pieceBytes))
             .Concat(Split<long>(ServicePiece.DroppedTimers, data.DroppedTimers == 0 ? [] : [data.DroppedTimers],
                 static (writer, count) => writer.Write(count), pieceBytes))
-            .Concat(Split<DroppedEvents>(ServicePiece.DroppedEvents, data.Events.Past is { } past ? [past] : [], DroppedEvents.Write, pieceBytes));
+            .Concat(Split<DroppedEvents>(ServicePiece.DroppedEvents, data.Events.Past is { } past ? [past] : [], DroppedEvents.Write, pieceBytes))
+            .Concat(Split(ServicePiece.EvictedKeys, data.Keys.Evicted.Blocks, Write, pieceBytes));
 
     private static IEnumerable<byte[]> Split<T>(ServicePiece kind, IEnumerable<T> items, Action<BinaryWriter, T> write, int pieceBytes)
     {
@@ -134,6 +138,17 @@ internal sealed class ServiceCapture(IStateCapture state, ServiceData data, int 
         writer.Write(call.Time.Ticks);
         writer.WriteBlock(call.Reply);
     }
+
+    private static void Write(BinaryWriter writer, KeyBlock block)
+    {
+        writer.Write(block.Owner);
+        writer.Write(block.Until.Ticks);
+        writer.WriteList(block.Hashes, hash =>
+        {
+            writer.Write(hash.High);
+            writer.Write(hash.Low);
+        });
+    }
 }
 
 /// <summary>Builds a JSON state and its <see cref="ServiceData"/> from the pieces of a <see cref="ServiceCapture"/>, entirely outside the event loop.</summary>
@@ -202,8 +217,12 @@ internal static class ServiceDataReader
         {
             Keys = data.Keys.Restored(new(reader.ReadString(), reader.ReadUInt64(), new TimeSpan(reader.ReadInt64()), reader.ReadBlock())),
         },
+        ServicePiece.EvictedKeys => data with { Keys = data.Keys with { Evicted = data.Keys.Evicted.Restored(ReadKeyBlock(reader)) } },
         _ => throw Fields.Unreadable(),
     };
+
+    private static KeyBlock ReadKeyBlock(BinaryReader reader) =>
+        new(reader.ReadString(), new TimeSpan(reader.ReadInt64()), [.. reader.ReadList(() => new KeyHash(reader.ReadUInt64(), reader.ReadUInt32()))]);
 
     private static ServiceData ReadHeader(BinaryReader reader)
     {

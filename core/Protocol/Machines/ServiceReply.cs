@@ -19,7 +19,10 @@ internal enum ServiceStatus : byte
     /// </summary>
     Deferred = 2,
 
-    /// <summary>The idempotency key was already used for a different command, which was applied. This command did not run.</summary>
+    /// <summary>
+    /// The idempotency key was already used for a command that was applied, so this command did not run. If the body is empty, that command was a different
+    /// one. Otherwise, the body is <see cref="ServiceReply.Evicted"/>.
+    /// </summary>
     KeyReused = 3,
 }
 
@@ -29,6 +32,9 @@ internal readonly record struct ServiceReply(ServiceStatus Status, ReadOnlyMemor
     public const int HeaderSize = 2;
 
     private const byte Mark = 0x20;
+
+    /// <summary>The body of <see cref="ServiceStatus.KeyReused"/> if the first command's reply is no longer kept, from feature level 0.9.</summary>
+    public static ReadOnlySpan<byte> Evicted => "evicted"u8;
 
     public string Text => Encoding.UTF8.GetString(Body.Span);
 

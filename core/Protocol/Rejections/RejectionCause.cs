@@ -86,7 +86,7 @@ internal enum RejectionCause : byte
     /// <summary>A handler's unhandled events have reached the limit in bytes. The subject is the handler, and the amount is the number of events.</summary>
     EventBound = 24,
 
-    /// <summary>The service's idempotency keys have reached the limit in bytes.</summary>
+    /// <summary>The service's idempotency keys have reached the limit in bytes or, if the amount is not 0, the limit on their number.</summary>
     IdempotencyKeys = 25,
 
     /// <summary>The node exposes no such service.</summary>

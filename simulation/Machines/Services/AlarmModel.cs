@@ -31,6 +31,6 @@ internal sealed class AlarmModel(ServiceCodec codec)
         _failures.OnApplied(done, data);
         if (CallText.Read(applied.Command).IdempotencyKey is [_, ..] key)
             _keys.OnApplied(key, step, hasEmitted: applied.StoredEvents.Count > 0, context.Time,
-                ((IServiceHolder)applied.State).Service.KeyBounds, context.Caller);
+                ((IServiceHolder)applied.State).Service.KeyBounds, context.Level, context.Caller);
     }
 }

@@ -11,6 +11,7 @@ using DEngine.Core.Service;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Core.StateMachine.Services;
 using DEngine.Core.Witnesses;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
@@ -421,7 +422,11 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         CountEffect();
         _pendingHostTokens.Remove(token);
         if (token == NoClientToken && status is CommandStatus.NoLeader or CommandStatus.Unknown) OwnRequestsFailed++;
-        bool areKeysFull = OwnReplica?.Code?.Service is { } service && service.Applied.Keys.Bytes > service.KeyBounds.BytesMax;
+
+        // Evicted keys expire by the leader's time, so this replica's count does not show whether they were too many.
+        bool areKeysFull = OwnReplica?.Code?.Service is { Applied.Keys: var keys, KeyBounds: var bounds }
+            && (keys.Bytes > bounds.BytesMax
+                || (bounds.EvictedMax < IdempotencyBounds.Default.EvictedMax && RejectionCodec.CauseIn(status, reply) == RejectionCause.IdempotencyKeys));
         bool isOfQuota = RejectionCodec.CauseIn(status, reply) == RejectionCause.QuotaUndecided;
         bool isOfSlowCode = RejectionCodec.CauseIn(status, reply) == RejectionCause.SlowMachine && _applicationClock is { HasBeenSlow: true };
         if (isOfSlowCode) _world.Contents.Add(Quantity.SlowMachineRefusals);

@@ -120,6 +120,7 @@ public sealed class ServiceCheckerTests
     public void A_command_with_a_key_is_applied_once()
     {
         var checker = new KeyedCallChecker();
+        FeatureLevel level = FeatureLevel.Sixth;
         MachineCoverage.Decoded first = new(new Note(1), 5L, null);
         Apply("k", first, hasEmitted: true);
         Apply("k", first, hasEmitted: false);
@@ -131,10 +132,18 @@ public sealed class ServiceCheckerTests
         Apply("k", first, hasEmitted: true, ms: 1001);
         foreach (string younger in (string[])["a", "b", "c"]) Apply(younger, first, hasEmitted: true, ms: 1001);
         AssertViolation("a second command", "is applied", () => Apply("k", first, hasEmitted: true, ms: 1100));
+        level = FeatureLevel.Seventh;
         Apply("k", first, hasEmitted: true, ms: 1101);
 
+        // From level 0.9, only the reply is evicted.
+        MachineCoverage.Decoded rejected = new(first.Command, null, "KeyReused") { ReachedHandler = false };
+        AssertViolation("a retry", "should result in", () => Apply("k", rejected, hasEmitted: false, ms: 1300));
+        foreach (string younger in (string[])["d", "e", "f"]) Apply(younger, first, hasEmitted: true, ms: 1300);
+        Apply("k", rejected, hasEmitted: false, ms: 1300);
+        AssertViolation("a second command", "is applied", () => Apply("k", first, hasEmitted: true, ms: 1300));
+
         void Apply(string key, MachineCoverage.Decoded step, bool hasEmitted, int ms = 0) =>
-            checker.OnApplied(key, step, hasEmitted, Ms(ms), new IdempotencyBounds(BytesMax: 1000, AgeMax: Ms(1000), AgeMin: Ms(100)));
+            checker.OnApplied(key, step, hasEmitted, Ms(ms), new IdempotencyBounds(BytesMax: 1000, AgeMax: Ms(1000), AgeMin: Ms(100)), level);
     }
 
     [Fact]

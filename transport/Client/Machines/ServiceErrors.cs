@@ -29,6 +29,9 @@ internal static class ServiceErrors
         { Status: ServiceStatus.Ok } reply => reply.Body,
         { Status: ServiceStatus.Failed } reply => throw HandlerThrew(message, reply.Text),
         { Status: ServiceStatus.Deferred } reply => throw new UnknownOutcomeException(reply.Text),
+        { Body.IsEmpty: false } => throw new InvalidRequestException(
+            "A command with this idempotency key has already been applied, and its reply is no longer kept, because newer replies needed the space. "
+            + $"This {message} command has not run. Do not resend it with a new key: query the service to see what the first command did."),
         { } => throw new InvalidRequestException(
             $"This idempotency key has been used for another command, and that first command was applied. This {message} command differs from it, "
             + "and has not run. Resend the first command with this key to get its reply, or query the service to see what it did."),

@@ -18,15 +18,15 @@ internal static class KeySpellings
         calls.Find(RememberedKeys.KeyOf(owner, key))
         ?? (level >= FeatureLevel.Fifth ? calls.Find(RememberedKeys.KeyOf(owner, Unquote(key) ?? Quote(key))) : null);
 
-    private static string Quote(string key) =>
-        $"\"{key.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
-
     /// <summary>Returns the key without its quotes and escapes, or null if it is not a quoted string.</summary>
-    private static string? Unquote(string key)
+    public static string? Unquote(string key)
     {
         if (key is not ['"', .. var inside, '"']) return null;
         var bare = new StringBuilder();
         for (int i = 0; i < inside.Length; i++) bare.Append(inside[i] == '\\' && i + 1 < inside.Length ? inside[++i] : inside[i]);
         return bare.ToString() is var text && Quote(text) == key ? text : null;
     }
+
+    private static string Quote(string key) =>
+        $"\"{key.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"";
 }

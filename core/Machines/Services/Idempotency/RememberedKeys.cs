@@ -20,7 +20,8 @@ internal sealed record RememberedKey(string Key, ulong Fingerprint, TimeSpan Tim
 
 /// <summary>
 /// The idempotency keys that one service remembers, within its <see cref="IdempotencyBounds"/>. From feature level 0.5, space is freed at the expense of the
-/// owner that uses the most, so a busy caller does not shorten the lifetime of a quiet caller's keys. Immutable.
+/// owner that uses the most, so a busy caller does not shorten the lifetime of a quiet caller's replies. From level 0.9, an evicted key is still
+/// recognized: see <see cref="Evicted"/>. Immutable.
 /// </summary>
 internal sealed record RememberedKeys
 {
@@ -31,6 +32,8 @@ internal sealed record RememberedKeys
     /// While keys that are too young to evict fill the size limit, the other owners share a reserve, which is the limit divided by this number.
     /// </summary>
     private const int ReserveDivisor = 4;
+
+    private const char HandlerMark = '\0';
 
     private static readonly Comparer<RememberedKey> ByNumber = Comparer<RememberedKey>.Create(static (left, right) => left.Number.CompareTo(right.Number));
 
@@ -45,7 +48,10 @@ internal sealed record RememberedKeys
 
     public long Bytes { get; private init; }
 
-    /// <summary>All keys, oldest first.</summary>
+    /// <summary>The keys whose replies are no longer kept. They do not count toward <see cref="Bytes"/>.</summary>
+    public EvictedKeys Evicted { get; init; } = EvictedKeys.Empty;
+
+    /// <summary>All keys that have their replies, oldest first.</summary>
     public IReadOnlyList<RememberedKey> All => InOrder;
 
     /// <summary>
@@ -66,9 +72,20 @@ internal sealed record RememberedKeys
 
     private long NextNumber { get; init; }
 
+    /// <summary>Returns the name under which the keys of event handlers are kept. No user can have that name.</summary>
+    public static string HandlersOf(string commandName) => $"{HandlerMark}{commandName}";
+
     public static string KeyOf(string? caller, string idempotencyKey) => $"{caller?.Length}:{caller}\n{idempotencyKey}";
 
     public RememberedKey? Find(string key) => ByKey.GetValueOrDefault(key);
+
+    /// <summary>Returns whether a command was applied under a caller's key, and its reply has been evicted.</summary>
+    public bool IsEvicted(string? caller, string idempotencyKey, TimeSpan time) =>
+        Evicted.Count > 0 && Evicted.Contains(KeyOf(caller, ""), idempotencyKey, time);
+
+    /// <summary>Returns whether a new key of this caller must be rejected until some of the caller's evicted keys have expired.</summary>
+    public bool HasTooManyEvicted(TimeSpan time, IdempotencyBounds bounds, string? caller) =>
+        Evicted.Count > 0 && Evicted.IsShareUsedUp(KeyOf(caller, ""), time, bounds);
 
     /// <summary>
     /// Returns whether a new key of this caller must be rejected, because the caller has used up its share and no key can be evicted for it yet.
@@ -88,13 +105,24 @@ internal sealed record RememberedKeys
     public RememberedKeys With(RememberedKey call, IdempotencyBounds bounds, FeatureLevel level = default)
     {
         RememberedKeys keys = Restored(call);
+        if (Evicted.WithoutExpired(call.Time) is var unexpired && !ReferenceEquals(unexpired, Evicted)) keys = keys with { Evicted = unexpired };
         for (int count = 0; ; count++)
         {
             RememberedKey? forgotten = keys.Bytes > bounds.BytesMax ? keys.FindKeyToEvict(keys.KeysOfSameOwner(call.Key), call.Time, bounds, level) : null;
             if (forgotten is null && count < AgedPerCallMax && call.Time - keys.InOrder[0].Time > bounds.AgeMax) forgotten = keys.InOrder[0];
             if (forgotten is null || forgotten.Number == NextNumber) return keys;
             keys = keys.Without(forgotten);
+            if (level >= FeatureLevel.Seventh && call.Time - forgotten.Time <= bounds.AgeMax) keys = keys.WithHashOf(forgotten, bounds);
         }
+    }
+
+    private static string OwnerIn(string key) => key[..(key.IndexOf('\n', StringComparison.Ordinal) + 1)];
+
+    private RememberedKeys WithHashOf(RememberedKey evicted, IdempotencyBounds bounds)
+    {
+        string owner = OwnerIn(evicted.Key);
+        bool isOfHandler = owner[owner.IndexOf(':', StringComparison.Ordinal) + 1] == HandlerMark;
+        return this with { Evicted = Evicted.With(owner, evicted.Key[owner.Length..], evicted.Time, isOfHandler, bounds) };
     }
 
     /// <summary>Returns the key to evict to make space for an owner's new key, or null if every candidate is too young.</summary>
@@ -112,7 +140,7 @@ internal sealed record RememberedKeys
     /// <summary>Returns the keys of the owner that is named in the first line of a key.</summary>
     private Owned KeysOfSameOwner(string key)
     {
-        string owner = key[..(key.IndexOf('\n', StringComparison.Ordinal) + 1)];
+        string owner = OwnerIn(key);
         return ByOwner.GetValueOrDefault(owner) ?? new Owned(owner, 0, []);
     }
 
