@@ -121,10 +121,22 @@ internal sealed class MachineGate(
     private Rejection? RejectionOfVersion(int needed) =>
         needed > _version ? Reject(RejectionCause.VersionNotRaised) with { Amount = needed, Limit = _version } : null;
 
-    private Rejection? RejectionForKeys(ServiceCore? service, ClassifiedCommand command, string? user, TimeSpan now) =>
-        service?.Applied.Keys.IsFullAt(raft.ClusterTimeAt(now) + set.TimeAhead, service.KeyBounds, user, raft.Membership.Level) == true
-        && command.ReadServiceCommand() is ServiceCommand.Call { IdempotencyKey: not "" } call && !service.Remembers(call, user, raft.Membership.Level)
-            ? new(CommandStatus.Overloaded, RejectionCause.IdempotencyKeys) { Machine = Name, Subject = user ?? "", Limit = service.KeyBounds.BytesMax } : null;
+    private Rejection? RejectionForKeys(ServiceCore? service, ClassifiedCommand command, string? user, TimeSpan now)
+    {
+        if (service is null) return null;
+        (RememberedKeys keys, IdempotencyBounds bounds, FeatureLevel level) = (service.Applied.Keys, service.KeyBounds, raft.Membership.Level);
+        TimeSpan time = raft.ClusterTimeAt(now) + set.TimeAhead;
+        bool hasTooMany = keys.HasTooManyEvicted(time, bounds, user);
+        if (!hasTooMany && !keys.IsFullAt(time, bounds, user, level)) return null;
+        if (command.ReadServiceCommand() is not ServiceCommand.Call { IdempotencyKey: not "" } call || service.Remembers(call, user, level)) return null;
+        return new(CommandStatus.Overloaded, RejectionCause.IdempotencyKeys)
+        {
+            Machine = Name,
+            Subject = user ?? "",
+            Limit = bounds.BytesMax,
+            Amount = hasTooMany ? keys.Evicted.Count : 0,
+        };
+    }
 
     private Rejection? RejectionForHalt(TimeSpan now)
     {
