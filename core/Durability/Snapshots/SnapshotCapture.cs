@@ -27,6 +27,7 @@ public sealed class SnapshotCapture : IDisposable
     private int _accessWritten;
     private ReadOnlyMemory<byte>? _times;
     private int _timesWritten;
+    private int _jumpsWritten;
     private bool _hasEnded;
     private bool _isOmittedMarkerDue;
     private Membership? _membership;
@@ -61,6 +62,9 @@ public sealed class SnapshotCapture : IDisposable
 
     /// <summary>The times of the store's revisions, or null if there is no store or no date.</summary>
     internal Timeline? Timeline { get; init; }
+
+    /// <summary>See <see cref="SnapshotSection.RevisionJumps"/>.</summary>
+    internal ReadOnlyMemory<byte> Jumps { get; init; }
 
     /// <summary>
     /// See <see cref="SnapshotSection.ArchivedMembers"/>. It is null if the capture is not for an archive, or the section has already been written.
@@ -118,6 +122,8 @@ public sealed class SnapshotCapture : IDisposable
         if (WritePiece(output, Access, ref _accessWritten)) return true;
         section = SnapshotSection.Times;
         if (Timeline is not null && WritePiece(output, _times ??= Timeline.ToBytes(), ref _timesWritten)) return true;
+        section = SnapshotSection.RevisionJumps;
+        if (WritePiece(output, Jumps, ref _jumpsWritten)) return true;
         section = SnapshotSection.State;
         if (_state is not null && _state.WriteNext(output)) return true;
         if (_hasEnded) return false;

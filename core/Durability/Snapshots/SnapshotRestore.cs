@@ -20,6 +20,7 @@ public sealed class SnapshotRestore : IDisposable
 {
     private readonly ArrayBufferWriter<byte> _access = new();
     private readonly ArrayBufferWriter<byte> _times = new();
+    private readonly ArrayBufferWriter<byte> _jumps = new();
     private SnapshotDigest? _digest;
     private StateHash _sessionsHash;
     private long _readBytes;
@@ -39,6 +40,9 @@ public sealed class SnapshotRestore : IDisposable
 
     /// <summary>The times of the store's revisions, which are available once the digest has been read, or null if the snapshot has none.</summary>
     internal Timeline? Timeline { get; private set; }
+
+    /// <summary>See <see cref="SnapshotSection.RevisionJumps"/>. The list is available once the digest has been read.</summary>
+    internal RevisionJumps Jumps { get; private set; } = RevisionJumps.None;
 
     /// <summary>Gets the digest of the state that has been read so far, or 0 if the state machine keeps no digest.</summary>
     public ulong StateDigest => State.StateDigest;
@@ -117,6 +121,10 @@ public sealed class SnapshotRestore : IDisposable
                 _sessionsHash.Add(piece);
                 _times.Write(piece);
                 break;
+            case SnapshotSection.RevisionJumps:
+                _sessionsHash.Add(piece);
+                _jumps.Write(piece);
+                break;
             case SnapshotSection.Pages or SnapshotSection.Ages when Pages is null:
                 throw new InvalidDataException(
                     "This file is a checkpoint, not a full snapshot: the store's data is in separate page files in the node's data directory. "
@@ -177,6 +185,7 @@ public sealed class SnapshotRestore : IDisposable
 
         Access = AccessSection.Read(_access.WrittenMemory, Sessions);
         Timeline = Timeline.Read(_times.WrittenMemory);
+        Jumps = RevisionJumps.Read(_jumps.WrittenSpan);
         _digest = digest;
     }
 

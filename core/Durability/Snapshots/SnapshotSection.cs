@@ -47,4 +47,7 @@ public enum SnapshotSection : byte
     /// Identifies the backup that this state came from, in a file that has no membership and is not that backup itself. From feature level 0.5 on.
     /// </summary>
     Origin = 12,
+
+    /// <summary>A piece of the list of lineages that have raised the fencing tokens, before the state. From feature level 0.9 on.</summary>
+    RevisionJumps = 13,
 }

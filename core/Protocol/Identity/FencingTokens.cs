@@ -14,6 +14,9 @@ namespace DEngine.Protocol.Identity;
 /// </remarks>
 internal static class FencingTokens
 {
+    /// <summary>Every offset is a multiple of this number, so each new lineage skips at least this many tokens.</summary>
+    public const long Unit = 1L << UnitBits;
+
     /// <summary>Tokens stay behind the date while a lineage appends fewer than two million entries per second, on average.</summary>
     private const long TokensPerMs = 2000;
 
@@ -21,7 +24,6 @@ internal static class FencingTokens
     private const long LostEntriesAssumed = 1_000_000_000;
 
     private const int UnitBits = 16, OffsetBits = 53 - UnitBits, MarkShift = 62;
-    private const long Unit = 1L << UnitBits;
     private const ulong Mark = 2, OffsetMask = (1UL << OffsetBits) - 1, RandomMask = ((1UL << MarkShift) - 1) & ~OffsetMask;
 
     /// <summary>With this offset, the highest index still has a token below 2^53, which JSON readers need. The date reaches it in the year 2108.</summary>
