@@ -86,6 +86,9 @@ public sealed class Applier
 
     internal TimelineRecorder Times { get; } = new();
 
+    /// <summary>The lineages of the applied entries. Any thread may read them, and they are set before a state that needs them is published.</summary>
+    internal RevisionJumps Jumps { get; private set; } = RevisionJumps.None;
+
     internal bool HasStore { get; }
 
     /// <inheritdoc cref="StoreEngine.IsReleased"/>
@@ -198,6 +201,7 @@ public sealed class Applier
             case EntryKind.Membership:
                 if (MembershipFormat.TryRead(entry.Payload.Span) is not { } membership) return ApplyStatus.Applied;
                 _sessions.OnBranch(membership.History.Branch);
+                if (Level >= FeatureLevel.Seventh) Jumps = Jumps.After(entry.Index, membership.History.Branch);
                 _machines?.OnMembers(membership);
                 return ApplyStatus.Applied;
             case EntryKind.Command:
@@ -238,6 +242,7 @@ public sealed class Applier
             Level = membership?.Level ?? level,
             DateMs = DateMs,
             Timeline = Times.Current,
+            Jumps = Jumps.ToBytes(),
             Access = AccessSection.Write(Access.State, _sessions),
         };
 
@@ -265,6 +270,7 @@ public sealed class Applier
         Invariant.Holds(last.Index >= AppliedIndex, "a snapshot never lowers the applied index (K3)", last, Applied);
         SnapshotDigest digest = restore.Digest;
         _sessions = restore.Sessions;
+        Jumps = restore.Jumps;
         Access.State = restore.Access;
         Access.Publish();
         Date = RecordedDate.Of(digest.DateMs, digest.Time);
@@ -290,6 +296,7 @@ public sealed class Applier
         hash.Add(_sessions.ComputeDigest());
         hash.Add(_stateMachine.ComputeDigest() + Access.State.Digest);
         if (Times.Current is { } timeline) hash.Add(timeline.ToBytes().Span);
+        if (Jumps.Offset != 0) hash.Add(Jumps.ToBytes());
         return hash.Value();
     }
 
