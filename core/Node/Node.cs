@@ -369,6 +369,9 @@ public sealed partial class Node
 
     internal TimelineRecorder Times => _applier.Times;
 
+    /// <inheritdoc cref="Applier.Jumps"/>
+    internal RevisionJumps Jumps => _applier.Jumps;
+
     /// <inheritdoc cref="MemoryCheck.IsBlockedByHistory"/>
     internal bool IsBlockedByHistory => _memoryCheck.IsBlockedByHistory;
 

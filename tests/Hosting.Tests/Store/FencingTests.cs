@@ -71,6 +71,10 @@ public sealed class FencingTests
 
         await waiting.AcceptLossAsync([3]);
         await TakeTokensAsync(remote, waiting.Client);
+
+        // The etcd API reports this token as the write's revision.
+        long revision = await waiting.Client.PutAsync("key", "2");
+        AssertIncreased(waiting.Parts.Store.Jumps.TokenOf(revision));
     }
 
     [Fact]

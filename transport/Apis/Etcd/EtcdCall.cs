@@ -1,6 +1,7 @@
 using DEngine.Engine;
 using DEngine.Etcd.Rpc;
 using DEngine.Network.Responses;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Store;
 using Grpc.Core;
@@ -26,6 +27,9 @@ internal readonly record struct EtcdCall(NodeParts Parts, IKeyValueClient Client
 
     public NodeBackups Backups => Parts.Backups;
 
+    /// <inheritdoc cref="NodeStore.Jumps"/>
+    public RevisionJumps Jumps => Keys.Jumps;
+
     /// <summary>The store operations that underlie <see cref="Client"/>.</summary>
     public StoreCalls Store => StoreCalls.Of(Client);
 
@@ -46,9 +50,19 @@ internal readonly record struct EtcdCall(NodeParts Parts, IKeyValueClient Client
     /// <summary>Creates a response header with the newest revision that this node has applied.</summary>
     public ResponseHeader Header() => Header(Keys.Revision);
 
+    /// <summary>Returns the store's revision in a result, raised to the start of the lineage as <see cref="NodeStore.Revision"/> is.</summary>
+    /// <param name="storeRevision">The revision of the store's last change.</param>
+    /// <param name="index">The index at which the result was read. It is needed only if the result has keys, which a later lineage may have changed.</param>
+    public long RevisionOf(long storeRevision, long index = long.MaxValue) => Math.Max(storeRevision, Jumps.StartOfLineageAt(index));
+
+    /// <summary>Returns the store's revision as of a read.</summary>
+    public async ValueTask<long> ReadRevisionAsync(ReadConsistency consistency, CancellationToken cancellationToken) =>
+        RevisionOf(await Store.GetRevisionAsync(consistency, cancellationToken).ConfigureAwait(false));
+
     /// <summary>
-    /// Creates a response header. The member ID is the node ID. The cluster ID is generated at random when the cluster is formed, and again after a restore.
+    /// Creates a response header for one of the store's revisions. The member ID is the node ID. The cluster ID is generated at random when the cluster is
+    /// formed, and again after a restore.
     /// </summary>
     public ResponseHeader Header(long revision) =>
-        new() { ClusterId = View.History.Root, MemberId = View.NodeId, Revision = revision, RaftTerm = (ulong)View.Metrics.Term };
+        new() { ClusterId = View.History.Root, MemberId = View.NodeId, Revision = Jumps.TokenOf(revision), RaftTerm = (ulong)View.Metrics.Term };
 }

@@ -2,6 +2,7 @@ using DEngine.Etcd.Rpc.Elections;
 using DEngine.Etcd.Services.Keys;
 using DEngine.Etcd.Services.Locks;
 using DEngine.Etcd.Serving;
+using DEngine.Protocol.Identity;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -16,17 +17,19 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
         QueuedKey leader = await QueuedKey.AcquireAsync(
             node, call, new LockQueue(request.Name.Span), request.Lease, request.Value.Memory, context.CancellationToken)
             .ConfigureAwait(false);
+        long revision = call.Jumps.TokenOf(leader.CreateRevision);
         return new CampaignResponse
         {
             Header = call.Header(),
-            Leader = new LeaderKey { Name = request.Name, Key = ByteString.CopyFrom(leader.Key), Rev = leader.CreateRevision, Lease = leader.Lease },
+            Leader = new LeaderKey { Name = request.Name, Key = ByteString.CopyFrom(leader.Key), Rev = revision, Lease = leader.Lease },
         };
     }
 
     public override async Task<ProclaimResponse> Proclaim(ProclaimRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        Txn put = IfLeads(request.Leader).Then(Txn.Put(request.Leader.Key.Memory, request.Value.Memory, new PutOptions { Lease = request.Leader.Lease }));
+        Txn ifLeads = await IfLeadsAsync(call, request.Leader, context).ConfigureAwait(false);
+        Txn put = ifLeads.Then(Txn.Put(request.Leader.Key.Memory, request.Value.Memory, new PutOptions { Lease = request.Leader.Lease }));
         TxnResult result = await call.Store.CommitAsync(put, null, context.CancellationToken).ConfigureAwait(false);
         return result.Succeeded ? new ProclaimResponse { Header = call.Header(result.StoreRevision) } : throw Rejection("election: not leader");
     }
@@ -34,11 +37,9 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
     public override async Task<ResignResponse> Resign(ResignRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        Txn delete = IfLeads(request.Leader).Then(Txn.Delete(request.Leader.Key.Memory));
-        return new ResignResponse
-        {
-            Header = call.Header((await call.Store.CommitAsync(delete, null, context.CancellationToken).ConfigureAwait(false)).StoreRevision),
-        };
+        Txn delete = (await IfLeadsAsync(call, request.Leader, context).ConfigureAwait(false)).Then(Txn.Delete(request.Leader.Key.Memory));
+        TxnResult result = await call.Store.CommitAsync(delete, null, context.CancellationToken).ConfigureAwait(false);
+        return new ResignResponse { Header = call.Header(call.RevisionOf(result.StoreRevision)) };
     }
 
     public override async Task<LeaderResponse> Leader(LeaderRequest request, ServerCallContext context)
@@ -47,7 +48,7 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
         KeyValueEntry leader = await ObserverOf(call, request).GetLeaderAsync(context.CancellationToken).ConfigureAwait(false)
             ?? throw Rejection("election: no leader");
         new BufferedResponseMemory(node, context).Add(BufferedResponseMemory.BytesOf(leader));
-        return new LeaderResponse { Header = call.Header(), Kv = ResponseBuilder.KeyValueOf(leader) };
+        return ResponseOf(call, leader);
     }
 
     /// <summary>Streams the election's leader. It sends nothing while the election has no leader.</summary>
@@ -60,16 +61,22 @@ internal sealed class ElectionService(EtcdNode node) : Election.ElectionBase
         {
             if (seen is not { } leader) continue;
             await memory.HoldAsync(BufferedResponseMemory.BytesOf(leader), ending.Token).ConfigureAwait(false);
-            await responseStream.WriteAsync(new LeaderResponse { Header = call.Header(), Kv = ResponseBuilder.KeyValueOf(leader) }).ConfigureAwait(false);
+            await responseStream.WriteAsync(ResponseOf(call, leader)).ConfigureAwait(false);
             memory.TryHold(0);
         }
     }
 
     private static ElectionObserver ObserverOf(EtcdCall call, LeaderRequest request) => new(call.Client, new LockQueue(request.Name.Span));
 
-    private static Txn IfLeads(LeaderKey? leader) => leader is null
-        ? throw Rejection("\"leader\" field must be provided")
-        : Txn.If(Txn.CreateRevision(Requests.RangeOf(leader.Key, ByteString.Empty)).Is(leader.Rev));
+    private static LeaderResponse ResponseOf(EtcdCall call, KeyValueEntry leader) =>
+        new() { Header = call.Header(), Kv = ResponseBuilder.KeyValueOf(call.Jumps.ToEtcd(leader)) };
+
+    private static async ValueTask<Txn> IfLeadsAsync(EtcdCall call, LeaderKey? leader, ServerCallContext context)
+    {
+        if (leader is null) throw Rejection("\"leader\" field must be provided");
+        RevisionJumps jumps = await Revisions.JumpsForAsync(call, leader.Rev, call.Linearizable, context.CancellationToken).ConfigureAwait(false);
+        return Txn.If(Txn.CreateRevision(Requests.RangeOf(leader.Key, ByteString.Empty)).Is(jumps.ToOperand(leader.Rev)));
+    }
 
     /// <summary>Creates an error with the status Unknown, because etcd passes on the errors of its client library, which have no code.</summary>
     private static RpcException Rejection(string text) => new(new Status(StatusCode.Unknown, text));

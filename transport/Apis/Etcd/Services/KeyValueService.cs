@@ -3,6 +3,7 @@ using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Services.Keys;
 using DEngine.Etcd.Serving;
 using DEngine.Network.Responses;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using Grpc.Core;
@@ -26,11 +27,13 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     {
         EtcdCall call = node.Enter(context);
         ReadConsistency consistency = call.ConsistencyOf(request.Serializable);
-        RangeQuery query = Requests.IsPlainGet(request) ? new(request.Key.Memory, PlainGets[consistency]) : Requests.QueryOf(request, consistency);
+        bool isPlain = Requests.IsPlainGet(request);
+        if (!isPlain) await Revisions.ConvertAsync(call, request, consistency, context.CancellationToken).ConfigureAwait(false);
+        RangeQuery query = isPlain ? new(request.Key.Memory, PlainGets[consistency]) : Requests.QueryOf(request, consistency);
         ResponseScope scope = call.ScopeOf(context);
         RangeResult page = await ReadPageAsync(call, query, scope, context).ConfigureAwait(false);
-        RangeResponse response = new ResponseBuilder(scope, context).Range(request, page);
-        response.Header = call.Header(Math.Max(page.StoreRevision, query.Options.Revision));
+        RangeResponse response = new ResponseBuilder(scope, call.Jumps, context).Range(request, page);
+        response.Header = HeaderOf(call, query, page);
         return response;
     }
 
@@ -38,15 +41,17 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     public override async Task RangeStream(RangeRequest request, IServerStreamWriter<RangeStreamResponse> responseStream, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
-        RangeQuery query = Requests.QueryOf(request, call.ConsistencyOf(request.Serializable));
+        ReadConsistency consistency = call.ConsistencyOf(request.Serializable);
+        await Revisions.ConvertAsync(call, request, consistency, context.CancellationToken).ConfigureAwait(false);
+        RangeQuery query = Requests.QueryOf(request, consistency);
         if (query.Options.OrderBy != RangeOrder.Key)
             throw EtcdErrors.Own(StatusCode.Unimplemented, "a streamed range can be sorted only by key; use Range for other sort orders");
         ResponseScope scope = call.ScopeOf(context);
         RangeResult page = await ReadPageAsync(call, query, scope, context).ConfigureAwait(false);
-        ResponseHeader header = call.Header(Math.Max(page.StoreRevision, query.Options.Revision));
+        ResponseHeader header = HeaderOf(call, query, page);
         if (page.Unread is not { } unread)
         {
-            RangeResponse only = ResponseBuilder.RangeOf(page.Entries, page.More, page.Count);
+            RangeResponse only = new ResponseBuilder(scope, call.Jumps, context).RangeOf(page.Entries, page.More, page.Count);
             only.Header = header;
             await responseStream.WriteAsync(new RangeStreamResponse { RangeResponse = only }, context.CancellationToken).ConfigureAwait(false);
             return;
@@ -57,7 +62,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         for (long left = whole.Count; ;)
         {
             (StreamedResponse lists, RangeResponse chunk) = (new(node.Limits.ResponsePool), new());
-            ListPart part = lists.Add(chunk, RangeResponse.KvsFieldNumber, ItemMessage.KeyValue, list, left, ChunkBytesMax);
+            ListPart part = lists.Add(chunk, RangeResponse.KvsFieldNumber, ItemMessage.KeyValue.With(call.Jumps), list, left, ChunkBytesMax);
             left -= part.Count;
             bool isLast = left == 0 || !part.More;
             if (isLast) (chunk.Header, chunk.More, chunk.Count) = (header, whole.More, page.Count ?? whole.Count);
@@ -99,11 +104,12 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
 
         // A transaction with only conditions is linearizable, because it has no way to specify a consistency.
         ReadConsistency consistency = call.ConsistencyOf(ranges.Length > 0 && HasOnlySerializableReads(request));
+        await Revisions.ConvertAsync(call, request, consistency, context.CancellationToken).ConfigureAwait(false);
         if (Array.Exists(ranges, range => range.Revision > 0 && range.Revision > call.Keys.Revision))
         {
             // A read of a future revision must make the store reject the transaction and write nothing, but only if the read's branch is taken.
             // Such a revision is therefore replaced with the largest one, which the store cannot have reached when it runs the transaction.
-            long revision = await call.Store.GetRevisionAsync(consistency, context.CancellationToken).ConfigureAwait(false);
+            long revision = await call.ReadRevisionAsync(consistency, context.CancellationToken).ConfigureAwait(false);
             foreach (RangeRequest range in ranges.Where(range => range.Revision > revision)) range.Revision = long.MaxValue;
         }
 
@@ -115,11 +121,17 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     {
         EtcdCall call = node.Enter(context);
         if (request.Revision < 1) throw EtcdErrors.Compacted();
+        RevisionJumps jumps = await Revisions.JumpsForAsync(call, request.Revision, call.Linearizable, context.CancellationToken).ConfigureAwait(false);
+        request.Revision = jumps.ToStore(request.Revision);
         if (request.Revision > call.Keys.Revision) await ThrowIfFutureAsync(call, request.Revision, call.Linearizable, context).ConfigureAwait(false);
         StoreReply reply = await call.Store.ExecuteValidatedAsync(new StoreCommand.Compact(request.Revision), context.CancellationToken).ConfigureAwait(false);
         if (!reply.Succeeded) throw EtcdErrors.Compacted();
-        return new CompactionResponse { Header = call.Header(reply.StoreRevision) };
+        return new CompactionResponse { Header = call.Header(call.RevisionOf(reply.StoreRevision)) };
     }
+
+    private static ResponseHeader HeaderOf(EtcdCall call, RangeQuery query, RangeResult page) => call.Header(query.Options.Revision > 0
+        ? call.RevisionOf(Math.Max(page.StoreRevision, query.Options.Revision))
+        : call.RevisionOf(page.StoreRevision, page.Revision));
 
     private static bool HasOnlySerializableReads(TxnRequest request) => request.Success.Concat(request.Failure)
         .All(static op => op.RequestTxn is { } nested ? HasOnlySerializableReads(nested) : op.RequestRange is { Serializable: true });
@@ -130,7 +142,7 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
     /// </summary>
     private static async Task ThrowIfFutureAsync(EtcdCall call, long revision, ReadConsistency consistency, ServerCallContext context)
     {
-        if (revision > await call.Store.GetRevisionAsync(consistency, context.CancellationToken).ConfigureAwait(false)) throw EtcdErrors.FutureRevision();
+        if (revision > await call.ReadRevisionAsync(consistency, context.CancellationToken).ConfigureAwait(false)) throw EtcdErrors.FutureRevision();
     }
 
     private static async ValueTask<RangeResult> ReadPageAsync(EtcdCall call, RangeQuery query, ResponseScope scope, ServerCallContext context)
@@ -166,8 +178,9 @@ internal sealed class KeyValueService(EtcdNode node) : KV.KVBase
         if (result.AreValuesUnavailable) throw EtcdErrors.TimedOut();
         try
         {
-            Rpc.TxnResponse response = new ResponseBuilder(scope, context).Txn(request, result, isWrite: !transaction.IsReadOnly);
-            response.Header = call.Header(result.StoreRevision);
+            long revision = call.RevisionOf(result.StoreRevision, result.Revision);
+            Rpc.TxnResponse response = new ResponseBuilder(scope, call.Jumps, context).Txn(request, result, revision, isWrite: !transaction.IsReadOnly);
+            response.Header = call.Header(revision);
             return response;
         }
         catch (Exception error) when (error is DEngineException or RpcException && !transaction.IsReadOnly)

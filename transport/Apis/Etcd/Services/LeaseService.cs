@@ -25,14 +25,14 @@ internal sealed class LeaseService(EtcdNode node) : Lease.LeaseBase
         long seconds = Math.Max(request.TTL, SecondsMin);
         StoreReply reply =
             await call.Store.ExecuteValidatedAsync(new StoreCommand.Grant(request.ID, seconds * 1000), context.CancellationToken).ConfigureAwait(false);
-        return new LeaseGrantResponse { Header = call.Header(reply.StoreRevision), ID = reply.Detail, TTL = seconds };
+        return new LeaseGrantResponse { Header = call.Header(call.RevisionOf(reply.StoreRevision)), ID = reply.Detail, TTL = seconds };
     }
 
     public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context)
     {
         EtcdCall call = node.Enter(context);
         StoreReply reply = await call.Store.ExecuteValidatedAsync(new StoreCommand.Revoke(request.ID), context.CancellationToken).ConfigureAwait(false);
-        return new LeaseRevokeResponse { Header = call.Header(reply.StoreRevision) };
+        return new LeaseRevokeResponse { Header = call.Header(call.RevisionOf(reply.StoreRevision)) };
     }
 
     /// <summary>

@@ -21,9 +21,7 @@ internal sealed class LockService(EtcdNode node) : Rpc.Locks.Lock.LockBase
     {
         EtcdCall call = node.Enter(context);
         Txn delete = Txn.Do(Txn.Delete(Requests.RangeOf(request.Key, ByteString.Empty)));
-        return new UnlockResponse
-        {
-            Header = call.Header((await call.Store.CommitAsync(delete, null, context.CancellationToken).ConfigureAwait(false)).StoreRevision),
-        };
+        TxnResult result = await call.Store.CommitAsync(delete, null, context.CancellationToken).ConfigureAwait(false);
+        return new UnlockResponse { Header = call.Header(call.RevisionOf(result.StoreRevision)) };
     }
 }

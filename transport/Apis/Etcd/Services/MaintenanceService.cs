@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Hashing;
 using DEngine.Engine;
 using DEngine.Etcd.Rpc;
+using DEngine.Etcd.Services.Keys;
 using DEngine.Network.Access;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
@@ -72,20 +73,20 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
     {
         EtcdCall call = node.Enter(context);
         KeyValueStoreStatus store = (await call.View.GetStatusAsync(context.CancellationToken).ConfigureAwait(false)).Store;
-        if (request.Revision > store.Revision) throw EtcdErrors.FutureRevision();
-        long revision = request.Revision > 0 ? request.Revision : store.Revision;
+        long newest = call.RevisionOf(store.Revision), revision = request.Revision > 0 ? call.Jumps.ToStore(request.Revision) : newest;
+        if (revision > newest) throw EtcdErrors.FutureRevision();
         Crc32 hash = new();
         RangeOptions options = new() { Revision = revision, Consistency = Consistency.Eventual };
         await foreach (KeyValueEntry entry in call.Client.ScanAllAsync(KeyRange.All, options, context.CancellationToken).ConfigureAwait(false))
             Add(hash, entry);
         return new HashKVResponse
         {
-            Header = call.Header(Math.Max(1, store.Revision)),
+            Header = call.Header(Math.Max(1, newest)),
 
             // Clients treat 0 as no hash, but 0 is the CRC of an empty store. Any other value stays the same as in earlier releases.
             Hash = Math.Max(1, hash.GetCurrentHashAsUInt32()),
-            CompactRevision = store.CompactRevision,
-            HashRevision = revision,
+            CompactRevision = call.Jumps.TokenOf(store.CompactRevision),
+            HashRevision = call.Jumps.TokenOf(revision),
         };
     }
 

@@ -1,6 +1,7 @@
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Services.Keys;
 using DEngine.Network.Responses;
+using DEngine.Protocol.Identity;
 using Google.Protobuf;
 using RustEvent = DEngine.Etcd.Rpc.Rust.WatchResponse;
 
@@ -28,6 +29,9 @@ internal sealed record ItemMessage(Func<KeyEvent, IMessage> Of, Func<ItemOutline
     public static ItemMessage RustEvent { get; } =
         new(RustEventOf, static item => RustEventOf(item.Change).CalculateSize() + BytesSize(item.ValueBytes) + BytesSize(item.PreviousBytes));
 
+    /// <summary>Returns the same message type with the revisions of the etcd API.</summary>
+    public ItemMessage With(RevisionJumps jumps) => jumps.Offset == 0 ? this : Converting(jumps);
+
     public static Event EventOf(KeyEvent change) => new()
     {
         Type = change.Type == KeyEventType.Put ? Rpc.Event.Types.EventType.Put : Rpc.Event.Types.EventType.Delete,
@@ -54,4 +58,7 @@ internal sealed record ItemMessage(Func<KeyEvent, IMessage> Of, Func<ItemOutline
 
     public static int KeyValueSize(in KeyValueEntry entry, int valueBytes) => BytesSize(entry.Key.Length) + BytesSize(valueBytes)
         + NumberSize(entry.CreateRevision) + NumberSize(entry.Revision) + NumberSize(entry.Version) + NumberSize(entry.Lease);
+
+    private ItemMessage Converting(RevisionJumps jumps) =>
+        new(item => Of(jumps.ToEtcd(item)), item => SizeOf(item with { Change = jumps.ToEtcd(item.Change) }));
 }

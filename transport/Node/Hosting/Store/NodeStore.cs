@@ -4,6 +4,7 @@ using DEngine.Load;
 using DEngine.Network.Access;
 using DEngine.Network.Limits;
 using DEngine.Network.Service;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Messages;
 using DEngine.Store.Browsing;
 
@@ -32,9 +33,15 @@ internal sealed class NodeStore(StoreService service, WatchHub? watches, EngineM
     /// <inheritdoc cref="ReadRule.Strong"/>
     public ReadConsistency StrongConsistency => service.Reads.Strong;
 
-    /// <summary>The revision of the last change that this node has applied, or 1 if the node has no store.</summary>
+    /// <summary>
+    /// The revision of the last change that this node has applied, or 1 if the node has no store. The start of a lineage counts as a change, so that the
+    /// revision in the etcd API jumps before the first write.
+    /// </summary>
     /// <exception cref="NotReadyException">The node has stopped.</exception>
-    public long Revision => watches?.Newest.StoreRevision ?? 1;
+    public long Revision => watches?.Newest is { } root ? Math.Max(root.StoreRevision, Jumps.StartOfLineageAt(root.AppliedIndex)) : 1;
+
+    /// <summary>The lineages of the entries that this node has applied. Get them after a read, so that they cover its result.</summary>
+    public RevisionJumps Jumps => Service.Loop.Jumps;
 
     public int WatchCount => watches?.Count ?? 0;
 

@@ -142,6 +142,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     /// <summary>The node's timeline of revisions and times. Any thread may query it.</summary>
     internal TimelineRecorder Times => _node.Times;
 
+    /// <summary>The lineages of the entries that the node has applied. Any thread may read them.</summary>
+    internal RevisionJumps Jumps => _node.Jumps;
+
     /// <summary>The node's authentication proofs. Any thread may read them.</summary>
     internal CredentialCache CredentialCache => _node.CredentialSharing.Proofs;
 

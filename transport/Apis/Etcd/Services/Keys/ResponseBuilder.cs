@@ -1,6 +1,7 @@
 using DEngine.Etcd.Rpc;
 using DEngine.Etcd.Serving;
 using DEngine.Network.Responses;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using Google.Protobuf;
 using Grpc.Core;
@@ -10,7 +11,7 @@ namespace DEngine.Etcd.Services.Keys;
 /// <summary>
 /// Converts the store's results to the response of one call. Entries that the store has not read yet become the lists of a <see cref="StreamedResponse"/>.
 /// </summary>
-internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext context)
+internal sealed class ResponseBuilder(ResponseScope scope, RevisionJumps jumps, ServerCallContext context)
 {
     private StreamedResponse? _streamed;
 
@@ -30,11 +31,11 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
         Lease = entry.Lease,
     };
 
-    public static RangeResponse RangeOf(IReadOnlyList<KeyValueEntry> entries, bool more, long? count)
+    public RangeResponse RangeOf(IReadOnlyList<KeyValueEntry> entries, bool more, long? count)
     {
         RangeResponse response = new() { More = more, Count = count ?? entries.Count };
         response.Kvs.Capacity = entries.Count;
-        for (int i = 0; i < entries.Count; i++) response.Kvs.Add(KeyValueOf(entries[i]));
+        for (int i = 0; i < entries.Count; i++) response.Kvs.Add(KeyValueOf(jumps.ToEtcd(entries[i])));
         return response;
     }
 
@@ -48,10 +49,10 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     }
 
     /// <returns>The response without its header.</returns>
-    public Rpc.TxnResponse Txn(TxnRequest request, TxnResult result, bool isWrite)
+    public Rpc.TxnResponse Txn(TxnRequest request, TxnResult result, long storeRevision, bool isWrite)
     {
         // The reply does not contain the store's revision before the transaction. The revision just below the transaction's own shows the same state.
-        _revision = HasChanges(result) ? result.StoreRevision - 1 : result.StoreRevision;
+        _revision = HasChanges(result) ? storeRevision - 1 : storeRevision;
         Rpc.TxnResponse rpcResponse = Branch(request, result);
         _streamed?.AttachTo(context, isWrite);
         return rpcResponse;
@@ -66,7 +67,7 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     /// end of the range.
     /// </summary>
     private ListPart AddEntries(IMessage owner, int field, UnreadPage unread, long countMax = long.MaxValue) =>
-        Streamed.Add(owner, field, ItemMessage.KeyValue, RangeList.Of(scope, unread.Query, context.CancellationToken), countMax);
+        Streamed.Add(owner, field, ItemMessage.KeyValue.With(jumps), RangeList.Of(scope, unread.Query, context.CancellationToken), countMax);
 
     private RangeResponse ReadFullRange(RangeRequest request, UnreadPage unread, long? count)
     {
@@ -106,7 +107,7 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
 
     private PutResponse Put(TxnResponse response)
     {
-        PutResponse rpcResponse = new() { Header = Header(), PrevKv = response.Entry is { } old ? KeyValueOf(old) : null };
+        PutResponse rpcResponse = new() { Header = Header(), PrevKv = response.Entry is { } old ? KeyValueOf(jumps.ToEtcd(old)) : null };
         if (response.Unread is { } unread) _ = AddEntries(rpcResponse, PutResponse.PrevKvFieldNumber, unread);
         return rpcResponse;
     }
@@ -115,9 +116,9 @@ internal sealed class ResponseBuilder(ResponseScope scope, ServerCallContext con
     {
         DeleteRangeResponse rpcResponse = new() { Header = Header(), Deleted = response.Deleted };
         if (response.Unread is { } unread) _ = AddEntries(rpcResponse, DeleteRangeResponse.PrevKvsFieldNumber, unread);
-        else rpcResponse.PrevKvs.AddRange(response.Entries.Select(KeyValueOf));
+        else rpcResponse.PrevKvs.AddRange(response.Entries.Select(entry => KeyValueOf(jumps.ToEtcd(entry))));
         return rpcResponse;
     }
 
-    private ResponseHeader Header() => new() { Revision = _revision };
+    private ResponseHeader Header() => new() { Revision = jumps.TokenOf(_revision) };
 }

@@ -1,7 +1,10 @@
 using DEngine.Etcd.Rpc;
+using DEngine.Etcd.Services.Keys;
 using DEngine.Etcd.Serving;
 using DEngine.Network.Responses;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
+using DEngine.Store;
 using FilterType = DEngine.Etcd.Rpc.WatchCreateRequest.Types.FilterType;
 using WatchRequest = DEngine.Protocol.KeyValue.WatchRequest;
 
@@ -37,6 +40,9 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     private WatchBatch? _lastRead;
     private Action? _wake;
     private long _createdRevision;
+
+    /// <summary>The lineages that the node had applied when the watch began. The watch ends if the node applies another one.</summary>
+    private RevisionJumps _jumps = RevisionJumps.None;
 
     public long Id => id;
 
@@ -74,6 +80,10 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     /// <summary>Finds the watch's starting position in the history, and notifies the client that the watch is created.</summary>
     public async Task OpenAsync(KeyRange keys)
     {
+        // The client has seen the revision before its start, unless it starts where the lineage does.
+        _jumps = await Revisions.JumpsForAsync(call, request.StartRevision, call.Linearizable, _cancelled.Token).ConfigureAwait(false);
+        if (_jumps.IsSkipped(request.StartRevision) && _jumps.IsSkipped(request.StartRevision - 1)) throw StoreErrors.HistoryChanged();
+        request.StartRevision = _jumps.Ceiling(request.StartRevision);
         KeyWatchOptions options = new()
         {
             FromRevision = request.StartRevision,
@@ -91,7 +101,9 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         await _batches.MoveNextAsync().ConfigureAwait(false);
         long position = _batches.Current.Revision;
         if (position < _createdRevision) _history = new WatchHistory(_createdRevision);
-        await output.SendAsync(new WatchResponse { Header = call.Header(_createdRevision), WatchId = id, Created = true }).ConfigureAwait(false);
+        if (request.StartRevision == 0) _jumps = call.Jumps;
+        ResponseHeader header = call.Header(call.RevisionOf(_createdRevision, request.StartRevision == 0 ? position : long.MaxValue));
+        await output.SendAsync(new WatchResponse { Header = header, WatchId = id, Created = true }).ConfigureAwait(false);
         progress.Add(this, position);
     }
 
@@ -104,6 +116,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
             await Task.Yield();
             while (await _batches!.MoveNextAsync().ConfigureAwait(false))
             {
+                if (call.Jumps.Offset != _jumps.Offset) throw StoreErrors.HistoryChanged();
                 WatchBatch batch = _batches.Current;
                 if (_history is not { } history || !await TryTakeAsHistoryAsync(history, batch).ConfigureAwait(false))
                 {
@@ -151,11 +164,9 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
         _cancelled.Dispose();
     }
 
-    private static long BytesOf(ItemOutline item) => ItemMessage.BytesSize(ItemMessage.Event.SizeOf(item));
-
-    private static void Add(WatchResponse response, IReadOnlyList<KeyEvent> events)
+    private void Add(WatchResponse response, IReadOnlyList<KeyEvent> events)
     {
-        for (int i = 0; i < events.Count; i++) response.Events.Add(ItemMessage.EventOf(events[i]));
+        for (int i = 0; i < events.Count; i++) response.Events.Add(ItemMessage.EventOf(_jumps.ToEtcd(events[i])));
     }
 
     /// <summary>Adds a batch to the history, and sends each response of the history when it is complete.</summary>
@@ -210,20 +221,23 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
 
         // A header has the revision of its response's last event, not the store's, because some clients resume after it.
         ResponseHeader header = call.Header(0);
+        long revision;
         await output.TakeTurnAsync().ConfigureAwait(false);
         try
         {
             (long revisionMax, long storeRevision) = (progress.RevisionMax, call.Keys.Revision);
             do
             {
-                (header.Revision, IReadOnlyList<KeyEvent> events) = _unsent.Dequeue();
-                _backlog.OnSending(header.Revision, storeRevision);
-                if (!_backlog.IsBehind && output.TryWriteShort(header, id, events)) continue;
+                (revision, IReadOnlyList<KeyEvent> events) = _unsent.Dequeue();
+                header.Revision = _jumps.TokenOf(revision);
+                _backlog.OnSending(revision, storeRevision);
+                if (!_backlog.IsBehind && events is [var only] && output.TryWriteShort(header, id, _jumps.ToEtcd(only))) continue;
                 WatchResponse response = new() { Header = header, WatchId = id };
                 Add(response, events);
                 while (_backlog.IsBehind && HasUnsentThrough(revisionMax))
                 {
-                    (header.Revision, events) = _unsent.Dequeue();
+                    (revision, events) = _unsent.Dequeue();
+                    header.Revision = _jumps.TokenOf(revision);
                     Add(response, events);
                 }
 
@@ -237,7 +251,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
             output.EndTurn();
         }
 
-        progress.OnDelivered(this, header.Revision);
+        progress.OnDelivered(this, revision);
     }
 
     private bool HasUnsentThrough(long revision) => _unsent.TryPeek(out WatchBatch? next) && next.Revision <= revision;
@@ -273,13 +287,14 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
 
     private async Task WriteListAsync(long revision, EventList list, long eventCount)
     {
+        ItemMessage type = ItemMessage.Event.With(_jumps);
         WatchResponse response;
         do
         {
-            long count = request.Fragment ? list.Measure(BytesOf, bytesMax: FragmentBytesMax).Count : eventCount;
+            long count = request.Fragment ? list.Measure(item => ItemMessage.BytesSize(type.SizeOf(item)), bytesMax: FragmentBytesMax).Count : eventCount;
             StreamedResponse lists = new(call.Node.Limits.ResponsePool);
             response = new WatchResponse { Header = call.Header(revision), WatchId = id };
-            response.Fragment = lists.Add(response, WatchResponse.EventsFieldNumber, ItemMessage.Event, list, count).More;
+            response.Fragment = lists.Add(response, WatchResponse.EventsFieldNumber, type, list, count).More;
             if (lists.ExceedsMessage)
                 throw new InvalidRequestException(
                     $"The events of revision {revision} exceed 2 GiB. Enable the watch's fragment option, or disable prev_kv.", ErrorCodes.TooLarge);

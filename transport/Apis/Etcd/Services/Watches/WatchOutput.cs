@@ -58,11 +58,11 @@ internal sealed class WatchOutput : IAsyncDisposable
 
     /// <summary>A cheaper <see cref="WriteAsync(WatchResponse)"/> for the most frequent response: one short event over gRPC.</summary>
     /// <returns>False if the response is of another kind, in which case nothing was written.</returns>
-    public bool TryWriteShort(ResponseHeader header, long watchId, IReadOnlyList<KeyEvent> events)
+    public bool TryWriteShort(ResponseHeader header, long watchId, in KeyEvent change)
     {
-        if (events.Count != 1 || _responses is ResponseLines<WatchResponse>) return false;
+        if (_responses is ResponseLines<WatchResponse>) return false;
         _ending.ThrowIfCancellationRequested();
-        int bytes = ShortResponse.TryWrite(_context.Response.BodyWriter, header, watchId, events[0]);
+        int bytes = ShortResponse.TryWrite(_context.Response.BodyWriter, header, watchId, change);
         _unflushedBytes += bytes;
         return bytes > 0;
     }

@@ -93,7 +93,7 @@ internal sealed class WatchSession : IAsyncDisposable
         {
             await watch.DisposeAsync().ConfigureAwait(false);
             if (error is not DEngineException rejection || !StreamedWatch.EndsOneWatch(rejection)) throw;
-            if (rejection is not RevisionCompactedException) return ReasonOf(rejection);
+            if (rejection is not (RevisionCompactedException or { Code: ErrorCodes.HistoryChanged })) return ReasonOf(rejection);
             await _output.SendAsync(new WatchResponse { Header = _call.Header(), WatchId = watch.Id, Created = true }).ConfigureAwait(false);
             await SendEndAsync(watch.Id, rejection).ConfigureAwait(false);
             if (request.WatchId == 0) _nextId++;
@@ -135,12 +135,13 @@ internal sealed class WatchSession : IAsyncDisposable
     private Task SendEndAsync(long id, DEngineException? end) => _output.SendAsync(end switch
     {
         null => new WatchResponse { Header = _call.Header(), WatchId = id, Canceled = true },
-        RevisionCompactedException compacted =>
-            new WatchResponse { Header = _call.Header(0), WatchId = id, Canceled = true, CompactRevision = compacted.CompactRevision },
-        { Code: ErrorCodes.HistoryChanged } =>
-            new WatchResponse { Header = _call.Header(0), WatchId = id, Canceled = true, CompactRevision = _call.Keys.Revision, CancelReason = end.Message },
+        RevisionCompactedException compacted => Compacted(id, compacted.CompactRevision, reason: ""),
+        { Code: ErrorCodes.HistoryChanged } => Compacted(id, _call.Keys.Revision, end.Message),
         _ => new WatchResponse { Header = _call.Header(), WatchId = id, Canceled = true, CancelReason = ReasonOf(end) },
     });
+
+    private WatchResponse Compacted(long id, long revision, string reason) =>
+        new() { Header = _call.Header(0), WatchId = id, Canceled = true, CompactRevision = _call.Jumps.TokenOf(revision), CancelReason = reason };
 
     /// <summary>
     /// Returns the cancel reason for an error. A reason is free text, so an exceeded limit can name its setting. Errors that etcd also returns here are
