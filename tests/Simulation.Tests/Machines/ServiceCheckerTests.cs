@@ -193,14 +193,14 @@ public sealed class ServiceCheckerTests
         reader.OnPage(PageOf(3), _history);
     }
 
-    /// <summary>The checker gets entries that no node has, so the <see cref="ServiceLivenessChecker"/> times out.</summary>
+    /// <summary>The checker gets entries that no node has, at a level without services, so the <see cref="ServiceLivenessChecker"/> times out.</summary>
     [Theory]
     [InlineData("""SetAlarm:{"Alarm":{"Key":"a","DelayMs":0,"Token":1}}""", "a timer does not fire")]
     [InlineData("""Ask:{"Matter":{"Key":"c","Token":1},"HasDeadline":false}""", "a call does not end")]
     [InlineData("""Note:{"Token":1}""", "a handler does not get its events")]
     public void A_cluster_without_faults_must_fire_its_timers_end_its_calls_and_serve_its_handlers(string call, string reason)
     {
-        var world = new SimulatedWorld(PlainPlan.Create() with { Machine = Plain }, new RunScript());
+        var world = new SimulatedWorld(PlainPlan.Create() with { Machine = Plain, FormedLevel = FeatureLevel.First }, new RunScript());
         world.Begin();
         world.RunUntil(Ms(1_000));
         StateMachineChecker checker = world.Machine!;
