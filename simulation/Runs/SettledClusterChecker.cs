@@ -32,6 +32,7 @@ internal static class SettledClusterChecker
             node.AskForRead(ReadConsistency.Linearizable);
             node.AskForRead(ReadConsistency.Lease);
             node.Propose(1);
+            world.Watcher?.OnNode(world.Queue.Now, node, EventKind.RequestArrives);
         }
 
         // On slow disks or links, a request may time out later, and its write may cause an election.
