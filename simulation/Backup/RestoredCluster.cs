@@ -159,8 +159,7 @@ internal sealed class RestoredCluster
             _world.RunUntil(_world.Queue.Now + _plan.Node.Raft.HeartbeatInterval);
         }
 
-        if (ServiceLivenessChecker.FindEndlessCall(_world, _plan.Node.Raft.ElectionTimeoutMax * 100) is { Length: > 0 } endless)
-            throw new ViolationException(endless);
+        ServiceLivenessChecker.FinishCalls(_world, new RecoveryDeadline(_world, _plan));
     }
 
     /// <summary>

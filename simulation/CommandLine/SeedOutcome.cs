@@ -29,6 +29,8 @@ internal sealed record SeedOutcome(ulong Seed)
 
     public bool NeededOperator { get; init; }
 
+    public bool IsWithinModel { get; init; }
+
     public Exemption[]? Exemptions { get; init; }
 
     /// <summary>The nonzero counts of the run, or null if the sweep does not collect them.</summary>
@@ -44,6 +46,7 @@ internal sealed record SeedOutcome(ulong Seed)
         Faults = run.Faults,
         Fingerprint = run.Fingerprint,
         NeededOperator = run.NeededOperator,
+        IsWithinModel = run.IsWithinModel,
         Exemptions = [.. run.Exemptions],
         Contents = withContents
             ? Enum.GetValues<Quantity>().Where(each => run.Contents[each] != 0).ToDictionary(each => each, each => run.Contents[each])

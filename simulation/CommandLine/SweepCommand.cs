@@ -88,7 +88,7 @@ internal static class SweepCommand
         if (!wasStopped) failures.Explain(output, shrinkSeconds, sweep.TimeoutSeconds);
         totals.Contents?.Write(output);
         failures.WriteCauses(output);
-        if (totals.Runs > 0) output.WriteLine($"{totals.Exemptions}\n{totals.Slowest}\n{totals.Summary()}");
+        if (totals.Runs > 0) output.WriteLine($"{totals.WithinModel}\n{totals.Exemptions}\n{totals.Slowest}\n{totals.Summary()}");
         if (!wasStopped) return totals.Failures.Count == 0 ? ExitCodes.Done : ExitCodes.CheckFailed;
 
         ulong next = sweep.FindNextSeed()!.Value;

@@ -16,6 +16,7 @@ internal sealed class SweepTotals
     private long _events;
     private long _operations;
     private long _faults;
+    private long _withinModel;
     private long _unrecoverable;
     private long _neededOperator;
     private ulong _traces;
@@ -27,6 +28,9 @@ internal sealed class SweepTotals
     public string Exemptions => "runs with a tolerated failure: " + string.Join(", ", _exemptions
         .Select(taken => string.Create(CultureInfo.InvariantCulture, $"#{(int)taken.Key} {taken.Key} {taken.Value} ({100.0 * taken.Value / Runs:F1} %)"))
         .DefaultIfEmpty("none"));
+
+    public string WithinModel =>
+        string.Create(CultureInfo.InvariantCulture, $"runs within the fault model: {_withinModel} ({100.0 * _withinModel / Runs:F1} %)");
 
     public string Slowest => string.Create(CultureInfo.InvariantCulture, $"slowest seed: {_slowest.Seed} ({_slowest.Time.TotalSeconds:F1} s)");
 
@@ -48,6 +52,7 @@ internal sealed class SweepTotals
         _faults += run.Faults;
         if (run.Failure is not null) _failures = _failures.Add(run);
         if (run.Verdict == RunVerdict.Unrecoverable) _unrecoverable++;
+        if (run.IsWithinModel) _withinModel++;
         if (run.NeededOperator) _neededOperator++;
         _traces += run.Fingerprint;
     }

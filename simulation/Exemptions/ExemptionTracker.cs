@@ -23,8 +23,6 @@ internal sealed class ExemptionTracker(SimulatedWorld world, RunPlan plan)
 
     public DivergedStateExemption DivergedStates { get; } = new(world);
 
-    public LivenessExemptions Liveness { get; } = new(world, plan);
-
     /// <summary>Records the exemption if it applies, and returns whether it does.</summary>
     public bool RecordIfApplies(Exemption exemption, bool applies)
     {

@@ -31,6 +31,9 @@ internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
     /// <summary>Whether the last put was rejected for lack of space.</summary>
     public bool WasRejectedForSpace { get; private set; }
 
+    /// <summary>How often keys have been deleted to free space.</summary>
+    public int Deletions { get; private set; }
+
     private TimeSpan Timeout => plan.Node.Raft.ElectionTimeoutMax * 2;
 
     /// <summary>Writes a new key. Returns false if the write was not acknowledged.</summary>
@@ -52,6 +55,7 @@ internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
     {
         SimulatedClient client = world.Clients[^1];
         client.Restart();
+        Deletions++;
         for (int at = Count - 1; at >= 0; at -= 2)
         {
             ClientOperation done = Execute(new OperationStep(client.Index, ++_number, ClientFunction.Delete, _acknowledged[at].Key));

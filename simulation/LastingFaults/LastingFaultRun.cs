@@ -1,6 +1,7 @@
 using System.Numerics;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
+using DEngine.Simulation.Operators;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.Runs;
@@ -31,7 +32,7 @@ internal sealed class LastingFaultRun
     private readonly SimulatedWorld _world;
     private readonly RunPlan _plan;
     private readonly AcknowledgedValues _values;
-    private readonly AdvisedOperator _operator;
+    private readonly ScriptedOperator _operator;
     private readonly MemberFaults _members;
     private DeterministicRandom _random;
     private bool _mustTakeMemberDown;
@@ -40,7 +41,8 @@ internal sealed class LastingFaultRun
     {
         (_world, _plan) = (world, plan);
         _values = new AcknowledgedValues(world, plan);
-        _operator = new AdvisedOperator(world, plan, _values);
+        _operator = world.Operator;
+        (_operator.Values, _operator.ReplacesMembers) = (_values, true);
         _members = new MemberFaults(world, plan);
         _random = new RandomStreams(plan.Seed).Of(Concern.Hardship, 2);
     }
@@ -76,7 +78,7 @@ internal sealed class LastingFaultRun
         bool serves = ServesAgain(progress, requiredPuts: Has(LastingFault.FullDisks) ? Math.Max(1, filled / 8) : 1);
 
         // The member that is down may have the only log that is left, and then the cluster has to wait for it.
-        if (!serves && _members.Down is not null && _world.Exemptions.Liveness.HaveAllLostTheirLogs)
+        if (!serves && _members.Down is not null && _world.Nodes.ToArray().All(node => node == _members.Down || node.Durable.LastIndex == 0))
         {
             _members.BringBack();
             serves = ServesAgain(progress, requiredPuts: 1);
@@ -115,10 +117,10 @@ internal sealed class LastingFaultRun
         for (int failures = 0; _values.Count < _plan.Workload.KeyCount && failures < FailuresInARowMax;)
         {
             failures = _values.Put() ? 0 : failures + 1;
-            if (failures > 0) Wait(Timeout);
+            if (failures > 0) _world.RunFor(Timeout);
         }
 
-        Wait(Timeout);
+        _world.RunFor(Timeout);
     }
 
     private void InjectLastingFaults(SimulatedNode? follower)
@@ -128,14 +130,14 @@ internal sealed class LastingFaultRun
         if (Has(LastingFault.CorruptedState)) _members.CorruptOne();
         if (Has(LastingFault.MissingPages)) MovePagesOut();
         if (Has(LastingFault.FailingReads)) FailReads();
-        Wait(Timeout);
+        _world.RunFor(Timeout);
     }
 
     /// <summary>Keeps writing while the operator does nothing. This lasts longer than the quorum may stall, so that no repair can hide a stall.</summary>
     private void WriteWithoutOperator(QuorumProgressChecker progress)
     {
         _world.Contents.RecordMax(Quantity.UnattendedFaultPairs, 1);
-        for (TimeSpan end = _world.Queue.Now + (Timeout * 15); _world.Queue.Now < end; Wait(Timeout))
+        for (TimeSpan end = _world.Queue.Now + (Timeout * 15); _world.Queue.Now < end; _world.RunFor(Timeout))
         {
             DisarmIfCalm();
             Put(progress);
@@ -153,7 +155,7 @@ internal sealed class LastingFaultRun
             if (node.Node is not null) node.SaveSnapshot();
         }
 
-        Wait(Timeout * 3);
+        _world.RunFor(Timeout * 3);
         _world.Empty(follower);
         follower.Disk.CapacityBytes = _values.Bytes * _random.Between(6, 9) / 10;
     }
@@ -176,7 +178,7 @@ internal sealed class LastingFaultRun
             if (_random.Chance(restarts)) _world.Restart(node);
         }
 
-        Wait(Timeout * _random.Between(1, 5));
+        _world.RunFor(Timeout * _random.Between(1, 5));
         foreach (SimulatedNode node in _world.Nodes) node.Faults.EndFailingReads();
     }
 
@@ -186,12 +188,12 @@ internal sealed class LastingFaultRun
     /// </summary>
     private bool ServesAgain(QuorumProgressChecker progress, int requiredPuts)
     {
-        for (TimeSpan end = _world.Queue.Now + RecoveryTimeout; _world.Queue.Now < end && !_operator.HasDeclinedEmptyStore; Wait(Timeout))
+        for (TimeSpan end = _world.Queue.Now + RecoveryTimeout; _world.Queue.Now < end && !_operator.HasDeclinedEmptyStore; _world.RunFor(Timeout))
         {
             // Each fault may restart a transfer, so the deadline is measured from the last fault.
             bool isCalm = DisarmIfCalm();
             if (!isCalm) end = _world.Queue.Now + RecoveryTimeout;
-            bool isWell = !_operator.FollowAdvice() && _world.RunUntil(_world.Queue.Now + Timeout, IsRecovered) && isCalm;
+            bool isWell = _operator.Act() is null && _world.RunUntil(_world.Queue.Now + Timeout, IsRecovered) && isCalm;
 
             // The other fault may be over before the member has gone down.
             if (_mustTakeMemberDown && (isWell || _random.Chance(0.3)))
@@ -234,7 +236,7 @@ internal sealed class LastingFaultRun
     /// Returns true if the cluster has a leader, is at rest, and has recovered all of its voters except one that is kept down. Only a scrub is certain to find
     /// a corrupted value, so without scrubbing the value need not have been repaired.
     /// </summary>
-    private bool IsRecovered() => _world.LeaderOr(-1) >= 0 && Phases.AtRest(_world) && _world.Nodes.ToArray().All(node =>
+    private bool IsRecovered() => _world.LeaderOr(-1) >= 0 && Settlement.AtRest(_world) && _world.Nodes.ToArray().All(node =>
         node == _members.Down || (_world.TakesPart(node) && _world.Members.IsVoter(node.Id) && !(_plan.Disk.Scrub is not null && node.HasLostValue)));
 
     private string? FindWaste(long elections, long sentBytes)
@@ -245,13 +247,6 @@ internal sealed class LastingFaultRun
             : null;
     }
 
-    private void Wait(TimeSpan time)
-    {
-        TimeSpan end = _world.Queue.Now + time;
-        _world.RunUntil(end);
-        _world.AdvanceTo(end);
-    }
-
     private Ending StuckEnding(string what) =>
-        Ending.StuckIf($"OUT {what} after {_plan.LastingFault}; the operator's actions: {_operator.Steps}. {Phases.Describe(_world)}");
+        Ending.StuckIf($"OUT {what} after {_plan.LastingFault}; the operator's steps: {_operator.Steps}; {_operator.Act()}. {Phases.Describe(_world)}");
 }

@@ -125,7 +125,7 @@ internal sealed class SlowdownRun(SimulatedWorld world, RunPlan plan)
     }
 
     private bool WaitUntilIdle() => world.RunUntil(
-        world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => _inFlight.Sum() == 0 && world.LeaderOr(-1) >= 0 && Phases.AtRest(world));
+        world.Queue.Now + (plan.Node.Raft.ElectionTimeoutMax * 60), () => _inFlight.Sum() == 0 && world.LeaderOr(-1) >= 0 && Settlement.AtRest(world));
 
     private void SendAndWait(SimulatedNode[] senders, int operationsMax)
     {

@@ -487,6 +487,9 @@ public sealed class MachineSimulation
 
         // The cluster is at the newest feature level from its first command.
         plan = plan with { IsForming = true, FormedLevel = FeatureLevel.Newest, OldNodes = 0, Faults = plan.Faults with { Updates = Updates.None } };
+
+        // A diverged store can exceed the fault model, and says nothing about the application's code.
+        plan = plan with { Faults = plan.Faults.With(FaultKind.WrongEffect, 0) };
         if (!_own.Responders.IsEmpty && seed % 2 == 0) plan = plan with { Faults = plan.Faults.With(Moment.Call, CallStrikeChance) };
         return plan with { Machine = MachineOwnedBy(instances), Workload = load, Disk = plan.Disk with { CapacityBytes = long.MaxValue } };
     }

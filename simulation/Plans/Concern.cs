@@ -260,4 +260,7 @@ internal enum Concern
 
     /// <summary>In which runs clients send batches, and which proposals are batches (keyed by client and ordinal).</summary>
     Batches = 5412,
+
+    /// <summary>Which runs may exceed the fault model, and which are exercised after they have settled.</summary>
+    Ending = 5500,
 }

@@ -68,6 +68,12 @@ public sealed record RunPlan
     /// <summary>The state in which each node is left permanently when the safety phase ends. Only a minority of the nodes stays broken.</summary>
     public required IReadOnlyList<Aftermath> Aftermath { get; init; }
 
+    /// <summary>Whether the faults may exceed the <see cref="Nemesis.FaultModel"/>. If so, only safety is checked.</summary>
+    internal bool ExceedsFaultModel { get; init; }
+
+    /// <summary>Whether the settled cluster goes through the <see cref="Runs.Exercises"/>.</summary>
+    internal bool IsExercised { get; init; } = true;
+
     /// <summary>The features that the seed forces on. The profile is used only while the plan is generated.</summary>
     internal Profile Profile { get; init; }
 
@@ -144,7 +150,7 @@ public sealed record RunPlan
     /// <summary>Generates the plan for a seed.</summary>
     public static RunPlan Draw(ulong seed) =>
         LastingFaultGenerator.Generate(seed)
-        ?? ApplicationGenerator.GenerateHost(BatchGenerator.Generate(
+        ?? EndingGenerator.Generate(ApplicationGenerator.GenerateHost(BatchGenerator.Generate(
             DurabilityGenerator.Generate(ApplicationGenerator.Generate(
-                ProfileGenerator.Aim(ProfileGenerator.Stress(ArchiveGenerator.Generate(Swarm.Generate(seed, Profile.Generate(seed)))))))));
+                ProfileGenerator.Aim(ProfileGenerator.Stress(ArchiveGenerator.Generate(Swarm.Generate(seed, Profile.Generate(seed))))))))));
 }

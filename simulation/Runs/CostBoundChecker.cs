@@ -152,7 +152,7 @@ internal sealed class CostBoundChecker(SimulatedWorld world, RunPlan plan, TimeS
         return WaitUntilAtRest() ?? (world.HighestTerm() == term ? null : $"{leader.Id} is back, and has ended term {term}");
     }
 
-    private string? WaitUntilAtRest() => IsWithin(waitLimit, () => Phases.AtRest(world)) ? null : "the cluster does not settle after one fault or request";
+    private string? WaitUntilAtRest() => IsWithin(waitLimit, () => Settlement.AtRest(world)) ? null : "the cluster does not settle after one fault or request";
 
     private bool IsWithin(TimeSpan time, Func<bool> isSo) => world.RunUntil(world.Queue.Now + time, isSo);
 }

@@ -12,35 +12,31 @@ namespace DEngine.Simulation.Runs;
 /// </summary>
 internal static class DigestComparisonChecker
 {
-    /// <param name="world">A cluster whose faults have ended.</param>
-    /// <param name="bound">The maximum additional time to wait. No time passes if the comparison is already complete.</param>
-    /// <returns>A description of a node whose state has not been compared, or an empty string if every node's state has been.</returns>
-    public static string FindUncompared(SimulatedWorld world, TimeSpan bound)
+    /// <summary>Waits until everything that is committed now has been compared, or it is clear that a wrong state has spread too far for that.</summary>
+    public static void Compare(SimulatedWorld world, RecoveryDeadline deadline)
     {
-        if (IsCompared(world) || world.RunUntil(world.Queue.Now + bound, () => IsCompared(world))) return "";
-        if (FirstUncompared(world) is not { } node) return "DIG no node leads for long enough to compare digests";
-        return $"DIG {node.Id} has applied {node.AppliedIndex} entries, but even without faults a majority has confirmed only "
-            + $"{node.ConfirmedDigestIndex} of them";
+        long index = world.States.LastIndex;
+        deadline.Await(() => world.LeaderOr(-1) < 0 ? "LIVE no node leads"
+            : FirstUncompared(world, index) is not { } node || world.Exemptions.DivergedStates.ExemptsUndecided() ? null
+            : $"DIG {node.Id} has applied {node.AppliedIndex} entries, but a majority has confirmed only {node.ConfirmedDigestIndex} of them");
     }
 
-    private static bool IsCompared(SimulatedWorld world) => world.LeaderOr(-1) >= 0 && FirstUncompared(world) is null;
-
-    private static Node? FirstUncompared(SimulatedWorld world)
+    private static Node? FirstUncompared(SimulatedWorld world, long index)
     {
         // A single node has no peer to compare with.
         int leader = world.LeaderOr(-1);
-        if (leader < 0 || world.Nodes[leader].Node!.Raft.Peers.IsEmpty || !world.CanCompareDigests) return null;
+        if (world.Nodes[leader].Node!.Raft.Peers.IsEmpty || !world.CanCompareDigests) return null;
         foreach (SimulatedNode node in world.Nodes)
         {
             // Skip the check if the majority may need the digest of a follower that applies nothing.
-            if (world.TakesPart(node) && world.Exemptions.Liveness.IsRepairPostponed(node)) return null;
+            if (world.TakesPart(node) && Settlement.AwaitsMissingVoter(world, node)) return null;
         }
 
         foreach (SimulatedNode node in world.Nodes)
         {
             if (node.LacksData || !world.TakesPart(node) || world.Network.IsCut(leader, node.Position) || DivergenceChecker.HasUnresolvableMismatch(node))
                 continue;
-            if (node.Node is { } running && running.ConfirmedDigestIndex < running.AppliedIndex) return running;
+            if (node.Node is { } running && running.ConfirmedDigestIndex < index) return running;
         }
 
         return null;

@@ -28,14 +28,13 @@ internal static class DiskSpaceChecker
     private const long FirstOperation = 1_800_000;
 
     /// <summary>
-    /// Makes a client delete the largest values and compact, and then checks for wasted space. Few workloads would otherwise end with less data than they had.
+    /// Makes a client delete the largest values and compact. Few workloads would otherwise end with less data than they had.
     /// The smallest values remain, and keep their pages in use.
     /// </summary>
-    /// <inheritdoc cref="FindWaste(SimulatedWorld, RunPlan, TimeSpan)"/>
-    public static string FindWasteAfterDeletions(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
+    public static void DeleteLargestValues(SimulatedWorld world, RunPlan plan)
     {
         if (world.Clients is not [var client, ..] || plan.Pages.PageBytes == 0
-            || world.LeaderOr(-1) is not (>= 0 and var leader) || !world.Nodes[leader].Node!.Raft.HasCheckpoint) return "";
+            || world.LeaderOr(-1) is not (>= 0 and var leader) || !world.Nodes[leader].Node!.Raft.HasCheckpoint) return;
         HashSet<string> written = [.. Enumerable.Range(0, plan.Workload.KeyCount).Select(number => WorkloadPlan.KeyOf(number))];
         ModelRecord[] records =
             [.. world.States.At(world.States.LastIndex).Records.Values.Where(record => written.Contains(record.Key)).OrderByDescending(BytesOf)];
@@ -44,21 +43,6 @@ internal static class DiskSpaceChecker
             client.Begin(new OperationStep(client.Index, ++number, ClientFunction.Delete, record.Key));
 
         client.Begin(OperationStep.OfStore(client.Index, ++number, StoreAction.CompactAll));
-        world.RunUntil(world.Queue.Now + timeout, () => !client.IsBusy && Phases.AtRest(world));
-        return FindWaste(world, plan, timeout);
-    }
-
-    /// <returns>A description of what persistently uses too much space, or an empty string if nothing does.</returns>
-    public static string FindWaste(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
-    {
-        long deadBytesMin = plan.Pages.ToOptions(plan.Disk, plan.TreeFill).DeadBytesMin;
-        TimeSpan end = world.Queue.Now + timeout + plan.Node.Snapshots.RetryInterval;
-        for (TimeSpan at = world.Queue.Now; FindWaste(world, deadBytesMin) is { } waste; world.RunUntil(at += plan.Node.Raft.ElectionTimeoutMax))
-        {
-            if (at > end) return waste;
-        }
-
-        return "";
     }
 
     /// <summary>
@@ -75,8 +59,9 @@ internal static class DiskSpaceChecker
 
     private static long BytesOf(ModelRecord? record) => record is null ? 0 : VersionBytes + record.Key.Length + record.Value.Length;
 
-    private static string? FindWaste(SimulatedWorld world, long deadBytesMin)
+    public static string? FindWaste(SimulatedWorld world, RunPlan plan)
     {
+        long deadBytesMin = plan.Pages.ToOptions(plan.Disk, plan.TreeFill).DeadBytesMin;
         foreach (SimulatedNode node in world.Nodes)
         {
             if (!world.TakesPart(node) || node is not { Node.Raft: { } raft, Pages: not null, MustMatchModel: true }) continue;

@@ -12,14 +12,11 @@ namespace DEngine.Simulation.Runs;
 /// </summary>
 internal static class EmptyMemberOutcomeChecker
 {
-    /// <returns>A failure message if a member stays empty or without its vote, or an empty string otherwise.</returns>
-    public static string FindUnreplaced(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
-    {
-        if (!plan.ReplacesEmpty) return "";
-        bool IsSettled() => world.LeaderOr(-1) >= 0 && world.Members.Equals(world.Checker.CommittedMembership)
-            && !world.Nodes.ToArray().Any(node => IsAwaitingReplacement(world, node));
-        return world.RunUntil(world.Queue.Now + timeout, IsSettled) ? "" : $"LIVE an empty member is not replaced automatically: {Phases.Describe(world)}";
-    }
+    public static string? FindUnreplaced(SimulatedWorld world, RunPlan plan) =>
+        plan.ReplacesEmpty
+        && (!world.Members.Equals(world.Checker.CommittedMembership) || world.Nodes.ToArray().Any(node => IsAwaitingReplacement(world, node)))
+            ? "LIVE an empty member is not replaced automatically"
+            : null;
 
     private static bool IsAwaitingReplacement(SimulatedWorld world, SimulatedNode node)
     {

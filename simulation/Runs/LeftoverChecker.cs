@@ -18,21 +18,8 @@ namespace DEngine.Simulation.Runs;
 /// </summary>
 internal static class LeftoverChecker
 {
-    /// <summary>
-    /// Looks for leftovers, and looks again after any snapshot save that is running and any deletion of pages that is due. An idle leader still appends
-    /// entries, and an offer to an unresponsive peer expires, so either can happen at any instant. Only what is still there afterwards is a leak.
-    /// </summary>
-    /// <inheritdoc cref="FindLeftovers"/>
-    public static string FindLeftoversAfterSaves(SimulatedWorld world, RunPlan plan, TimeSpan timeout)
-    {
-        string left = FindLeftovers(world, plan);
-        if (left.Length == 0 || !IsAnyNodeCleaning(world)) return left;
-        world.RunUntil(world.Queue.Now + timeout, () => !IsAnyNodeCleaning(world) && Phases.AtRest(world) && !IsSnapshotDue(world, plan));
-        return FindLeftovers(world, plan);
-    }
-
-    /// <returns>A description of what should have been removed, or an empty string if there is nothing.</returns>
-    public static string FindLeftovers(SimulatedWorld world, RunPlan plan)
+    /// <returns>A description of what should have been removed, or null if there is nothing.</returns>
+    public static string? FindLeftovers(SimulatedWorld world, RunPlan plan)
     {
         foreach (SimulatedNode node in world.Nodes)
         {
@@ -45,28 +32,7 @@ internal static class LeftoverChecker
             if (left.Length > 0) return $"LEFT {node.Id} {left}";
         }
 
-        return "";
-    }
-
-    /// <summary>Returns whether some node still has to write a snapshot, or to drop the entries that a snapshot covers. Both take time.</summary>
-    public static bool IsSnapshotDue(SimulatedWorld world, RunPlan plan)
-    {
-        foreach (SimulatedNode node in world.Nodes)
-        {
-            if (world.TakesPart(node) && node.Node is { } running && FindGrowingLog(running, plan.Node.Snapshots).Length > 0) return true;
-        }
-
-        return false;
-    }
-
-    private static bool IsAnyNodeCleaning(SimulatedWorld world)
-    {
-        foreach (SimulatedNode node in world.Nodes)
-        {
-            if (world.TakesPart(node) && node.Node is { } running && (running.Raft.Resources.IsSaving || node.Pages is { Files.IsSweepDue: true })) return true;
-        }
-
-        return false;
+        return null;
     }
 
     /// <summary>

@@ -51,6 +51,9 @@ public sealed record RunResult(
     /// </summary>
     public bool NeededOperator { get; init; }
 
+    /// <summary>Whether the plan kept the faults within the fault model, so that the cluster had to recover.</summary>
+    internal bool IsWithinModel { get; init; }
+
     internal IReadOnlyCollection<Exemption> Exemptions { get; init; } = [];
 
     /// <summary>The exception that caused a violation, or null if a checker found the violation directly.</summary>

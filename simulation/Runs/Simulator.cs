@@ -39,6 +39,10 @@ public static class Simulator
         {
             ending = run();
         }
+        catch (StuckException stuck)
+        {
+            ending = Ending.StuckIf(stuck.Message);
+        }
         catch (ViolationException violation)
         {
             ending = new Ending(RunVerdict.Violation, violation.Message);
@@ -62,6 +66,7 @@ public static class Simulator
         {
             NeededOperator = world.HasAcceptedLoss,
             Cause = cause,
+            IsWithinModel = !plan.ExceedsFaultModel,
             Exemptions = world.Exemptions.Taken,
             Contents = world.Contents.Finish(world),
         };

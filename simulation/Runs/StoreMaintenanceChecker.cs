@@ -13,8 +13,6 @@ namespace DEngine.Simulation.Runs;
 /// </summary>
 internal static class StoreMaintenanceChecker
 {
-    private const int TransfersMax = 40;
-
     /// <summary>
     /// The time between leadership transfers. It is shorter than the longer leases, which would never expire if each new leader restarted them.
     /// </summary>
@@ -23,31 +21,30 @@ internal static class StoreMaintenanceChecker
     /// <summary>The longest history age limit that a run waits for.</summary>
     private static readonly TimeSpan AwaitedAgeMax = TimeSpan.FromSeconds(10);
 
-    /// <returns>A description of the lease or history that remains, or an empty string if there is none.</returns>
-    public static string FindUnexpired(SimulatedWorld world, RunPlan plan, TimeSpan waitLimit)
+    public static void ExpireLeases(SimulatedWorld world, RunPlan plan, RecoveryDeadline deadline)
     {
-        TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
-        bool HaveEnded() => Newest(world.States).Leases.IsEmpty;
-        for (int transfers = 0; !HaveEnded() && !world.RunUntil(world.Queue.Now + TransferInterval + (timeout * 2), HaveEnded); transfers++)
+        TimeSpan transferredAt = world.Queue.Now;
+        deadline.Await(() =>
         {
-            if (transfers == TransfersMax) return $"LIVE a lease that no client renews does not end: {Phases.Describe(world)}";
-            if (world.LeaderOr(-1) is >= 0 and var leader && !ExemptionTracker.DisksMayHang(plan) && Phases.SuccessorOf(world, world.Nodes[leader]) is { } next)
+            if (Newest(world.States).Leases.IsEmpty) return null;
+            if (world.Queue.Now - transferredAt > TransferInterval + (plan.Node.Raft.ElectionTimeoutMax * 2) && !ExemptionTracker.DisksMayHang(plan)
+                && world.LeaderOr(-1) is >= 0 and var leader && Exercises.SuccessorOf(world, world.Nodes[leader]) is { } next)
+            {
+                transferredAt = world.Queue.Now;
                 world.Nodes[leader].TransferLeadership(next.Id);
-        }
+            }
 
-        // A leader without peers checks its history once a second.
+            return "LIVE a lease that no client renews does not end";
+        });
+    }
+
+    public static string? FindOldHistory(SimulatedWorld world, RunPlan plan)
+    {
         StoreBounds bounds = plan.StoreBounds;
         if (bounds.YieldsToBudget && plan is { Pages.PageBytes: > 0, Node.Memory: not null })
             bounds = bounds with { HistoryBytesMax = bounds.ClientHistoryBytesMax };
         bool awaitsAge = bounds.HistoryAgeMax > TimeSpan.Zero && bounds.HistoryAgeMax <= AwaitedAgeMax;
-        TimeSpan end = world.Queue.Now + waitLimit + ((bounds.HistoryAgeMin + TimeSpan.FromSeconds(1)) * 4)
-            + (awaitsAge ? bounds.HistoryAgeMax * 2 : TimeSpan.Zero);
-        for (TimeSpan at = world.Queue.Now; FindExcess(world.States, bounds, awaitsAge) is { } excess; world.RunUntil(at += timeout))
-        {
-            if (at > end) return $"LIVE history keeps {excess}: {Phases.Describe(world)}";
-        }
-
-        return "";
+        return FindExcess(world.States, bounds, awaitsAge) is { } excess ? $"LIVE history keeps {excess}" : null;
     }
 
     /// <summary>Returns a description of the history that exceeds the bounds, or null if there is none. The newest revision is always kept.</summary>

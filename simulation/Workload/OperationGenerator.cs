@@ -67,6 +67,16 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
         };
     }
 
+    /// <summary>Generates a put. A store that can be full may reject every put, so half of its writes are deletions.</summary>
+    public OperationStep GenerateWrite(long number)
+    {
+        bool mayBeFull = plan.Node.Memory is not null || plan.Disk.CapacityBytes < long.MaxValue || plan.Node.Store.QuotaBytes > 0;
+        string key = WorkloadPlan.KeyOf(number % Load.KeyCount);
+        return mayBeFull && number % 2 == 0
+            ? new OperationStep(client, number, ClientFunction.Delete, key)
+            : new OperationStep(client, number, ClientFunction.Write, key) { Value = $"c{client}-{number}" };
+    }
+
     private string DrawKey(ClientFunction function, ref DeterministicRandom random)
     {
         long key = random.Chance(Load.HotKey) ? 0 : random.Next(Load.KeyCount);

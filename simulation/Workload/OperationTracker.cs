@@ -53,6 +53,8 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
             StoreAction.None when IsForMachine(operation.Step) => BeginProposal(operation),
             StoreAction.None => BeginKeyValueOperation(operation, now),
             StoreAction.Access => AccessGenerator.Change(world.States.Access, hasService: plan.Machine is not null, ref random).Encode().Span.ToArray(),
+            StoreAction.Quota when world.IsSettled && world.States.At(world.States.LastIndex).Store.Limits is [var limit, ..] =>
+                QuotaCommand.Encode(new Quota(limit.Kind, limit.Name)).Span.ToArray(),
             StoreAction.Quota => QuotaCommand.Encode(QuotaGenerator.Change(plan.Workload, world.States.Access.IsEnabled, ref random)).Span.ToArray(),
             _ => _store.Begin(operation.Step),
         };

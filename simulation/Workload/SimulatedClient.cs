@@ -4,6 +4,7 @@ using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Responses;
@@ -44,6 +45,7 @@ internal sealed class SimulatedClient : ISessionPort
     private int _endpoint;
     private int _generation;
     private bool _readsOnly;
+    private bool _owesWrite;
     private long? _goal;
     private int _livenessTimeouts;
 
@@ -101,7 +103,7 @@ internal sealed class SimulatedClient : ISessionPort
     public bool IsBusy => _current is not null || _waiting.Count > 0;
 
     /// <summary>Whether the client has reached its goal and has no operation in progress.</summary>
-    public bool IsDone => _goal is { } goal && Succeeded >= goal && _current is null;
+    public bool IsDone => _goal is { } goal && Succeeded >= goal && !_owesWrite && !IsBusy;
 
     /// <summary>Starts the client when the run begins.</summary>
     public void Begin()
@@ -110,12 +112,12 @@ internal sealed class SimulatedClient : ISessionPort
         ScheduleBegin(TimeSpan.Zero);
     }
 
-    /// <summary>Makes the client generate operations until the given number of them have succeeded, and then stop.</summary>
+    /// <summary>Makes the client generate operations until the given number of them have succeeded, including a write, and then stop.</summary>
     /// <param name="more">The number of additional successes.</param>
     /// <param name="readsOnly">Whether the client performs only linearizable reads.</param>
     public void SetGoal(long more, bool readsOnly = false)
     {
-        _readsOnly = readsOnly;
+        (_readsOnly, _owesWrite) = (readsOnly, more > 0 && !readsOnly);
         _waiting.Clear();
         _goal = Succeeded + more;
         _livenessTimeouts = 0;
@@ -250,7 +252,10 @@ internal sealed class SimulatedClient : ISessionPort
         if (_current is { } current && current.Number == operation) Complete(current, outcome, reply);
     }
 
-    /// <summary>Adapts an operation for the liveness phase. Its success must prove that there is a quorum, which an eventual read does not.</summary>
+    /// <summary>
+    /// Adapts an operation for the liveness phase, which begins by lifting the quotas. Success must prove that there is a quorum, which an eventual read does
+    /// not.
+    /// </summary>
     private OperationStep ForLivenessPhase(OperationStep generated)
     {
         if (_readsOnly)
@@ -258,15 +263,14 @@ internal sealed class SimulatedClient : ISessionPort
                 ? WorkloadPlan.KeyOf(0)
                 : generated.Key);
 
-        // A state machine whose files are lost may stay halted. The store must keep running, so the client increments the counter instead.
-        if (generated.Function == ClientFunction.Add && _world.LeaderOr(-1) is >= 0 and var leader && _world.Nodes[leader].HasLostMachineFiles)
-            return generated with { Value = "" };
+        if (_world.States.At(_world.States.LastIndex).Store.Limits.Count > 0) return OperationStep.OfStore(Index, generated.Number, StoreAction.Quota);
+        if (Succeeded >= _goal) return _operations.GenerateWrite(generated.Number);
         return generated.Consistency == ReadConsistency.Eventual ? generated with { Consistency = ReadConsistency.Linearizable } : generated;
     }
 
     private TimeSpan TimeoutFor(OperationStep step) => step.Timeout ?? Timeout;
 
-    private bool MayBegin() => _goal is { } goal ? Succeeded < goal : _generatesOperations && _generatedCount < _plan.Workload.OperationsMax;
+    private bool MayBegin() => _goal is { } goal ? Succeeded < goal || _owesWrite : _generatesOperations && _generatedCount < _plan.Workload.OperationsMax;
 
     /// <summary>
     /// Switches to another node. It often picks a node that believes that it is the leader (if two do, one is wrong). It never picks a permanently broken node,
@@ -459,6 +463,8 @@ internal sealed class SimulatedClient : ISessionPort
     {
         _world.Watcher?.OnEnded(_world.Queue.Now, _current!.Step, outcome);
         _current!.Outcome = outcome;
+        if (outcome == nameof(HistoryEventType.Ok) && _current is { IsRead: false, Step: { Store: StoreAction.None, Number: > FirstLivenessOperation } })
+            _owesWrite = false;
         bool hasWaited = _world.Queue.Now - _current.StartedAt >= _normalTimeout / 2;
         _current = null;
         _world.Operations++;

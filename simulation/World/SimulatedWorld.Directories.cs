@@ -53,7 +53,7 @@ internal sealed partial class SimulatedWorld
         if (!isCopyAll || WriteAheadLog.IsIn(node.Disk)) return;
         node.OnLogLost();
         node.EmptySince = Queue.Now;
-        Operator.OnDirectoryChanged(node);
+        Operator.Replacements.OnDirectoryChanged(node);
     }
 
     private void RollBack(SimulatedNode node, RollbackStep step)
@@ -109,7 +109,7 @@ internal sealed partial class SimulatedWorld
     private void OnReplaced(SimulatedNode node, DirectoryImage directory)
     {
         Promises.OnForgotten(node.Identity);
-        Operator.OnDirectoryChanged(node);
+        Operator.Replacements.OnDirectoryChanged(node);
         if (node.HasForeignDirectory || directory.Truth.Owner != node.Position) Checker.OnWiped(node.Position);
         else Checker.OnReplaced(node.Position, directory.Shadow);
     }

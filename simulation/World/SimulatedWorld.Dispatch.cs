@@ -201,7 +201,7 @@ internal sealed partial class SimulatedWorld
                 else _clients[request.Client].OnResponse(happened.Number, request, response!);
                 break;
             case EventKind.OperatorAsks:
-                Operator.OnPollDue((int)happened.Number, happened.From);
+                Operator.Replacements.OnPollDue((int)happened.Number, happened.From);
                 break;
             case EventKind.WireOpens:
                 Wires.Open(happened.Number);

@@ -13,31 +13,19 @@ internal sealed partial class SimulatedWorld
     public bool HasAcceptedLoss { get; private set; }
 
     /// <summary>
-    /// Makes the operator tell the recovering nodes to continue with the data that remains, if a majority of the voters is missing acknowledged data. The
-    /// membership in any log counts for this, whether or not it is committed.
+    /// Whether a majority of the voters is missing acknowledged data, by the membership in any log, or a witness is ahead of a server. The server that has the
+    /// witness's entries may be recovering.
     /// </summary>
+    public bool HasMajorityLostData => _nodes.Any(node => node.ReportsWitnessAhead) || !Checker.PossibleMemberships.All(members => Majorities.Agree(
+        members, member => _nodes[member.Id.Value - 1] is { IsIncomplete: false, IsGivenUp: false, Aftermath: not Aftermath.Down } node
+            && node.Identity == member.Identity && node.Node?.Raft.Recovery != RecoveryReason.Superseded));
+
+    /// <summary>Tells the recovering nodes to continue with the data that remains.</summary>
     public void AcceptLosses()
     {
-        bool Counts(Member member) => _nodes[member.Id.Value - 1] is { IsIncomplete: false, IsGivenUp: false, Aftermath: not Aftermath.Down } node
-            && node.Identity == member.Identity && node.Node?.Raft.Recovery != RecoveryReason.Superseded;
-
-        // Also do so if a server reports that a witness is ahead of it, because the server that has the entries may be recovering.
-        bool isWitnessAhead = _nodes.Any(node => node.ReportsWitnessAhead);
-        if (!isWitnessAhead && Checker.PossibleMemberships.All(members => Majorities.Agree(members, Counts))) return;
         foreach (SimulatedNode node in _nodes)
         {
             if (node.Node is { Raft.IsRecovering: true } && !node.HasLeftLoop) AcceptLoss(node);
-        }
-    }
-
-    /// <summary>Empties the data directories of nodes that hold abandoned entries, as docs/operating/recovery.md tells an operator to do.</summary>
-    public void EmptyAbandoned()
-    {
-        foreach (SimulatedNode node in _nodes)
-        {
-            if (node.Node is not { Raft.IsAbandoned: true }) continue;
-            if (!HasAcceptedLoss) throw new ViolationException($"REC {node.Id} is abandoned, but no operator has accepted a loss");
-            Empty(node);
         }
     }
 

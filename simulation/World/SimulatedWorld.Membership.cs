@@ -127,7 +127,7 @@ internal sealed partial class SimulatedWorld
         Contents.Add(Quantity.Wipes);
         node.Wipe();
         node.EmptySince = Queue.Now;
-        Operator.OnDirectoryChanged(node);
+        Operator.Replacements.OnDirectoryChanged(node);
         Checker.OnWiped(node.Position);
         Queue.After(IsSettled ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
     }

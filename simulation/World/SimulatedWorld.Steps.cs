@@ -43,9 +43,10 @@ internal sealed partial class SimulatedWorld
     /// <summary>Whether any clock has jumped or changed its rate.</summary>
     public bool HasClockFault { get; private set; }
 
-    /// <summary>Records a step and applies it to the world now. Call it only between events.</summary>
+    /// <summary>Records a step and applies it now, unless it is a random fault that the fault model forbids. Call it only between events.</summary>
     public void Perform(Step step)
     {
+        if (!IsScripted && !Model.Permits(step)) return;
         Recording?.Steps.Add(new TimedStep(Queue.Now, step));
         PerformUnrecorded(step);
     }
@@ -133,7 +134,7 @@ internal sealed partial class SimulatedWorld
                 Replace(node, CreateForeignDirectory(estrange), estrange.Down);
                 return true;
             case ReplaceStep replace:
-                Operator.Replace(node.Position, replace.Timeout);
+                Operator.Replacements.Replace(node.Position, replace.Timeout);
                 return true;
             case RestartStep:
                 Queue.After(TimeSpan.Zero, new SimulationEvent(EventKind.Restart, node.Position));
@@ -218,6 +219,7 @@ internal sealed partial class SimulatedWorld
                 return true;
             case WrongEffectStep:
                 Divergence.OnDiverging();
+                Model.OnDiverging(node);
                 node.Diverge();
                 return true;
             case ForgeStep forge:
@@ -279,7 +281,7 @@ internal sealed partial class SimulatedWorld
         Contents.OnSettled(this);
         Network.Settle();
         Holders.Stop();
-        Operator.GiveUp();
+        Operator.Replacements.GiveUp();
         UpdateOutdated();
         Watcher?.OnSettled(Queue.Now);
         int mayBreak = Checker.CommittedMembership is null ? 0 : (_nodes.Length - 1) / 2;
@@ -298,7 +300,8 @@ internal sealed partial class SimulatedWorld
         foreach (SimulatedNode node in _nodes)
         {
             if (node.Aftermath == Aftermath.Down || node.Finding != DiskFinding.Intact || node.IsIncomplete) continue;
-            if (_plannedAftermaths[node.Position] == Aftermath.Whole || mayBreak-- <= 0) continue;
+            if (_plannedAftermaths[node.Position] == Aftermath.Whole || mayBreak <= 0 || !Model.PermitsPermanentFault(node)) continue;
+            mayBreak--;
             node.Aftermath = _plannedAftermaths[node.Position];
         }
 

@@ -13,6 +13,7 @@ using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.LastingFaults;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Nemesis;
+using DEngine.Simulation.Operators;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.Scenarios;
@@ -66,7 +67,6 @@ internal sealed partial class SimulatedWorld
         Histories = new BranchHistories(History, Branches);
         Commands = new CommandOutcomeChecker(Branches);
         Machine = StateMachineChecker.Of(plan, Branches);
-        MachineOperators = Machine is { MayHalt: true } ? [.. Machine.All.Select(machineChecker => new MachineOperator(this, plan, machineChecker))] : [];
         (Backups, Restores) = (new BackupCollection(this, plan), new RestoreChecker(this, plan));
         Archive = plan.Archive.IsOn ? new SimulatedArchive(this, plan) : null;
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
@@ -94,7 +94,8 @@ internal sealed partial class SimulatedWorld
         Promises = new PromiseChecker(Checker, Directories, CorruptedSnapshots, Limits);
         Memberships = new MembershipChecker(Checker, plan.NodeCount, plan.Node.Raft.LearnerLagMax);
         Replacements = new ReplacementChecker(Checker);
-        Operator = new SimulatedOperator(this, plan.Node.Raft.HeartbeatInterval / 2);
+        Operator = new ScriptedOperator(this, plan);
+        Model = new FaultModel(this, plan);
         KeyLeases = new KeyLeaseChecker(this);
         Holders = new LockHolders(this, plan);
         Reads = new ReadConsistencyChecker(plan.NodeCount);
@@ -139,7 +140,12 @@ internal sealed partial class SimulatedWorld
 
     public ReplacementChecker Replacements { get; }
 
-    public SimulatedOperator Operator { get; }
+    public ScriptedOperator Operator { get; }
+
+    public FaultModel Model { get; }
+
+    /// <summary>Whether the faults come from a script and not from the seed.</summary>
+    public bool IsScripted => _nemesis is ScriptedNemesis;
 
     public ReadConsistencyChecker Reads { get; }
 
@@ -154,9 +160,6 @@ internal sealed partial class SimulatedWorld
     public RecoveryChecker Recoveries { get; }
 
     public StateMachineChecker? Machine { get; }
-
-    /// <summary>One operator for each state machine, in a run whose replicas can halt.</summary>
-    public IReadOnlyList<MachineOperator> MachineOperators { get; }
 
     /// <summary>The archive, or null if the run has none.</summary>
     public SimulatedArchive? Archive { get; }
@@ -268,6 +271,13 @@ internal sealed partial class SimulatedWorld
         return false;
     }
 
+    public void RunFor(TimeSpan time)
+    {
+        TimeSpan end = Queue.Now + time;
+        RunUntil(end);
+        AdvanceTo(end);
+    }
+
     /// <summary>Advances the time to an instant before which no event is scheduled.</summary>
     public void AdvanceTo(TimeSpan instant) => Queue.AdvanceTo(instant);
 
@@ -301,31 +311,29 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>
-    /// Checks that every node without a lasting fault has responded to the requests that it received since its last restart, and has stopped if it was asked
-    /// to. Also checks that no member is still out of space for its log. Call it when the cluster has settled.
+    /// Finds a node without a lasting fault that has not responded to a request since its last restart, or has not stopped although it was asked to, or a
+    /// member that is still out of space for its log.
     /// </summary>
-    public void CheckResponses()
+    public string? FindUnanswered()
     {
         foreach (SimulatedNode node in _nodes)
         {
-            if (node.IsStopping && node.Aftermath == Aftermath.Whole)
-                throw new ViolationException($"STOP {node.Id} was asked to stop, but does not finish stopping");
+            if (node.IsStopping && node.Aftermath == Aftermath.Whole) return $"STOP {node.Id} was asked to stop, but does not finish stopping";
 
             // Only members are checked. A node whose data directory is not recognized learns of no commits, so it has nothing to snapshot, and waits to be
             // replaced.
             if (node.Node is { IsStorageFull: true } && TakesPart(node))
-                throw new ViolationException($"ROOM {node.Id} has no space for its log, and has not freed any: {node.Disk.UsedBytes} bytes are used");
+                return $"ROOM {node.Id} has no space for its log, and has not freed any: {node.Disk.UsedBytes} bytes are used";
         }
 
         foreach ((long number, (int position, int incarnation, _)) in _pending.OrderBy(asked => asked.Key))
         {
             SimulatedNode node = _nodes[position];
             if (node.Aftermath == Aftermath.Whole && node.IncarnationNumber == incarnation)
-            {
-                throw new ViolationException(
-                    $"ANS {node.Id} has never responded to request {number} of client {_requests[number].Client}: {_requests[number].Kind}");
-            }
+                return $"ANS {node.Id} has never responded to request {number} of client {_requests[number].Client}: {_requests[number].Kind}";
         }
+
+        return null;
     }
 
     /// <summary>Registers a request, and returns its number.</summary>
@@ -363,7 +371,7 @@ internal sealed partial class SimulatedWorld
             Queue.After(delay, new SimulationEvent(EventKind.ResponseArrives, Number: number));
     }
 
-    public MachineOperator? OperatorOf(string machine) => MachineOperators.FirstOrDefault(each => each.MachineName == machine);
+    public MachineOperator? OperatorOf(string machine) => Operator.Machines.FirstOrDefault(each => each.MachineName == machine);
 
     /// <summary>Records that a response was lost in transit.</summary>
     public void LoseResponse(long number) => _pending.Remove(number);

@@ -14,7 +14,6 @@ using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Generators;
-using DEngine.Simulation.Runs;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 using DEngine.Storage.Archive;
@@ -34,24 +33,20 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
 
     private DeterministicRandom _random = new RandomStreams(plan.Seed).Of(Concern.Archive, 4);
 
-    /// <summary>Runs a fault-free cluster until the archive has all of its entries and the nodes report this.</summary>
-    /// <returns>A description of what did not happen in time, or an empty string if the archive caught up.</returns>
-    public string FindLag(TimeSpan quiet)
-    {
-        // A backup that fails late is followed by a pause of several times its duration.
-        TimeSpan waitLimit = quiet + (archive.JobTimeMax * 6) + (plan.Node.Archive.RunInterval * 4) + plan.Node.Archive.IdleRunInterval;
-        for (TimeSpan at = world.Queue.Now, end = at + waitLimit; DescribeLag() is { } lag; world.RunUntil(at += plan.Node.Raft.HeartbeatInterval))
-        {
-            if (at > end) return $"LIVE {lag} after {waitLimit.TotalSeconds:F3} s of quiet: {Phases.Describe(world)}";
-        }
+    public static ArchiveRestoreChecker? Of(SimulatedWorld world, RunPlan plan) => world.Archive is { } archive ? new(world, plan, archive) : null;
 
+    /// <summary>Finds an entry that the archive lacks, or a node that does not report that it has all of them.</summary>
+    public string? FindLag() => DescribeLag() is { } lag ? $"LIVE {lag}" : null;
+
+    /// <summary>Checks the latest restore point of an archive that has caught up.</summary>
+    public void CheckLatest()
+    {
         // A node with an incorrect state may have been the leader, and there is no guarantee for what it wrote.
-        if (!IsArchivingEnabled || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return "";
+        if (!IsArchivingEnabled || world.Divergence.WrongCount > 0 || archive.Checker.LastRestorableIndex() < world.States.LastIndex) return;
         archive.Checker.CheckHoles();
         CheckWithContext("the last point", CheckLastPointAsOperator);
         archive.Files.RemoveCorruptedFiles();
         CheckWithContext("the last point", CheckLastCommands);
-        return "";
     }
 
     public void CheckAll()

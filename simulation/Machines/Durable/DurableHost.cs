@@ -33,7 +33,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     {
         _machines.Clear();
         DeterministicRandom random = _streams.Of(Concern.MachineFiles, node.Position, node.IncarnationNumber);
-        if (random.Chance(FaultChance()) && Disk.Directories.Length > 0)
+        if (random.Chance(FaultChance()) && Disk.Directories.Length > 0 && world.Model.PermitsFileFault(node))
         {
             MachineDisk other = world.Nodes[(node.Position + 1) % world.Nodes.Length].Durability!.Disk;
             Disk.InjectFault((FileFault)random.Next(Enum.GetValues<FileFault>().Length), other, ref random);
@@ -83,13 +83,6 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         if (isHarmed || hasFailed || hadFailedSync || IsCheckpointOutdated(replica) || IsMismatchExpected(replica)) return;
         throw new ViolationException($"OWN {node.Id} rejects files to which nothing has happened: {replica.Fault!.Cause} (U15)");
     }
-
-    /// <summary>
-    /// Returns true if a halted replica's last good state is in files that cannot be used, even if an operator tells the cluster to adopt that state. Either
-    /// a fault was injected into them, or corruption has made the node fall back to an older checkpoint, whose directory or receipt has since been deleted.
-    /// </summary>
-    public bool HasLostFiles(Replica replica) => IsFileFault(replica.Fault) && replica.LastGoodState?.Header.Files is { } files
-        && (Disk.Faulted.Contains(MachineDisk.NameOf(replica.Name, files.Directory)) || IsCheckpointOutdated(replica));
 
     /// <summary>Whether there is a directory that is not in use, and that no checkpoint has referenced.</summary>
     public bool HasLeftovers(Replica replica) => replica.Code?.Durable is { } durable

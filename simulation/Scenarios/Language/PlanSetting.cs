@@ -196,6 +196,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Time("first-start", p => p.FirstStartMax, (p, t) => p with { FirstStartMax = t }),
         new("hardship", p => LastingFaultText.Write(p.LastingFault), (p, w) => WithLastingFault(p, LastingFaultText.Read(w))),
         Count("hardship-faults", p => p.BackgroundFaultCount, (p, n) => p with { BackgroundFaultCount = n }, 0, 100),
+        new("beyond-model", p => p.ExceedsFaultModel ? "yes" : "no", (p, w) => p with { ExceedsFaultModel = YesNo(w) }),
+        new("exercises", p => p.IsExercised ? "yes" : "no", (p, w) => p with { IsExercised = YesNo(w) }),
         Time("longest-fault", p => p.Faults.DurationMax, (p, t) => p with { Faults = p.Faults with { DurationMax = t } }),
     ];
 

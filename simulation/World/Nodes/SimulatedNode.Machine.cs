@@ -16,6 +16,7 @@ using DEngine.Simulation.Machines;
 using DEngine.Simulation.Machines.Durable;
 using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Operators;
 using DEngine.Simulation.Plans;
 
 namespace DEngine.Simulation.World.Nodes;
@@ -61,8 +62,6 @@ internal sealed partial class SimulatedNode
     /// <summary>The replicas that are compared with a reference: <see cref="OwnReplica"/>, and that of a second custom state machine.</summary>
     public IEnumerable<Replica> CheckedReplicas =>
         (Home.Machine?.All ?? []).Select(machineChecker => Node?.Machines?.Set.Find(machineChecker.Name)).OfType<Replica>();
-
-    public bool HasLostMachineFiles => Durability is not null && CheckedReplicas.Any(Durability.HasLostFiles);
 
     /// <summary>
     /// Whether the application's new release may run. Releases are safe only from feature level 0.2, so an application's release does not begin before that.
@@ -170,7 +169,7 @@ internal sealed partial class SimulatedNode
         _tenure?.Update(mayRunHost, isIdle: _host.Caller?.IsIdle ?? true);
         if (mayRunHost) RunHost();
         if (!IsLeader || Home != _world) return;
-        foreach (MachineOperator each in _world.MachineOperators)
+        foreach (MachineOperator each in _world.Operator.Machines)
         {
             if (each.Decide(this) is { } order) SubmitControl(order);
         }

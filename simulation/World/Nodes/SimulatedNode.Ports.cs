@@ -51,6 +51,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     private SimulatedFrame? _currentFrame;
     private TimeSpan? _reportedWitnessAheadAt;
     private bool _isMajorityLost;
+    private bool _reportsMissingMembers;
 
     /// <summary>The health of the running node, as a host would see it.</summary>
     public NodeHealth Health => new()
@@ -64,6 +65,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         LacksSpaceForState = Running.DiskPressure == Core.DiskSpace.DiskPressure.NoSpaceForState,
         IsCatchingUp = Running.Lag.Stage != LagStage.None,
     };
+
+    /// <summary>Whether the node tells an operator that no leader can be elected until missing data returns or its loss is accepted.</summary>
+    public bool AdvisesAcceptingLoss => Node is not null && (Health.Advice == Advice.RestoreMajority || _reportsMissingMembers || ReportsWitnessAhead);
 
     public bool ReportsWitnessAhead => _world.Queue.Now - _reportedWitnessAheadAt < _plan.Node.Raft.ElectionTimeoutMax * 20;
 
@@ -497,8 +501,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 _world.OnRoleChange(this, change);
                 break;
             case RecoveryEvent recovery:
-                if (recovery.Stage != RecoveryStage.MembersMissing)
-                    _isMajorityLost = recovery.Stage is RecoveryStage.MajorityLost or RecoveryStage.HeldByLearner;
+                if (recovery.Stage == RecoveryStage.MembersMissing) _reportsMissingMembers = recovery.Missing is [_, ..];
+                else _isMajorityLost = recovery.Stage is RecoveryStage.MajorityLost or RecoveryStage.HeldByLearner;
                 if (recovery.Stage is RecoveryStage.LossAccepted or RecoveryStage.LossOrdered) _world.Contents.Add(Quantity.AcceptedLosses);
                 if (recovery.Stage == RecoveryStage.Abandoned) _world.Contents.Add(Quantity.Abandonments);
                 Home.Recoveries.OnRecovery(Position, Id, _truth.IsStaleCopy ? null : Running.Raft.Identity, Running.Raft.Log, recovery);

@@ -204,7 +204,7 @@ internal sealed partial class SimulatedNode
         _deferred.Clear();
         _handshakes.Clear();
         _pumpScheduled = false;
-        _isDropDue = _isMajorityLost = false;
+        _isDropDue = _isMajorityLost = _reportsMissingMembers = false;
         _sendsFrom = null;
         _dropTicket = 0;
         _wakeAt = TimeSpan.MaxValue;

@@ -25,7 +25,8 @@ public sealed class ArchiveCheckerTests
     [Fact]
     public void An_intact_archive_passes_with_every_point_restored()
     {
-        Assert.Equal("", ArchiveRestores.FindLag(Ms(100)));
+        Assert.Null(_stage.Pending((_, _) => ArchiveRestores.FindLag()));
+        ArchiveRestores.CheckLatest();
         ArchiveRestores.CheckAll();
         Assert.InRange(_stage.World.Contents[Quantity.RestoredPoints], 3, _stage.World.States.LastIndex);
     }
@@ -71,7 +72,7 @@ public sealed class ArchiveCheckerTests
         _stage.Node(leader).Archive!.Writer.Progress.Tip = null;
         _stage[leader].Propose(1);
         _stage.World.RunUntil(_stage.World.Queue.Now + Ms(100));
-        AssertViolation("LIVE", "the archive ends at revision", ArchiveRestores.FindLag(Ms(100)));
+        AssertViolation("LIVE", "the archive ends at revision", _stage.Pending((_, _) => ArchiveRestores.FindLag()));
     }
 
     [Fact]

@@ -29,13 +29,9 @@ public sealed class EmptyMemberTests
     [Fact]
     public void An_empty_member_that_does_not_regain_its_vote_is_detected()
     {
-        Assert.Empty(Find(Wiped));
+        Assert.Null(Find(Wiped));
         AssertViolation("LIVE", "not replaced automatically", Find($"{Wiped}; drop n1>n3 AppendRequest"));
 
-        static string Find(string lines)
-        {
-            var stage = new Stage(lines, "forming yes, replace-empty 1s", Led);
-            return EmptyMemberOutcomeChecker.FindUnreplaced(stage.World, stage.Plan, TimeSpan.FromSeconds(5));
-        }
+        static string? Find(string lines) => new Stage(lines, "forming yes, replace-empty 1s", Led).Pending(EmptyMemberOutcomeChecker.FindUnreplaced);
     }
 }

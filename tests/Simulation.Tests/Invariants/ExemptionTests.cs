@@ -33,41 +33,6 @@ public sealed class ExemptionTests
     }
 
     [Theory]
-    [InlineData("", "disk n2 loses hard-state for 5ms", "")]
-    [InlineData("", "disk n2 loses hard-state for 5ms; disk n3 loses hard-state for 5ms", nameof(Exemption.NoQuorumOfDisks))]
-    [InlineData("", "crash n2; crash n3", "")]
-    [InlineData("", "wipe n2 for 5ms", "")]
-    [InlineData("", "wipe n2 for 5ms; wipe n3 for 5ms", nameof(Exemption.VotersWiped))]
-    [InlineData("witnesses 1", "crash n1", "")]
-    [InlineData("witnesses 1", "crash n2; propose n1; wait 100ms; crash n1; restart n2; wait 5s", nameof(Exemption.OnlyWitnessLeft))]
-    [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 50ms", "")]
-    [InlineData("nodes 1, pages 128", "wait 50ms; upgrade n1; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 500ms; disk n1 damages value 0 over 9; "
-        + "c0 get y", nameof(Exemption.NoSoundState))]
-    public void A_cluster_may_make_no_progress_only_when_too_few_nodes_have_the_required_data(string settings, string faults, string exemption)
-    {
-        var stage = new Stage($"{Write}; {faults}; wait 100ms", settings);
-        foreach (var node in stage.World.Nodes) node.InspectDisk();
-        ExemptionTracker exemptions = stage.World.Exemptions;
-        exemptions.Liveness.Take("LIVE no progress");
-        Assert.Equal(exemption, string.Join(' ', exemptions.Taken));
-    }
-
-    [Theory]
-    [InlineData(0, "", false)]
-    [InlineData(100, "disk n1 damages value 0 over 9; c0 get y", false)]
-    [InlineData(0, "disk n1 damages value 0 over 9; c0 get y", true)]
-    public void Nodes_that_lost_entries_may_keep_waiting_only_if_they_need_a_snapshot_that_the_longest_log_cannot_provide(
-        int retainedEntries, string corruption, bool isExempt)
-    {
-        var stage = new Stage(
-            $"upgrade n1; wait 1100ms; c0 put y 1 length 99; until c0 ok; snapshot n1; wait 100ms; crash n2 {Loses}; crash n3 {Loses}; {corruption}; wait 10s",
-            $"pages 128, mem-first yes, retained-entries {retainedEntries}");
-        ExemptionTracker exemptions = stage.World.Exemptions;
-        exemptions.Liveness.Take("LIVE no progress");
-        Assert.Equal(isExempt, exemptions.Taken.Contains(Exemption.NoSoundState));
-    }
-
-    [Theory]
     [InlineData("corrupt n2", false)]
     [InlineData("corrupt n2; corrupt n3", true)]
     public void A_correct_node_may_stop_or_stay_undecided_only_when_a_majority_has_diverged(string faults, bool isExempt)

@@ -150,9 +150,9 @@ public sealed class SaveCheckerTests
     public void Deleted_data_that_still_occupies_pages_is_detected()
     {
         // With larger pages, a node keeps more dead bytes than the checker, which assumes small pages, allows.
-        static string Find(Stage stage) =>
-            DiskSpaceChecker.FindWaste(stage.World, stage.Plan with { Pages = stage.Plan.Pages with { PageBytes = 128 } }, Ms(100));
-        Assert.Empty(Find(new Stage(Emptied, "pages 128")));
+        static string? Find(Stage stage) =>
+            stage.Pending((world, plan) => DiskSpaceChecker.FindWaste(world, plan with { Pages = plan.Pages with { PageBytes = 128 } }));
+        Assert.Null(Find(new Stage(Emptied, "pages 128")));
         AssertViolation("SPACE", "writes no checkpoint", Find(new Stage(Emptied, "pages 4096")));
         AssertViolation("SPACE", "bytes of pages for", Find(new Stage($"{Emptied}; snapshot n1; wait 100ms", "pages 4096")));
     }
@@ -161,9 +161,9 @@ public sealed class SaveCheckerTests
     public void A_backlog_that_no_peer_needs_is_detected()
     {
         var stage = new Stage(Saved, "pages 128");
-        Assert.Empty(DiskSpaceChecker.FindWaste(stage.World, stage.Plan, Ms(100)));
+        Assert.Null(stage.Pending(DiskSpaceChecker.FindWaste));
         stage[1].Disk.Create(PageName.Scratch("backlog", 7)).Dispose();
-        AssertViolation("SPACE", "no peer lacks anything", DiskSpaceChecker.FindWaste(stage.World, stage.Plan, Ms(100)));
+        AssertViolation("SPACE", "no peer lacks anything", stage.Pending(DiskSpaceChecker.FindWaste));
     }
 
     /// <summary>Loses the pending directory operations, without notifying the node's checkers.</summary>

@@ -8,6 +8,7 @@ using DEngine.Protocol.Wire.Frames;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Behavior;
 using DEngine.Simulation.Plans;
+using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;
 using DEngine.Simulation.Scenarios.Language;
 using DEngine.Simulation.World;
@@ -58,6 +59,19 @@ internal sealed class Stage
         Assert.StartsWith(tag, found, StringComparison.Ordinal);
         Assert.Contains(reason, found, StringComparison.Ordinal);
     }
+
+    /// <summary>Runs a check against a short deadline. Returns what the cluster has failed to do, or null.</summary>
+    public static string? Missed(SimulatedWorld world, RunPlan plan, Action<RecoveryDeadline> check)
+    {
+        Exception? thrown = Record.Exception(() => check(new RecoveryDeadline(world, plan, Ms(5000))));
+        return thrown is null ? null : Assert.IsType<StuckException>(thrown).Message;
+    }
+
+    /// <inheritdoc cref="Missed(SimulatedWorld, RunPlan, Action{RecoveryDeadline})"/>
+    public string? Missed(Action<SimulatedWorld, RunPlan, RecoveryDeadline> check) => Missed(World, Plan, deadline => check(World, Plan, deadline));
+
+    /// <summary>Returns what is still pending after a short deadline, or null.</summary>
+    public string? Pending(Func<SimulatedWorld, RunPlan, string?> find) => Missed(World, Plan, deadline => deadline.Await(() => find(World, Plan)));
 
     public static TimeSpan Ms(double count) => TimeSpan.FromMilliseconds(count);
 

@@ -101,10 +101,10 @@ public sealed class StoreCheckerTests
     [Fact]
     public void History_must_shrink_back_within_its_bounds()
     {
-        Assert.Empty(StoreMaintenanceChecker.FindUnexpired(_stage.World, _stage.Plan, Ms(100)));
+        Assert.Null(_stage.Pending(StoreMaintenanceChecker.FindOldHistory));
 
         // The nodes were started with wider bounds than these.
         NodeOptions narrow = _stage.Plan.Node with { Store = new StoreBounds { HistoryRevisionsMax = 1 } };
-        AssertViolation("LIVE", "history keeps 2 revisions", StoreMaintenanceChecker.FindUnexpired(_stage.World, _stage.Plan with { Node = narrow }, Ms(100)));
+        AssertViolation("LIVE", "history keeps 2 revisions", StoreMaintenanceChecker.FindOldHistory(_stage.World, _stage.Plan with { Node = narrow }));
     }
 }

@@ -6,7 +6,6 @@ using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
-using DEngine.Simulation.Exemptions;
 using DEngine.Simulation.Machines.Durable;
 using DEngine.Simulation.Tests.Invariants;
 
@@ -15,7 +14,6 @@ namespace DEngine.Simulation.Tests.Machines;
 public sealed class DurableMachineTests
 {
     private const string Settings = "own-machine releases; durable-machine 1; pages 128; retained-entries 0";
-    private const string NoProgress = "LIVE no progress", NotAtRest = "LIVE not at rest";
     private const string Command = "c0 add count0 proposing a; until c0 ok";
     private const string Checkpointed = $"wait 550ms; {Command}; wait 2s; snapshot n1; wait 200ms";
 
@@ -123,54 +121,6 @@ public sealed class DurableMachineTests
         disk.Failed.Add(DirectoryOf(stage).Path);
         DirectoryOf(stage).Corruption = new StorageDamagedException("No fault has caused this.");
         Stage.AssertViolation("OWN", "rejects files to which nothing has happened", () => stage.World.RunUntil(stage.World.Queue.Now + Stage.Ms(1000)));
-    }
-
-    [Theory]
-    [InlineData(false, NotAtRest, "")]
-    [InlineData(true, NotAtRest, nameof(Exemption.DurableStateLost))]
-    [InlineData(true, NoProgress, "")]
-    [InlineData(true, "LIVE a lease that no client renews does not end", "")]
-    public void Lost_files_exempt_only_the_outage_of_their_state_machine(bool isLost, string failure, string exemption)
-    {
-        var stage = new Stage($"{Checkpointed}; crash n1", $"nodes 1; {Settings}");
-        MachineDisk disk = stage[1].Durability!.Disk;
-        DeterministicRandom random = default;
-        if (isLost) disk.InjectFault(FileFault.Lost, disk, ref random);
-        stage.Then("restart n1; wait 2s");
-        Assert.Equal(exemption, ExemptionFor(stage, failure));
-    }
-
-    [Fact]
-    public void Intact_files_in_which_a_write_has_failed_are_not_lost()
-    {
-        var stage = new Stage(Checkpointed, $"nodes 1; {Settings}");
-        stage[1].Durability!.Disk.Failed.Add(DirectoryOf(stage).Path);
-        DirectoryOf(stage).Corruption = new StorageDamagedException(DurableMachine.Injected);
-        stage.Then("wait 1s");
-        Assert.NotNull(stage[1].OwnReplica!.Fault);
-        Assert.Equal("", ExemptionFor(stage, NotAtRest));
-    }
-
-    /// <summary>
-    /// Node n2 is gone, and n3 needs a snapshot. The last command in the state machine's files on n1 has a wrong timestamp, which simulates a bug
-    /// that keeps n1 from committing. The simulator may tolerate the lack of progress only if the files are also ahead of the log.
-    /// </summary>
-    [Theory]
-    [InlineData(0, "")]
-    [InlineData(10, nameof(Exemption.DurableStateLost))]
-    public void A_replica_may_wait_for_its_files_only_if_they_are_ahead_of_the_log(int entriesAhead, string exemption)
-    {
-        var stage = new Stage($"wait 550ms; crash n3; wait 2s; {Checkpointed}; crash n2; propose n1; wait 20ms", Settings);
-        ApplyContext last = LastEntryOf(stage, laterMs: 1, branch: 0);
-        RestartWithCommandInFiles(stage, last with { Index = last.Index + entriesAhead });
-        stage.Then("restart n3");
-        Assert.Equal(exemption, ExemptionFor(stage, NoProgress));
-    }
-
-    private static string ExemptionFor(Stage stage, string failure)
-    {
-        stage.World.Exemptions.Liveness.Take(failure);
-        return string.Join(' ', stage.World.Exemptions.Taken);
     }
 
     private static StateDirectory DirectoryOf(Stage stage) => stage[1].OwnReplica!.Code!.Durable!.Directories.Current!;

@@ -54,8 +54,9 @@ public sealed class OutageTests
         var world = new SimulatedWorld(plan, new RunScript());
         world.Begin();
         world.RunUntil(ExternalSystemOutage.Generate(plan, chance: 1).From + Ms(500));
-        AssertViolation("LIVE", "do not drain their backlog", BacklogDrainChecker.FindBacklog(world, Ms(100)));
+        AssertViolation("LIVE", "do not drain their backlog",
+            Assert.Throws<StuckException>(() => BacklogDrainChecker.Drain(world, new RecoveryDeadline(world, plan, Ms(100)))).Message);
         world.Settle();
-        Assert.Equal("", BacklogDrainChecker.FindBacklog(world, Ms(100)));
+        Assert.Null(Missed(world, plan, deadline => BacklogDrainChecker.Drain(world, deadline)));
     }
 }

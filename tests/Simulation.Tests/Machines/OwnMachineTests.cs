@@ -4,6 +4,7 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Operators;
 using DEngine.Simulation.Tests.Invariants;
 using static DEngine.Simulation.Tests.Invariants.Stage;
 

@@ -200,16 +200,18 @@ public sealed class ServiceCheckerTests
     [InlineData("""Note:{"Token":1}""", "a handler does not get its events")]
     public void A_cluster_without_faults_must_fire_its_timers_end_its_calls_and_serve_its_handlers(string call, string reason)
     {
-        var world = new SimulatedWorld(PlainPlan.Create() with { Machine = Plain, FormedLevel = FeatureLevel.First }, new RunScript());
+        RunPlan plan = PlainPlan.Create() with { Machine = Plain, FormedLevel = FeatureLevel.First };
+        var world = new SimulatedWorld(plan, new RunScript());
         world.Begin();
         world.RunUntil(Ms(1_000));
         StateMachineChecker checker = world.Machine!;
-        Assert.Equal("", ServiceLivenessChecker.FindUndone(world, Ms(100)));
+        string? FindUndone() => Missed(world, plan, deadline => ServiceLivenessChecker.FinishWork(world, deadline));
+        Assert.Null(FindUndone());
         ServiceCommand[] entries = [new ServiceCommand.Configure(1_000, [Clerk]), CallText.Read(MachineDefinition.Unescape(call))];
         foreach ((int i, ServiceCommand entry) in entries.Index())
             checker.OnApplying(
                 new MachineStep(StepKind.Service, Context with { Index = 1 + i, Level = FeatureLevel.Fifth }, entry.Encode([]).Span[1..].ToArray()));
-        AssertViolation("LIVE", reason, ServiceLivenessChecker.FindUndone(world, Ms(100)));
+        AssertViolation("LIVE", reason, FindUndone());
     }
 
     [Fact]

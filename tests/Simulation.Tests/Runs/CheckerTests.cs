@@ -1,4 +1,5 @@
 using DEngine.Simulation.Checking.Histories;
+using DEngine.Simulation.Operators;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Tests.Invariants;
@@ -45,18 +46,18 @@ public sealed class CheckerTests
     [Fact]
     public void A_state_that_is_not_compared_is_detected()
     {
-        Assert.Empty(DigestComparisonChecker.FindUncompared(new Stage().World, WaitLimit));
-        AssertViolation("DIG", "n3 has applied 2",
-            DigestComparisonChecker.FindUncompared(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms").World, WaitLimit));
+        static string? Find(Stage stage) => stage.Missed((world, _, deadline) => DigestComparisonChecker.Compare(world, deadline));
+        Assert.Null(Find(new Stage()));
+        AssertViolation("DIG", "n3 has applied", Find(new Stage("drop n1>n3 DigestNotice; propose n1; wait 9ms")));
     }
 
     [Fact]
     public void An_overdue_snapshot_and_leftover_entries_that_a_snapshot_covers_are_detected()
     {
         var stage = new Stage("propose n1 x4; wait 9ms; snapshot n1; wait 50ms");
-        string Find(int entriesMax, int retained) => LeftoverChecker.FindLeftovers(
+        string? Find(int entriesMax, int retained) => LeftoverChecker.FindLeftovers(
             stage.World, stage.Plan with { Node = stage.Plan.Node with { Snapshots = new() { EntriesMax = entriesMax, RetainedEntries = retained } } });
-        Assert.Empty(Find(entriesMax: 6, retained: 5));
+        Assert.Null(Find(entriesMax: 6, retained: 5));
         AssertViolation("LEFT", "n2 has applied 5 entries", Find(entriesMax: 5, retained: 5));
         AssertViolation("LEFT", "n1 keeps 5 entries", Find(entriesMax: 6, retained: 4));
     }
@@ -69,21 +70,21 @@ public sealed class CheckerTests
         // Each save writes one small page. The last one merges them all, including its own, which no checkpoint ever names.
         IEnumerable<string> saves = Enumerable.Range(1, 18).Select(key => $"wait 100ms; c0 put k{key} {key} length 100; until c0 ok; snapshot n1");
         var stage = new Stage($"wait 50ms; {string.Join("; ", saves)}", "pages 4096");
-        Assert.True(stage.World.RunUntil(stage.World.Queue.Now + WaitLimit, () => LeftoverChecker.FindLeftovers(stage.World, stage.Plan).Length > 0));
+        Assert.True(stage.World.RunUntil(stage.World.Queue.Now + WaitLimit, () => LeftoverChecker.FindLeftovers(stage.World, stage.Plan) is not null));
         AssertViolation("LEFT", "n1 keeps page", LeftoverChecker.FindLeftovers(stage.World, stage.Plan));
         if (hasStrayPage) stage[1].Disk.Create(PageName.Of(99)).Dispose();
 
-        string found = LeftoverChecker.FindLeftoversAfterSaves(stage.World, stage.Plan, WaitLimit);
+        string? found = stage.Pending(LeftoverChecker.FindLeftovers);
 
         if (hasStrayPage) AssertViolation("LEFT", "n1 keeps page 99", found);
-        else Assert.Empty(found);
+        else Assert.Null(found);
     }
 
     [Fact]
     public void A_membership_that_cannot_be_changed_is_detected()
     {
-        static string Find(Stage stage) => MembershipChangeChecker.FindRejectedChange(stage.World, stage.Plan);
-        Assert.Empty(Find(new Stage()));
+        static string? Find(Stage stage) => stage.Missed(MembershipChangeChecker.ChangeRole);
+        Assert.Null(Find(new Stage()));
         AssertViolation("LIVE", "n2 should become a Voter", Find(new Stage("drop n1>n3 AppendRequest")));
     }
 
@@ -91,21 +92,27 @@ public sealed class CheckerTests
     public void A_node_that_cannot_be_replaced_is_detected()
     {
         const string Wiped = "wipe n3 for 1ms; until n3 replaced";
-        Assert.Empty(ReplacementOutcomeChecker.FindUnreplaced(new Stage(Wiped).World, WaitLimit));
-        AssertViolation("LIVE", "n3 should be replaced",
-            ReplacementOutcomeChecker.FindUnreplaced(new Stage($"{Wiped}; drop n1>n3 AppendRequest").World, WaitLimit));
+        static string? Find(string lines) => new Stage(lines).Missed((world, _, deadline) => ReplacementOutcomeChecker.ReplaceLostMembers(world, deadline));
+        Assert.Null(Find(Wiped));
+        AssertViolation("LIVE", "the remedy does not work (replace n3)", Find($"{Wiped}; drop n1>n3 AppendRequest"));
     }
+
+    /// <summary>The <see cref="ScriptedOperator"/> knows of the wiped disk, but waits for the advice.</summary>
+    [Fact]
+    public void A_fault_whose_remedy_no_node_advises_is_detected() => AssertViolation("LIVE", "no node advises the remedy (replace n3)",
+        new Stage("drop n1>n3 n2>n3 IdentityNotice; wipe n3 for 1ms; wait 50ms")
+            .Missed((world, _, deadline) => ReplacementOutcomeChecker.ReplaceLostMembers(world, deadline)));
 
     [Fact]
     public void An_admin_request_that_does_not_end_or_does_not_take_effect_is_detected()
     {
         var sound = new Stage("order n2 transfer to n1", "addresses yes");
-        Assert.Empty(AdminRequestOutcomeChecker.FindUnsettled(sound.World, sound.Plan, WaitLimit));
-        Assert.Empty(AdminRequestOutcomeChecker.FindUndone(sound.World, sound.Plan, WaitLimit));
-        var mute = new Stage("drop n2>n1 OrderRequest; order n2 transfer to n1", "addresses yes");
-        AssertViolation("LIVE", "does not end", AdminRequestOutcomeChecker.FindUnsettled(mute.World, mute.Plan, WaitLimit));
+        Assert.Null(sound.Pending(AdminRequestOutcomeChecker.FindUnsettled));
+        Assert.Null(sound.Missed(AdminRequestOutcomeChecker.MoveAndRemove));
+        var mute = new Stage("drop n2>n1 OrderRequest; order n2 transfer to n1 for 60s", "addresses yes");
+        AssertViolation("LIVE", "does not end", mute.Pending(AdminRequestOutcomeChecker.FindUnsettled));
         var stuck = new Stage("drop n1>n2 n1>n3 AppendRequest", "addresses yes");
-        AssertViolation("LIVE", "n3 does not get its new address", AdminRequestOutcomeChecker.FindUndone(stuck.World, stuck.Plan, WaitLimit));
+        AssertViolation("LIVE", "n3 does not get its new address", stuck.Missed(AdminRequestOutcomeChecker.MoveAndRemove));
     }
 
     [Fact]
@@ -133,8 +140,8 @@ public sealed class CheckerTests
     {
         var sound = new Stage();
         Assert.Equal(RunVerdict.Passed, Phases.Finish(sound.World, sound.Plan).Verdict);
-        var full = new Stage(settings: "disk-bytes 1000000, log-margin 1000000, mix 0/1/0/0/0/0/0");
-        AssertViolation("LIVE", "no progress", Phases.Finish(full.World, full.Plan).Reason);
+        var hung = new Stage("disk n1 hangs for 400s; propose n1; wait 1ms", "nodes 1", election: "wait 1s");
+        AssertViolation("LIVE", "no progress", Phases.Finish(hung.World, hung.Plan).Reason);
 
         sound.World.History.InvokeRead(0, "x", sound.World.Queue.Now);
         sound.World.History.Ok(0, sound.World.Queue.Now, HistoryValue.From("never written"));

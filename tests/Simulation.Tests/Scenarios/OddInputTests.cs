@@ -25,7 +25,7 @@ public sealed class OddInputTests
 
     [Fact]
     public void A_wiped_majority_is_reported_as_such() =>
-        Assert.Contains("voters have lost their data directories", Run(Led + "wipe n2; wipe n3; finish").Run.Describe(), StringComparison.Ordinal);
+        Assert.Contains("too few nodes can start", Run(Led + "wipe n2; wipe n3; finish").Run.Describe(), StringComparison.Ordinal);
 
     [Fact]
     public void A_sweep_that_runs_no_seed_is_a_usage_error()

@@ -16,7 +16,7 @@ public sealed class SlowDiskTests
         for (int seed = 1; seed <= 12; seed++)
         {
             ScenarioResult result = ScenarioRunner.Run($"seed {seed}", $"""
-                seed {seed}, nodes {nodes}, election 1s..2s, heartbeat 100ms, lease 500ms, disk-latency {sync}, resets {resets}
+                seed {seed}, nodes {nodes}, election 1s..2s, heartbeat 100ms, lease 500ms, disk-latency {sync}, resets {resets}, attempt 3s, forward 2s
                 campaign n1
                 until n1 leads within 10s
                 until all commit 1 within 10s

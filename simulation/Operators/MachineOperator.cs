@@ -3,15 +3,16 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 
-namespace DEngine.Simulation.Machines;
+namespace DEngine.Simulation.Operators;
 
 /// <summary>
-/// A simulated operator who follows docs/guides/releases.md. It raises a state machine's version, skips a command that fails on every node, and makes the
+/// The operator's steps from docs/guides/releases.md. It raises a state machine's version, skips a command that fails on every node, and makes the
 /// cluster adopt one node's state as the correct one. It requests an adoption only if the replicas dispute the state or no member could supply one, so
 /// that an adoption does not hide a replica that fails to recover by itself.
 /// </summary>

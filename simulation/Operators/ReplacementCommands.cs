@@ -2,15 +2,16 @@ using DEngine.Core.Members;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Identity;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 
-namespace DEngine.Simulation.World;
+namespace DEngine.Simulation.Operators;
 
 /// <summary>
-/// A simulated operator that requests node replacements as the CLI does. It polls the leader, switches to the next leader if that one loses leadership, and
+/// Requests node replacements for the operator, as the CLI does. It polls the leader, switches to the next leader if that one loses leadership, and
 /// gives up after a while. As in production, <see cref="Replacement"/> decides which steps are taken.
 /// </summary>
-internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
+internal sealed class ReplacementCommands(SimulatedWorld world, TimeSpan pause)
 {
     private readonly Dictionary<int, Request> _requests = [];
     private int _count;
@@ -21,6 +22,11 @@ internal sealed class SimulatedOperator(SimulatedWorld world, TimeSpan pause)
         TimeSpan until = timeout > TimeSpan.MaxValue - world.Queue.Now ? TimeSpan.MaxValue : world.Queue.Now + timeout;
         _requests[position] = new Request(++_count, until) { Directories = { world.Nodes[position].Identity } };
         ScheduleNext(position);
+    }
+
+    public void ReplaceUnlessPending(int position)
+    {
+        if (!_requests.TryGetValue(position, out Request? request) || request.Outcome.Stage != ReplacementStage.Waits) Replace(position, TimeSpan.MaxValue);
     }
 
     /// <summary>Returns the outcome of the last request for a node. The stage is waiting if the request is still in progress or was abandoned.</summary>

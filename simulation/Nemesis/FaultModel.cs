@@ -1,0 +1,108 @@
+using DEngine.Core.Members;
+using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Plans;
+using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World;
+using DEngine.Simulation.World.Disks;
+using DEngine.Simulation.World.Nodes;
+
+namespace DEngine.Simulation.Nemesis;
+
+/// <summary>
+/// The faults from which a cluster must recover (docs/internals/fault-model.md). It judges by what was injected, never by what a node reports.
+/// Unless the plan exceeds the model, a fault is skipped if its worst outcome would.
+/// </summary>
+internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
+{
+    private readonly HashSet<SimulatedNode> _diverging = [];
+
+    private SimulatedNode[] Nodes => world.Nodes.ToArray();
+
+    public void OnDiverging(SimulatedNode node) => _diverging.Add(node);
+
+    public bool Permits(Step step) => plan.ExceedsFaultModel || step switch
+    {
+        PartLossStep { Part: not (DirectoryPart.HardState or DirectoryPart.AllSegments) } loss => MayHarm(mayBeLost: false, loss.Node),
+        BitRotStep or BadSectorStep or DamageStep or NamedDamageStep or MisdirectStep or PartLossStep or WrongEffectStep =>
+            MayHarm(mayBeLost: true, ((NodeStep)step).Node),
+        WipeStep when !world.Checker.IsFormed => true,
+        WipeStep or RollbackStep or MisplaceStep or ForeignDirectoryStep or RestoreStep => MayHarm(mayBeLost: true, ((NodeStep)step).Node),
+        SwapStep swap => MayHarm(mayBeLost: true, swap.Node, swap.Other),
+        MembershipStep change => MayChange(change.Changes),
+        AdminRequestStep { Verb: AdminRequestVerb.Change } request => MayChange(request.Changes),
+        _ => true,
+    };
+
+    public bool PermitsFileFault(SimulatedNode node) => plan.ExceedsFaultModel || world.IsQuorumOfAll(other => other != node && HasIntactState(other));
+
+    public bool PermitsPermanentFault(SimulatedNode node) => plan.ExceedsFaultModel || FindBreach([node], [node]) is null;
+
+    /// <summary>Describes how the faults so far exceed the model, or returns null if they do not.</summary>
+    public string? FindBreach() => FindBreach([], []);
+
+    /// <param name="harmed">More nodes to treat as having lost some of their data.</param>
+    /// <param name="lost">More nodes to treat as gone.</param>
+    private string? FindBreach(SimulatedNode[] harmed, SimulatedNode[] lost)
+    {
+        SimulatedNode[] left = Array.FindAll(Nodes, node => !lost.Contains(node) && IsUsable(node));
+        if (world.Checker.CommittedMembership is not { } members)
+            return harmed.Length > 0 || Nodes.Any(node => node.IsCorrupted) ? "a disk was corrupted before the cluster was formed" : null;
+        if (!world.IsQuorumOfAll(left.Contains)) return "too few nodes can start to form a quorum";
+
+        SimulatedNode[] copies = [.. left.Except(harmed).Where(node => !node.IsWitness && members.IsMember(node.Id) && world.IsIntact(node.Id, members))];
+        SimulatedNode[] voters = Array.FindAll(copies, node => members.IsVoter(node.Id));
+        bool areAllLeft = members.Voters.ToArray().All(voter => left.Any(node => node.Id == voter) && world.IsIntact(voter, members));
+        if (!areAllLeft && !voters.Any(node => node.Durable.LastIndex > 0 && !node.MayHaveLostMore)) return "no voter has an intact log";
+
+        // A node that is about to fail may still have entries on their way to a witness.
+        if (plan.Witnesses > 0 && !voters.Any(voter => Nodes.Where(node => node.IsWitness).Concat(harmed).All(node => HoldsLogOf(voter, node))))
+            return "no voter stores the last entries that a witness has seen";
+
+        bool IsCurrent(SimulatedNode node) => node.Durable.Holds(world.States.Last);
+        if (Nodes.Any(node => node.HasCorruptedPage) && !voters.Any(node => IsCurrent(node) && !node.HasLostValue))
+            return "no up-to-date voter has an intact copy of the values";
+        if (!plan.Application.HasDurableMachine) return null;
+        if (!copies.Any(node => IsCurrent(node) && HasIntactState(node))) return "no up-to-date member has intact files for a durable state machine";
+
+        // While such a state machine is halted, no node can send a snapshot, and the command that ends the halt needs a quorum.
+        return plan.Machine!.MayFail && (harmed.Length > 0 || !areAllLeft) ? "a voter has lost data while the code of a durable state machine fails" : null;
+    }
+
+    private bool MayHarm(bool mayBeLost, params int[] positions)
+    {
+        SimulatedNode[] harmed = [.. positions.Select(position => world.Nodes[position]).Where(node => node.HasOwnDirectory)];
+        if (harmed.Length == 0) return true;
+        if (FindBreach(harmed, mayBeLost ? harmed : []) is not null || world.AdminRequests.IsAnyPending) return false;
+
+        // A single intact copy could fall behind later. In a quorum of intact copies, one is always up to date.
+        if (plan.Pages.PageBytes > 0 && !world.IsQuorumOfAll(node => !harmed.Contains(node) && HasIntactState(node))) return false;
+
+        // The leader may promote a learner before it finds out.
+        Membership members = world.Members;
+        return harmed.All(node => members.IsVoter(node.Id) || !members.IsMember(node.Id))
+            || Nodes.Except(harmed).Count(node => members.IsVoter(node.Id) && IsSound(node)) >= Membership.MajorityOf(members.Voters.Length + 1);
+    }
+
+    private bool MayChange(IReadOnlyList<MemberChange> changes)
+    {
+        bool WillVote(SimulatedNode node) => changes.Any(change => change.Node == node.Position)
+            ? changes.Contains(new MemberChange(node.Position, MembershipTarget.Voter))
+            : world.Members.IsVoter(node.Id);
+        SimulatedNode[] voters = Array.FindAll(Nodes, WillVote);
+        return voters.Count(IsSound) >= Membership.MajorityOf(voters.Length);
+    }
+
+    private bool IsSound(SimulatedNode node) => world.IsIntact(node.Id, world.Members) && HasIntactState(node) && IsUsable(node);
+
+    private bool IsUsable(SimulatedNode node) => node is { HasOwnDirectory: true, IsBroken: false, Aftermath: Aftermath.Whole, Faults.Misdirected: null }
+        && !_diverging.Contains(node) && !(node.IsCorrupted && node.TryStart().Finding == DiskFinding.Unusable);
+
+    /// <summary>Corruption can make a node fall back to a checkpoint that its state machine's files no longer match.</summary>
+    private bool HasIntactState(SimulatedNode node) => !node.HasCorruptedPage
+        && !(plan.Application.HasDurableMachine && (node.IsCorrupted || node.Durability!.Disk.Faulted.Count > 0));
+
+    /// <summary>Until the faults have ended, the voter can lose what is not on its disk.</summary>
+    private bool HoldsLogOf(SimulatedNode voter, SimulatedNode node) => (world.IsSettled ? LastOf(voter) : voter.Durable.LastAcknowledgedEntry) >= LastOf(node);
+
+    private static LogPosition LastOf(SimulatedNode node) => node.Node?.Raft.Log.Last ?? node.Durable.LastAcknowledgedEntry;
+}
