@@ -18,7 +18,8 @@ internal sealed record LoneHalt(string Name, NodeId Runner, MachineFault? Fault,
     /// Describes what happened and what to do. Probes need no authentication, so the text quotes neither the application's exceptions nor its data.
     /// </summary>
     public string Describe() => Fault is null
-        ? $"This node is still building or verifying the state of \"{Name}\". No action is needed."
+        ? $"This node is still building or verifying the state of \"{Name}\". Do not stop any other node until this one is ready. "
+            + "If the state cannot be verified, the state machine halts, and this node's log says what to do."
         : Fault.Kind == HaltKind.Library
         ? $"This node cannot apply the commands of \"{Name}\", because they need the SQLite library of node {Runner.Value}. During an update, this ends when "
             + "a majority of the voters has this node's library. Otherwise, run the same library on all nodes."
