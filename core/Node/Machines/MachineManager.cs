@@ -271,6 +271,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             if (!_stop.IsDone) return false;
         }
 
+        if (_stop.IsHandingOver) return false;
         return !WantsSnapshot || !(_stop.HasRequestedSnapshot || Array.Exists(set.Replicas.ToArray(), static replica => replica.Code?.Durable is not null));
     }
 

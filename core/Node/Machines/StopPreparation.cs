@@ -29,6 +29,9 @@ internal sealed class StopPreparation(StateMachineSet set, RaftNode raft, NodeOp
 
     public bool IsDone { get; private set; }
 
+    /// <summary>Whether a transfer of leadership is in progress. The rest of the stop would neither wait for it, nor be able to begin another.</summary>
+    public bool IsHandingOver => !raft.TransferTarget.IsNone && isConnected(raft.TransferTarget);
+
     private bool AcceptsEdits => set.DevelopmentDirectory is not null;
 
     private bool CanCommit => raft.IsLeader && raft.Membership.IsQuorum(IsUp);
