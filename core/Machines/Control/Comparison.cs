@@ -12,11 +12,26 @@ namespace DEngine.Core.StateMachine.Control;
 /// <param name="State">A hash of the state's snapshot pieces.</param>
 internal readonly record struct CheckResult(ulong Replies, uint Shape, ulong State)
 {
-    public static CheckResult Read(BinaryReader reader) => new(reader.ReadUInt64(), reader.ReadUInt32(), reader.ReadUInt64());
+    /// <summary>Precedes the shape of a provisional result. No shape has this value.</summary>
+    private const uint ProvisionalMark = uint.MaxValue - 1;
+
+    /// <summary>Whether the replica <see cref="Replicas.Replica.IsProvisional"/>. It is false below feature level 0.9.</summary>
+    public bool IsProvisional { get; init; }
+
+    public static CheckResult Read(BinaryReader reader)
+    {
+        (ulong replies, uint shape) = (reader.ReadUInt64(), reader.ReadUInt32());
+        return new(replies, shape == ProvisionalMark ? reader.ReadUInt32() : shape, reader.ReadUInt64()) { IsProvisional = shape == ProvisionalMark };
+    }
+
+    /// <summary>Returns whether this result counts for another one's state. A provisional state of another shape can be compared only by its replies.</summary>
+    public bool SupportsStateOf(CheckResult other) =>
+        Replies == other.Replies && (Shape == other.Shape ? State == other.State : IsProvisional && Shape != 0);
 
     public void Write(BinaryWriter writer)
     {
         writer.Write(Replies);
+        if (IsProvisional) writer.Write(ProvisionalMark);
         writer.Write(Shape);
         writer.Write(State);
     }
@@ -25,14 +40,19 @@ internal readonly record struct CheckResult(ulong Replies, uint Shape, ulong Sta
 /// <summary>
 /// Detects whether the replicas of one state machine have diverged (U6). It counts the digests that the voters report for the newest check, and
 /// records whether a majority agrees. It is replicated state, which depends only on the log.
+/// <para>
+/// A provisional result, which comes from another build than the one that replied to callers, can support a result but never outvote one (U18).
+/// </para>
 /// </summary>
 internal sealed class Comparison
 {
     private readonly SortedDictionary<uint, CheckResult> _results = [];
-    private bool _isWithState;
 
     /// <summary>The index of the newest check, or 0 if there is none. Results for older checks are ignored.</summary>
     public long CheckIndex { get; private set; }
+
+    /// <summary>Whether the newest check includes the state.</summary>
+    public bool IsWithState { get; private set; }
 
     /// <summary>The index of the newest check at which a majority reported the same replies.</summary>
     public long AgreedIndex { get; private set; }
@@ -48,6 +68,9 @@ internal sealed class Comparison
     /// <summary>Whether anything has changed since the last check that included the state.</summary>
     public bool IsStateUnchecked { get; private set; }
 
+    /// <summary>Whether a provisional result is part of a dispute, so that the halt of a voter can let the remaining ones decide.</summary>
+    public bool IsDisputedByProvisional => DisputedIndex > 0 && _results.Values.Any(static result => result.IsProvisional);
+
     public bool IsSettled => DisputedIndex == 0 && AgreedIndex >= CheckIndex;
 
     /// <summary>Whether a majority reported the same state at the newest check.</summary>
@@ -57,7 +80,7 @@ internal sealed class Comparison
     {
         var read = new Comparison { CheckIndex = reader.ReadInt64(), AgreedIndex = reader.ReadInt64(), DisputedIndex = reader.ReadInt64() };
         (read.AreRepliesUnchecked, read.IsStateUnchecked) = (reader.ReadBoolean(), reader.ReadBoolean());
-        (read._isWithState, read.IsStateAgreed) = (reader.ReadBoolean(), reader.ReadBoolean());
+        (read.IsWithState, read.IsStateAgreed) = (reader.ReadBoolean(), reader.ReadBoolean());
         foreach ((uint node, CheckResult result) in reader.ReadList(() => (reader.ReadUInt32(), CheckResult.Read(reader)))) read._results[node] = result;
         return read;
     }
@@ -65,7 +88,7 @@ internal sealed class Comparison
     public void Write(BinaryWriter writer)
     {
         foreach (long index in (ReadOnlySpan<long>)[CheckIndex, AgreedIndex, DisputedIndex]) writer.Write(index);
-        foreach (bool flag in (ReadOnlySpan<bool>)[AreRepliesUnchecked, IsStateUnchecked, _isWithState, IsStateAgreed]) writer.Write(flag);
+        foreach (bool flag in (ReadOnlySpan<bool>)[AreRepliesUnchecked, IsStateUnchecked, IsWithState, IsStateAgreed]) writer.Write(flag);
         writer.WriteList(_results, result =>
         {
             writer.Write(result.Key);
@@ -74,7 +97,7 @@ internal sealed class Comparison
     }
 
     /// <summary>Returns whether a voter's result for the newest check is missing and could still affect the outcome.</summary>
-    public bool Awaits(NodeId voter) => !_results.ContainsKey(voter.Value) && (AgreedIndex < CheckIndex || (_isWithState && !IsStateAgreed));
+    public bool Awaits(NodeId voter) => !_results.ContainsKey(voter.Value) && (AgreedIndex < CheckIndex || (IsWithState && !IsStateAgreed));
 
     public void OnChanged() => AreRepliesUnchecked = IsStateUnchecked = true;
 
@@ -82,7 +105,7 @@ internal sealed class Comparison
     {
         Invariant.Holds(index == 0 || index > Math.Max(CheckIndex, AgreedIndex),
             "check indexes increase along the log (U9)", index, Math.Max(CheckIndex, AgreedIndex));
-        (CheckIndex, _isWithState, IsStateAgreed) = (index, withState, false);
+        (CheckIndex, IsWithState, IsStateAgreed) = (index, withState, false);
         AreRepliesUnchecked = false;
         IsStateUnchecked &= !withState;
         _results.Clear();
@@ -97,16 +120,28 @@ internal sealed class Comparison
     }
 
     /// <summary>Counts a voter's result for the newest check.</summary>
-    /// <returns>Whether this result has completed a majority for its replies, and whether it has completed one for its state.</returns>
-    public (bool Replies, bool State) OnResult(NodeId voter, CheckResult result, NodeId[] voters)
+    /// <param name="voter">The voter.</param>
+    /// <param name="result">Its result.</param>
+    /// <param name="voters">All voters that store data.</param>
+    /// <param name="isHalted">Tests whether a voter has reported a halt.</param>
+    /// <returns>The result whose replies have just reached a majority, and the result whose state has. Each is null if there is none.</returns>
+    public (CheckResult? Replies, CheckResult? State) OnResult(NodeId voter, CheckResult result, NodeId[] voters, Predicate<NodeId> isHalted)
     {
         _results[voter.Value] = result;
         CheckResult[] all = [.. voters.Where(other => _results.ContainsKey(other.Value)).Select(other => _results[other.Value])];
-        int majority = (voters.Length / 2) + 1;
-        bool agreesOnReplies = AgreedIndex < CheckIndex && all.Count(other => other.Replies == result.Replies) >= majority;
-        bool agreesOnState = !IsStateAgreed && result.Shape != 0 && all.Count(other => other == result) >= majority;
-        if (agreesOnReplies) AgreedIndex = CheckIndex;
-        IsStateAgreed |= agreesOnState;
+        (CheckResult? agreedReplies, CheckResult? agreedState) = (null, null);
+
+        // Once a result is provisional, the voters that are neither provisional nor halted can also decide among themselves.
+        int provisional = all.Count(static one => one.IsProvisional);
+        int deciders = voters.Length - (provisional == 0 ? 0 : provisional + voters.Count(other => isHalted(other) && !_results.ContainsKey(other.Value)));
+        CheckResult[] candidates = provisional == 0 ? [result] : Array.FindAll(all, static one => !one.IsProvisional);
+        foreach (CheckResult candidate in candidates)
+        {
+            if (AgreedIndex < CheckIndex && HasMajority(other => other.Replies == candidate.Replies))
+                (AgreedIndex, agreedReplies) = (CheckIndex, candidate);
+            if (!IsStateAgreed && candidate.Shape != 0 && HasMajority(other => other.SupportsStateOf(candidate)))
+                (IsStateAgreed, agreedState) = (true, candidate);
+        }
 
         bool repliesDiffer = AgreedIndex < CheckIndex && Array.Exists(all, other => other.Replies != result.Replies);
         bool statesDiffer = !IsStateAgreed && Array.Exists(all, one => one.Shape != 0
@@ -117,6 +152,9 @@ internal sealed class Comparison
             "nothing is agreed or disputed beyond the newest check (U9)", (AgreedIndex, DisputedIndex), CheckIndex);
         Invariant.Holds(!IsStateAgreed || IsSettled, "a majority that agrees on the state also agrees on the replies, and ends a dispute (U9)",
             (AgreedIndex, DisputedIndex), CheckIndex);
-        return (agreesOnReplies, agreesOnState);
+        return (agreedReplies, agreedState);
+
+        bool HasMajority(Func<CheckResult, bool> supports) =>
+            all.Count(supports) > voters.Length / 2 || all.Count(one => !one.IsProvisional && supports(one)) > deciders / 2;
     }
 }

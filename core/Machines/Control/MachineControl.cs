@@ -40,6 +40,7 @@ internal abstract record MachineControl
         6 => new Skip(reader.ReadName(), reader.ReadInt64()),
         7 => new Adopt(reader.ReadName(), new NodeId(reader.ReadUInt32())),
         8 => new AcceptEdit(reader.ReadName()),
+        9 => new UseBuild(reader.ReadName(), reader.ReadUInt64(), reader.ReadInt64()),
         _ => throw Fields.Unreadable(),
     };
 
@@ -128,6 +129,19 @@ internal abstract record MachineControl
     internal sealed record AcceptEdit(string Name) : OfMachine(Name)
     {
         protected override void Write(BinaryWriter writer) => Begin(writer, 8);
+    }
+
+    /// <summary>
+    /// A leader's notice that its build applies the following commands, and replies to them. It counts only in that leader's term. Needs feature level 0.9.
+    /// </summary>
+    internal sealed record UseBuild(string Name, ulong Build, long Term) : OfMachine(Name)
+    {
+        protected override void Write(BinaryWriter writer)
+        {
+            Begin(writer, 9);
+            writer.Write(Build);
+            writer.Write(Term);
+        }
     }
 }
 

@@ -41,12 +41,15 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
 {
     private const int MessageLengthMax = 600;
 
-    /// <summary>Replaces the kind of a <see cref="HaltKind.Command"/> fault whose <see cref="Replies"/> follow its cause.</summary>
-    private const byte RepliesMark = byte.MaxValue;
+    /// <summary>Replaces the kind of a <see cref="HaltKind.Command"/> fault whose <see cref="Digest"/> follows its cause.</summary>
+    private const byte DigestMark = byte.MaxValue;
 
     private const string FilesAdvice =
         "If the disk is full, free some space, and the node continues automatically. Otherwise, the node copies the state from a healthy replica. "
         + "If there is none, see \"Recovery\" in docs/guides/durable-state-machines.md.";
+
+    /// <summary>The <see cref="Digest"/> of a state that could not be hashed. It confirms nothing.</summary>
+    public const ulong NoDigest = 0;
 
     /// <summary>Advice that lists the possible reasons why replicas differ, starting with the most likely.</summary>
     public const string DivergenceAdvice =
@@ -70,10 +73,10 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     public const string FilesCausePrefix = "its files cannot be used at entry ";
 
     /// <summary>
-    /// The hash of all replies before the command that has failed. If a majority reports the same one, it confirms the earlier commands for the build that
-    /// fixes the failure (U18). It is null for any other kind of halt, and below feature level 0.9.
+    /// The <see cref="Replicas.FailureDigest"/> before the command that has failed. If a majority reports the same one, it confirms the earlier commands for
+    /// the build that fixes the failure (U18). It is null for any other kind of halt, for an unconfirmed state, and below feature level 0.9.
     /// </summary>
-    public ulong? Replies { get; init; }
+    public ulong? Digest { get; init; }
 
     public static MachineFault UnconfirmedAt(long index) => new(
         HaltKind.Unconfirmed, index,
@@ -82,7 +85,7 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     public static MachineFault Read(BinaryReader reader)
     {
         byte first = reader.ReadByte();
-        if (first == RepliesMark) return new(HaltKind.Command, reader.ReadInt64(), reader.ReadString()) { Replies = reader.ReadUInt64() };
+        if (first == DigestMark) return new(HaltKind.Command, reader.ReadInt64(), reader.ReadString()) { Digest = reader.ReadUInt64() };
         return Enum.IsDefined((HaltKind)first) ? new((HaltKind)first, reader.ReadInt64(), reader.ReadString()) : throw Fields.Unreadable();
     }
 
@@ -99,10 +102,10 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
 
     public void Write(BinaryWriter writer)
     {
-        writer.Write(Replies is null ? (byte)Kind : RepliesMark);
+        writer.Write(Digest is null ? (byte)Kind : DigestMark);
         writer.Write(Index);
         writer.Write(Cause);
-        if (Replies is { } replies) writer.Write(replies);
+        if (Digest is { } digest) writer.Write(digest);
     }
 
     /// <summary>Returns a message that says what has happened and what to do.</summary>
@@ -119,7 +122,7 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
             + "application that had that version. To continue with the state that this code computes from the restored commands, and verify it yourself: "
             + $"`dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.Differs =>
-            $"{DivergenceAdvice} The node copies the state from a healthy replica, unless a majority runs another build. "
+            $"{DivergenceAdvice} The node copies the state from a healthy replica, unless the leader runs another build. "
             + "If it stays halted or halts again, roll its code back before you stop another node. "
             + "Only if no replica is healthy and this code is correct, copy its state to all nodes: "
             + $"`dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
@@ -131,9 +134,10 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
             + $"copy this node's state to all nodes: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.ChangedDefault => $"Nothing is lost. {KeepDefaults}",
         HaltKind.Unconfirmed =>
-            "No data is lost. This can happen if the application is changed after a crash or a restore. Start any members that are down, because the node "
-            + "copies the state from a healthy replica. If there is none, and the change does not affect what existing commands do, continue with this "
-            + $"build: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync). Otherwise, run the previous build once, and stop it gracefully.",
+            "No data is lost. This can happen if the application is changed after a crash, a halt or a restore. Start any members that are down, because the "
+            + "node copies the state from a healthy replica. If there is none, and the change does not affect what existing commands do, continue with this "
+            + $"build: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync). "
+            + "Otherwise, run the previous build once on all nodes, and stop it gracefully.",
         HaltKind.Library =>
             "No data is lost. Run the same library on all nodes, by completing the update or undoing it. The node copies the state from a healthy replica. "
             + "If there is none, start this node once with the library that the entry needs. Or accept what this library computes, which can differ from "

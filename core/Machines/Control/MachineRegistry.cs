@@ -10,6 +10,7 @@ namespace DEngine.Core.StateMachine.Control;
 /// </summary>
 internal sealed class MachineRegistry
 {
+    private readonly SortedDictionary<string, ulong> _buildsInEffect = new(StringComparer.Ordinal);
     private NodeId[] _members = [];
 
     /// <summary>The announcements of the members that store data, by node ID. A member that has not announced its state machines is absent.</summary>
@@ -20,7 +21,7 @@ internal sealed class MachineRegistry
     /// <summary>The voters that store data. A majority of them decides a comparison.</summary>
     public NodeId[] Voters { get; private set; } = [];
 
-    public bool IsBlank => Announcements.Count == 0 && Records.Values.All(record => record.IsBlank);
+    public bool IsBlank => Announcements.Count == 0 && _buildsInEffect.Count == 0 && Records.Values.All(record => record.IsBlank);
 
     public static MachineRegistry Read(BinaryReader reader)
     {
@@ -28,6 +29,8 @@ internal sealed class MachineRegistry
         foreach ((uint node, Announcement program) in reader.ReadList(() => (reader.ReadUInt32(), Announcement.Read(reader))))
             read.Announcements[node] = program;
         foreach ((string name, MachineRecord record) in reader.ReadList(() => (reader.ReadName(), MachineRecord.Read(reader)))) read.Records[name] = record;
+        if (reader.BaseStream.Position == reader.BaseStream.Length) return read;
+        foreach ((string name, ulong build) in reader.ReadList(() => (reader.ReadName(), reader.ReadUInt64()))) read._buildsInEffect[name] = build;
         return read;
     }
 
@@ -42,6 +45,14 @@ internal sealed class MachineRegistry
         {
             writer.Write(record.Key);
             record.Value.Write(writer);
+        });
+
+        // No build is known below feature level 0.9.
+        if (_buildsInEffect.Count == 0) return;
+        writer.WriteList(_buildsInEffect, build =>
+        {
+            writer.Write(build.Key);
+            writer.Write(build.Value);
         });
     }
 
@@ -59,41 +70,44 @@ internal sealed class MachineRegistry
             : MachineCode.None;
 
     /// <summary>
-    /// Returns the build that executes a state machine's commands at this point of the log, as a node sees it, or 0 if that is unknown. It is the build that
-    /// the node has announced. For a node that has announced none, it is that of another member, preferably the given one.
+    /// Returns the build with which the leader applies a state machine's commands at this point of the log, or 0 if that is unknown. Callers are told the
+    /// results of this build, so they stand whatever the other nodes compute (U18).
     /// </summary>
-    public ulong BuildOf(string name, NodeId node, ulong preferred)
-    {
-        if (CodeOf(node, name) is { Build: not 0 } own) return own.Build;
-        ulong[] builds = [.. _members.OrderBy(member => RecordOf(name).Halts.ContainsKey(member.Value))
-            .Select(member => CodeOf(member, name)?.Build ?? 0).Where(build => build != 0)];
-        return builds.Contains(preferred) ? preferred : builds.FirstOrDefault();
-    }
+    public ulong BuildInEffect(string name) => _buildsInEffect.GetValueOrDefault(name);
+
+    /// <summary>Returns the build that a node has announced for a state machine, or the <see cref="BuildInEffect"/> if it has announced none.</summary>
+    public ulong BuildOf(string name, NodeId node) => CodeOf(node, name) is { Build: not 0 } own ? own.Build : BuildInEffect(name);
+
+    /// <summary>Returns whether a member has announced another build than the one in effect.</summary>
+    public bool AreBuildsMixed(string name) => Array.Exists(_members, member => BuildOf(name, member) != BuildInEffect(name));
 
     /// <summary>
     /// Returns whether a majority has halted on the same command, at or before an index. No caller has then been told about that entry's effect.
     /// </summary>
     public bool HasMajorityFailedBy(MachineRecord record, long index) => FindMajorityFailure(record)?.Index <= index;
 
-    /// <summary>Returns the fault of a majority that has halted on the same command after the same replies, or null if there is none.</summary>
+    /// <summary>Returns the fault of a majority that has halted on the same command with the same digest, or null if there is none.</summary>
     public MachineFault? FindMajorityFailure(MachineRecord record) => record.Halts.Count == 0 ? null
-        : Voters.Select(voter => record.Halts.GetValueOrDefault(voter.Value)?.Fault).OfType<MachineFault>().Where(fault => fault.Kind == HaltKind.Command)
-            .GroupBy(fault => (fault.Index, fault.Replies)).FirstOrDefault(same => same.Count() > Voters.Length / 2)?.First();
+        : Voters.Select(voter => record.Halts.GetValueOrDefault(voter.Value)?.Fault).OfType<MachineFault>().Where(fault => fault.Digest is not null)
+            .GroupBy(fault => (fault.Index, fault.Digest)).FirstOrDefault(same => same.Count() > Voters.Length / 2)?.First();
 
-    /// <summary>Returns whether a majority of the voters has announced one build that is not a member's, and any of them runs the state machine.</summary>
+    /// <summary>Returns whether more voters have announced another build than a member's, and any of them runs the state machine.</summary>
     public bool IsOutvoted(NodeId member, string name)
     {
-        ulong own = CodeOf(member, name)?.Build ?? 0;
+        int own = CountVoters(BuildOf(name, member));
         foreach (NodeId voter in Voters)
         {
-            ulong build = CodeOf(voter, name)?.Build ?? 0;
-            if (build == 0 || build == own || RecordOf(name).Halts.ContainsKey(voter.Value)) continue;
-            int count = 0;
-            foreach (NodeId other in Voters) count += CodeOf(other, name)?.Build == build ? 1 : 0;
-            if (count > Voters.Length / 2) return true;
+            if (CountVoters(BuildOf(name, voter)) > own && !RecordOf(name).Halts.ContainsKey(voter.Value)) return true;
         }
 
         return false;
+
+        int CountVoters(ulong build)
+        {
+            int count = 0;
+            foreach (NodeId voter in Voters) count += BuildOf(name, voter) == build ? 1 : 0;
+            return count;
+        }
     }
 
     public void OnMembers(Membership membership)
@@ -146,6 +160,13 @@ internal sealed class MachineRegistry
     {
         if (!_members.Contains(announce.Node) || Announcements.GetValueOrDefault(announce.Node.Value)?.IsSameAs(announce.Program) == true) return;
         Announcements[announce.Node.Value] = announce.Program;
+
+        // The first build that is announced takes effect, so that a cluster with one build needs no entry for that.
+        foreach ((string name, MachineCode code) in announce.Program.Machines)
+        {
+            if (code.Build != 0) _ = _buildsInEffect.TryAdd(name, code.Build);
+        }
+
         LibraryRule.Update(this);
         foreach ((string name, MachineRecord record) in Records.Where(record => record.Value.IsUsed))
         {
@@ -172,9 +193,13 @@ internal sealed class MachineRegistry
                 steps.Add(new MachineStep(StepKind.Check, context, compared, Subject: check.WithState ? 1 : 0));
                 break;
             case MachineControl.Result result when result.CheckIndex == record.Comparison.CheckIndex && result.CheckIndex > 0 && Voters.Contains(result.Node):
-                (bool replies, bool state) = record.Comparison.OnResult(result.Node, result.Digests, Voters);
-                if (replies) steps.Add(new MachineStep(StepKind.RepliesAgreed, context, Subject: result.CheckIndex, Digest: result.Digests.Replies));
-                if (state) steps.Add(new MachineStep(StepKind.StateAgreed, context, default, result.CheckIndex, result.Digests.State, result.Digests.Shape));
+                (CheckResult? ofReplies, CheckResult? ofState) =
+                    record.Comparison.OnResult(result.Node, result.Digests, Voters, voter => record.Halts.ContainsKey(voter.Value));
+                if (ofReplies is { } replies) steps.Add(new MachineStep(StepKind.RepliesAgreed, context, Subject: result.CheckIndex, Digest: replies.Replies));
+                if (ofState is { } state) steps.Add(new MachineStep(StepKind.StateAgreed, context, default, result.CheckIndex, state.State, state.Shape));
+                break;
+            case MachineControl.UseBuild use when use.Term == context.Term && _buildsInEffect.ContainsKey(use.Name):
+                _buildsInEffect[use.Name] = use.Build;
                 break;
             case MachineControl.Raise:
                 return Raise(control.Name, record, context, steps);
@@ -264,6 +289,7 @@ internal sealed class MachineRegistry
         uint node = report.Node.Value;
         if (report.Fault is { } fault) record.Halts[node] = new MachineRecord.Halt(fault, record.Halts.GetValueOrDefault(node)?.SinceBytes ?? record.Bytes);
         else if (record.Halts.Remove(node) && record.IsUsed) record.Comparison.OnChanged();
+        if (record.Comparison.IsDisputedByProvisional) record.Comparison.OnChanged();
     }
 
     private ControlReply Raise(string name, MachineRecord record, in ApplyContext context, List<MachineStep> steps)

@@ -62,6 +62,12 @@ internal readonly record struct MachineStep(
     /// </summary>
     public ulong Build => Kind is StepKind.RepliesAgreed or StepKind.StateAgreed ? 0 : Digest;
 
+    /// <summary>
+    /// The build that was in effect for a command, if that is not the step's <see cref="Build"/>, and otherwise 0. It is stored in <see cref="Subject"/>,
+    /// which commands do not otherwise use.
+    /// </summary>
+    public ulong LeaderBuild => Kind is StepKind.Command or StepKind.Service ? (ulong)Subject : 0;
+
     /// <summary>The version before the upgrade, for a <see cref="StepKind.Version"/> step.</summary>
     public int PreviousVersion => (Subject > 0 ? (int)Subject : Context.Version) - 1;
 
@@ -87,8 +93,10 @@ internal readonly record struct MachineStep(
     /// </summary>
     public static MachineStep EndOfArchive(in MachineStep last) => new(StepKind.RepliesAgreed, last.Context);
 
-    /// <summary>Returns this step with the given <see cref="Build"/>.</summary>
-    public MachineStep ExecutedBy(ulong build) => this with { Digest = build };
+    /// <summary>Returns this step with the given <see cref="Build"/> and, if that was not the build in effect, with a <see cref="LeaderBuild"/>.</summary>
+    public MachineStep ExecutedBy(ulong build, ulong inEffect) => build != inEffect && Kind is StepKind.Command or StepKind.Service
+        ? this with { Digest = build, Subject = (long)inEffect }
+        : this with { Digest = build };
 
     public static MachineStep Read(BinaryReader reader) =>
         new(reader.ReadEnum<StepKind>(), ReadContext(reader), reader.ReadBlock(), reader.ReadInt64(), reader.ReadUInt64(), reader.ReadUInt32());

@@ -31,6 +31,15 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     /// <summary>The entry of the newest step that has been recorded since the directory was opened or filled.</summary>
     private AppliedEntry _recorded;
 
+    /// <summary>The <see cref="ProvisionalIndex"/> in the newest receipt.</summary>
+    private long _storedProvisionalIndex;
+
+    /// <summary>
+    /// The newest entry whose effect is provisional, or 0 if there is none. The receipts contain it, because a restart does not execute their steps again, and
+    /// so cannot tell which build has (U18).
+    /// </summary>
+    public long ProvisionalIndex { get; set; }
+
     public DirectoryTracker Directories { get; } = new(directories);
 
     public int FirstVersion { get; } = Math.Max(1, machine.FirstDurableVersion);
@@ -75,6 +84,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         if (Read(reference.Receipt).Checksum != reference.Checksum) throw Unusable($"have a different receipt {reference.Receipt} than the checkpoint");
         if (newest.Footer.StateDigest != machine.StateDigest) throw Unusable($"do not contain the state of their newest receipt, {number}");
         _newest = (number, newest.Checksum);
+        ProvisionalIndex = _storedProvisionalIndex = newest.Footer.ProvisionalIndex;
         Replay = new ReceiptReplay(Read, reference.Receipt, number)
         {
             Last = newest.Steps is [.., var last] ? new AppliedEntry(new LogPosition(last.Term, last.Index), newest.Footer.Time, newest.Footer.Branch) : null,
@@ -131,7 +141,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     public bool TryPublish(long appliedIndex)
     {
         _appliedIndex = appliedIndex;
-        if (_receipt.WrittenCount == 0) return false;
+        if (_receipt.WrittenCount == 0 && (ProvisionalIndex == _storedProvisionalIndex || !IsOpen)) return false;
         PublishReceipt(appliedIndex);
         return true;
     }
@@ -209,9 +219,9 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     {
         long number = _newest.Number + 1;
         var footer = new ReceiptFooter(Directories.Current!.Id, number, machine.StateDigest, divergedIndex, _recorded.Time, _recorded.Branch);
-        ulong checksum = ReceiptFormat.WriteFooter(_receipt, footer);
+        ulong checksum = ReceiptFormat.WriteFooter(_receipt, footer with { ProvisionalIndex = ProvisionalIndex });
         machine.Publish(appliedIndex, new StateReceipt(number, _receipt.WrittenMemory, _saved.Older));
-        (_newest, _appliedIndex) = ((number, checksum), appliedIndex);
+        (_newest, _appliedIndex, _storedProvisionalIndex) = ((number, checksum), appliedIndex, ProvisionalIndex);
         _receipt.ResetWrittenCount();
     }
 

@@ -38,7 +38,11 @@ internal readonly record struct RecordedStep(long Index, long Term, ulong Finger
 /// <param name="DivergedIndex">The log index of the comparison at which the state differed from the majority's, or 0.</param>
 /// <param name="Time">The <see cref="AppliedEntry.Time"/> of the receipt's last step, if it has any steps.</param>
 /// <param name="Branch">The <see cref="AppliedEntry.Branch"/> of the receipt's last step, if it has any steps.</param>
-internal readonly record struct ReceiptFooter(ulong Directory, long Number, ulong StateDigest, long DivergedIndex, TimeSpan Time, ulong Branch);
+internal readonly record struct ReceiptFooter(ulong Directory, long Number, ulong StateDigest, long DivergedIndex, TimeSpan Time, ulong Branch)
+{
+    /// <summary>See <see cref="DurableState.ProvisionalIndex"/>. If the state has not diverged, it is stored negated in place of that index.</summary>
+    public long ProvisionalIndex { get; init; }
+}
 
 /// <summary>A receipt that has been read back and verified.</summary>
 internal sealed record ParsedReceipt(List<RecordedStep> Steps, ReceiptFooter Footer, ulong Checksum);
@@ -62,7 +66,8 @@ internal static class ReceiptFormat
     /// <returns>The checksum of the receipt.</returns>
     public static ulong WriteFooter(ArrayBufferWriter<byte> receipt, in ReceiptFooter footer)
     {
-        WriteNumbers(receipt, [footer.Directory, (ulong)footer.Number, footer.StateDigest, (ulong)footer.DivergedIndex]);
+        long divergence = footer.DivergedIndex > 0 ? footer.DivergedIndex : -footer.ProvisionalIndex;
+        WriteNumbers(receipt, [footer.Directory, (ulong)footer.Number, footer.StateDigest, (ulong)divergence]);
         WriteNumbers(receipt, [(ulong)footer.Time.Ticks, footer.Branch]);
         ulong checksum = ChecksumOf(receipt.WrittenSpan);
         WriteNumbers(receipt, [checksum]);
@@ -90,10 +95,11 @@ internal static class ReceiptFormat
             rest = rest[(StepBytes + Math.Max(length, 0))..];
         }
 
+        long divergence = (long)NumberAt(footer, 3);
         var parsed = new ReceiptFooter(
-            Directory: NumberAt(footer, 0), Number: (long)NumberAt(footer, 1), StateDigest: NumberAt(footer, 2), DivergedIndex: (long)NumberAt(footer, 3),
+            Directory: NumberAt(footer, 0), Number: (long)NumberAt(footer, 1), StateDigest: NumberAt(footer, 2), DivergedIndex: Math.Max(divergence, 0),
             Time: new TimeSpan((long)NumberAt(footer, 4)), Branch: NumberAt(footer, 5));
-        return new ParsedReceipt(steps, parsed, checksum);
+        return new ParsedReceipt(steps, parsed with { ProvisionalIndex = Math.Max(-divergence, 0) }, checksum);
     }
 
     private static ulong NumberAt(ReadOnlySpan<byte> bytes, int place) => BinaryPrimitives.ReadUInt64LittleEndian(bytes[(place * sizeof(ulong))..]);

@@ -9,11 +9,20 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// <param name="IsInitial">Whether this is the state before the first command, which has no pieces.</param>
 internal readonly record struct ImageHeader(long Index, ulong Replies = 0, ulong? StateDigest = null, bool IsInitial = false)
 {
+    private const byte InitialFlag = 1, ProvisionalFlag = 2;
+
+    /// <summary>Whether the replica was <see cref="Replica.IsProvisional"/>. It is false below feature level 0.9.</summary>
+    public bool IsProvisional { get; init; }
+
     /// <summary>The directory that has the state, or null if pieces follow. <see cref="SetPieces"/> stores it after the other fields.</summary>
     public StateReference? Files { get; init; }
 
-    public static ImageHeader Read(BinaryReader reader) =>
-        new(reader.ReadInt64(), reader.ReadUInt64(), reader.ReadBoolean() ? reader.ReadUInt64() : null, reader.ReadBoolean());
+    public static ImageHeader Read(BinaryReader reader)
+    {
+        var header = new ImageHeader(reader.ReadInt64(), reader.ReadUInt64(), reader.ReadBoolean() ? reader.ReadUInt64() : null);
+        byte flags = reader.ReadByte();
+        return header with { IsInitial = (flags & InitialFlag) != 0, IsProvisional = (flags & ProvisionalFlag) != 0 };
+    }
 
     public void Write(BinaryWriter writer)
     {
@@ -21,7 +30,7 @@ internal readonly record struct ImageHeader(long Index, ulong Replies = 0, ulong
         writer.Write(Replies);
         writer.Write(StateDigest is not null);
         if (StateDigest is { } digest) writer.Write(digest);
-        writer.Write(IsInitial);
+        writer.Write((byte)((IsInitial ? InitialFlag : 0) | (IsProvisional ? ProvisionalFlag : 0)));
     }
 
     /// <exception cref="InvalidDataException">The state that was read is not the one that was written.</exception>

@@ -48,7 +48,7 @@ public sealed partial class StateMachineSet
         built.EndPart();
         _store?.Restore(built.Store!, appliedIndex);
         (Registry, IsIsolating, PublishedIndex, NeedsAttention) = (built.Registry ?? new MachineRegistry(), built.Registry is not null, appliedIndex, true);
-        (_level, AbandonedTerm) = (default, built.AbandonedTerm);
+        (_level, AbandonedTerm, _restoredIndex) = (default, built.AbandonedTerm, appliedIndex);
         Changes++;
         foreach (string name in built.Parts.Keys) Registry.RecordOf(name).IsUsed = true;
         foreach (string name in Registry.Records.Keys) _ = ReplicaOf(name);

@@ -40,6 +40,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     private readonly Dictionary<(NodeId Member, string Name), long> _buildIndexes = [];
     private Replica[] _replicas;
     private FeatureLevel _level;
+    private long _restoredIndex;
 
     /// <param name="store">The store, which receives the commands that have no name, or null if there is no store.</param>
     /// <param name="machines">The named state machines, in any order. Their names must be distinct. The set disposes of them and of the store.</param>
@@ -225,6 +226,9 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     /// <summary>Returns the index at which a member last announced another build of a state machine, or 0 if this process has applied no such entry.</summary>
     internal long BuildIndexOf(NodeId member, string name) => _buildIndexes.GetValueOrDefault((member, name));
 
+    /// <summary>Returns whether an entry belongs to the <see cref="AbandonedTerm"/>, and comes after the snapshot that has recorded that term.</summary>
+    internal bool IsAbandoned(in ApplyContext context) => context.Term == AbandonedTerm && context.Index > _restoredIndex;
+
     internal void QueueEvent(NodeEvent happened) => _events.Add(happened);
 
     internal void DeliverEvents(Action<NodeEvent> observer)
@@ -266,7 +270,8 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     private void ApplyControl(MachineControl control, in ApplyContext context, IBufferWriter<byte> reply)
     {
         NeedsAttention = true;
-        if (control is MachineControl.Announce or MachineControl.Raise or MachineControl.Report or MachineControl.AcceptEdit) Changes++;
+        if (control is MachineControl.Announce or MachineControl.Raise or MachineControl.Report or MachineControl.AcceptEdit or MachineControl.UseBuild)
+            Changes++;
         if (control is MachineControl.Announce announce) OnAnnounce(announce, context.Index);
         if (control is not MachineControl.OfMachine ofMachine) return;
 

@@ -68,8 +68,8 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
 
     private ReplicaHistory History => replica.History;
 
-    /// <summary>Whether this build has given other results than the majority's build. With a peer's state, it would serve wrong results again.</summary>
-    private bool IsBuildDisproved => replica.CodeFault is { Kind: HaltKind.Differs } && set.Registry.IsOutvoted(set.Node, replica.Name);
+    /// <summary>Whether this build has given other results than the build in effect. With a peer's state, it would serve wrong results again.</summary>
+    private bool IsBuildDisproved => replica.CodeFault is { Kind: HaltKind.Differs } && !replica.HasBuildInEffect;
 
     /// <summary>Whether the replica is halted, is not building a state, and has no peer's state to build.</summary>
     private bool IsIdle => IsHalted && _fetched is null && replica.Job is not MachineJob.Build;
@@ -191,7 +191,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
         if (catchUp.HasNext)
         {
             MachineStep step = catchUp.TakeNext();
-            if (NeedsConfirmation(step, catchUp)) catchUp.UnconfirmedIndex = step.Index;
+            if (NeedsConfirmation(step, catchUp)) replica.SetProvisionalIndex(catchUp.UnconfirmedIndex = step.Index);
             replica.Execute(step, reply: null);
         }
         else if (catchUp.AdoptedIndex == 0 && catchUp.Archive.Fault is { } unconfirmed)
@@ -229,8 +229,20 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
         && (next.Kind is not (StepKind.Skip or StepKind.Adopt) || catchUp.UnconfirmedIndex == 0 || replica.IsVerified);
 
     /// <summary>An archive gets no further hashes. So its steps are executed unless they would change files, which gives a more specific error.</summary>
-    private bool AwaitsHash(in MachineStep step, CatchUp catchUp) => step.Index >= replica.HashedIndex && NeedsConfirmation(step, catchUp)
-        && !(catchUp.Archive.Has(step.Index) && replica.Code?.Durable is null);
+    private bool AwaitsHash(in MachineStep step, CatchUp catchUp) => NeedsConfirmation(step, catchUp) && (catchUp.Archive.Has(step.Index)
+        ? step.Index >= replica.HashedIndex && replica.Code?.Durable is not null
+        : step.Index >= replica.HashedIndex || MayHaveLastCopy(step.Index));
+
+    /// <summary>
+    /// Returns whether a wrong result could destroy the last copy of the state, because changes to a durable state machine's files cannot be undone. If all
+    /// nodes restart with another build, this is true at least for the last one to announce it.
+    /// </summary>
+    private bool MayHaveLastCopy(long index) => replica.IsSavedByReference && History.Image is not { Header.Files: null } && !set.Node.IsNone
+        && (replica.LoggedBuild != replica.Code?.Build || !set.Registry.Announcements.Keys.Any(node => HasResultOf(new NodeId(node), index)));
+
+    /// <summary>Returns whether a peer has had the build in effect since before an entry, and has not halted.</summary>
+    private bool HasResultOf(NodeId peer, long index) => peer != set.Node && !replica.Record.Halts.ContainsKey(peer.Value)
+        && set.Registry.BuildOf(replica.Name, peer) == replica.BuildInEffect && set.BuildIndexOf(peer, replica.Name) < index;
 
     /// <summary>A step that an operator has overruled, or that a durable state machine's files contain already, needs no confirmation.</summary>
     private bool NeedsConfirmation(in MachineStep step, CatchUp catchUp) => replica.IsOfAnotherBuild(step)
@@ -252,8 +264,8 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
             return;
         }
 
-        (History.Image, replica.ReplyHash) = (image, image.Header.Replies);
-        (_wantsRebuild, _fetched) = (false, null);
+        replica.ContinueFrom(image.Header);
+        (History.Image, _wantsRebuild, _fetched) = (image, false, null);
         CatchUp = new CatchUp(History.Journal, image.Index, set.Node, _skippedBySalvage, _adoptsFiles);
         if (image.Header.Files is { } files) OpenFiles(build.Code, files, image.Index);
     }
@@ -266,6 +278,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
         try
         {
             long divergedIndex = code.Open(files, isAdopted);
+            replica.SetProvisionalIndex(code.Durable?.ProvisionalIndex ?? 0);
             if (divergedIndex > (CatchUp?.AdoptedIndex ?? 0)) replica.Halt(ReplicaChecks.StateDiffersAt(divergedIndex, CatchUp?.Archive));
             else if (isAdopted) replica.ReplyHash = code.Durable?.Adopt(adoption, isForced: _adoptsFiles) ?? replica.ReplyHash;
         }

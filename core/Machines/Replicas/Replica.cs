@@ -30,8 +30,11 @@ internal sealed class Replica
     private Recovery? _recovery;
     private bool _hasReportedOutage;
 
-    /// <summary>The cached value of <see cref="LoggedBuild"/>, and the <see cref="StateMachineSet.Changes"/> for which it is valid.</summary>
-    private (int? Changes, ulong Build) _logged;
+    /// <summary>The cached value of <see cref="Builds"/>, and the <see cref="StateMachineSet.Changes"/> for which it is valid.</summary>
+    private (int? Changes, (ulong Logged, ulong InEffect) Value) _builds;
+
+    /// <summary>The newest entry whose effect in the state is provisional, or 0 if there is none.</summary>
+    private long _provisionalIndex;
 
     /// <param name="name">The name of the state machine.</param>
     /// <param name="code">The state machine's code, or null if this application does not have it.</param>
@@ -81,7 +84,7 @@ internal sealed class Replica
 
     public bool HasStepsToTake => _recovery is { HasStepsToTake: true };
 
-    /// <summary>The index of the next step if another build has executed it and the journal has no later agreed hash yet, and otherwise 0.</summary>
+    /// <summary>The index of the next step if another build has executed it and the replica cannot confirm it yet, and otherwise 0.</summary>
     public long IndexAwaitingHash => _recovery?.IndexAwaitingHash ?? 0;
 
     /// <summary>
@@ -90,8 +93,25 @@ internal sealed class Replica
     public long UnconfirmedIndex => _recovery?.UnconfirmedIndex ?? 0;
 
     /// <inheritdoc cref="MachineRegistry.BuildOf"/>
-    public ulong LoggedBuild =>
-        (_logged.Changes == _set.Changes ? _logged : _logged = (_set.Changes, _set.Registry.BuildOf(Name, _set.Node, Code?.Build ?? 0))).Build;
+    public ulong LoggedBuild => Builds.Logged;
+
+    /// <inheritdoc cref="MachineRegistry.BuildInEffect"/>
+    public ulong BuildInEffect => Builds.InEffect;
+
+    /// <summary>Whether this application has the <see cref="BuildInEffect"/>, or no build is known.</summary>
+    public bool HasBuildInEffect => BuildInEffect == 0 || BuildInEffect == Code?.Build;
+
+    /// <summary>
+    /// Whether the state contains a command that this node has applied with another build than the leader, and that no agreed hash has confirmed since. A
+    /// provisional replica serves queries, but it never replies to a command, outvotes another replica, or sends its state to one (U18).
+    /// </summary>
+    public bool IsProvisional => _provisionalIndex > 0;
+
+    /// <summary>Whether the replica is provisional, and the newest check cannot confirm it.</summary>
+    public bool NeedsCheck => IsProvisional && (Record.Comparison.CheckIndex <= _provisionalIndex || (IsConfirmedByState && !Record.Comparison.IsWithState));
+
+    /// <summary>The index of the newest step that <see cref="DependsOnBuild"/>, or 0 if this process has received none.</summary>
+    public long BuildDependentIndex { get; private set; }
 
     /// <summary>Whether the cluster hashes the state. If it does not, the hash of the replies confirms the effect of commands.</summary>
     public bool IsConfirmedByState => HasShape && (Code!.Service is not null || Record.Code.Version > 0);
@@ -99,7 +119,7 @@ internal sealed class Replica
     /// <summary>The index of the newest check or failed command whose agreed hash can confirm the effect of the steps before it.</summary>
     public long HashedIndex => Math.Max(
         IsConfirmedByState ? History.StateAgreedIndex : History.RepliesAgreedIndex,
-        _set.Registry.FindMajorityFailure(Record) is { Replies: not null } failure ? failure.Index : 0);
+        _set.Registry.FindMajorityFailure(Record) is { Digest: not MachineFault.NoDigest } failure ? failure.Index : 0);
 
     /// <summary>Whether this release has a version that the cluster does not use yet, so that the previous release may still have to read the data.</summary>
     public bool MayBeRolledBack => Record.IsUsed && Code?.Version > Record.Code.Version;
@@ -109,7 +129,7 @@ internal sealed class Replica
     /// </summary>
     public bool KeepsSavedState { get; set; }
 
-    /// <summary>Whether the replicas differ and no majority agrees. Corrected code ends that by replaying the steps, so saving the state is harmful.</summary>
+    /// <summary>Whether the replicas differ and no majority agrees. A rollback ends that by replaying the steps, so saving the state is harmful.</summary>
     public bool IsDisputed => Record.Comparison.DisputedIndex > 0;
 
     /// <summary>How many steps of the journal a rebuilt state has executed, or null if the replica is not catching up.</summary>
@@ -170,8 +190,8 @@ internal sealed class Replica
 
     public bool IsOfferWanted { get; private set; }
 
-    /// <summary>Whether the state may be sent to a peer. A disputed state may not.</summary>
-    public bool MayOffer => IsRunning && Code is not null && Record is { IsUsed: true, Comparison.DisputedIndex: 0 };
+    /// <summary>Whether the state may be sent to a peer. A disputed or provisional state may not.</summary>
+    public bool MayOffer => IsRunning && !IsProvisional && Code is not null && Record is { IsUsed: true, Comparison.DisputedIndex: 0 };
 
     /// <summary>
     /// Whether checkpoints reference the durable state machine's directory instead of containing its state. They do not until the cluster uses a
@@ -195,6 +215,9 @@ internal sealed class Replica
             + $"{MachineFault.DivergenceAdvice} Start the voters that are down, roll back what was updated, or choose the node whose state is correct: "
             + $"`dengine machine adopt {Name} NODE` (AdoptStateAsync).";
 
+    private (ulong Logged, ulong InEffect) Builds => (_builds.Changes == _set.Changes ? _builds
+        : _builds = (_set.Changes, (_set.Registry.BuildOf(Name, _set.Node), _set.Registry.BuildInEffect(Name)))).Value;
+
     /// <summary>Adds the next step to the journal, and executes it unless the replica is halted or catching up.</summary>
     /// <param name="step">The step. Its bytes must not change afterwards.</param>
     /// <param name="reply">Receives the reply for the proposer of a command.</param>
@@ -214,6 +237,7 @@ internal sealed class Replica
         History.Add(executes ? step : step with { Bytes = step.Bytes.ToArray() });
         if (step.Kind is StepKind.Version or StepKind.Skip or StepKind.Adopt) RedefinedIndex = step.Index;
         if (IsOperatorDecision(step)) CodeFault = null;
+        if (DependsOnBuild(step)) BuildDependentIndex = step.Index;
         if (executes) Execute(step, reply);
         _recovery?.ResumeIfReplayed(step.Index);
         if (IsRunning) return;
@@ -227,13 +251,13 @@ internal sealed class Replica
     public MachineStep WithBuild(in MachineStep step)
     {
         if (LoggedBuild == 0) return step;
-        return step.RunsCode || step.Kind == StepKind.Adopt ? step.ExecutedBy(LoggedBuild) : step;
+        return step.RunsCode || step.Kind == StepKind.Adopt ? step.ExecutedBy(LoggedBuild, BuildInEffect) : step;
     }
 
     /// <summary>Returns whether callers may have seen the effect that another build gave a step, which this build must therefore reproduce (U18).</summary>
     public bool IsOfAnotherBuild(in MachineStep step) => step.Build != 0 && Code is { Build: not 0 } code && step.Build != code.Build
-        && !DisputeRule.AllowsReplay(this, _set, step)
-        && DependsOnBuild(step) && step.Context.Term != _set.AbandonedTerm && !_set.Registry.HasMajorityFailedBy(Record, step.Index);
+        && step.LeaderBuild != code.Build && DependsOnBuild(step) && !_set.IsAbandoned(step.Context)
+        && !_set.Registry.HasMajorityFailedBy(Record, step.Index);
 
     /// <summary>Returns whether the effect of a step depends on the build of the application that executes it.</summary>
     public bool DependsOnBuild(in MachineStep step) => step.Build != 0 && step.Kind switch
@@ -248,9 +272,34 @@ internal sealed class Replica
         _set.Registry.Voters.Count(voter => isAvailable(voter) && !Record.Halts.ContainsKey(voter.Value)) > _set.Registry.Voters.Length / 2;
 
     /// <summary>
-    /// Gives up waiting for a hash, and asks for a peer's state instead. That is not a fault. Call it while <see cref="IndexAwaitingHash"/> is set.
+    /// Gives up waiting for a hash, and asks for a peer's state instead. That is not a fault. Call it while <see cref="IndexAwaitingHash"/> is set, or the
+    /// replica runs and <see cref="IsProvisional"/>.
     /// </summary>
-    public void StopUnconfirmed() => _recovery?.StopUnconfirmed(IndexAwaitingHash);
+    public void StopUnconfirmed()
+    {
+        long index = IsRunning ? _provisionalIndex : IndexAwaitingHash;
+        (_recovery ??= new Recovery(this, _set)).StopUnconfirmed(index);
+    }
+
+    /// <summary>Records the newest entry whose effect is provisional, or 0 for none.</summary>
+    public void SetProvisionalIndex(long index)
+    {
+        _provisionalIndex = index;
+        Code?.Durable?.ProvisionalIndex = index;
+    }
+
+    /// <summary>Records that an agreed hash or an operator has confirmed the effect of the steps before an entry.</summary>
+    public void OnConfirmed(long index)
+    {
+        if (index > _provisionalIndex) SetProvisionalIndex(0);
+    }
+
+    /// <summary>Continues from the state in an image or a snapshot.</summary>
+    public void ContinueFrom(in ImageHeader header)
+    {
+        ReplyHash = header.Replies;
+        SetProvisionalIndex(header.IsProvisional ? header.Index : 0);
+    }
 
     /// <summary>Executes a step that is already in the journal.</summary>
     public void Execute(in MachineStep step, IBufferWriter<byte>? reply)
@@ -399,7 +448,7 @@ internal sealed class Replica
         DropOffer();
         Job = null;
         History = new ReplicaHistory(index);
-        ReplyHash = part?.Header.Replies ?? 0;
+        ContinueFrom(part?.Header ?? default);
         RedefinedIndex = Record.IsUsed ? index : 0;
         Code?.Bytes = part?.Header.Files?.Bytes ?? part?.Bytes ?? 0;
         if (part?.Header.Files is { } referenced) Code?.Durable?.Directories.Find(referenced.Directory)?.IsReferenced = true;

@@ -110,7 +110,7 @@ internal sealed class ReplicaCaptures(Replica replica, NamedStateMachine code, S
         long index = set.PublishedIndex;
         try
         {
-            header = new ImageHeader(index, replica.ReplyHash, code.StateDigest) { Files = files };
+            header = new ImageHeader(index, replica.ReplyHash, code.StateDigest) { Files = files, IsProvisional = replica.IsProvisional };
             return files is not null && code.Durable is { } durable ? durable.BeginSync() : code.Capture();
         }
         catch (Exception failure) when (set.IsIsolating)

@@ -35,7 +35,7 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
 
     /// <summary>The result of the check that the cluster is waiting for, or null if it is not known or an earlier agreement is still unverified.</summary>
     public CheckResult? Result => IsVerified && _newest is { Capture: null } check && check != _hashing
-        && check.Index == replica.Record.Comparison.CheckIndex ? check.Result : null;
+        && check.Index == replica.Record.Comparison.CheckIndex ? check.Result with { IsProvisional = replica.IsProvisional } : null;
 
     /// <inheritdoc cref="Replica.CheckedShape"/>
     public uint NewestShape => _newest?.Shape ?? 0;
@@ -80,7 +80,7 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
         if (step.Kind == StepKind.RepliesAgreed)
         {
             if (check.Result.Replies != step.Digest) replica.Halt(RepliesDifferAt(check.Index, check.Archive));
-            else if (!replica.IsConfirmedByState) check.CatchUp?.OnConfirmed(check.Index);
+            else if (!replica.IsConfirmedByState) OnConfirmed(check.Index, check.CatchUp);
             return;
         }
 
@@ -100,22 +100,11 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
         _agreed.Add(check);
     }
 
-    /// <summary>
-    /// Compares the replies so far with those of a majority that has halted on this step. No check can cover the commands just before such a halt.
-    /// </summary>
-    /// <returns>True if the replica has halted because they differ.</returns>
-    public bool HaltsBeforeFailedCommand(in MachineStep step, CatchUp catchUp)
+    /// <summary>Confirms the steps so far if a majority has halted on this step with the same <see cref="FailureDigest"/>.</summary>
+    public void CompareBeforeFailedCommand(in MachineStep step, CatchUp catchUp)
     {
-        if (set.Registry.FindMajorityFailure(replica.Record) is not { Replies: { } agreed } failure || failure.Index != step.Index) return false;
-        if (replica.ReplyHash == agreed)
-        {
-            catchUp.OnConfirmed(step.Index);
-            return false;
-        }
-
-        replica.Halt(RepliesDifferAt(step.Index, catchUp.Archive));
-        code.Durable?.MarkDiverged(step.Index);
-        return true;
+        if (set.Registry.FindMajorityFailure(replica.Record) is { Digest: not MachineFault.NoDigest } failure && failure.Index == step.Index
+            && failure.Digest == FailureDigest.Of(replica)) OnConfirmed(step.Index, catchUp);
     }
 
     /// <summary>Returns a job that hashes the oldest captured state, or null if none is waiting.</summary>
@@ -192,9 +181,16 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
             return;
         }
 
-        if (isEqual) check.CatchUp?.OnConfirmed(check.Index);
+        // A running replica whose state has another shape can be compared only by its replies, which are the same.
+        OnConfirmed(check.Index, isEqual ? check.CatchUp : null);
         if (check.IsArchived || check.AgreedShape == check.Result.Shape) check.Archive?.OnCompared(check.Index, isEqual);
         else if (!isEqual && check.CatchUp is not { UnconfirmedIndex: > 0 } && _uncheckedShapes.Add(check.AgreedShape)) ReportUnchecked(check.Index);
+    }
+
+    private void OnConfirmed(long index, CatchUp? catchUp)
+    {
+        replica.OnConfirmed(index);
+        catchUp?.OnConfirmed(index);
     }
 
     private void ReportUnchecked(long index)

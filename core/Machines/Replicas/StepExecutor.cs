@@ -18,8 +18,7 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
     /// <param name="catchUp">The attempt that has taken the step from the journal, or null if the node is applying the step now.</param>
     public void Execute(in MachineStep step, IBufferWriter<byte>? reply, CatchUp? catchUp)
     {
-        if (catchUp is { UnconfirmedIndex: > 0 } && checks.HaltsBeforeFailedCommand(step, catchUp)) return;
-        ulong replies = replica.ReplyHash;
+        if (catchUp is { UnconfirmedIndex: > 0 }) checks.CompareBeforeFailedCommand(step, catchUp);
         catchUp?.Archive.OnExecuting(step, code.Version);
         bool isSkipped = catchUp?.Skips(step.Index) == true;
         bool hadDirectory = code.Durable is { IsOpen: true };
@@ -72,7 +71,8 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
                 _ => (HaltKind.Save, "the application's code cannot capture the state"),
             };
             var fault = new MachineFault(kind, step.Index, $"{what} at entry {step.Index} ({MachineFault.Quote(failure)})");
-            replica.Halt(kind == HaltKind.Command && step.Context.Level >= FeatureLevel.Seventh ? fault with { Replies = replies } : fault, failure, step);
+            bool hasDigest = kind == HaltKind.Command && step.Build != 0 && !replica.IsProvisional;
+            replica.Halt(hasDigest ? fault with { Digest = FailureDigest.Of(replica) } : fault, failure, step);
         }
     }
 
@@ -136,6 +136,7 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
 
     private void Apply(in MachineStep step, IBufferWriter<byte>? reply)
     {
+        if (step.LeaderBuild != 0 && step.LeaderBuild != code.Build && replica.DependsOnBuild(step)) replica.SetProvisionalIndex(step.Index);
         ReadOnlySpan<byte> result = code.Apply(step, isReplay: !replica.IsRunning);
         if (step.Context.Level >= FeatureLevel.Second)
         {
@@ -174,6 +175,7 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
             return;
         }
 
+        replica.OnConfirmed(step.Index);
         replica.WantsSnapshot = true;
         _ = code.Durable?.MatchOrRecordPassiveStep(step, replica.ReplyHash);
     }

@@ -13,8 +13,7 @@ using DEngine.Protocol.Services;
 namespace DEngine.Core.Nodes.Machines;
 
 /// <summary>Keeps a command out of the log unless every member can apply it (U7).</summary>
-internal sealed class MachineGate(
-    StateMachineSet set, Replica replica, ServiceFeeds feeds, BuildHandOver builds, RaftNode raft, INetwork network, NodeOptions options)
+internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceFeeds feeds, RaftNode raft, INetwork network, NodeOptions options)
 {
     /// <summary>What an error message calls the feature that a member lacks.</summary>
     private const string BatchFeature = "ProposeBatchAsync";
@@ -41,7 +40,7 @@ internal sealed class MachineGate(
     public Rejection? RejectionOf(ClassifiedCommand command, bool isOfHandler, TimeSpan now, string? user)
     {
         if (replica.Code is not { } code) return Reject(RejectionCause.MachineMissing, mayBeTransient: replica.Record.IsUsed);
-        if ((RejectionForHalt(now) ?? RejectionForBuild(now) ?? RejectionForMembers(now)) is { } rejection) return rejection;
+        if ((RejectionForHalt(now) ?? RejectionForBuild() ?? RejectionForMembers(now)) is { } rejection) return rejection;
 
         // Capacity is freed by a handler's progress, which needs the handler's commands. So only callers' commands are held back (U14).
         bool isOfNode = command.IsServiceBookkeeping;
@@ -62,7 +61,7 @@ internal sealed class MachineGate(
     }
 
     /// <summary>Whether the leader may propose its own entries for the state machine.</summary>
-    public bool IsOpen(TimeSpan now) => (RejectionForHalt(now) ?? RejectionForBuild(now) ?? RejectionForMembers(now)) is null;
+    public bool IsOpen(TimeSpan now) => (RejectionForHalt(now) ?? RejectionForBuild() ?? RejectionForMembers(now)) is null;
 
     /// <inheritdoc cref="MachineBackpressure"/>
     public MachineBackpressure Backpressure => _backpressure;
@@ -160,11 +159,12 @@ internal sealed class MachineGate(
 
     /// <summary>
     /// A leader accepts commands only while the log names the build that will execute them (U18): after it has announced that build, and until it stops.
-    /// It also leaves them to a voter that has the majority's build.
+    /// That build must be in effect, and the state must be the one that earlier leaders have replied from.
     /// </summary>
-    private Rejection? RejectionForBuild(TimeSpan now) => !raft.IsLeader ? null
-        : set.IsStopping || builds.RejectsCommands(now) ? Rejection.LeaderCatchingUp
+    private Rejection? RejectionForBuild() => !raft.IsLeader ? null
+        : set.IsStopping ? Rejection.LeaderCatchingUp
         : replica.LoggedBuild != 0 && replica.LoggedBuild != replica.Code?.Build ? Reject(RejectionCause.MachinesUnannounced, mayBeTransient: true).At(raft.Id)
+        : !replica.HasBuildInEffect || replica.IsProvisional ? Rejection.LeaderCatchingUp
         : null;
 
     private Rejection? RejectionForMembers(TimeSpan now)

@@ -226,7 +226,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
     /// <summary>
     /// Counts the state machines that a member could not serve as the leader: those that have halted on it, that are in use but missing from its application,
-    /// or for which a majority has another build.
+    /// or for which more voters have another build.
     /// </summary>
     public int CountUnavailableOn(NodeId member)
     {
@@ -462,10 +462,10 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         if (_contexts.TryGetValue(replica, out ReplicaContext? context)) return context;
         var transfer = new StateTransfer(replica, set.Images, raft, sender, ports, options);
         return _contexts[replica] = new ReplicaContext(
-            new MachineGate(set, replica, Feeds, _builds, raft, ports.Network, options),
+            new MachineGate(set, replica, Feeds, raft, ports.Network, options),
             new StateSource(replica, raft, sender, ports.Snapshots, options),
             transfer,
-            new ConfirmationWait(replica, set, transfer, options, _isConnected),
+            new ConfirmationWait(replica, set, transfer, raft, options, _isConnected),
             replica.Code?.Durable is { } durable ? new MachineDirectoryManager(replica, durable.Directories, ports.Snapshots, RetryInterval) : null);
     }
 
@@ -569,6 +569,15 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         ports.Snapshots.Submit(new SnapshotRequest.ForMachine(job));
     }
 
+    /// <summary>
+    /// Returns whether this leader's build should take effect now. A state that the node has copied must be in its snapshot first. Otherwise, after a crash, no
+    /// single build might be able to reproduce the results of both builds.
+    /// </summary>
+    private bool MayUseOwnBuild(Replica replica, TimeSpan now) =>
+        raft.IsLeader && replica is { HasBuildInEffect: false, IsRunning: true, IsProvisional: false, IsDisputed: false } && !set.IsStopping
+        && replica.LoggedBuild == replica.Code?.Build && !(replica.LastGoodState is not null && WantsSnapshot && options.Snapshots.IsEnabled)
+        && _builds.FindSuccessor(now).IsNone;
+
     /// <summary>Returns the most urgent control command that the log lacks for a state machine, or null if there is none.</summary>
     private MachineControl? NextControlCommand(Replica replica, ReplicaContext context, TimeSpan now)
     {
@@ -577,15 +586,20 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         if (replica.Fault != reported && (replica.IsRunning || replica.Fault is not null))
             return new MachineControl.Report(replica.Name, raft.Id, replica.Fault);
         if (_edits.CommandFor(replica) is { } accept) return accept;
+        if (MayUseOwnBuild(replica, now)) return new MachineControl.UseBuild(replica.Name, replica.LoggedBuild, raft.Term);
         if (replica.LatestCheckResult is { } checkResult && comparison.Awaits(raft.Id) && set.Registry.Voters.Contains(raft.Id))
             return new MachineControl.Result(replica.Name, raft.Id, comparison.CheckIndex, checkResult);
 
         if (comparison.CheckIndex != context.CheckIndex) (context.CheckIndex, context.CheckSeenAt) = (comparison.CheckIndex, now);
         if (!raft.IsLeader || !(replica.IsRunning || replica.IndexAwaitingHash > 0) || replica.IsBusy) return null;
 
+        // No command is accepted until the leader's own state is confirmed.
+        if (replica is { IsRunning: true, NeedsCheck: true }) return new MachineControl.Check(replica.Name, replica.HasShape);
+
         // A member that has announced a new build waits for a hash of the state, and so does a graceful stop.
         ulong builds = set.Registry.Announcements.Values.Aggregate(0UL, (sum, program) => sum + (program.Machines.GetValueOrDefault(replica.Name)?.Build ?? 0));
-        bool isLastCheck = _stop is { IsDone: false } && set.Registry.Voters.Length == 1 && comparison.IsSettled;
+        bool isLastCheck = _stop is { IsDone: false } && comparison.IsSettled
+            && (set.Registry.Voters.Length == 1 || _stop.IsNeededByOtherBuilds(replica));
         if (builds != context.Builds || isLastCheck) (context.Builds, context.StateCheckAt) = (builds, now);
 
         // A new check invalidates the responses to the previous one, for which slower nodes may still be hashing.

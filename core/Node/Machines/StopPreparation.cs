@@ -9,9 +9,10 @@ namespace DEngine.Core.Nodes.Machines;
 /// <summary>
 /// Prepares the state machines for a graceful stop, so that another build can start without a halt (U18). The effect of every applied command must be in a
 /// snapshot, or be confirmed by a hash in the log. A sole voter logs a last hash. Any other node cannot count on a majority, so it writes a snapshot if a hash
-/// is missing. A cluster that accepts edits always writes one, because an edit may change the effect of old commands.
+/// is missing. A cluster that accepts edits always writes one, because an edit may change the effect of old commands. While builds are mixed, the node first
+/// waits for the hash, because the other builds cannot agree on one without it.
 /// <para>
-/// Two kinds of state stay out of that snapshot. One is a disputed state, which corrected code must be able to replay. The other is that of a release that may
+/// Two kinds of state stay out of that snapshot. One is a disputed state, which a rollback must be able to replay. The other is that of a release that may
 /// be rolled back, because the previous release might not be able to read it. Such a state is saved only if no hash exists or can follow.
 /// </para>
 /// </summary>
@@ -53,6 +54,10 @@ internal sealed class StopPreparation(StateMachineSet set, RaftNode raft, NodeOp
             _handOverAt = now + (2 * options.Raft.ElectionTimeoutMax);
     }
 
+    /// <summary>Returns whether members with another build still need this node's hash to confirm the commands that it has applied.</summary>
+    public bool IsNeededByOtherBuilds(Replica replica) =>
+        replica.HashedIndex < Math.Min(replica.BuildDependentIndex, _lastIndex) && !replica.IsProvisional && set.Registry.AreBuildsMixed(replica.Name);
+
     /// <summary>Advances the preparation. Call it until <see cref="IsDone"/>, and only for a replay that may be saved.</summary>
     /// <param name="ledTerm">The last term in which this process was the leader, or 0 if it never was.</param>
     /// <param name="now">The current time.</param>
@@ -61,7 +66,8 @@ internal sealed class StopPreparation(StateMachineSet set, RaftNode raft, NodeOp
         Replica[] running = Array.FindAll(set.Replicas.ToArray(), static replica => replica is { IsRunning: true, Record.IsUsed: true });
         if ((CanCommit && set.PublishedIndex < _lastIndex) || Array.Exists(running, static replica => !replica.IsVerified)) return;
         if (Array.Exists(running, NeedsLastHash)) return;
-        _hashDeadline ??= now + (2 * options.DigestInterval);
+        if (_hashDeadline is null || Array.Exists(running, replica => replica.IsBusy && IsNeededByOtherBuilds(replica)))
+            _hashDeadline = now + (2 * options.DigestInterval);
         if (now < _hashDeadline && Array.Exists(running, ExpectsHash)) return;
         IsDone = true;
         if (!options.Snapshots.IsEnabled) return;
@@ -82,11 +88,13 @@ internal sealed class StopPreparation(StateMachineSet set, RaftNode raft, NodeOp
     private bool IsUp(NodeId voter) => voter == raft.Id || isConnected(voter);
 
     /// <summary>The other voters may be stopping too, so a node that prefers a hash to a snapshot stays briefly to help them agree on one.</summary>
-    private bool ExpectsHash(Replica replica) =>
-        replica is { MayBeRolledBack: true, IsDisputed: false } && replica.CanAgreeOnHash(IsUp) && LacksHash(replica, _lastIndex);
+    private bool ExpectsHash(Replica replica) => !replica.IsDisputed && replica.CanAgreeOnHash(IsUp)
+        && (IsNeededByOtherBuilds(replica) || (replica.MayBeRolledBack && LacksHash(replica, _lastIndex)));
 
     private bool MustKeepSavedState(Replica replica) => !replica.IsSavedByReference && (replica.IsDisputed
-        || (replica.MayBeRolledBack && (!LacksHash(replica) || replica.CanAgreeOnHash(voter => voter != raft.Id && isConnected(voter)))));
+        || (replica.MayBeRolledBack && (!LacksHash(replica) || CanOthersAgree(replica))));
+
+    private bool CanOthersAgree(Replica replica) => !IsNeededByOtherBuilds(replica) && replica.CanAgreeOnHash(voter => voter != raft.Id && isConnected(voter));
 
     private bool NeedsLastHash(Replica replica) =>
         CanCommit && set.Registry.Voters.Length == 1 && !(options.Snapshots.IsEnabled && IsAlwaysSaved(replica)) && LacksHash(replica);

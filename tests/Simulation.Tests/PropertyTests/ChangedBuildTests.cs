@@ -13,10 +13,11 @@ public sealed class ChangedBuildTests
     private static readonly BankCode First = new(Fee: 0, CommandCount: 1, HasTips: false, NoteLength: 0) { HidesBalance = true };
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public void A_rolling_update_under_load_with_unchanged_handlers_never_halts(int voters) => Check(voters, (cluster, dice) =>
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    public void A_rolling_update_under_load_with_unchanged_handlers_never_halts(int voters, bool hasWitness) => Check(voters, hasWitness, (cluster, dice) =>
     {
         cluster.IsLoaded = true;
         foreach (BankCode release in new[] { First with { UnrelatedEdits = 1 }, First with { HasCurrency = true } })
@@ -25,6 +26,7 @@ public sealed class ChangedBuildTests
             {
                 cluster.Run(steps: dice.Below(400));
                 cluster.Stop(node);
+                if (voters == 3 || hasWitness) cluster.Deposit();
                 cluster.Run(steps: dice.Below(600));
                 cluster.Start(node, release);
                 cluster.CheckServes(node);
@@ -34,6 +36,45 @@ public sealed class ChangedBuildTests
         cluster.Run(steps: 600);
         Array.ForEach(cluster.Nodes, cluster.CheckServes);
         Assert.Empty(cluster.Halts);
+    });
+
+    [Fact]
+    public void A_rolling_update_of_a_durable_state_machine_under_load_never_halts() => Seeds.Check(Runs, random =>
+    {
+        var dice = new TestDice(random);
+        using var cluster = new BankCluster(voters: 3, First with { IsDurable = true }, dice) { IsLoaded = true };
+        foreach (int node in cluster.Nodes)
+        {
+            cluster.Run(steps: dice.Below(400));
+            cluster.Stop(node);
+            cluster.Deposit();
+            cluster.Start(node, First with { IsDurable = true, UnrelatedEdits = 1 });
+            cluster.CheckServes(node);
+        }
+
+        Array.ForEach(cluster.Nodes, cluster.CheckServes);
+        Assert.Empty(cluster.Halts);
+    });
+
+    [Fact]
+    public void A_crash_during_a_confirmation_does_not_confirm_the_files_of_a_durable_state_machine() => Seeds.Check(Runs, random =>
+    {
+        BankCode first = First with { IsDurable = true, Version = 2 }, changed = first with { Fee = 1 };
+        using var cluster = new BankCluster(voters: 3, first, new TestDice(random));
+        int updated = (cluster.Leader + 1) % 3;
+        cluster.SaveAndStop(updated);
+        cluster.Deposit();
+        cluster.Run(steps: 600);
+        cluster.Start(updated, changed);
+        cluster.GuardUntil(() => BankCode.StateOf(cluster[updated].Service).Postings.Length > 1);
+
+        // The other voters return with outdated code and halt, so nothing compares the files again.
+        foreach (int node in cluster.Nodes) cluster.Start(node, node == updated ? changed : changed with { Version = 1, Fee = 2 });
+        cluster.Run(steps: 2000);
+
+        foreach (int node in cluster.Nodes) cluster.Start(node, first);
+        cluster.Run(steps: 1000);
+        Array.ForEach(cluster.Nodes, cluster.CheckServes);
     });
 
     [Theory]
@@ -121,9 +162,9 @@ public sealed class ChangedBuildTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Corrected_code_ends_a_dispute_after_a_graceful_restart(bool isConcurrent) => Check(voters: 3, (cluster, _) =>
+    public void Corrected_code_replays_a_disputed_deposit_only_after_an_adoption(bool isConcurrent) => Check(voters: 3, (cluster, _) =>
     {
-        // A periodic snapshot makes a dispute permanent, and leaves only an adoption.
+        // After a periodic snapshot, no build replays the deposit.
         if (cluster.SavesOften) return;
 
         // The first deposit must be in every snapshot before the fees differ.
@@ -132,6 +173,7 @@ public sealed class ChangedBuildTests
         cluster.Run(steps: 2000);
         foreach (int node in cluster.Nodes) Restart(cluster, node, First with { Fee = node, IsFeeLocal = true });
         cluster.Deposit();
+        int fee = cluster.CodeOf(cluster.Leader).Fee;
         cluster.Run(steps: 1000);
         Assert.All(cluster.Nodes, node => Assert.True(ReplicaOn(cluster, node).IsDisputed));
 
@@ -139,10 +181,12 @@ public sealed class ChangedBuildTests
         foreach (int node in cluster.Nodes)
         {
             cluster.Stop(node);
-            cluster.Start(node, First with { UnrelatedEdits = 1 });
+            cluster.Start(node, First with { Fee = fee, UnrelatedEdits = 1 });
             if (!isConcurrent) cluster.Run(steps: 1000);
         }
 
+        cluster.RunUntil(() => Array.TrueForAll(cluster.Nodes, node => cluster[node].Fault?.Kind == HaltKind.Unconfirmed));
+        cluster.Adopt(0);
         Array.ForEach(cluster.Nodes, cluster.CheckServes);
         cluster.Deposit();
     });
@@ -227,10 +271,12 @@ public sealed class ChangedBuildTests
         foreach (int node in cluster.Nodes) cluster.Start(node, release);
     }
 
-    private static void Check(int voters, Action<BankCluster, TestDice> scenario) => Seeds.Check(Runs, random =>
+    private static void Check(int voters, Action<BankCluster, TestDice> scenario) => Check(voters, hasWitness: false, scenario);
+
+    private static void Check(int voters, bool hasWitness, Action<BankCluster, TestDice> scenario) => Seeds.Check(Runs, random =>
     {
         var dice = new TestDice(random);
-        using var cluster = new BankCluster(voters, First, dice);
+        using var cluster = new BankCluster(voters, First, dice, hasWitness);
         scenario(cluster, dice);
     });
 }

@@ -1,4 +1,4 @@
-using System.Collections.Immutable;
+using DEngine.Core.Leaders;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Protocol.Client;
 using DEngine.Simulation.Tests.PropertyTests.Edits;
@@ -21,7 +21,7 @@ public sealed class MixedBuildTests
         int leader = cluster.Leader;
         foreach (int node in cluster.Nodes.Where(node => node != leader))
         {
-            SaveAndStop(cluster, node);
+            cluster.SaveAndStop(node);
             cluster.Start(node, First with { Fee = 1 });
             if (isImmediate && node == cluster.Nodes.Last(other => other != leader))
             {
@@ -38,19 +38,18 @@ public sealed class MixedBuildTests
         }
 
         cluster.Deposit();
-        int[] acknowledged = [.. PostingsOf(cluster, cluster.Leader)];
         cluster.Run(steps: 2000);
 
         int[] serving = Array.FindAll(cluster.Nodes, node => cluster[node].Outage is null);
-        Assert.InRange(serving.Length, 2, 3);
-        Assert.All(serving, node => Assert.Equal(acknowledged, PostingsOf(cluster, node).ToArray()));
+        Assert.NotEmpty(serving);
+        Array.ForEach(serving, cluster.CheckServes);
     });
 
     [Fact]
     public void A_build_that_has_given_other_results_than_the_majority_serves_nothing_until_it_is_rolled_back() => Check(voters: 3, First, (cluster, _) =>
     {
         int updated = (cluster.Leader + 1) % 3;
-        SaveAndStop(cluster, updated);
+        cluster.SaveAndStop(updated);
         cluster.Start(updated, First with { Fee = 1 });
         cluster.CheckServes(updated);
         cluster.IsLoaded = true;
@@ -70,10 +69,10 @@ public sealed class MixedBuildTests
     public void A_follower_that_is_updated_during_a_deposit_does_not_overrule_the_leader() => Check(voters: 3, First, (cluster, _) =>
     {
         int leader = cluster.Leader, first = (leader + 1) % 3, second = (leader + 2) % 3;
-        SaveAndStop(cluster, first);
+        cluster.SaveAndStop(first);
         cluster.Start(first, First with { Fee = 1 });
         cluster.CheckServes(first);
-        SaveAndStop(cluster, second);
+        cluster.SaveAndStop(second);
         cluster.Deposit();
         cluster.Run(steps: 1000);
 
@@ -83,6 +82,48 @@ public sealed class MixedBuildTests
         cluster.Start(second, First);
         cluster.CheckServes(leader);
         cluster.CheckServes(second);
+    });
+
+    [Fact]
+    public void Two_builds_with_the_same_changed_handler_do_not_overrule_the_leader() => Check(voters: 3, First, (cluster, _) =>
+    {
+        int leader = cluster.Leader;
+        foreach (int node in cluster.Nodes.Where(node => node != leader)) Update(cluster, node, First with { Fee = 1, UnrelatedEdits = node });
+        cluster.Deposit();
+        CheckLeaderPrevails(cluster, leader);
+    });
+
+    [Fact]
+    public void A_leader_that_cannot_hand_over_to_the_majority_is_not_overruled() => Check(voters: 3, First, (cluster, _) =>
+    {
+        int leader = cluster.Leader;
+        cluster[leader].Node.Raft.HealthOfPeer = static _ => new PeerHealth { IsDiskFull = true };
+        foreach (int node in cluster.Nodes.Where(node => node != leader)) Update(cluster, node, First with { Fee = 1 });
+        cluster.Deposit();
+        Assert.Equal(leader, cluster.Leader);
+        CheckLeaderPrevails(cluster, leader);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_leader_that_crashes_and_returns_with_the_other_voters_build_does_not_change_its_replies(bool hasWitness) => Seeds.Check(Runs, random =>
+    {
+        var dice = new TestDice(random);
+        using var cluster = new BankCluster(voters: 2, First, dice, hasWitness);
+        Update(cluster, 1 - cluster.Leader, First with { Fee = 1 });
+        cluster.Deposit();
+        int leader = cluster.Leader;
+        BankCode replied = cluster.CodeOf(leader);
+        cluster.Run(steps: dice.Below(300));
+
+        cluster.Start(leader, cluster.CodeOf(1 - leader));
+        cluster.Run(steps: 4000);
+
+        foreach (int node in cluster.Nodes) cluster.Start(node, replied);
+        cluster.Run(steps: 1000);
+        Array.ForEach(cluster.Nodes, cluster.CheckServes);
+        cluster.Deposit();
     });
 
     [Theory]
@@ -102,6 +143,9 @@ public sealed class MixedBuildTests
             cluster.CheckServes(node);
             cluster.Deposit();
             if (!isOneDown) continue;
+
+            // Until the updated node has been compared, the leader may be the only one that has its results.
+            cluster.Run(steps: 400);
             cluster.Kill(down);
             cluster.Deposit();
             cluster.Start(down, release);
@@ -119,7 +163,7 @@ public sealed class MixedBuildTests
     [InlineData(2, false)]
     [InlineData(3, false)]
     [InlineData(3, true)]
-    public void A_fix_for_a_command_that_has_halted_all_nodes_runs_after_a_restart(int voters, bool isConcurrent) => CheckHalted(voters, cluster =>
+    public void A_fix_for_a_command_that_has_halted_all_nodes_runs_after_a_restart(int voters, bool isConcurrent) => CheckHalted(voters, false, cluster =>
     {
         foreach (int node in cluster.Nodes)
         {
@@ -134,17 +178,20 @@ public sealed class MixedBuildTests
     });
 
     [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
-    public void A_fix_that_changes_earlier_commands_does_not_serve_them(int voters) => CheckHalted(voters, cluster =>
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    public void A_fix_that_changes_earlier_commands_does_not_serve_them(int voters, bool hidesBalance) => CheckHalted(voters, hidesBalance, cluster =>
     {
-        foreach (int node in cluster.Nodes) cluster.Start(node, First with { Fee = 1 });
+        BankCode faulty = cluster.CodeOf(0);
+        foreach (int node in cluster.Nodes) cluster.Start(node, faulty with { HasBug = false, Fee = 1, FreeBelow = 900 });
         int steps = 0;
         cluster.GuardUntil(() => ++steps > 3000);
 
         // The faulty build reports its halt again, which lets a correct fix confirm the earlier commands.
         if (!Array.TrueForAll(cluster.Nodes, node => cluster[node].Fault is not null)) return;
-        foreach (BankCode release in new[] { First with { HasBug = true }, First })
+        foreach (BankCode release in new[] { faulty, faulty with { HasBug = false } })
         {
             foreach (int node in cluster.Nodes) cluster.Start(node, release);
             cluster.Run(steps: 1500);
@@ -153,16 +200,26 @@ public sealed class MixedBuildTests
         Array.ForEach(cluster.Nodes, cluster.CheckServes);
     });
 
-    private static ImmutableArray<int> PostingsOf(BankCluster cluster, int node) => BankCode.StateOf(cluster[node].Service).Postings;
-
-    /// <summary>Stops a node with all deposits in its snapshot, so that its next build replays none of them.</summary>
-    private static void SaveAndStop(BankCluster cluster, int node)
+    private static void Update(BankCluster cluster, int node, BankCode release)
     {
         cluster.CheckServes(node);
-        cluster.Run(steps: 600);
-        cluster[node].Node.Machines!.Set.Find(BankProcess.ServiceName)!.WantsSnapshot = true;
-        cluster.GuardUntil(() => !cluster[node].Node.Machines!.WantsSnapshot);
-        cluster.Stop(node);
+        cluster.SaveAndStop(node);
+        cluster.Start(node, release);
+        cluster.CheckServes(node);
+    }
+
+    /// <summary>Checks that the leader's result stands, first on the leader and after a rollback on all nodes.</summary>
+    private static void CheckLeaderPrevails(BankCluster cluster, int leader)
+    {
+        cluster.Run(steps: 2000);
+        cluster.CheckServes(leader);
+        foreach (int node in cluster.Nodes.Where(node => node != leader))
+        {
+            cluster.Start(node, First);
+            cluster.CheckServes(node);
+        }
+
+        cluster.Deposit();
     }
 
     /// <summary>Runs for longer than any transfer of leadership takes, and returns the term.</summary>
@@ -173,15 +230,16 @@ public sealed class MixedBuildTests
     }
 
     /// <summary>Makes deposits until one halts all nodes, and then runs the scenario.</summary>
-    private static void CheckHalted(int voters, Action<BankCluster> scenario) => Check(voters, First with { HasBug = true }, (cluster, _) =>
-    {
-        cluster.IsLoaded = true;
-        cluster.GuardUntil(() => cluster.Halts.Count > 0);
-        cluster.IsLoaded = false;
-        cluster.Run(steps: 600);
-        Assert.All(cluster.Nodes, node => Assert.Equal(HaltKind.Command, cluster[node].Fault?.Kind));
-        scenario(cluster);
-    });
+    private static void CheckHalted(int voters, bool hidesBalance, Action<BankCluster> scenario) =>
+        Check(voters, First with { HasBug = true, HidesBalance = hidesBalance }, (cluster, _) =>
+        {
+            cluster.IsLoaded = true;
+            cluster.GuardUntil(() => cluster.Halts.Count > 0);
+            cluster.IsLoaded = false;
+            cluster.Run(steps: 600);
+            Assert.All(cluster.Nodes, node => Assert.Equal(HaltKind.Command, cluster[node].Fault?.Kind));
+            scenario(cluster);
+        });
 
     private static void Check(int voters, BankCode code, Action<BankCluster, TestDice> scenario) => Seeds.Check(Runs, random =>
     {

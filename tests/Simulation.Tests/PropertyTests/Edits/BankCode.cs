@@ -26,6 +26,12 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
     /// <summary>Whether every reply is 0, so that only the state shows a changed handler.</summary>
     public bool HidesBalance { get; init; }
 
+    /// <summary>The amount below which a deposit has no fee. It cannot be combined with tips or a currency.</summary>
+    public int FreeBelow { get; init; }
+
+    /// <summary>Whether the bank is a <see cref="DurableBank"/> instead of a service.</summary>
+    public bool IsDurable { get; init; }
+
     public int Version { get; init; } = 1;
 
     /// <summary>Whether the fee comes from the node's environment, so that one build can give different results.</summary>
@@ -35,6 +41,7 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
 
     public static (ImmutableArray<int> Postings, int Tips) StateOf(IStateMachine service) => service switch
     {
+        DurableBank durable => (durable.Postings, 0),
         BankWithTips { State: var state } => (state.Postings, state.Tips),
         BankWithCurrency { State: var state } => (state.Postings, 0),
         _ => (((Bank)service).State.Postings, 0),
@@ -42,7 +49,7 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
 
     public IStateMachine Create() => HasTips ? new BankWithTips(this) : HasCurrency ? new BankWithCurrency(this) : new Bank(this);
 
-    public override string ToString() => $"{(Fee, CommandCount, HasTips, UnrelatedEdits, HasCurrency, HasBug)}";
+    public override string ToString() => $"{(Fee, CommandCount, HasTips, UnrelatedEdits, HasCurrency, HasBug, FreeBelow)}";
 
     private sealed record Deposit(int Amount) : ICommand<int>;
 
@@ -86,7 +93,8 @@ internal sealed record BankCode(int Fee, int CommandCount, bool HasTips, int Not
         public Bank(BankCode code)
             : base(code, new Account(new string('x', code.NoteLength), [])) =>
             AddCommand<Deposit, int>((state, deposit, _) =>
-                code.HasBug && deposit.Amount % 1000 == 0 ? throw new TypeLoadException() : Post(state, deposit.Amount - code.Fee));
+                code.HasBug && deposit.Amount % 1000 == 0 ? throw new TypeLoadException()
+                    : Post(state, deposit.Amount - (deposit.Amount < code.FreeBelow ? 0 : code.Fee)));
 
         protected override (Account State, int Balance) Post(Account state, int amount) =>
             (state with { Postings = state.Postings.Add(amount) }, Code.HidesBalance ? 0 : state.Postings.Sum() + amount);

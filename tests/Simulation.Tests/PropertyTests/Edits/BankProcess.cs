@@ -34,14 +34,18 @@ internal sealed class BankProcess : INetwork, IPersistence, ISnapshotPort, IRepl
     /// <summary>A snapshot that a slow disk has not begun to write, and the number of passes until it does.</summary>
     private (SnapshotRequest? Request, int Passes) _delayedSave;
 
-    public BankProcess(NodeId id, SimulatedDisk disk, BankCode code, NodeOptions options, bool hasPages, TestDice dice, TimeSpan now, int voters = 1)
+    public BankProcess(
+        NodeId id, SimulatedDisk disk, BankCode code, NodeOptions options, bool hasPages, TestDice dice, TimeSpan now, int voters = 1, int witness = 0,
+        BankFiles? bankFiles = null)
     {
-        _dice = dice;
+        (_dice, Code) = (dice, code);
         disk.ProcessCrash();
-        Service = code.Create();
+        Service = code.IsDurable ? new DurableBank(code, bankFiles!) : code.Create();
+        var named = new NamedStateMachine(ServiceName, Service) { Build = code.Build };
+        bankFiles?.Restart();
         var pages = new PageFiles(disk, new DiskPageReads(disk), new PageOptions { PageBytes = 4096 });
         PagedStore? paged = hasPages ? new PagedStore(pages) : null;
-        var machines = new StateMachineSet((IStateMachine?)paged ?? new KeyValueStore(), new NamedStateMachine(ServiceName, Service) { Build = code.Build });
+        var machines = new StateMachineSet((IStateMachine?)paged ?? new KeyValueStore(), bankFiles is null ? named : named.WithDirectories(bankFiles));
         DirectoryLife incarnation = DirectoryIdentity.Begin(
             disk, new DirectoryOwner("test", id), WriteAheadLog.IsIn(disk), () => (ulong)dice.Bits(), (uint)dice.Bits(), voters == 1 && id.Value == 1);
         var log = new WriteAheadLog(disk, new WriteAheadLogOptions
@@ -61,13 +65,15 @@ internal sealed class BankProcess : INetwork, IPersistence, ISnapshotPort, IRepl
         // The first nodes form the cluster, and any other node asks to join it.
         Member[] founders =
             [.. Enumerable.Range(1, voters).Select(number => new NodeId((uint)number)).Select(voter =>
-                new Member(voter, MembershipRole.Voter, Address: ConnectedAt(voter)))];
+                new Member(voter, MembershipRole.Voter, Attributes: voter.Value == witness ? MemberAttributes.Witness : default, Address: ConnectedAt(voter)))];
         Member[] listed = id.Value <= voters ? founders : [.. founders, new Member(id, MembershipRole.Learner, Address: ConnectedAt(id))];
         NodeStart start = recovery.Begin(id, new Membership(listed, isInitial: true), options, machines, incarnation.Stamp);
         Node = new Node(start, new NodePorts(this, this, this, this, this), dice.Fork(), now);
     }
 
     public Node Node { get; }
+
+    public BankCode Code { get; }
 
     public IStateMachine Service { get; }
 
