@@ -9,7 +9,7 @@ using DEngine.Simulation.World.Nodes;
 namespace DEngine.Simulation.Nemesis;
 
 /// <summary>
-/// The faults from which a cluster must recover (docs/internals/fault-model.md). It judges by what was injected, never by what a node reports.
+/// The faults from which a cluster must recover (docs/internals/fault-model.md). It goes by what was injected, never by what a node reports.
 /// Unless the plan exceeds the model, a fault is skipped if its worst outcome would.
 /// </summary>
 internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
@@ -97,9 +97,11 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
     private bool IsUsable(SimulatedNode node) => node is { HasOwnDirectory: true, IsBroken: false, Aftermath: Aftermath.Whole, Faults.Misdirected: null }
         && !_diverging.Contains(node) && !(node.IsCorrupted && node.TryStart().Finding == DiskFinding.Unusable);
 
-    /// <summary>Corruption can make a node fall back to a checkpoint that its state machine's files no longer match.</summary>
+    /// <summary>
+    /// A witness has no copy of a durable state machine. Corruption can make a node fall back to a checkpoint that the state machine's files no longer match.
+    /// </summary>
     private bool HasIntactState(SimulatedNode node) => !node.HasCorruptedPage
-        && !(plan.Application.HasDurableMachine && (node.IsCorrupted || node.Durability!.Disk.Faulted.Count > 0));
+        && !(plan.Application.HasDurableMachine && (node.IsWitness || node.IsCorrupted || node.Durability!.Disk.Faulted.Count > 0));
 
     /// <summary>Until the faults have ended, the voter can lose what is not on its disk.</summary>
     private bool HoldsLogOf(SimulatedNode voter, SimulatedNode node) => (world.IsSettled ? LastOf(voter) : voter.Durable.LastAcknowledgedEntry) >= LastOf(node);
