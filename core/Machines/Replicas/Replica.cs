@@ -199,8 +199,11 @@ internal sealed class Replica
     /// </summary>
     public bool IsSavedByReference => Code?.Durable is { IsOpen: true } durable && Record.Code.Version >= durable.FirstVersion;
 
-    /// <summary>Why a backup is certain to fail on this replica's part, or null if no reason is known before that part is written.</summary>
-    public string? BackupProblem => !IsRunning && History.Image?.Header.Files is not null ? $"{HaltedPartCapture.DescribeUncopyable(Name)} {Outage}" : null;
+    /// <summary>Why this replica's part of a backup would fail or be unusable, or null if no reason is known before that part is written.</summary>
+    public string? BackupProblem => !IsRunning && History.Image?.Header.Files is not null ? $"{HaltedPartCapture.DescribeUncopyable(Name)} {Outage}"
+        : IsRunning && IsProvisional
+            ? $"This node runs another build of \"{Name}\" than the leader, and its latest results are not confirmed yet. Retry, or back up the leader."
+        : null;
 
     /// <summary>The status of the database's schema, or null if the replica is not a database, is not running, or has had no command.</summary>
     public SchemaStatus? Schema => IsRunning && Record.IsUsed && Code?.Database is { } database

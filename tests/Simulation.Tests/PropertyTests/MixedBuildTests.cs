@@ -84,6 +84,20 @@ public sealed class MixedBuildTests
         cluster.CheckServes(second);
     });
 
+    /// <summary>A cluster that was restored from unconfirmed results would have no replica that can confirm them.</summary>
+    [Fact]
+    public void An_updated_follower_gives_no_backup_until_its_results_are_confirmed() => Check(voters: 3, First, (cluster, _) =>
+    {
+        int leader = cluster.Leader, follower = (leader + 1) % 3;
+        string? ProblemOf(int node) => cluster[node].Node.Machines!.Set.Find(BankProcess.ServiceName)!.BackupProblem;
+        Update(cluster, follower, First with { UnrelatedEdits = 1 });
+        cluster.Deposit();
+
+        cluster.RunUntil(() => ProblemOf(follower) is not null);
+        Assert.Null(ProblemOf(leader));
+        cluster.RunUntil(() => ProblemOf(follower) is null);
+    });
+
     [Fact]
     public void Two_builds_with_the_same_changed_handler_do_not_overrule_the_leader() => Check(voters: 3, First, (cluster, _) =>
     {

@@ -73,17 +73,12 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
             throw new NotReadyException(
                 "This node cannot create a backup, because a stored value on its disk is corrupted. See the node's log for details, and use another node.");
 
-        string? problem = await loop.AskAsync(
-            by, static (node, _) => node.Machines?.Set.Replicas.ToArray().Select(replica => replica.BackupProblem).FirstOrDefault(text => text is not null),
-            cancellationToken).ConfigureAwait(false);
-        if (problem is not null) throw new CaptureFailedException(problem);
-
         // This call is not cancellable, because a capture that nobody receives would retain old values forever. It also yields, so that the caller's thread
         // does not write the backup, which may block.
-        using SnapshotCapture capture =
-            await loop.AskAsync(by, static (node, _) => node.IsStoreReleased ? null : node.Capture(), CancellationToken.None)
-                .ConfigureAwait(ConfigureAwaitOptions.ForceYielding)
-            ?? throw RequestErrors.OfUnavailableStore(new StoreReleasedException());
+        (SnapshotCapture? captured, string? problem) =
+            await loop.AskAsync(by, static (node, _) => TryCapture(node), CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        if (problem is not null) throw new CaptureFailedException(problem);
+        using SnapshotCapture capture = captured ?? throw RequestErrors.OfUnavailableStore(new StoreReleasedException());
         var writer = new BackupWriter(capture);
         try
         {
@@ -103,6 +98,12 @@ internal sealed class NodeBackups(NodeContext context, StoreService service, Loo
         await destination.FlushAsync(cancellationToken).ConfigureAwait(false);
         return capture.Last.Index;
     }
+
+    /// <summary>Checks and captures in one step on the event loop, because the next command can make a replica unfit for a backup.</summary>
+    private static (SnapshotCapture? Capture, string? Problem) TryCapture(Core.Nodes.Node node) =>
+        node.Machines?.Set.Replicas.ToArray().Select(replica => replica.BackupProblem).FirstOrDefault(text => text is not null) is { } problem
+            ? (null, problem)
+            : (node.IsStoreReleased ? null : node.Capture(), null);
 
     private ReadOnlyMemory<byte> NextOf(BackupWriter writer)
     {
