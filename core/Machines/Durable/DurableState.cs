@@ -85,9 +85,15 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         if (newest.Footer.StateDigest != machine.StateDigest) throw Unusable($"do not contain the state of their newest receipt, {number}");
         _newest = (number, newest.Checksum);
         ProvisionalIndex = _storedProvisionalIndex = newest.Footer.ProvisionalIndex;
+
+        // A receipt that only records a confirmation has no steps.
+        ParsedReceipt stepped = newest;
+        for (long earlier = number - 1; stepped.Steps is [] && earlier >= reference.Receipt; earlier--) stepped = Read(earlier);
         Replay = new ReceiptReplay(Read, reference.Receipt, number)
         {
-            Last = newest.Steps is [.., var last] ? new AppliedEntry(new LogPosition(last.Term, last.Index), newest.Footer.Time, newest.Footer.Branch) : null,
+            Last = stepped.Steps is [.., var last]
+                ? new AppliedEntry(new LogPosition(last.Term, last.Index), stepped.Footer.Time, stepped.Footer.Branch)
+                : null,
         };
         return newest.Footer.DivergedIndex;
     }

@@ -4,7 +4,6 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
-using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Machines.Durable;
 using DEngine.Simulation.Tests.Invariants;
@@ -39,11 +38,20 @@ public sealed class DurableMachineTests
     }
 
     /// <summary>The log of n1 has not yet recorded that its last command is committed, and n3 cannot acknowledge anything before it has a snapshot.</summary>
-    [Fact]
-    public void A_restarted_leader_sends_a_snapshot_to_the_only_follower_that_is_left()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_restarted_leader_sends_a_snapshot_to_the_only_follower_that_is_left(bool endsWithConfirmation)
     {
-        var stage = new Stage(
-            $"wait 550ms; crash n3; wait 2s; {Checkpointed}; {Command}; crash n1; crash n2; restart n1; restart n3; wait 5s", Settings);
+        var stage = new Stage($"wait 550ms; crash n3; wait 2s; {Checkpointed}; {Command}", Settings);
+        DurableState files = stage[1].OwnReplica!.Code!.Durable!;
+        foreach (long provisional in endsWithConfirmation ? (long[])[1, 0] : [])
+        {
+            files.ProvisionalIndex = provisional;
+            Assert.True(files.TryPublish(stage.Node(1).AppliedIndex));
+        }
+
+        stage.Then("crash n1; crash n2; restart n1; restart n3; wait 5s");
         Assert.Equal(stage.Node(1).AppliedIndex, stage.Node(3).AppliedIndex);
         Assert.Null(stage[3].OwnReplica!.Outage);
     }
