@@ -8,7 +8,6 @@ using DEngine.Simulation.Checking;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.LastingFaults;
-using DEngine.Simulation.Machines;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Operators;
 using DEngine.Simulation.Plans;
@@ -91,7 +90,7 @@ internal static class Phases
         ArchiveRestoreChecker.Of(world, plan)?.CheckLatest();
     }
 
-    /// <summary>Gives a cluster whose faults may have exceeded the model a short time to serve again. If it does, a diverged node must stop.</summary>
+    /// <summary>Gives a cluster whose faults may have exceeded the model a short time to serve again. If it does, more can be checked.</summary>
     private static void TryToRecover(SimulatedWorld world, RunPlan plan)
     {
         new RecoveryDeadline(world, plan, plan.Node.Raft.ElectionTimeoutMax * 100).Await(
@@ -99,6 +98,9 @@ internal static class Phases
         DigestComparisonChecker.Compare(world, new RecoveryDeadline(world, plan));
         StuckException.ThrowIfAny(world.Administrators.FindDisabledAuthentication());
         world.Divergence.CheckEnd(world);
+        if (world.Divergence.WrongCount > 0 || ArchiveRestoreChecker.Of(world, plan) is not { } archive) return;
+        new RecoveryDeadline(world, plan).Await(archive.FindLag);
+        archive.CheckLatest();
     }
 
     private static void CheckSafety(SimulatedWorld world, RunPlan plan)

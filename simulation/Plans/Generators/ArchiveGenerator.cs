@@ -36,11 +36,16 @@ internal static class ArchiveGenerator
             Monthly = upkeep.Chance(0.5) ? default : new MonthlyRetention((int)upkeep.Between(1, 4), timeout * upkeep.Between(5, 40)),
         };
 
+        // A gap needs a log that outgrows its limit while the archive keeps failing.
+        double faults = random.Chance(0.2) ? 0 : random.Between(1, 10) / 25.0;
+        if (faults > 0.25 && plan.Node.Snapshots.IsEnabled && upkeep.Chance(0.5))
+            plan = plan with { Node = plan.Node with { Snapshots = plan.Node.Snapshots with { LogBytesMax = upkeep.Between(200, 2000) } } };
+
         // Nothing is archived below feature level 0.4. A new cluster on the current release already supports it. In other clusters, an operator raises the
         // level.
         return plan with
         {
-            Archive = new ArchivePlan(IsOn: true, Faults: random.Chance(0.2) ? 0 : random.Between(1, 10) / 25.0),
+            Archive = new ArchivePlan(IsOn: true, Faults: faults),
             Node = plan.Node with { Archive = options },
             Faults = plan is { IsForming: false, Faults.Updates: Updates.None } ? plan.Faults with { Updates = Updates.Upgrade } : plan.Faults,
         };
