@@ -3,7 +3,6 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Recovery;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.LastingFaults;
-using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;

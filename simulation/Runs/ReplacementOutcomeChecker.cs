@@ -1,7 +1,5 @@
 using DEngine.Core.Members;
-using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Nemesis;
-using DEngine.Simulation.Plans;
 using DEngine.Simulation.World;
 using DEngine.Simulation.World.Nodes;
 

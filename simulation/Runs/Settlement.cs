@@ -1,5 +1,4 @@
 using DEngine.Simulation.Archives;
-using DEngine.Simulation.Machines;
 using DEngine.Simulation.Operators;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Workload;

@@ -1,7 +1,6 @@
 using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.Raft;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Archives;
 using DEngine.Simulation.Backups;

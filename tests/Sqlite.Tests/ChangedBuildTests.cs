@@ -1,11 +1,13 @@
 namespace DEngine.Sqlite.Tests;
 
 /// <summary>A typed command runs the application's code, so another build must not change its effect (U18). Each class of ledger is a build.</summary>
-public sealed class ChangedBuildTests
+public sealed class ChangedBuildTests : IDisposable
 {
     private static readonly uint[] Nodes = [1, 2, 3];
 
     private readonly RecordingLoggers _log = new();
+
+    public void Dispose() => _log.Dispose();
 
     [Fact]
     public async Task A_rolling_update_during_commands_with_unchanged_handlers_halts_no_node()

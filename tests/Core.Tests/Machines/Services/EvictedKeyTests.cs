@@ -1,4 +1,3 @@
-using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Core.Tests.Machines;
 using DEngine.Protocol.Identity;
