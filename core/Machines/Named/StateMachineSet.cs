@@ -96,7 +96,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
     /// <summary>
     /// A term whose leader had lost its majority when it stopped gracefully, or null if there is none. That leader records the term in its last snapshot. It
-    /// has committed no later entry, so no caller has seen their effects, and any build may execute them.
+    /// has committed no later entry, so any build may execute those, unless another leader has served them (<see cref="Replica.UnseenTerm"/>).
     /// </summary>
     internal long? AbandonedTerm { get; set; }
 

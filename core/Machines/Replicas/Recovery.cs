@@ -220,7 +220,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     public void ResumeIfReplayed(long index)
     {
         if (!IsReplaying || AreFilesAhead()) return;
-        replica.WantsSnapshot |= History.Image is not null;
+        replica.WantsSnapshot |= History.Image is not null || NeedsCheckpoint();
         replica.Resume(index);
     }
 
@@ -247,6 +247,13 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     /// <summary>A step that an operator has overruled, or that a durable state machine's files contain already, needs no confirmation.</summary>
     private bool NeedsConfirmation(in MachineStep step, CatchUp catchUp) => replica.IsOfAnotherBuild(step)
         && step.Index >= catchUp.AdoptedIndex && !catchUp.Skips(step.Index) && replica.Code?.Durable?.Replay is not { IsAhead: true };
+
+    /// <summary>
+    /// Returns whether a power loss could remove steps from the files that this build cannot execute again. A checkpoint flushes them, but it must not save the
+    /// state of another state machine that a rollback has to replay.
+    /// </summary>
+    private bool NeedsCheckpoint() => History.StepsAfter(History.BaseIndex).Any(step => replica.IsOfAnotherBuild(step))
+        && !Array.Exists(set.Replicas.ToArray(), static other => !other.IsSavedByReference && (other.MayBeRolledBack || other.IsDisputed));
 
     private bool AreFilesAhead() => replica.Code?.Durable?.Replay?.Next is not null;
 

@@ -92,6 +92,9 @@ internal sealed class Replica
     /// </summary>
     public long UnconfirmedIndex => _recovery?.UnconfirmedIndex ?? 0;
 
+    /// <summary>The <see cref="StateMachineSet.AbandonedTerm"/> once it is known that no caller has seen the effect of its last entries.</summary>
+    public long? UnseenTerm { get; set; }
+
     /// <inheritdoc cref="MachineRegistry.BuildOf"/>
     public ulong LoggedBuild => Builds.Logged;
 
@@ -259,7 +262,7 @@ internal sealed class Replica
 
     /// <summary>Returns whether callers may have seen the effect that another build gave a step, which this build must therefore reproduce (U18).</summary>
     public bool IsOfAnotherBuild(in MachineStep step) => step.Build != 0 && Code is { Build: not 0 } code && step.Build != code.Build
-        && step.LeaderBuild != code.Build && DependsOnBuild(step) && !_set.IsAbandoned(step.Context)
+        && step.LeaderBuild != code.Build && DependsOnBuild(step) && !(step.Context.Term == UnseenTerm && _set.IsAbandoned(step.Context))
         && !_set.Registry.HasMajorityFailedBy(Record, step.Index);
 
     /// <summary>Returns whether the effect of a step depends on the build of the application that executes it.</summary>

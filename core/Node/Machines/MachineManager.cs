@@ -47,6 +47,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     private TimeSpan _handOverAt = TimeSpan.MaxValue;
     private LoneHalt? _loneHalt;
     private long _ledTerm;
+    private long _committedAtStartup;
     private StopPreparation? _stop;
 
     public StateMachineSet Set => set;
@@ -249,6 +250,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         _edits.CheckStartup(hasArchive: ports.Archive is not null);
         set.SetDevelopmentDirectory(_edits.Directory);
         foreach (Replica replica in set.Replicas) CommitAppliedEntries(replica);
+        _committedAtStartup = raft.CommitIndex;
     }
 
     /// <inheritdoc cref="CodeEdits.IsReplayUnverified"/>
@@ -309,6 +311,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         if (set.Find(command.Named) is not { } replica) return null;
         if (raft.IsLeader && (_appliedTerm != raft.Term || !set.IsIsolating) && raft.Membership.Level >= FeatureLevel.Second)
             return Rejection.LeaderCatchingUp;
+        if (raft.IsLeader && IsSavingResultsOfAnotherBuild(replica)) return Rejection.LeaderCatchingUp;
         if (_librarySwitch.RejectionOf(replica, now) is { } ofSwitch) return ofSwitch;
         if (sender is not null && set.Find(sender) is { } source) Feeds.Add(source, replica, set.Replicas);
         if (!set.IsIsolating || GateOf(replica).RejectionOf(command, isOfHandler: sender is not null, now, user) is not { } rejection) return null;
@@ -391,6 +394,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             _librarySwitch.Tick(replica, context.Transfer, now);
             context.Source.Tick(now);
             context.Transfer.Tick(applied.Index, now);
+            context.Abandoned.Tick();
             if (_halts.IsAnnounced) context.Confirmation.Tick(now);
             BeginJob(replica, context, entry, now);
             if (mayPropose && NextControlCommand(replica, context, now) is { } control && (control != context.LastProposed || now >= context.RetryAt))
@@ -466,6 +470,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             new StateSource(replica, raft, sender, ports.Snapshots, options),
             transfer,
             new ConfirmationWait(replica, set, transfer, raft, options, _isConnected),
+            new AbandonedEntries(replica, set, raft, _committedAtStartup),
             replica.Code?.Durable is { } durable ? new MachineDirectoryManager(replica, durable.Directories, ports.Snapshots, RetryInterval) : null);
     }
 
@@ -570,13 +575,21 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     }
 
     /// <summary>
-    /// Returns whether this leader's build should take effect now. A state that the node has copied must be in its snapshot first. Otherwise, after a crash, no
-    /// single build might be able to reproduce the results of both builds.
+    /// Returns whether this leader's build should take effect now. A state that the node has copied, or that another build has written to a
+    /// durable state machine's files, must be in its snapshot first. Otherwise, after a crash, no single build might reproduce the results of both builds.
     /// </summary>
     private bool MayUseOwnBuild(Replica replica, TimeSpan now) =>
         raft.IsLeader && replica is { HasBuildInEffect: false, IsRunning: true, IsProvisional: false, IsDisputed: false } && !set.IsStopping
-        && replica.LoggedBuild == replica.Code?.Build && !(replica.LastGoodState is not null && WantsSnapshot && options.Snapshots.IsEnabled)
-        && _builds.FindSuccessor(now).IsNone;
+        && replica.LoggedBuild == replica.Code?.Build && _builds.FindSuccessor(now).IsNone
+        && !((replica.LastGoodState is not null || replica.IsSavedByReference) && WantsSnapshot && options.Snapshots.IsEnabled);
+
+    /// <summary>
+    /// Returns whether the node is saving a copied state that its own build could not rebuild after a crash. It may lead without a change of the build in
+    /// effect, so <see cref="MayUseOwnBuild"/> does not cover this.
+    /// </summary>
+    private bool IsSavingResultsOfAnotherBuild(Replica replica) => replica is { LastGoodState: not null, IsRunning: true } && WantsSnapshot
+        && options.Snapshots.IsEnabled && replica.History.StepsAfter(0).Any(step =>
+            replica.DependsOnBuild(step) && (step.LeaderBuild != 0 ? step.LeaderBuild : step.Build) != replica.Code?.Build);
 
     /// <summary>Returns the most urgent control command that the log lacks for a state machine, or null if there is none.</summary>
     private MachineControl? NextControlCommand(Replica replica, ReplicaContext context, TimeSpan now)
@@ -642,7 +655,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     }
 
     private sealed class ReplicaContext(
-        MachineGate gate, StateSource source, StateTransfer transfer, ConfirmationWait confirmation, MachineDirectoryManager? files)
+        MachineGate gate, StateSource source, StateTransfer transfer, ConfirmationWait confirmation, AbandonedEntries abandoned, MachineDirectoryManager? files)
     {
         public MachineGate Gate => gate;
 
@@ -651,6 +664,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         public StateTransfer Transfer => transfer;
 
         public ConfirmationWait Confirmation => confirmation;
+
+        public AbandonedEntries Abandoned => abandoned;
 
         /// <summary>Null unless the state machine is durable.</summary>
         public MachineDirectoryManager? Files => files;

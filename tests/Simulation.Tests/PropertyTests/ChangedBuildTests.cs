@@ -253,6 +253,62 @@ public sealed class ChangedBuildTests
         cluster.Deposit();
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_partitioned_leader_does_not_rewrite_a_deposit_that_the_others_have_committed(bool doOthersCrash) => Check(voters: 3, (cluster, _) =>
+    {
+        int stopped = StopLeaderWithUncommittedDeposit(cluster);
+        cluster.RunUntil(() => cluster.Leader >= 0 && PostingsOn(cluster.Leader).Length == 2);
+        int[] served = PostingsOn(cluster.Leader);
+
+        foreach (int node in doOthersCrash ? cluster.Nodes : [stopped]) cluster.Start(node, First with { Fee = 1 });
+        for (int step = 0; step < 4000; step++)
+        {
+            cluster.Run(steps: 1);
+            foreach (int node in cluster.Nodes.Where(node => cluster[node].Outage is null)) Assert.Empty(PostingsOn(node).Except(served));
+        }
+
+        foreach (int node in cluster.Nodes) cluster.Start(node, First);
+        cluster.Deposit();
+        Array.ForEach(cluster.Nodes, cluster.CheckServes);
+        Assert.All(cluster.Nodes, node => Assert.Equal(served, PostingsOn(node)[..2]));
+
+        int[] PostingsOn(int node) => [.. BankCode.StateOf(cluster[node].Service).Postings];
+    });
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void A_deposit_that_no_leader_has_committed_before_all_nodes_stop_does_not_halt_the_next_build(int voters) => Check(voters, (cluster, _) =>
+    {
+        StopLeaderWithUncommittedDeposit(cluster, withOthers: true);
+
+        foreach (int node in cluster.Nodes) cluster.Start(node, First with { UnrelatedEdits = 1 });
+
+        cluster.Deposit();
+        Array.ForEach(cluster.Nodes, cluster.CheckServes);
+        Assert.Empty(cluster.Halts);
+    });
+
+    /// <summary>Stops the leader gracefully, after the followers have received a second deposit and their responses were lost.</summary>
+    private static int StopLeaderWithUncommittedDeposit(BankCluster cluster, bool withOthers = false)
+    {
+        cluster.Run(steps: 1000);
+        int leader = cluster.Leader;
+        var log = cluster[leader].Node.Raft.Log;
+        long last = log.LastIndex;
+        cluster.IsLoaded = true;
+        cluster.RunUntil(() => log.LastIndex > last);
+        (cluster.IsLoaded, cluster.IsCut) = (false, (_, target) => target == leader);
+        cluster.Run(steps: 20);
+        cluster.IsCut = (source, target) => source == leader || target == leader;
+        cluster.Stop(withOthers ? cluster.Nodes : [leader]);
+        cluster.IsCut = static (_, _) => false;
+        return leader;
+    }
+
     private static Replica ReplicaOn(BankCluster cluster, int node) => cluster[node].Node.Machines!.Set.Find(BankProcess.ServiceName)!;
 
     private static void Restart(BankCluster cluster, int node, BankCode release)

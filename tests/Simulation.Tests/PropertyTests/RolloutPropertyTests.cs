@@ -9,7 +9,7 @@ namespace DEngine.Simulation.Tests.PropertyTests;
 /// </summary>
 public sealed class RolloutPropertyTests
 {
-    private const int Runs = 12;
+    private const int Runs = 12, DurableRuns = 20;
 
     private enum Situation
     {
@@ -26,7 +26,7 @@ public sealed class RolloutPropertyTests
     {
         HashSet<Situation> reached = [];
         foreach ((int voters, bool hasWitness) in new[] { (2, false), (2, true), (3, false), (4, false) })
-            Seeds.Check(Runs, random => Run(voters, hasWitness, isDurable, new TestDice(random), reached));
+            Seeds.Check(isDurable ? DurableRuns : Runs, random => Run(voters, hasWitness, isDurable, new TestDice(random), reached));
 
         Assert.Empty(Enum.GetValues<Situation>().Except(reached));
     }
@@ -66,8 +66,6 @@ public sealed class RolloutPropertyTests
             cluster.Run(steps: 3000);
         }
 
-        // If a power loss has cut the leader's files, and changed handlers have written to all others, the guide leaves only an adoption or a backup.
-        if (cluster.HasLostRecords && Array.TrueForAll(cluster.Nodes, node => cluster[node].Outage is not null)) return;
         Array.ForEach(cluster.Nodes, cluster.CheckServes);
         cluster.Deposit();
     }

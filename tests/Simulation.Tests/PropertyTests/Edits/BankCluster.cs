@@ -61,14 +61,14 @@ internal sealed class BankCluster : IDisposable
     /// <summary>Whether the caller makes one deposit after another.</summary>
     public bool IsLoaded { get; set; }
 
+    /// <summary>Tests whether the network drops the messages from one node to another.</summary>
+    public Func<int, int, bool> IsCut { get; set; } = static (_, _) => false;
+
     /// <summary>Whether the nodes write snapshots of their own accord within a short run.</summary>
     public bool SavesOften => _options.Snapshots.EntriesMax < new SnapshotPolicy().EntriesMax;
 
     /// <summary>The halts that any process has reported.</summary>
     public List<MachineHalted> Halts { get; } = [];
-
-    /// <summary>Whether a crash has dropped changes from the files of a durable state machine.</summary>
-    public bool HasLostRecords => Array.Exists(_files, files => files.HasLostRecords);
 
     public TimeSpan Now => _now;
 
@@ -82,7 +82,7 @@ internal sealed class BankCluster : IDisposable
     public void Start(int node, BankCode code) => _processes[node] = new BankProcess(
         new NodeId((uint)node + 1), _disks[node], _codes[node] = code, _options, _hasPages, _dice, _now, _processes.Length, Nodes.Length + 1, _files[node])
     {
-        IsUp = peer => _processes[peer.Value - 1] is not null,
+        IsUp = peer => _processes[peer.Value - 1] is not null && !IsCut((int)peer.Value - 1, node),
     };
 
     /// <summary>Kills a node. A durable state machine may lose what it has not synced.</summary>
@@ -177,7 +177,10 @@ internal sealed class BankCluster : IDisposable
                 process.Events.Clear();
                 CheckDivergence(process);
                 while (process.Outbox.TryDequeue(out var sent))
+                {
+                    if (IsCut((int)process.Node.Id.Value - 1, (int)sent.Target.Value - 1)) continue;
                     _processes[sent.Target.Value - 1]?.Node.Deliver(process.Node.Id, sent.Stamp, sent.Frame, _now, sent.Stamp.Incarnation);
+                }
             }
         }
     }

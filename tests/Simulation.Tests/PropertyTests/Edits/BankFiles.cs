@@ -12,8 +12,6 @@ internal sealed class BankFiles(TestDice dice) : IStateDirectories
 
     public Content this[string directory] => _contents[directory];
 
-    public bool HasLostRecords { get; private set; }
-
     /// <summary>Prepares the directories for another process.</summary>
     public void Restart() =>
         _directories = [.. _directories.Select(old => new StateDirectory(old.Id, old.Path) { IsReferenced = this[old.Path].IsReferenced })];
@@ -23,7 +21,6 @@ internal sealed class BankFiles(TestDice dice) : IStateDirectories
         foreach (Content content in _directories.Select(directory => this[directory.Path]))
         {
             int kept = content.SyncedCount + dice.Below(content.Records.Count - content.SyncedCount + 1);
-            HasLostRecords |= kept < content.Records.Count;
             content.Records.RemoveRange(kept, content.Records.Count - kept);
         }
     }
