@@ -154,8 +154,10 @@ public sealed class ReleaseTests
     /// <summary>The new command must always be rejected. The reason settles once the leader has applied every member's announcement.</summary>
     private static async Task UntilRejectedAsync(EmbeddedEngine engine, string reason) => await EngineCluster.UntilAsync(async () =>
     {
-        var tooNew = await Assert.ThrowsAsync<InvalidRequestException>(async () => await engine.StateMachine<Till>().ProposeAsync(new SetLimit(5)));
-        return tooNew.Message.Contains(reason, StringComparison.Ordinal);
+        Exception? failure = await Record.ExceptionAsync(async () => await engine.StateMachine<Till>().ProposeAsync(new SetLimit(5)));
+
+        // Leadership moves to the updated nodes, which can leave the outcome of a forwarded attempt unknown.
+        return failure is not UnknownOutcomeException && Assert.IsType<InvalidRequestException>(failure).Message.Contains(reason, StringComparison.Ordinal);
     });
 
     private static async Task<Books> ReadAsync(EmbeddedEngine engine) =>
