@@ -277,6 +277,9 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         return !WantsSnapshot || !(_stop.HasRequestedSnapshot || Array.Exists(set.Replicas.ToArray(), static replica => replica.Code?.Durable is not null));
     }
 
+    /// <summary>Whether a graceful stop waits for a snapshot. It records an abandoned term, so an existing one at the same index is not enough.</summary>
+    public bool WantsLastSnapshot => _stop is { HasRequestedSnapshot: true } && WantsSnapshot;
+
     /// <summary>Whether a state may be what fills a heap of this size.</summary>
     public bool MayHaveLargeState(long heapBytes)
     {

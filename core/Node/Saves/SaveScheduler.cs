@@ -186,6 +186,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         long applied = applier.AppliedIndex, saved = raft.Snapshot.Last.Index;
         if (applied >= _corruptedSnapshotIndex) return SaveReason.CorruptedSnapshot;
         if (raft.DropDue > saved && applied >= raft.DropDue) return SaveReason.CorruptedLog;
+        if (applied == saved && Machines is { IsVerified: true, WantsLastSnapshot: true }) return SaveReason.StateMachine;
         if (WritesCheckpoints)
             return !applier.LacksData && applied >= saved && (_isCleaningRequested || Pages!.Store.WantsSave(CheckpointBytes)) ? SaveReason.PageCleaning : null;
         if (raft.HasCheckpoint) return SaveReason.LeftoverCheckpoint;

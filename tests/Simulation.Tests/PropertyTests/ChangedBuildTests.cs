@@ -8,7 +8,7 @@ namespace DEngine.Simulation.Tests.PropertyTests;
 /// <summary>Scenarios in which a cluster moves to another build. A node serves what callers were told, or halts with a remedy that works (U18).</summary>
 public sealed class ChangedBuildTests
 {
-    private const int Runs = 25;
+    private const int Runs = 50;
 
     private static readonly BankCode First = new(Fee: 0, CommandCount: 1, HasTips: false, NoteLength: 0) { HidesBalance = true };
 
