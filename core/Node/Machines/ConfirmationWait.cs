@@ -50,7 +50,10 @@ internal sealed class ConfirmationWait(
         }
 
         if (transfer.LastChunkAt > _since) _since = transfer.LastChunkAt;
-        if (!HasPeer || now - _since > TimeoutsForPeers * options.Raft.ElectionTimeoutMax) replica.Halt(MachineFault.UnconfirmedAt(awaited.Index));
+
+        // No peer offers its state during a dispute, and the leader's build prevails only once this voter has reported a halt.
+        if (!HasPeer || replica.IsDisputed || now - _since > TimeoutsForPeers * options.Raft.ElectionTimeoutMax)
+            replica.Halt(MachineFault.UnconfirmedAt(awaited.Index));
     }
 
     /// <summary>
