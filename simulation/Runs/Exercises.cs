@@ -22,7 +22,6 @@ internal sealed class Exercises(SimulatedWorld world, RunPlan plan)
         MembershipChangeChecker.ChangeRole(world, plan, new RecoveryDeadline(world, plan));
         ReplacementOutcomeChecker.ReplaceHealthyVoter(world, new RecoveryDeadline(world, plan));
         if (plan.HasAddresses) AdminRequestOutcomeChecker.MoveAndRemove(world, plan, new RecoveryDeadline(world, plan));
-        DiskSpaceChecker.DeleteLargestValues(world, plan);
     }
 
     /// <summary>

@@ -86,6 +86,7 @@ internal static class Phases
         ReplacementOutcomeChecker.ReplaceLostMembers(world, deadline);
         world.States.CheckEncoding();
         MembershipChangeChecker.Upgrade(world, deadline);
+        DiskSpaceChecker.DeleteLargestValues(world, plan);
         deadline.Await(() => Settlement.FindPending(world, plan));
         ArchiveRestoreChecker.Of(world, plan)?.CheckLatest();
     }
