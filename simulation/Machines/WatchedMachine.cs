@@ -42,10 +42,12 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
     public TimeSpan? SkippedTime => _watched.Length > 0 && !_machineChecker.MayRunTimersAndCalls ? null : _machineChecker.Clock.SkippedBefore(_published + 1);
 
     /// <summary>Returns the state machines without checks, for a tool that works on entries which need not be committed.</summary>
-    public static IStateMachine Unwatched(IStateMachine store, StateMachineChecker? machineChecker)
+    public static IStateMachine Unwatched(
+        IStateMachine store, StateMachineChecker? machineChecker, Func<StateMachineChecker, IStateMachineObserver, NamedStateMachine>? create = null)
     {
         if (machineChecker is null) return store;
-        IEnumerable<NamedStateMachine> machines = machineChecker.All.Select(each => new NamedStateMachine(each.Name, each.Create(), new SilentObserver()));
+        create ??= static (each, observer) => new NamedStateMachine(each.Name, each.Create(), observer);
+        IEnumerable<NamedStateMachine> machines = machineChecker.All.Select(each => create(each, new SilentObserver()));
         return new WatchedMachine(new NodeId(1), store, machineChecker, [.. machines, .. UncheckedPartnerOf(machineChecker)], []);
     }
 

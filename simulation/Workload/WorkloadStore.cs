@@ -14,9 +14,9 @@ namespace DEngine.Simulation.Workload;
 /// The real key-value store, extended with appends and increments that are implemented as puts. They go through the log and the sessions like any other
 /// command, so a bug that applies a command twice applies them twice too.
 /// </summary>
-internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null) : IStateMachine, IStoreHolder
+internal sealed class WorkloadStore(NodeFill fill, SimulatedPages? pages = null, IStateMachine? store = null) : IStateMachine, IStoreHolder
 {
-    private readonly IStateMachine _store = pages is null ? new KeyValueStore(PagePlan.PieceBytes, fill) : pages.Store;
+    private readonly IStateMachine _store = store ?? (pages is null ? new KeyValueStore(PagePlan.PieceBytes, fill) : pages.Store);
     private byte[] _value = new byte[256];
     private byte[] _command = new byte[256];
     private long _applied;

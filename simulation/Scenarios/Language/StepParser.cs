@@ -49,6 +49,8 @@ internal sealed class StepParser(RunPlan plan)
         ["swap"] = words => ReadMisplaced(words, isSwap: true),
         ["estrange"] = ReadForeignDirectory,
         ["backup"] = words => new BackupStep(words.Node(plan), words.Skip("directory")),
+        ["drill"] = words => new DrillStep(words.Node(plan), ReadName<OfflineTool>(words),
+            ReadName<DrillFault>(words.Expect("harming")), words.Expect("seed").Number("seed", 0, int.MaxValue)),
         ["restore"] = words => new RestoreStep(words.Node(plan), words.Skip("formed"), words.For()),
         ["cut"] = words => new CutStep(ReadCut(words), words.For()),
         ["isolate"] = words => new CutStep(Shapes.Isolate(plan.NodeCount, words.Node(plan), words.Skip("but") ? words.Node(plan) : -1), words.For()),

@@ -65,6 +65,7 @@ internal static class StepWriter
         MisplaceStep misplace => $"misplace n{misplace.Node + 1} from n{misplace.From + 1}{DurationClause(misplace.Down)}",
         SwapStep swap => $"swap n{swap.Node + 1} n{swap.Other + 1}{DurationClause(swap.Down)}",
         BackupStep backup => $"backup n{backup.Node + 1}{(backup.IsOfDirectory ? " directory" : "")}",
+        DrillStep drill => $"drill n{drill.Node + 1} {drill.Tool} harming {drill.Fault} seed {drill.Seed}",
         RestoreStep restore => $"restore n{restore.Node + 1}{(restore.IsFormed ? " formed" : "")}{DurationClause(restore.Down)}",
         ForeignDirectoryStep estrange => $"estrange n{estrange.Node + 1} x{estrange.Entries} term {estrange.Term}{DurationClause(estrange.Down)}",
         RuleStep rule => $"{rule.Action.ToString().ToLowerInvariant()} {WriteLinks(rule.Links)}{(rule.Kind is { } kind ? $" {kind}" : "")}",
