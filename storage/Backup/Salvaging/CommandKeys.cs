@@ -5,7 +5,7 @@ using DEngine.Protocol.Log;
 
 namespace DEngine.Storage.Backups.Salvaging;
 
-/// <summary>The keys on which the effect of a conditional command depends, and the keys that it may write in any of its branches.</summary>
+/// <summary>What the effect of a write command depends on, and the keys that it may write in any of its branches.</summary>
 internal sealed class CommandKeys
 {
     private readonly int _commandLength;
@@ -16,15 +16,28 @@ internal sealed class CommandKeys
 
     public List<KeyRange> Written { get; } = [];
 
-    /// <returns>The keys, or null if the entry is neither a transaction nor a compare-and-swap.</returns>
+    /// <summary>The keys whose version or creation revision the command compares with a number other than 0. A put does not overwrite these fields.</summary>
+    public List<KeyRange> Counted { get; } = [];
+
+    /// <summary>The leases that the command's puts name.</summary>
+    public List<long> Leases { get; } = [];
+
+    /// <summary>Whether the command reads a past revision, and is therefore rejected if that revision is compacted.</summary>
+    public bool ReadsHistory { get; private set; }
+
+    /// <summary>Whether the command may put a key, and is therefore subject to the store's size limit.</summary>
+    public bool Puts { get; private set; }
+
+    /// <returns>The keys, or null if the entry is not a put, a compare-and-swap or a transaction.</returns>
     public static CommandKeys? Of(in Entry entry)
     {
         ReadOnlySpan<byte> command = CommandIn(entry);
         var keys = new CommandKeys(command.Length);
-        if (KeyValueCommand.TryRead(command, out KeyValueCommand simple) && simple.Operation == KeyValueOperation.CompareAndSwap)
+        if (KeyValueCommand.TryRead(command, out KeyValueCommand simple) && simple.Operation != KeyValueOperation.Delete)
         {
-            keys.Read.Add(KeyRange.Key(simple.Key.ToArray()));
-            keys.Written.Add(keys.Read[0]);
+            keys.Puts = true;
+            keys.Written.Add(KeyRange.Key(simple.Key.ToArray()));
+            if (simple.Operation == KeyValueOperation.CompareAndSwap) keys.Read.Add(keys.Written[0]);
             return keys;
         }
 
@@ -50,11 +63,17 @@ internal sealed class CommandKeys
 
     private void Add(TxnOperation operation)
     {
+        Puts |= operation is PutOperation;
+        ReadsHistory |= operation is GetOperation { Options.Revision: not 0 };
+        if (operation is PutOperation { Options.Lease: not 0 and var lease }) Leases.Add(lease);
         if (operation is PutOperation put) Written.Add(KeyRange.Key(put.Key));
         if (operation is PutOperation { Options: { KeepValue: true } or { KeepLease: true } }) Read.Add(Written[^1]);
         if (operation is DeleteOperation delete) Written.Add(delete.Keys);
         if (operation is not Txn transaction) return;
         Read.AddRange(transaction.Conditions.Select(static condition => condition.Keys));
+        Counted.AddRange(transaction.Conditions
+            .Where(static condition => condition is { Target: CompareTarget.Version or CompareTarget.CreateRevision, Number: not 0 })
+            .Select(static condition => condition.Keys));
         foreach (TxnOperation inner in transaction.Success.Concat(transaction.Failure)) Add(inner);
     }
 }

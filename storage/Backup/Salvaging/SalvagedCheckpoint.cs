@@ -70,7 +70,7 @@ internal sealed class SalvagedCheckpoint(IDisk disk, SnapshotRestore restore, Lo
     private void ReadHeader(FieldReader fields)
     {
         long revision = lost.HistoryFrom = fields.Number();
-        _ = fields.Number();
+        lost.CompactRevision = fields.Number();
         PassToRestore(StoreItem.Header, item => item.Numbers(revision, revision, fields.Number(), fields.Number(), fields.Number(), fields.Number()));
     }
 

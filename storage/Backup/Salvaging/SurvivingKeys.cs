@@ -25,7 +25,7 @@ internal sealed class SurvivingKeys
         {
             if (TryAdd(listed, position)) continue;
             _lastGap = position;
-            lost.CorruptedPages.Add(PageName.Of(listed.Head.Number));
+            lost.AddCorruptedPage(listed.Head);
             lost.UnnamedVersions += Enumerable.Range(0, listed.Slots).Count(listed.IsAlive);
         }
 
@@ -83,7 +83,7 @@ internal sealed class SurvivingKeys
         (Row record, Page page, int slot, int position, _) = version;
         if ((record.HasLongValue ? PageReader.ReadValue(_reads, page, slot, record) : record.Tail) is not { } value)
         {
-            _lost.CorruptedPages.Add(PageName.Of(page.Number));
+            _lost.AddCorruptedPage(page.Head);
             _lost.Add(record.KeyBytes, KeyLoss.Lost);
             return null;
         }
