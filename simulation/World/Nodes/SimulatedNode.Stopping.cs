@@ -14,6 +14,7 @@ namespace DEngine.Simulation.World.Nodes;
 internal sealed partial class SimulatedNode : IStopView
 {
     private StopSequence? _stop;
+    private HostStop? _hostStop;
     private StopChecker? _stopChecker;
     private TimeSpan _stopBegan;
     private TimeSpan _stopDown;
@@ -43,6 +44,7 @@ internal sealed partial class SimulatedNode : IStopView
         if (IsStopping) return;
         _stop = new StopSequence(Running, StopLimits, this);
         _stopChecker = new StopChecker(Running, StopLimits, this);
+        _hostStop = new HostStop(Running, _plan.Node.Raft.ElectionTimeoutMin * 5, () => _world.Archive!.Checker.LastRestorableIndex());
         _stopBegan = Now;
         _stopDown = down;
         _ledAtStop = IsLeader;
@@ -65,7 +67,7 @@ internal sealed partial class SimulatedNode : IStopView
     public void OnStopPoll()
     {
         _behavior!.Begin(Now);
-        bool isOver = _stopChecker!.Check(_stop!.Step, Now);
+        bool isOver = _hostStop!.Step(Now) && _stopChecker!.Check(_stop!.Step, Now);
         OnInput();
         if (!isOver)
         {
@@ -82,7 +84,7 @@ internal sealed partial class SimulatedNode : IStopView
     public TimeSpan FinishGracefulStop()
     {
         StopLimits limits = StopLimits;
-        TimeSpan longest = limits.Drain + limits.HandOver + limits.Disk + (_plan.Disk.LatencyMax * 100);
+        TimeSpan longest = _hostStop!.Longest + limits.Drain + limits.HandOver + limits.Disk + (_plan.Disk.LatencyMax * 100);
         if (_plan.Clocks.IsBounded && !_isStopDelayed && Now - _stopBegan > longest)
             throw new ViolationException($"STOP {Id} has taken {(Now - _stopBegan).TotalMilliseconds} ms to stop; {longest.TotalMilliseconds} are allowed");
 
