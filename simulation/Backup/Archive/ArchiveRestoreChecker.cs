@@ -28,6 +28,7 @@ namespace DEngine.Simulation.Archives;
 internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, SimulatedArchive archive)
 {
     private const int TimesPerSpan = 4;
+    private const double UntidyShare = 0.5;
 
     private static readonly NodeId Tool = new(1);
 
@@ -61,6 +62,9 @@ internal sealed class ArchiveRestoreChecker(SimulatedWorld world, RunPlan plan, 
         ArchiveSpan chosen = listed.Spans[(int)_random.Next(listed.Spans.Count)];
         CheckRestore(listed, chosen);
         CheckWithContext($"the span from {chosen.First.Position} with corrupted files", () => CheckCorruptedReads(chosen));
+        if (!_random.Chance(UntidyShare)) return;
+        var untidy = new UntidyArchiveChecker(archive.Files.Copy!, new DeterministicRandom(_random.NextUInt64()));
+        CheckWithContext("an archive with lost and foreign files", () => untidy.Check(CheckSpan));
     }
 
     private bool IsArchivingEnabled => world.Checker.CommittedMembership?.Level >= FeatureLevel.Fourth;

@@ -19,7 +19,7 @@ internal sealed class MemoryArchive : IArchive
     /// <summary>A second archive that also receives every written file and keeps it permanently, or null if there is none.</summary>
     public MemoryArchive? Copy { get; init; }
 
-    /// <summary>Whether writes fail. Files can still be listed and deleted.</summary>
+    /// <summary>Whether writes fail, and leave a partial file behind. Files can still be listed and deleted.</summary>
     public bool IsFull { get; set; }
 
     /// <summary>The number of files after which a deletion fails.</summary>
@@ -47,6 +47,17 @@ internal sealed class MemoryArchive : IArchive
     public bool RemoveCorruptedFiles(string? rejection = null) =>
         _corrupted.RemoveWhere(name => rejection?.Contains(name, StringComparison.Ordinal) != false && _files.Remove(name)) > 0;
 
+    /// <summary>Returns a new archive with those of the uncorrupted files that meet a condition.</summary>
+    public MemoryArchive Where(Func<ArchiveFile, bool> isKept)
+    {
+        var kept = new MemoryArchive();
+        foreach (ArchiveFile file in Files.Where(isKept)) kept._files[file.Name] = _files[file.Name];
+        return kept;
+    }
+
+    /// <summary>Adds a name that listings show, but that is not one of the <see cref="Files"/>.</summary>
+    public void AddEmpty(string name) => _marks.Add(name);
+
     public IEnumerable<ArchiveItem> List(string prefix) =>
     [
         .. _files.Where(named => IsIn(named.Key, prefix) && !Unlisted.Contains(named.Value.File))
@@ -59,7 +70,12 @@ internal sealed class MemoryArchive : IArchive
             ? new MemoryStream(OnRead?.Invoke(stored.Bytes) ?? stored.Bytes)
             : throw new FileNotFoundException(name);
 
-    public IArchiveUpload Create(string name) => IsFull ? throw new IOException("The archive is full.") : new Upload(this, name);
+    public IArchiveUpload Create(string name)
+    {
+        if (!IsFull) return new Upload(this, name);
+        AddEmpty($"{name}{ArchiveFile.PartialMark}1");
+        throw new IOException("The archive is full.");
+    }
 
     public void Delete(IReadOnlyList<string> names)
     {
