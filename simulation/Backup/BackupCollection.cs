@@ -2,6 +2,7 @@ using System.Buffers;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Backups.Drills;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Responses;
@@ -20,6 +21,8 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
 {
     private readonly List<Func<Backup>> _taken = [];
 
+    public RecoveryDrills Drills { get; } = new(world, plan);
+
     public int Count => _taken.Count;
 
     /// <summary>
@@ -31,7 +34,7 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
     /// <summary>Returns the reason why a backup of the node cannot be taken or could not be checked, or null if there is no such reason.</summary>
     public string? FindObstacle(SimulatedNode node, bool isOfDirectory)
     {
-        if (node.IsWitness || !node.HasOwnDirectory || world.Divergence.WrongCount > 0) return $"{node.Id} might not have the data of this cluster";
+        if (Drills.FindObstacle(node) is { } obstacle) return obstacle;
         if (world.Machine is { MayHalt: true }) return "a restored cluster is checked only in runs without application releases and halts";
         if (isOfDirectory) return null;
         bool serves = node.Node is { AppliedIndex: > 0 } running && !node.HasLeftLoop && running.Gate.Admits(ReadConsistency.Eventual, node.Now);
@@ -43,6 +46,19 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
         if (FindObstacle(node, isOfDirectory) is not null) return;
         if (isOfDirectory) TakeOfDirectory(node);
         else TakeOnline(node);
+    }
+
+    /// <summary>Checks that the backup of a node's directory contains every entry that the disk has reported as written, or comes with a warning.</summary>
+    public static void CheckComplete(SimulatedNode node, LogPosition last, string warning)
+    {
+        LogPosition acknowledged = node.Durable.LastAcknowledgedEntry;
+        if (warning.Length == 0 && last < acknowledged)
+            throw new ViolationException(
+                $"BAK the backup of the directory of {node.Id} ends at {last} without a warning; the node has acknowledged {acknowledged}");
+
+        // A newly received snapshot can connect to the log that was set aside, so the directory may be complete before the running node has recovered (Y4).
+        if (warning.Length == 0 && node.Durable.IsIncomplete && node.Durable.HasLostBeyond(last))
+            throw new ViolationException($"BAK {node.Id} has not recovered the data that it lost, but the backup of its directory has no warning");
     }
 
     private void TakeOnline(SimulatedNode node)
@@ -68,10 +84,7 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
         return file.WrittenSpan.ToArray();
     }
 
-    /// <summary>
-    /// Takes a backup from a copy of the node's data directory. The backup must either contain every entry that the disk has reported as written, or come with
-    /// a warning.
-    /// </summary>
+    /// <summary>Takes a backup from a copy of the node's data directory.</summary>
     private void TakeOfDirectory(SimulatedNode node)
     {
         using SimulatedDisk copy = node.Disk.Copy();
@@ -96,13 +109,7 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
 
         verifier.Add(file.WrittenSpan);
         var backup = new Backup(node.Id, file.WrittenSpan.ToArray(), world.Checker.EntriesThrough(verifier.Last));
-        if (warning.Length == 0 && verifier.Last < acknowledged)
-            throw new ViolationException(
-                $"BAK the backup of the directory of {node.Id} ends at {verifier.Last} without a warning; the node has acknowledged {acknowledged}");
-
-        // A newly received snapshot can connect to the log that was set aside, so the directory may be complete before the running node has recovered (Y4).
-        if (warning.Length == 0 && node.Durable.IsIncomplete && node.Durable.HasLostBeyond(verifier.Last))
-            throw new ViolationException($"BAK {node.Id} has not recovered the data that it lost, but the backup of its directory has no warning");
+        CheckComplete(node, verifier.Last, warning);
         _taken.Add(() => backup);
         world.Contents.Add(Quantity.DirectoryBackups);
     }

@@ -22,6 +22,7 @@ internal sealed class RestoreChecker(SimulatedWorld world, RunPlan plan)
     /// </summary>
     public void CheckAll()
     {
+        world.Backups.Drills.CheckAll();
         for (int number = 0; number < world.Backups.Count; number++) Check(world.Backups[number], addsOldNode: number == world.Backups.Count - 1);
     }
 

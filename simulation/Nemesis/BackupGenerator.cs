@@ -16,6 +16,7 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
     private const int BackupsPerRun = 3;
 
     private readonly RandomStreams _streams = new(plan.Seed);
+    private readonly DrillGenerator _drills = new(plan, world);
     private long _ordinal;
     private long _faults;
     private int _leftAfterFaults;
@@ -36,9 +37,10 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
         ScheduleNext(ref random);
     }
 
-    /// <summary>Sometimes backs up a directory that has just lost data, before a startup has seen it.</summary>
+    /// <summary>Performs a drill that is due, and sometimes backs up a directory that has just lost data, before a startup has seen it.</summary>
     public void AfterFault()
     {
+        _drills.AfterFault();
         if (_leftAfterFaults == 0) return;
         DeterministicRandom random = _streams.Of(Concern.Backups, 0, ++_faults);
         if (!random.Chance(0.3) || Array.Find(world.Nodes.ToArray(), node => node is { Node: null, IsMissingAcknowledgedData: true }) is not { } corrupted)

@@ -91,12 +91,13 @@ internal sealed partial class SimulatedWorld
         StartLater(node, down);
     }
 
-    /// <summary>Performs a backup or restore step. Returns false if the step is of another kind.</summary>
+    /// <summary>Performs a backup, a restore or a drill. Returns false if the step is of another kind.</summary>
     private bool PerformWithBackups(SimulatedNode node, NodeStep step)
     {
         if (step is BackupStep backup) Backups.Take(node, backup.IsOfDirectory);
         if (step is RestoreStep restore && Backups.Count > 0) Replace(node, Restores.MakeDirectory(node.Position, restore.IsFormed), restore.Down);
-        return step is BackupStep or RestoreStep;
+        if (step is DrillStep drill) Backups.Drills.Perform(drill);
+        return step is BackupStep or RestoreStep or DrillStep;
     }
 
     private void Put(SimulatedNode node, DirectoryImage directory)

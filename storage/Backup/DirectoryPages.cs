@@ -38,8 +38,8 @@ internal sealed class DirectoryPages : IDisposable
     /// Creates an instance that does not clean pages, for a copy that shares its pages with the directory. Cleaning them would use disk space without freeing
     /// any.
     /// </summary>
-    public static DirectoryPages WithoutCleaning(IDisk copy) =>
-        new(new PageFiles(copy, new DiskPageReads(copy), Options with { DeadBytesMin = long.MaxValue }));
+    public static DirectoryPages WithoutCleaning(IDisk copy, NodeFill? fill = null) =>
+        new(new PageFiles(copy, new DiskPageReads(copy), Options with { DeadBytesMin = long.MaxValue, Fill = fill ?? Options.Fill }));
 
     /// <summary>Creates a snapshot storage that loads into <see cref="Store"/>. The caller disposes of it.</summary>
     public PagedSnapshots CreateSnapshots() => new(new SnapshotFiles(_files.Disk), _files, Store);

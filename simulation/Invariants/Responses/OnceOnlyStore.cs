@@ -18,7 +18,7 @@ namespace DEngine.Simulation.Invariants.Responses;
 /// transaction is unique, so a second application is detected immediately. Failed compare-and-swaps and deletions may be repeated unnoticed, and are not
 /// checked.
 /// </summary>
-internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? pages = null) : IStateMachine, IStoreHolder
+internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? pages = null, IStateMachine? store = null) : IStateMachine, IStoreHolder
 {
     private HashSet<ulong> _applied = [];
     private bool _willDiverge;
@@ -29,7 +29,7 @@ internal sealed class OnceOnlyStore(NodeId node, NodeFill fill, SimulatedPages? 
     /// <summary>Counts the open captures and restores that begin after it is set.</summary>
     public ResourceLeakChecker Resources { get; set; } = new(node);
 
-    public WorkloadStore Inner { get; } = new(fill, pages);
+    public WorkloadStore Inner { get; } = new(fill, pages, store);
 
     IStore IStoreHolder.Store => Inner.Store;
 

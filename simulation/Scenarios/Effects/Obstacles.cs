@@ -21,6 +21,7 @@ internal static class Obstacles
         RestartClientStep restart when world.Clients[restart.Client].Native is not null => "a native client cannot restart; 'reset' breaks its connection",
         RestartClientStep restart when world.Clients[restart.Client].Latest is null => $"c{restart.Client} has nothing to forget",
         BackupStep backup => world.Backups.FindObstacle(world.Nodes[backup.Node], backup.IsOfDirectory),
+        DrillStep drill => world.Backups.Drills.FindObstacle(world.Nodes[drill.Node]),
         RestoreStep when world.Backups.Count == 0 => "there is no backup",
         NodeStep ofNode => FindForMachine(ofNode, world.Nodes[ofNode.Node], world.Queue.Now) ?? FindForProcess(ofNode, world.Nodes[ofNode.Node], world),
         _ => null,

@@ -94,6 +94,7 @@ public sealed class RoundTripTests
         new ImageStep(1),
         new BackupStep(1, IsOfDirectory: false),
         new BackupStep(0, IsOfDirectory: true),
+        new DrillStep(1, OfflineTool.Salvage, DrillFault.Pages, 17),
         new RestoreStep(2, IsFormed: true, TimeSpan.FromMilliseconds(7)),
         new RollbackStep(1, TimeSpan.FromMilliseconds(7)),
         new RollbackStep(2, Lasting.Forever),
