@@ -81,6 +81,7 @@ internal sealed class LogFileChecker(NodeId node, SimulatedDisk disk, DiskPlan p
     {
         _hasRejected = true;
         if (write.Recovery is not (null or RecoveryReason.None)) _copy = null;
+        _copy?.OnRejected(write, VoteCopy.Read(disk));
         if (_mayHaveLeftovers) return;
         if (write.DropBefore is null) OnSpaceReleased();
         if (_rejections == 0 || !IsNamed(_rejected.File, ".log")) return;

@@ -25,14 +25,19 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
     public void OnWritten(PersistBatch write)
     {
         bool beginsRecovery = write.Recovery is not (null or RecoveryReason.None);
-        bool replacesEnd = write.Fills.Count == 0 && (write.EntryCount > 0 || write.TruncateFrom is not null);
         if (write.Recovery is not null) _isRecovering = beginsRecovery;
         _expected = _expected with
         {
             Vote = write.HardState ?? _expected.Vote,
-            Standing = beginsRecovery || replacesEnd ? VoteCopy.Incomplete : _expected.Standing,
+            Standing = beginsRecovery || ReplacesEnd(write) ? VoteCopy.Incomplete : _expected.Standing,
             Committed = Math.Max(beginsRecovery ? 0 : _expected.Committed, write.Committed),
         };
+    }
+
+    /// <summary>The log is marked as incomplete before its end is replaced, so the mark may remain from a write that found the disk full.</summary>
+    public void OnRejected(PersistBatch write, VoteCopy? stored)
+    {
+        if (ReplacesEnd(write) && stored?.Standing == VoteCopy.Incomplete) _expected = _expected with { Standing = VoteCopy.Incomplete };
     }
 
     /// <param name="end">The address after the last record, or null if it is unknown.</param>
@@ -61,4 +66,6 @@ internal sealed class VoteCopyChecker(NodeId node, VoteCopy started, bool isReco
         VoteCopy due = _expected with { Reach = end ?? stored.Reach, Standing = _isRecovering ? _expected.Standing : intact };
         if (stored != due) throw new ViolationException($"COPY {node} has synced its log, but the vote copy contains {stored}; it should contain {due}");
     }
+
+    private static bool ReplacesEnd(PersistBatch write) => write.Fills.Count == 0 && (write.EntryCount > 0 || write.TruncateFrom is not null);
 }
