@@ -26,7 +26,7 @@ internal sealed record Announcement(uint Starts, SortedDictionary<string, Machin
         });
     }
 
-    public bool IsSameAs(Announcement other) => Fields.Write([], Write).AsSpan().SequenceEqual(Fields.Write([], other.Write));
+    public bool IsSameAs(Announcement other) => Starts == other.Starts && Fields.Write([], Write).AsSpan().SequenceEqual(Fields.Write([], other.Write));
 }
 
 /// <summary>
