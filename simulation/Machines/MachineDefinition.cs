@@ -39,6 +39,9 @@ internal sealed record MachineDefinition(
     /// </summary>
     public Func<MachineClient>? CreateClient { get; init; }
 
+    /// <summary>The number of commands after which clients send only a few more. It keeps runs with expensive commands short.</summary>
+    public int FrequentCommandsMax { get; init; } = int.MaxValue;
+
     /// <summary>The longest time that is skipped before a command; see <see cref="MachineClock"/>.</summary>
     public TimeSpan TimeSkipMax { get; init; }
 

@@ -50,6 +50,18 @@ internal readonly record struct MachineForms
 
     public WriteStyle Style { get; init; }
 
+    /// <summary>Whether the <see cref="Catalog.CatalogService"/> has the JSON rules of an application that was compiled with Native AOT.</summary>
+    public bool IsNativeAot { get; init; }
+
+    /// <summary>Whether that service's current build reorders the members of its state, in addition to adding one.</summary>
+    public bool ReordersState { get; init; }
+
+    /// <summary>Whether that service's builds all declare the same version, unless they reorder the state.</summary>
+    public bool KeepsVersion { get; init; }
+
+    /// <summary>Whether some startups during that service's rolling update get a defective build.</summary>
+    public bool HasDefectiveBuilds { get; init; }
+
     /// <param name="plan">The plan of the run.</param>
     /// <param name="isDurable">Whether the state machine is durable, which requires a version.</param>
     public static MachineForms Of(ApplicationPlan plan, bool isDurable = false)
@@ -67,6 +79,10 @@ internal readonly record struct MachineForms
             OmitsDigest = random.Chance(0.4),
             HasOptionalMembers = random.Chance(0.4) || isDurable,
             Style = (WriteStyle)random.Next(3),
+            IsNativeAot = random.Chance(0.35),
+            ReordersState = random.Chance(0.5),
+            KeepsVersion = random.Chance(0.5),
+            HasDefectiveBuilds = random.Chance(0.7),
         };
     }
 

@@ -6,6 +6,7 @@ using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Scenarios.Language;
 
@@ -51,6 +52,10 @@ internal sealed class ReferenceReplica(
 
     public static ulong DigestOf(IStateMachine machine)
     {
+        // Its builds write different JSON, and equal JSON would not show that a restore has lost something.
+        if (machine is ICatalogService catalog)
+            return ExactDescription.HashOf(ExactDescription.Of(catalog.Contents with { IsTainted = false })) + machine.StateDigest;
+
         var hash = default(StateHash);
         var pieces = new ArrayBufferWriter<byte>();
         using var capture = new CheckedCapture(machine.Capture());

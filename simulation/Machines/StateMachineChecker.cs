@@ -10,6 +10,7 @@ using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Responses;
+using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Model;
@@ -73,6 +74,9 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     public ProposalChecker Proposals { get; } = new(branches);
 
     public bool HasLevelForBatches => branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level >= FeatureLevel.Fifth;
+
+    /// <summary>The rolling update between builds, or null if the run's nodes announce no builds.</summary>
+    public CatalogRollout? Rollout { get; } = own == CatalogService.Builds ? new(forms) : null;
 
     public MachineClock Clock { get; private set; } = new();
 
@@ -162,7 +166,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     public byte[]? GenerateCommand(int client, Dice dice)
     {
         bool isRejected = own.IsService && branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level < FeatureLevel.Fourth;
-        if (isRejected && dice.Next(8) != 0) return null;
+        if ((isRejected || _commands >= own.FrequentCommandsMax) && dice.Next(8) != 0) return null;
         return ClientOf(client)?.Generate(dice, ReplicaOf(branches.Current).Machine) ?? own.MakeCommand(dice);
     }
 

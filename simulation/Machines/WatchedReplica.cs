@@ -6,6 +6,7 @@ using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Durable;
 
 namespace DEngine.Simulation.Machines;
@@ -31,7 +32,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
     public WatchedReplica(NodeId node, StateMachineChecker machineChecker, IStateMachine machine, bool isOldCode = false)
     {
         (_node, _machineChecker, _machine, _events) = (node, machineChecker, machine, isOldCode ? null : new EventChecker(node));
-        Code = new NamedStateMachine(machineChecker.Name, machine, this);
+        Code = new NamedStateMachine(machineChecker.Name, machine, this) { Build = (ulong)((machine as ICatalogService)?.Build ?? 0) };
     }
 
     public NamedStateMachine Code { get; }
@@ -47,6 +48,9 @@ internal sealed class WatchedReplica : IStateMachineObserver
     /// <summary>Called with each command or batch that the state machine has applied.</summary>
     public Action<MachineStep>? Applied { get; init; }
 
+    /// <summary>Returns whether the node is the leader of a term.</summary>
+    public Predicate<long>? Leads { get; init; }
+
     private Replica Replica => Set.Find(Code.Prefix)!;
 
     private int Version => Replica.Record.Code.Version;
@@ -58,6 +62,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
     {
         if (kind == StepKind.Service) _machineChecker.Aim(context, body);
         ApplyContext shifted = _machineChecker.Clock.Shift(context);
+        _machineChecker.Rollout?.OnApplying(context, Replica, Leads?.Invoke(context.Term) == true);
         bool wasReplaying = Replica.IsReplaying;
         var kept = new ArrayBufferWriter<byte>();
         Set.Apply(shifted, command, kept);
@@ -93,6 +98,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
     /// </summary>
     public void OnAdopting(NodeId adopted)
     {
+        _machineChecker.Rollout?.HasAdopted = true;
         if (adopted != _node || _machine is not DurableMachine { Directory: { } directory } durable) return;
         if (Replica.IsReplaying || Replica.Fault?.Kind == HaltKind.Overruled || DurableHost.IsFileFault(Replica.Fault)) durable.Disk.Unmatched.Add(directory);
     }
@@ -103,6 +109,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
     {
         if (_hasChanged && Replica.IsRunning) _machineChecker.OnPublished(_node, _published, _machine);
         if (Replica.IsRunning) _events?.OnPublished();
+        if (Replica.IsRunning) _machineChecker.Rollout?.OnPublished(_node, (ICatalogService)_machine, Replica.IsProvisional);
         _hasChanged = false;
     }
 

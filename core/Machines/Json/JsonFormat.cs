@@ -12,8 +12,7 @@ internal sealed record JsonFormat<T>
 {
     /// <summary>The reflection-based contracts, indexed by <see cref="JsonStrictness"/>.</summary>
     private static readonly Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>[] ByReflection =
-        Array.ConvertAll(Enum.GetValues<JsonStrictness>(),
-            static strictness => new Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>(() => Resolve(null, strictness, isNative: false)));
+        ResolveLazily(isNative: false), AsNative = ResolveLazily(isNative: true);
 
     private readonly ValueCopier _copier;
 
@@ -22,8 +21,8 @@ internal sealed record JsonFormat<T>
     /// <param name="strictness">What a document must contain in order to be read.</param>
     public JsonFormat(JsonSerializerOptions? options, JsonRules rules, JsonStrictness strictness = JsonStrictness.Loose)
     {
-        (First, Exact) = options is null && !rules.SimulatesNativeAot
-            ? ByReflection[(int)strictness].Value
+        (First, Exact) = options is null
+            ? (rules.SimulatesNativeAot ? AsNative : ByReflection)[(int)strictness].Value
             : Resolve(options, strictness, rules.SimulatesNativeAot);
         Rules = rules with { Members = StoredMembers.For(Exact.Options, rules.SimulatesNativeAot) };
         _copier = new ValueCopier(Exact);
@@ -173,6 +172,9 @@ internal sealed record JsonFormat<T>
         foreach (DocumentWriter.Part part in DocumentWriter.Write(state, Exact, Rules, isChecked: false)) hash.Append(part.Bytes.Span);
         return hash.GetCurrentHashAsUInt64();
     }
+
+    private static Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>[] ResolveLazily(bool isNative) => Array.ConvertAll(
+        Enum.GetValues<JsonStrictness>(), strictness => new Lazy<(JsonTypeInfo<T>, JsonTypeInfo<T>)>(() => Resolve(null, strictness, isNative)));
 
     private static (JsonTypeInfo<T> First, JsonTypeInfo<T> Exact) Resolve(JsonSerializerOptions? options, JsonStrictness strictness, bool isNative)
     {

@@ -56,10 +56,16 @@ public abstract class ReplicatedService<TState> : IVersionedStateMachine, IDescr
     /// <param name="json">The options for serializing the state and messages, such as those of a source-generated context, or null to use reflection.</param>
     /// <exception cref="NotSupportedException">Part of the state is mutable, or would be missing from a snapshot.</exception>
     protected ReplicatedService(TState initial, int version = 1, JsonSerializerOptions? json = null)
+        : this(initial, version, json, new JsonRules(new JsonWarnings(), IsStrict: true))
+    {
+    }
+
+    /// <summary>Lets the simulator choose the JSON rules, so that it can run a service as Native AOT would.</summary>
+    private protected ReplicatedService(TState initial, int version, JsonSerializerOptions? json, JsonRules rules)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(version, 1);
         _version = version;
-        _service = new ServiceState<TState>(initial, json, new JsonRules(new JsonWarnings(), IsStrict: true));
+        _service = new ServiceState<TState>(initial, json, rules);
     }
 
     /// <summary>

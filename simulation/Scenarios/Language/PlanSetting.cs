@@ -10,6 +10,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Sessions;
 using DEngine.Protocol.Identity;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
@@ -292,6 +293,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     private static string WordOf(MachineDefinition? own) => own is null ? "no" : own == Warehouse.Own ? "json" : own == Ledger.Own ? "yes"
         : own == Meter.Releases ? "releases" : own == Meter.Faults ? "faults"
+        : own == CatalogService.Plain ? "catalog" : own == CatalogService.Builds ? "catalog-builds"
         : own == AlarmService.Plain ? "service" : own == AlarmService.Faults ? "service-faults" : own == RelayService.Pair ? "two-services" : "application";
 
     /// <summary>
@@ -305,6 +307,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     private static MachineDefinition? ReadMachine(MachineDefinition? given, Words words) =>
         words.Skip("json") ? Warehouse.Own : words.Skip("releases") ? Meter.Releases
+        : words.Skip("catalog") ? CatalogService.Plain : words.Skip("catalog-builds") ? CatalogService.Builds
         : words.Skip("service") ? AlarmService.Plain : words.Skip("service-faults") ? AlarmService.Faults : words.Skip("two-services") ? RelayService.Pair
         : words.Skip("faults") ? Meter.Faults : words.Skip("application") ? given ?? ApplicationMachine.Missing : YesNo(words) ? given ?? Ledger.Own : null;
 

@@ -13,6 +13,7 @@ using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Durable;
 using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
@@ -53,7 +54,7 @@ internal sealed partial class SimulatedNode
     /// <summary>The host of the durable state machine, or null if the state machine in this run is not durable.</summary>
     public DurableHost? Durability { get; }
 
-    /// <summary>Whether this incarnation runs the application's previous release.</summary>
+    /// <summary>Whether this incarnation runs the application's previous release or a defective build, which a rollout replaces.</summary>
     public bool RunsOldCode { get; private set; }
 
     /// <summary>The replica of the run's state machine, or null if the process is down or the run has no custom state machine.</summary>
@@ -67,7 +68,8 @@ internal sealed partial class SimulatedNode
     /// Whether the application's new release may run. Releases are safe only from feature level 0.2, so an application's release does not begin before that.
     /// </summary>
     public bool MayRunNewCode =>
-        Home.Machine?.Own is var own && (own == Meter.Releases || own == Meter.Faults || Home.Checker.CommittedMembership?.Level >= FeatureLevel.Second);
+        Home.Machine?.Own is var own && (own == Meter.Releases || own == Meter.Faults || (own == CatalogService.Builds && _world.IsSettled)
+            || Home.Checker.CommittedMembership?.Level >= FeatureLevel.Second);
 
     /// <summary>How many other nodes have reported that their replica is halted, as far as this node has applied the log.</summary>
     private int FollowerHalts => OwnReplica?.Record.Halts is { Count: > 0 } halts ? halts.Count - (halts.ContainsKey(Id.Value) ? 1 : 0) : 0;
@@ -129,7 +131,9 @@ internal sealed partial class SimulatedNode
         if (Home.Machine is not { } machineChecker) return store;
         DeterministicRandom random = _streams.Of(Concern.Releases, Position, IncarnationNumber);
         RunsOldCode = machineChecker.Own.CreateOld is not null && !(MayRunNewCode && (_world.IsSettled || random.Chance(NewCodeChance)));
-        IStateMachine own = machineChecker.Create(RunsOldCode);
+        IStateMachine? defective = RunsOldCode || _world.IsSettled ? null : machineChecker.Rollout?.PickDefective(ref random, _plan.ExceedsFaultModel);
+        IStateMachine own = defective ?? machineChecker.Create(RunsOldCode);
+        RunsOldCode |= defective is not null;
         _beganHeld = own is AlarmService && IncarnationNumber > 1 && !machineChecker.IsRestored
             && _streams.Of(Concern.Outside, -1 - Position, IncarnationNumber).Chance(HoldChance);
         if (machineChecker.Own.MayFail && !_world.IsSettled)
@@ -151,6 +155,7 @@ internal sealed partial class SimulatedNode
         var watched = new WatchedReplica(Id, machineChecker, machine, isOldCode)
         {
             IsWitness = IsWitness,
+            Leads = term => IsLeader && Running.Raft.Term == term,
             Count = quantity => _world.Contents.Add(quantity),
             Applied = step =>
             {
@@ -233,6 +238,7 @@ internal sealed partial class SimulatedNode
     private void OnHalted(MachineHalted halted)
     {
         _world.Contents.Add(Quantity.HaltedMachines);
+        _world.Passes.OnEffect(Position);
 
         // A replica catches every exception around the application's code, including those of the engine's own checks.
         if (halted.Failure is InvariantViolationException broken) throw new ViolationException($"INV {Id}: {broken.Message}", broken);
@@ -241,6 +247,7 @@ internal sealed partial class SimulatedNode
         Replica? replica = Running.Machines!.Set.Find(halted.Name);
         if (replica?.Fault?.Kind == HaltKind.Overruled && Home.OperatorOf(halted.Name)?.HasOverruled == true) return;
         bool isOwn = halted.Name == MachineDefinition.Name;
+        if (replica?.Code?.Machine is ICatalogService catalog && Home.Machine!.Rollout?.Explains(halted.Fault, catalog) == true) return;
         bool isOutdated = isOwn && RunsOldCode && replica?.Fault?.Kind is HaltKind.Outdated or null && halted.Failure is null;
         if (Durability is not null && DurableHost.IsFileFault(replica?.Fault)) Durability.CheckHalt(replica!);
         else if (!(isOwn && Home.Machine!.Own.MayFail) && !isOutdated)
