@@ -98,8 +98,10 @@ public sealed class PurityTests
         new Excepted("Microsoft.Win32.SafeHandles.SafeFileHandle", OfRealDisk));
 
     [Fact]
-    public void Simulation_is_pure() =>
-        MustBePure("DEngine.Simulation", new Excepted("System.DateTimeOffset", "a time in an archive, which comes from the log"));
+    public void Simulation_is_pure() => MustBePure(
+        "DEngine.Simulation",
+        new Excepted("System.DateTime", OfJson),
+        new Excepted("System.DateTimeOffset", $"{OfJson}; and a time in an archive, which comes from the log"));
 
     [Fact]
     public void Testing_is_pure_except_for_its_suites() => MustBePure(

@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Collections.Concurrent;
 using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
@@ -15,7 +14,7 @@ namespace DEngine.Simulation.Machines.Catalog;
 /// </summary>
 internal static class ExactDescription
 {
-    private static readonly ConcurrentDictionary<Type, PropertyInfo[]> Properties = new();
+    private static readonly ConditionalWeakTable<Type, PropertyInfo[]> Properties = [];
 
     public static string Of(object? value) => Append(new StringBuilder(), value).ToString();
 
@@ -50,7 +49,7 @@ internal static class ExactDescription
         }
 
         text.Append(value.GetType().Name).Append('(');
-        foreach (PropertyInfo property in Properties.GetOrAdd(value.GetType(), PropertiesOf)) Append(text, property.GetValue(value)).Append(',');
+        foreach (PropertyInfo property in Properties.GetValue(value.GetType(), PropertiesOf)) Append(text, property.GetValue(value)).Append(',');
         return text.Append(')');
     }
 
