@@ -15,12 +15,24 @@ internal sealed class Forwarder(
     RaftNode raft, ServingCondition condition, PendingWriteTracker pendingWrites,
     WriteResponder responder, MessageSender sender, INetwork network, TimeSpan timeout, ulong firstId)
 {
+    /// <summary>The longest wait for the leader's response, as a multiple of the timeout.</summary>
+    private const int BackoffMax = 8;
+
+    /// <summary>The table's deadlines are the times of sending, because the wait changes for all writes together.</summary>
     private readonly WaitingTable<Forwarded> _waiting = new(firstId);
+
+    /// <summary>
+    /// Doubles when writes time out, until one is applied in time. A slow leader cannot be told from a lost frame, and with a fixed wait, every attempt would
+    /// be given up before its response while the retries keep the leader's queue long.
+    /// </summary>
+    private int _backoff = 1;
 
     public int Count => _waiting.Count;
 
     /// <summary>When <see cref="Expire"/> next has work to do, or null if no write is waiting.</summary>
-    public TimeSpan? NextDeadline => _waiting.NextDeadline;
+    public TimeSpan? NextDeadline => _waiting.NextDeadline + Wait;
+
+    private TimeSpan Wait => TimeSpan.FromTicks(timeout.Ticks * _backoff);
 
     public void Forward(in Write write, TimeSpan now)
     {
@@ -35,7 +47,7 @@ internal sealed class Forwarder(
         }
         else
         {
-            ulong id = _waiting.Add(new Forwarded(write.Target, raft.Leader, raft.CommitIndex, write.Bytes), now + timeout);
+            ulong id = _waiting.Add(new Forwarded(write.Target, raft.Leader, raft.CommitIndex, write.Bytes, now), now);
             sender.Send(raft.Leader, new ForwardedCommand(id, write.Command.Kind, raft.Term), new(write.Command.Payload.Span));
         }
     }
@@ -51,6 +63,7 @@ internal sealed class Forwarder(
 
         _waiting.TryRemove(result.Id, out _);
         pendingWrites.Remove(forwarded.Bytes);
+        if (result.Status == CommandStatus.Applied && now - forwarded.SentAt < timeout) _backoff = 1;
 
         // A frame may arrive twice, and the session's status describes only one copy. Another copy may have been applied before the session expired, or may
         // arrive after the session's window has advanced (X4).
@@ -62,11 +75,14 @@ internal sealed class Forwarder(
     public void OnTermEnded(TimeSpan now)
     {
         while (_waiting.TryRemoveOldest(out Forwarded forwarded)) GiveUp(forwarded, now);
+        _backoff = 1;
     }
 
     public void Expire(TimeSpan now)
     {
-        while (_waiting.TryRemoveExpired(now, out Forwarded forwarded)) GiveUp(forwarded, now);
+        if (!(NextDeadline <= now)) return;
+        while (_waiting.TryRemoveExpired(now - Wait, out Forwarded forwarded)) GiveUp(forwarded, now);
+        _backoff = Math.Min(2 * _backoff, BackoffMax);
     }
 
     /// <summary>
@@ -84,5 +100,5 @@ internal sealed class Forwarder(
     }
 
     /// <summary>A write that was sent to the leader, with this node's commit index at that time.</summary>
-    private readonly record struct Forwarded(ReplyTarget Target, NodeId Asked, long CommitIndex, int Bytes);
+    private readonly record struct Forwarded(ReplyTarget Target, NodeId Asked, long CommitIndex, int Bytes, TimeSpan SentAt);
 }

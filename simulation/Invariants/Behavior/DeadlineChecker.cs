@@ -13,8 +13,8 @@ internal sealed class DeadlineChecker(Node node, NodeOptions options, ReadIndexC
     private readonly RaftNode _raft = node.Raft;
     private readonly List<Open> _open = [];
 
-    /// <summary>The longest allowed wait. A read waits first for its read index and then for its entries, each with its own timeout.</summary>
-    private readonly TimeSpan _bound = (options.ForwardTimeout * 4) + Bounds.ForTimeout(options.Raft);
+    /// <summary>The longest allowed wait, which is that of a forwarded write after others have timed out.</summary>
+    private readonly TimeSpan _bound = (options.ForwardTimeout * 8) + Bounds.ForTimeout(options.Raft);
 
     /// <summary>Whether writers have outrun a save or a compaction, and must wait for it.</summary>
     private bool IsThrottlingWrites => node.IsOutgrown || node.Memory.IsBursting || node.IsBlockedByHistory;

@@ -82,6 +82,24 @@ public sealed class NodeForwardingTests
     }
 
     [Fact]
+    public void After_a_timeout_a_follower_waits_longer_until_a_command_is_applied_in_time()
+    {
+        ScriptedNode follower = Following();
+        Forward(follower);
+        follower.Wait(ForwardTimeout);
+        foreach (TimeSpan delay in (TimeSpan[])[ForwardTimeout + Instant, TimeSpan.Zero])
+        {
+            ulong id = Forward(follower);
+            follower.Wait(delay);
+            follower.Receive(2, new ForwardedResult(id, CommandStatus.Applied), new("reply"u8));
+        }
+
+        Forward(follower);
+        follower.Wait(ForwardTimeout);
+        Assert.Equal([(7, CommandStatus.Unknown), (7, CommandStatus.Applied), (7, CommandStatus.Applied), (7, CommandStatus.Unknown)], follower.Commands);
+    }
+
+    [Fact]
     public void Commands_that_went_to_a_leader_are_unknown_as_soon_as_another_leads()
     {
         ScriptedNode follower = Following();
