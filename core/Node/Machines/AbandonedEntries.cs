@@ -24,6 +24,7 @@ internal sealed class AbandonedEntries(Replica replica, StateMachineSet set, Raf
         while (TermAt(index) == abandoned) index++;
         if (_leader is not var (term, leader) || TermAt(index) != term) return;
         if (leader != raft.Id && TermAt(set.BuildIndexOf(leader, replica.Name)) != term) return;
+        Invariant.Holds(term > abandoned, "a later term has ended the abandoned one", term, abandoned);
         replica.UnseenTerm = abandoned;
         if (replica.UnconfirmedIndex > 0) replica.Rebuild();
     }

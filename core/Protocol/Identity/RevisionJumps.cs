@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Identity;
 
@@ -51,8 +52,13 @@ internal sealed class RevisionJumps
     }
 
     /// <summary>Returns the list after a configuration entry, which may begin a lineage.</summary>
-    public RevisionJumps After(long index, ulong branch) =>
-        FencingTokens.Of(branch, 0) is var offset && offset > Offset ? new([.. _jumps, (index, offset)]) : this;
+    public RevisionJumps After(long index, ulong branch)
+    {
+        long offset = FencingTokens.Of(branch, 0);
+        if (offset <= Offset) return this;
+        Invariant.Holds(index > StartOfLineageAt(long.MaxValue), "a lineage begins after the previous one", index, StartOfLineageAt(long.MaxValue));
+        return new([.. _jumps, (index, offset)]);
+    }
 
     /// <summary>Returns the index at which the lineage of an index began, or 0 if that lineage has no offset.</summary>
     public long StartOfLineageAt(long index) => JumpAt(index).Index;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DEngine.Core.StateMachine.Quotas;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Services;
 
@@ -108,12 +109,12 @@ internal sealed record EvictedKeys
 
     private Owned OwnedBy(string owner) => ByOwner.GetValueOrDefault(owner) ?? Owned.None;
 
-    private EvictedKeys Replaced(string owner, ImmutableList<KeyBlock> blocks, long added, TimeSpan until) => this with
+    private EvictedKeys Replaced(string owner, ImmutableList<KeyBlock> blocks, long added, TimeSpan until)
     {
-        Count = Count + added,
-        ByOwner = ByOwner.SetItem(owner, new Owned(OwnedBy(owner).Count + added, blocks)),
-        NextExpiration = until < NextExpiration ? until : NextExpiration,
-    };
+        var own = new Owned(OwnedBy(owner).Count + added, blocks);
+        Invariant.Holds(own.Count >= blocks[^1].Hashes.Length && own.Count <= Count + added, "an owner's count covers its newest block", own.Count, Count);
+        return this with { Count = Count + added, ByOwner = ByOwner.SetItem(owner, own), NextExpiration = until < NextExpiration ? until : NextExpiration };
+    }
 
     private sealed record Owned(long Count, ImmutableList<KeyBlock> Blocks)
     {
