@@ -83,6 +83,9 @@ internal sealed class NodeReadiness(
 
             // Check this after catching up, which may have brought the entry that removes this node's vote.
             if (condition.WhyNoVote is { } voteless) return new Readiness(null, voteless);
+
+            // A founding member can catch up before the log has recorded its data directory, and serves no eventual read until then.
+            if (!context.Metrics.IsWitness && !service.Loop.Admits(ReadConsistency.Eventual)) return new Readiness(null, condition.WhyWaiting ?? DescribeLag());
             return view.Leader is { } leader ? new Readiness(leader, null) : new Readiness(null, condition.WhyWaiting ?? DescribeLag());
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
