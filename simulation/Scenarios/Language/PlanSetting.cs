@@ -78,6 +78,9 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("dead-endpoints", p => p.Workload.Native.DeadEndpoints, (p, n) => WithNative(p, p.Workload.Native with { DeadEndpoints = n }), 0, 8),
         new("store-share", p => Text(p.Workload.StoreShare), (p, w) => WithLoad(p, p.Workload with { StoreShare = w.Fraction("share", 1) })),
         new("quota-share", p => Text(p.Workload.QuotaShare), (p, w) => WithLoad(p, p.Workload with { QuotaShare = w.Fraction("share", 1) })),
+        Count("max-txn-ops", p => p.Workload.Inputs.OperationsMax, (p, n) => WithInputs(p, p.Workload.Inputs with { OperationsMax = n }), 0, 1000),
+        new("credentials", p => p.Workload.Inputs.HasCredentials ? "yes" : "no", (p, w) => WithInputs(p, p.Workload.Inputs with { HasCredentials = YesNo(w) })),
+        Count("full-heap", p => p.Workload.Inputs.HeapBytes, (p, n) => WithInputs(p, p.Workload.Inputs with { HeapBytes = n }), 0),
         Count("lock-holders", p => p.Workload.LockHolders, (p, n) => WithLoad(p, p.Workload with { LockHolders = n }), 0, 8),
         new("broken-locks", p => Text(p.Workload.BrokenLocks), (p, w) => WithLoad(p, p.Workload with { BrokenLocks = w.Fraction("share", 1) })),
         new("refused-watches", p => Text(p.Workload.RejectedWatches), (p, w) => WithLoad(p, p.Workload with { RejectedWatches = w.Fraction("share", 1) })),
@@ -86,6 +89,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("history-bytes", p => (int)p.Node.Store.HistoryBytesMax, (p, n) => WithStore(p, p.Node.Store with { HistoryBytesMax = n }), 0),
         new("history-yields", p => p.Node.Store.YieldsToBudget ? "yes" : "no", (p, w) => WithStore(p, p.Node.Store with { YieldsToBudget = YesNo(w) })),
         Count("history-revisions", p => (int)p.Node.Store.HistoryRevisionsMax, (p, n) => WithStore(p, p.Node.Store with { HistoryRevisionsMax = n }), 0),
+        Time("history-interval", p => p.Node.Store.HistoryRevisionsInterval, (p, t) => WithStore(p, p.Node.Store with { HistoryRevisionsInterval = t })),
         Count("quota", p => (int)p.Node.Store.QuotaBytes, (p, n) => WithStore(p, p.Node.Store with { QuotaBytes = n }), 0),
         Count("pages", p => p.Pages.PageBytes, (p, n) => p with { Pages = p.Pages with { PageBytes = n } }, 0, 4 << 20),
         Count("page-cache", p => p.Pages.CacheBytes, (p, n) => p with { Pages = p.Pages with { CacheBytes = n } }, 0),
@@ -317,6 +321,8 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static string Text(double number) => number.ToString("R", CultureInfo.InvariantCulture);
 
     private static RunPlan WithLoad(RunPlan plan, WorkloadPlan load) => plan with { Workload = load };
+
+    private static RunPlan WithInputs(RunPlan plan, InputPlan inputs) => WithLoad(plan, plan.Workload with { Inputs = inputs });
 
     private static RunPlan WithNative(RunPlan plan, NativeClientPlan native) => WithLoad(plan, plan.Workload with { Native = native });
 
