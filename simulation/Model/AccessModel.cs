@@ -23,6 +23,11 @@ internal sealed class AccessModel
     /// <summary>The permissions on services. The message name is in upper case, or empty for all messages.</summary>
     private readonly Dictionary<(string Role, string Service, string Message), ServiceAccess> _services = [];
 
+    private readonly HashSet<string> _withPassword = [];
+
+    /// <summary>The index of the last entry that may have changed users or roles.</summary>
+    public long ChangedAt { get; private set; }
+
     /// <summary>For each user, the index of the entry that created the user or last set its password.</summary>
     public Dictionary<string, long> CredentialIds { get; } = [];
 
@@ -54,6 +59,42 @@ internal sealed class AccessModel
 
     public bool Has(string user, string role) => _granted.Contains((user, role));
 
+    /// <summary>Returns true if an authenticated user may receive the result of a query in the given state of the store.</summary>
+    public bool MayAsk(string user, StoreQuery query, ModelState store) => Has(user, Root) || query switch
+    {
+        StoreQuery.Ranges ranges => ranges.Queries.All(range => Covers(user, range.Keys, KeyAccess.Read)),
+        StoreQuery.Scan scan => Covers(user, KeyRange.Prefix(scan.Prefix), KeyAccess.Read),
+        StoreQuery.Evaluate evaluate => UsesOf(evaluate.Transaction, store).All(use => Covers(user, use.Keys, use.Access)),
+        StoreQuery.Lease lease => lease.KeysAfter is not { } after || lease.Id == 0
+            || store.KeysOf(lease.Id, after).All(key => Covers(user, KeyRange.Key(key), KeyAccess.Read)),
+        StoreQuery.Leases => Covers(user, KeyRange.All, KeyAccess.Read),
+        StoreQuery.Users { Question: AccessQueryKind.GetUser } one => one.Name == user,
+        StoreQuery.Users { Question: AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices } one => Has(user, one.Name),
+        StoreQuery.Users users => users.Question == AccessQueryKind.AuthStatus,
+        _ => true,
+    };
+
+    /// <summary>Returns the users and roles that a query shows to a user, in the form of <see cref="TextOf"/>. Only root sees those of others.</summary>
+    public string ViewOf(string user, StoreQuery.Users query)
+    {
+        bool seesAll = !IsEnabled || Has(user, Root), isList = query.Question is AccessQueryKind.ListUsers or AccessQueryKind.ListRoles
+            or AccessQueryKind.ListRolesWithServices;
+        bool IsShown(string name, bool isOwn, bool isAsked) => seesAll ? isList || (isAsked && name == query.Name) : isOwn;
+        return TextOf(
+            from name in CredentialIds.Keys
+            where IsShown(name, name == user, query.Question == AccessQueryKind.GetUser)
+            select new StoreUser(name, [.. _granted.Where(grant => grant.User == name).Select(grant => grant.Role)], _withPassword.Contains(name)),
+            from role in _roles
+            where IsShown(role, Has(user, role), query.Question is AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices)
+            select (role, _permissions.Keys.Count(key => key.Role == role),
+                query.Question < AccessQueryKind.ListRolesWithServices ? 0 : _services.Keys.Count(key => key.Role == role)));
+    }
+
+    /// <summary>Formats users, and roles with their numbers of permissions on keys and on services.</summary>
+    public static string TextOf(IEnumerable<StoreUser> users, IEnumerable<(string Name, int Keys, int Services)> roles) => string.Join(", ", users
+        .Select(user => $"{user.Name} [{string.Join(' ', user.Roles.Order(StringComparer.Ordinal))}]{(user.HasPassword ? " with a password" : "")}")
+        .Concat(roles.Select(role => $"role {role}")).Order(StringComparer.Ordinal));
+
     public bool HasRole(string role) => _roles.Contains(role);
 
     /// <summary>Returns true if a command requires a caller, but names none.</summary>
@@ -75,7 +116,9 @@ internal sealed class AccessModel
         }
 
         if (AccessCommand.TryRead(command) is not { } change) return null;
-        AccessStatus status = Change(change, store.Index);
+        AccessStatus status = Change(change, ChangedAt = store.Index);
+        if (status == AccessStatus.Ok && change.Action is AccessAction.AddUser or AccessAction.ChangePassword)
+            _ = change.Password is null ? _withPassword.Remove(change.User) : _withPassword.Add(change.User);
         string[] administrators = [.. CredentialIds.Keys.Where(name => Has(name, Root))];
         EverAdministrators.UnionWith(administrators);
         Administrators = IsEnabled ? Array.ConvertAll(administrators, name => CredentialIds[name]) : null;

@@ -97,6 +97,18 @@ internal sealed record ModelState
 
     public string[] KeysOf(long lease) => [.. Records.Values.Where(record => record.Lease == lease).Select(record => record.Key)];
 
+    public string[] KeysOf(long lease, ReadOnlyMemory<byte> after) => Array.FindAll(KeysOf(lease), key => string.CompareOrdinal(key, Text(after)) > 0);
+
+    /// <summary>Reads a page of a scan, which has as many records as its two limits allow, and at least one.</summary>
+    public string Scan(StoreQuery.Scan scan)
+    {
+        ModelRecord[] rest = Array.FindAll(RecordsIn(KeyRange.Prefix(scan.Prefix)), record => string.CompareOrdinal(record.Key, Text(scan.After)) > 0);
+        long bytes = 0;
+        int count = rest.Take(scan.Limit)
+            .TakeWhile((record, place) => (bytes += record.Key.Length + record.Value.Length) <= scan.BytesMax || place == 0).Count();
+        return Page(rest[..count], count < rest.Length);
+    }
+
     public ModelState Put(string key, string value, long lease)
     {
         ModelRecord? old = Records.GetValueOrDefault(key);

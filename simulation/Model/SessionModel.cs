@@ -1,3 +1,5 @@
+using DEngine.Protocol.Access;
+
 namespace DEngine.Simulation.Model;
 
 /// <summary>The expected outcome of an entry.</summary>
@@ -20,12 +22,13 @@ internal sealed class SessionModel(StoreModel store, int sessionsMax, int window
 
     public int Count => _byUse.Count;
 
-    /// <summary>Opens a session. The engine may choose any ID that it has not assigned before.</summary>
-    public ModelOutcome Open(long index, ReadOnlySpan<byte> chosen)
+    /// <summary>Opens a session. The engine may choose any ID that it has not assigned before. The session belongs to the payload's user.</summary>
+    public ModelOutcome Open(long index, ReadOnlySpan<byte> chosen, ReadOnlySpan<byte> payload = default)
     {
         if (chosen.Length != sizeof(ulong) || !_given.Add(BitConverter.ToUInt64(chosen))) return new("a new identity", []);
         if (Count == sessionsMax) _byUse.RemoveAt(0);
-        _byUse.Add(new Session(BitConverter.ToUInt64(chosen), index, 1, []));
+        long owner = CallerMark.Take(ref payload).LoginId;
+        _byUse.Add(new Session(BitConverter.ToUInt64(chosen), index, 1, [], store.Access.CredentialIds.ContainsValue(owner) ? owner : 0));
         return new(ModelOutcome.Applied, chosen.ToArray());
     }
 
@@ -38,6 +41,13 @@ internal sealed class SessionModel(StoreModel store, int sessionsMax, int window
         if (id == 0) return new(ModelOutcome.Applied, store.Apply(index, command.Span));
 
         Session? session = _byUse.Find(known => known.Id == id);
+        ReadOnlySpan<byte> body = command.Span;
+        CallerMark caller = store.State.HasHistory ? CallerMark.Take(ref body) : default;
+
+        // A user's session does not exist for another user or for an unauthenticated client. Each attempt of its owner gets a new mark.
+        if (caller.Kind == CallerKind.SessionOwner && session is not null && session.Owner != caller.LoginId) return new("SessionExpired", new byte[8]);
+        if (caller == default && store.Access.IsEnabled && session is { Owner: not 0 }) return new("SessionExpired", BitConverter.GetBytes(index));
+        ReadOnlyMemory<byte> identity = caller.Kind == CallerKind.SessionOwner ? command[CallerMark.Size..] : command;
         if (session is not null && store.Access.LacksCaller(command.Span))
         {
             // The command may come from an unauthenticated client, so it leaves the session unchanged.
@@ -47,21 +57,21 @@ internal sealed class SessionModel(StoreModel store, int sessionsMax, int window
         }
 
         _byUse.RemoveAll(known => known.Id == id);
-        if (sequence == ulong.MaxValue && command.IsEmpty) return new(ModelOutcome.Applied, []);
+        if (sequence == ulong.MaxValue && body.IsEmpty) return new(ModelOutcome.Applied, []);
         if (session is null) return new("SessionExpired", BitConverter.GetBytes(Count == 0 ? index : _byUse[0].LastUse));
 
         _byUse.Add(session = session with { LastUse = index, First = Math.Max(session.First, acknowledged) });
         if (sequence < session.First) return new("SequenceForgotten", []);
         if (sequence - session.First >= (ulong)window) return new("SessionWindowExceeded", []);
         if (session.Done.TryGetValue(sequence, out Done? done))
-            return done.Command.Span.SequenceEqual(command.Span) ? new("Duplicate", done.Reply) : new("SequenceReused", []);
-        session.Done[sequence] = done = new Done(command, store.Apply(index, command.Span));
+            return done.Command.Span.SequenceEqual(identity.Span) ? new("Duplicate", done.Reply) : new("SequenceReused", []);
+        session.Done[sequence] = done = new Done(identity, store.Apply(index, command.Span));
         return new(ModelOutcome.Applied, done.Reply);
 
         ulong Number(int offset) => BitConverter.ToUInt64(payload.Span[offset..]);
     }
 
-    private sealed record Session(ulong Id, long LastUse, ulong First, Dictionary<ulong, Done> Done);
+    private sealed record Session(ulong Id, long LastUse, ulong First, Dictionary<ulong, Done> Done, long Owner);
 
     private sealed record Done(ReadOnlyMemory<byte> Command, byte[] Reply);
 }

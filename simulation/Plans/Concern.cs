@@ -261,6 +261,12 @@ internal enum Concern
     /// <summary>In which runs clients send batches, and which proposals are batches (keyed by client and ordinal).</summary>
     Batches = 5412,
 
+    /// <summary>In which periods a host's heap is nearly full. Keyed by node and period.</summary>
+    FullHeap = 5450,
+
+    /// <summary>When a native client cancels, is throttled or stops. Keyed by client.</summary>
+    Interruptions,
+
     /// <summary>Which runs may exceed the fault model, and which are exercised after they have settled.</summary>
     Ending = 5500,
 }

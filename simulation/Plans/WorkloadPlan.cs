@@ -81,6 +81,8 @@ public sealed record WorkloadPlan
     /// <summary>The fraction of node incarnations that reject the lock holders' watches.</summary>
     internal double RejectedWatches { get; init; }
 
+    internal InputPlan Inputs { get; init; }
+
     internal int TotalWeight => Weights.Sum();
 
     /// <summary>Returns the relative frequency of a function.</summary>

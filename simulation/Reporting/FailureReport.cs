@@ -46,6 +46,9 @@ internal static class FailureReport
         if (plan.HasAddresses) yield return "addresses";
         if (plan.Pages.PageBytes > 0) yield return "pages";
         if (plan.Workload.StoreShare > 0) yield return "transactions";
+        if (plan.Workload.Inputs.UsesAllOptions) yield return "request limits";
+        if (plan.Workload.Inputs.HasCredentials) yield return "credentials";
+        if (plan.Workload.Inputs.HeapBytes > 0) yield return "full heaps";
         if (plan.Workload.LockHolders > 0) yield return "locks";
         if (plan.Workload.Native.Share > 0) yield return "native clients";
         if (plan.Views.Readers > 0) yield return "slow readers";

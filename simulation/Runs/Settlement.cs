@@ -17,6 +17,7 @@ internal static class Settlement
         ?? EmptyMemberOutcomeChecker.FindUnreplaced(world, plan)
         ?? AdminRequestOutcomeChecker.FindUnsettled(world, plan)
         ?? world.FindUnanswered()
+        ?? SimulatedCredentials.FindUnshared(world)
         ?? StoreMaintenanceChecker.FindOldHistory(world, plan)
         ?? ArchiveRestoreChecker.Of(world, plan)?.FindLag()
         ?? LeftoverChecker.FindLeftovers(world, plan)

@@ -12,7 +12,7 @@ namespace DEngine.Simulation.Workload;
 /// </summary>
 internal static class AccessGenerator
 {
-    private const string Root = "root", User = "user", Role = "role";
+    public const string Root = "root", User = "user", Role = "role";
 
     public static readonly KeyRange[] Ranges =
     [
@@ -25,6 +25,11 @@ internal static class AccessGenerator
 
     /// <summary>The message names for permissions: all messages, one message in two spellings, and a second message.</summary>
     public static readonly string[] Messages = ["", nameof(AlarmService.Note), "NOTE", nameof(AlarmService.SetAlarm)];
+
+    private static readonly KeyRange[] AdjoiningRanges =
+    [
+        KeyRange.Between("k", "k1"), KeyRange.Between("l", "s/1"), KeyRange.Between("s/", "s/1a"), KeyRange.Between("s/1", "s/2"), KeyRange.From("s/1a"),
+    ];
 
     private static readonly AccessCommand[] Withdrawals =
     [
@@ -63,6 +68,18 @@ internal static class AccessGenerator
         };
         return command.NamesKeys && random.Chance(hasService ? 0.8 : 0.25) ? OnService(command, ref random) : command;
     }
+
+    /// <summary>
+    /// Adapts a change for clients with credentials. Most users get a password, and the others have only a certificate. Some permissions are for ranges that
+    /// overlap or adjoin the usual ones.
+    /// </summary>
+    public static AccessCommand ForCredentials(AccessCommand change, ref DeterministicRandom random) => change.Action switch
+    {
+        AccessAction.AddUser or AccessAction.ChangePassword when random.Chance(0.8) =>
+            change with { Password = SimulatedCredentials.HashOf(change.User, ref random) },
+        AccessAction.GrantPermission when random.Chance(0.4) => change with { Keys = AdjoiningRanges[random.Next(AdjoiningRanges.Length)] },
+        _ => change,
+    };
 
     /// <summary>Prefixes the command with a caller, as the serving node would. Some commands get no caller, as if they came from a lagging node.</summary>
     public static byte[] WithCaller(byte[] command, bool isChange, AccessModel state, ref DeterministicRandom random)

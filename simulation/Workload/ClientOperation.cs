@@ -63,6 +63,9 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
     /// <summary>The command to apply. It is empty for a read-only operation.</summary>
     public byte[] Command { get; set; } = [];
 
+    /// <summary>Whether the model says that every node must reject the command as invalid, or as beyond its limits.</summary>
+    public bool IsInvalid { get; set; }
+
     /// <summary>The state machine that a command or batch is for, and its record there. Null for the store and for a service.</summary>
     public (StateMachineChecker Machine, Proposal Record)? Proposal { get; set; }
 

@@ -122,6 +122,9 @@ internal sealed class LockHolder : IClientPort, IWireUser
 
     public void OnResponse(Request request, SimulatedWire wire, NodeResponse response)
     {
+        // A node reports its lineage along with its responses.
+        if ((request.Kind, response.Status) is (RequestKind.Command, CommandStatus.Applied) && _world.Nodes[wire.Endpoint].Node is { Raft: var raft })
+            _leases.ForEach(lease => lease.Scheduler.OnHistory(raft.History));
         if (request.Kind == RequestKind.Command) _router.OnResult(wire.Connection, request.Attempt, response.Status, response.Leader, response.Reply, Now);
         else if (_router.OnReadResult(wire.Connection, request.Attempt, response.ReadStatus, Now)) OnRead(request.Attempt, response);
         Step();

@@ -20,14 +20,20 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
 {
     private readonly SimulatedWorld _world;
     private readonly int _index;
-    private readonly ClientRouter _router;
+    private readonly ClientRouterOptions _options;
+    private readonly SimulatedCredentials? _credentials;
+    private readonly bool _isInterrupted;
     private readonly Dictionary<long, SimulatedWire> _wires = [];
     private readonly SortedDictionary<ulong, Asked> _asked = [];
     private readonly Dictionary<ulong, Asked> _attempts = [];
     private readonly TimeSpan _leaderlessMax;
     private readonly EndpointList<int> _endpoints;
     private readonly bool _discoversEndpoints;
+    private ClientRouter _router;
+    private DeterministicRandom _interruptions;
     private TimeSpan _wakeAt = TimeSpan.MaxValue;
+    private bool _isStopped;
+    private bool _isStopping;
     private ulong _nextId;
     private long _respondingConnection;
     private Membership? _reportedMembers;
@@ -46,9 +52,11 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
         int endpoints = plan.HasAddresses ? 1 : plan.NodeCount + plan.Workload.Native.DeadEndpoints;
         _endpoints = new EndpointList<int>([.. Enumerable.Range(0, endpoints)], static (one, other) => one == other);
         _discoversEndpoints = plan.HasAddresses;
-        ClientRouterOptions options = NativeClientPlan.RouterOf(plan);
-        _leaderlessMax = endpoints > 1 ? options.LeaderlessMax : TimeSpan.MaxValue;
-        _router = new ClientRouter(endpoints, options, this, random);
+        _options = NativeClientPlan.RouterOf(plan);
+        _leaderlessMax = endpoints > 1 ? _options.LeaderlessMax : TimeSpan.MaxValue;
+        _router = new ClientRouter(endpoints, _options, this, random);
+        _credentials = SimulatedCredentials.Of(plan, index);
+        (_isInterrupted, _interruptions) = (plan.Workload.Inputs.UsesAllOptions, new RandomStreams(plan.Seed).Of(Concern.Interruptions, index));
     }
 
     /// <summary>The newest connection that has completed its handshake.</summary>
@@ -65,21 +73,20 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
 
     public void Write(SimulatedClient client, ClientOperation operation)
     {
-        Asked asked = Ask(client, operation);
-        _router.Submit(asked.Id, CommandBuffer.Copy(operation.Command), operation.GiveUpAt, Now);
-        ScheduleNext();
+        Start(client, operation, id =>
+        {
+            _router.Submit(id, CommandBuffer.Copy(operation.Command), operation.GiveUpAt, Now);
+            if (_asked.ContainsKey(id) && Interrupts(0.05)) _router.Cancel(id);
+        });
     }
 
-    public void Read(SimulatedClient client, ClientOperation operation)
-    {
-        Asked asked = Ask(client, operation);
-        _router.Read(asked.Id, operation.Step.Consistency, operation.GiveUpAt, Now);
-        ScheduleNext();
-    }
+    public void Read(SimulatedClient client, ClientOperation operation) =>
+        Start(client, operation, id => _router.Read(id, operation.Step.Consistency, operation.GiveUpAt, Now));
 
     public void OnWake()
     {
         if (Now >= _wakeAt) _wakeAt = TimeSpan.MaxValue;
+        if (!_isStopped && Interrupts(0.03)) Stop();
         _router.Tick(Now);
         ScheduleNext();
     }
@@ -103,12 +110,21 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
 
     public void OnResponse(Request request, SimulatedWire wire, NodeResponse response)
     {
-        NoteLeader(request, wire, response);
-        if (request.Kind == RequestKind.Command)
+        // The node has ended a watch just before this response, which the client has already received when it disconnects.
+        bool endsWatch = Interrupts(0.03);
+        if (endsWatch) _router.OnWatchEndedByNode(wire.Connection, Now);
+        bool isCurrent = !endsWatch || _router.Uses(wire.Connection), isThrottled = request.Kind != RequestKind.Command && Interrupts(0.15);
+        if (isCurrent && !isThrottled) NoteLeader(request, wire, response);
+        if (isThrottled)
+        {
+            // This stands for a front end that has rejected the read because of a rate quota.
+            _router.OnReadThrottled(wire.Connection, request.Attempt, Now);
+        }
+        else if (request.Kind == RequestKind.Command)
         {
             bool isRejected = response.Status is CommandStatus.NoLeader or CommandStatus.Overloaded or CommandStatus.StorageFull
                 or CommandStatus.SessionExpired or CommandStatus.SessionWindowExceeded;
-            if (isRejected && _attempts.Remove(request.Attempt, out Asked? rejected)) rejected.Open--;
+            if (isCurrent && isRejected && _attempts.Remove(request.Attempt, out Asked? rejected)) rejected.Open--;
             _router.OnResult(wire.Connection, request.Attempt, response.Status, response.Leader, response.Reply, Now);
         }
         else if (_router.OnReadResult(wire.Connection, request.Attempt, response.ReadStatus, Now) && _asked.Remove(request.Attempt, out Asked? asked))
@@ -159,11 +175,33 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
         if (_asked.Remove(read, out Asked? asked)) asked.Client.OnNativeReadFailed(asked.Operation);
     }
 
-    private Asked Ask(SimulatedClient client, ClientOperation operation)
+    private bool Interrupts(double probability) => _isInterrupted && !_world.IsSettled && _interruptions.Chance(probability);
+
+    private void Stop()
+    {
+        (_isStopped, _isStopping) = (true, true);
+        _router.Stop(Now);
+        _isStopping = false;
+    }
+
+    /// <summary>Replaces a stopped client, which must have completed every operation and closed every connection.</summary>
+    private void Replace()
+    {
+        if (_asked.Count > 0 || _wires.Count > 0 || _router.NextDeadline is not null)
+            throw new ViolationException($"ANS client {_index} has stopped, but still has {_asked.Count} operations and {_wires.Count} connections");
+        _attempts.Clear();
+        (_router, _isStopped) = (new ClientRouter(_endpoints.Count, _options, this, new DeterministicRandom(_interruptions.NextUInt64())), false);
+        _router.Tick(Now);
+    }
+
+    /// <summary>Starts an operation. If the client has just stopped, the operation must fail immediately, and a new client takes over.</summary>
+    private void Start(SimulatedClient client, ClientOperation operation, Action<ulong> submit)
     {
         var asked = new Asked(++_nextId, client, operation);
         _asked.Add(asked.Id, asked);
-        return asked;
+        submit(asked.Id);
+        if (_isStopped && !_isStopping) Replace();
+        ScheduleNext();
     }
 
     /// <summary>
@@ -191,7 +229,7 @@ internal sealed class NativeClientTransport : IClientPort, IWireUser
     private bool TrySend(long connection, Request request)
     {
         if (!_wires.TryGetValue(connection, out SimulatedWire? wire)) return false;
-        _world.Wires.Send(wire, _world.Register(request with { Wire = wire.Number }));
+        _world.Wires.Send(wire, _world.Register(request with { Wire = wire.Number, Credentials = _world.IsSettled ? null : _credentials }));
         return true;
     }
 

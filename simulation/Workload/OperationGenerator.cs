@@ -1,6 +1,7 @@
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Services;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.Scenarios.Steps;
@@ -24,7 +25,8 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
     /// Other state machines are excluded, because a rejected command would hide what they are expected to do.
     /// </summary>
     private readonly bool _changesPermissions = plan.Machine is null or { MayRequireAuthentication: true }
-        && new RandomStreams(plan.Seed).Of(Concern.StorePlan, 1).Chance(plan is { Machine: null, Workload.QuotaShare: 0 } ? 0.25 : 0.75);
+        && (plan.Workload.Inputs.HasCredentials
+            || new RandomStreams(plan.Seed).Of(Concern.StorePlan, 1).Chance(plan is { Machine: null, Workload.QuotaShare: 0 } ? 0.25 : 0.75));
 
     private WorkloadPlan Load => plan.Workload;
 
@@ -114,6 +116,8 @@ internal sealed class OperationGenerator(RunPlan plan, int client, StateMachineC
             case ClientFunction.Add when plan.Machine is { } own:
                 var dice = new Dice(random.NextUInt64());
                 if (GenerateBatch(own, number, dice) is { } batch) return MachineDefinition.Escape(batch);
+                if (Load.Inputs.UsesAllOptions && AlarmService.IsDefinedBy(own) && machineChecker is { HasLevelForBatches: true } && dice.Next(3) == 0)
+                    return MachineDefinition.Escape(UnusualCallGenerator.Generate(dice));
                 return (machineChecker is null ? own.MakeCommand(dice) : machineChecker.GenerateCommand(client, dice)) is { } command
                     ? MachineDefinition.Escape(command)
                     : "";

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Access;
+using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -12,6 +13,8 @@ using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Model;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.Scenarios.Steps;
@@ -26,6 +29,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
 
     private readonly Dictionary<string, string?> _lastRead = [];
     private readonly List<KeyValueRecord> _scanned = [];
+    private readonly RequestModel? _limits = InputPlan.LimitsOf(plan.Workload);
     private readonly StoreClient _store = new(world, plan, client);
 
     private string Client => $"client {client}";
@@ -52,14 +56,31 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
             StoreAction.None when IsCall(operation) => BeginCall(operation),
             StoreAction.None when IsForMachine(operation.Step) => BeginProposal(operation),
             StoreAction.None => BeginKeyValueOperation(operation, now),
-            StoreAction.Access => AccessGenerator.Change(world.States.Access, hasService: plan.Machine is not null, ref random).Encode().Span.ToArray(),
+            StoreAction.Access => BeginAccessChange(ref random),
             StoreAction.Quota when world.IsSettled && world.States.At(world.States.LastIndex).Store.Limits is [var limit, ..] =>
                 QuotaCommand.Encode(new Quota(limit.Kind, limit.Name)).Span.ToArray(),
             StoreAction.Quota => QuotaCommand.Encode(QuotaGenerator.Change(plan.Workload, world.States.Access.IsEnabled, ref random)).Span.ToArray(),
-            _ => _store.Begin(operation.Step),
+            _ => _store.Begin(operation),
         };
-        return operation.Command =
-            AccessGenerator.WithCaller(command, operation.Step.Store is StoreAction.Access or StoreAction.Quota, world.States.Access, ref random);
+        if (_limits is not null && KeyValueCommand.TryRead(command, out KeyValueCommand simple)) operation.IsInvalid = !_limits.Allows(simple);
+        bool isChange = operation.Step.Store is StoreAction.Access or StoreAction.Quota;
+
+        // The node identifies the caller by the credentials of the connection.
+        if (plan.Workload.Inputs.HasCredentials && !isChange && !operation.Step.ThroughNode && !world.IsSettled && random.Chance(0.8))
+            return operation.Command = command;
+        return operation.Command = AccessGenerator.WithCaller(command, isChange, world.States.Access, ref random);
+    }
+
+    /// <summary>Checks that a command is rejected as invalid if, and only if, the model says that it is.</summary>
+    public void CheckValidity(ClientOperation operation, OperationOutcome outcome, Rejection? rejection)
+    {
+        bool isRejected = rejection?.Cause == RejectionCause.BeyondLimits
+            || (rejection?.Cause == RejectionCause.Unreadable && operation.Step.Store == StoreAction.Txn);
+        if (operation.IsInvalid ? outcome == OperationOutcome.Applied : isRejected)
+            throw new ViolationException($"STORE {Client} gets {outcome} {rejection} for {(operation.IsInvalid ? "an invalid" : "a valid")} command");
+        if (rejection?.Cause is RejectionCause.HeapFull or RejectionCause.HeapBeingMeasured or RejectionCause.EventBound
+            && IsCall(operation) && AlarmService.IsDefinedBy(plan.Machine!) && operation.Step.Value.StartsWith("Cancel:", StringComparison.Ordinal))
+            throw new ViolationException($"HEAP a call that adds nothing is rejected with {rejection.Cause}");
     }
 
     /// <summary>Records and checks the reply to an applied command. Returns the name of the outcome.</summary>
@@ -134,7 +155,7 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
                 break;
             default:
                 if (operation.Function == ClientFunction.Scan) CheckScan(operation.Key, response);
-                if (operation.Step.Store != StoreAction.None) _store.OnShown(operation.Step, response.Branch, response.Root!);
+                if (operation.Step.Store != StoreAction.None) _store.OnShown(operation.Step, response);
                 break;
         }
 
@@ -211,11 +232,20 @@ internal sealed class OperationTracker(SimulatedWorld world, RunPlan plan, int c
         return command;
     }
 
+    private byte[] BeginAccessChange(ref DeterministicRandom random)
+    {
+        AccessCommand change = AccessGenerator.Change(world.States.Access, hasService: plan.Machine is not null, ref random);
+        return (plan.Workload.Inputs.HasCredentials ? AccessGenerator.ForCredentials(change, ref random) : change).Encode().Span.ToArray();
+    }
+
     private byte[] BeginCall(ClientOperation operation)
     {
         ulong number = (operation.Number * (ulong)plan.Workload.ClientCount) + (ulong)client;
-        return world.Machine!.CallOf(MachineDefinition.Unescape(operation.Step.Value), number, operation.Step.Aim)
-            .Encode(NamePrefix.Of(MachineDefinition.Name)).Span.ToArray();
+        ServiceCommand.Call call = world.Machine!.CallOf(MachineDefinition.Unescape(operation.Step.Value), number, operation.Step.Aim);
+        operation.IsInvalid = call.IsRemote && call.Json.Length > _limits?.ValueBytesMax;
+        if (!plan.Workload.Inputs.UsesAllOptions || !AlarmService.IsDefinedBy(plan.Machine!))
+            return call.Encode(NamePrefix.Of(MachineDefinition.Name)).Span.ToArray();
+        return UnusualCallGenerator.Encode(call, number).Span.ToArray();
     }
 
     private long CountMin(ClientOperation operation) => operation.CountedOn == world.States ? operation.CountMin : 0;

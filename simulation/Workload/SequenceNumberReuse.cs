@@ -15,11 +15,12 @@ namespace DEngine.Simulation.Workload;
 /// <summary>
 /// Simulates a careless client, such as one whose memory was rolled back. The client reuses a sequence number of its session although it already has the
 /// response, either for the same command or for a different one. The same command must not be applied again, a different command must not be applied at all,
-/// and neither may get any reply but its own.
+/// and neither may get any reply but its own. Sometimes another user, who has guessed the session, reuses the number.
 /// </summary>
 internal sealed class SequenceNumberReuse(SimulatedWorld world, RunPlan plan, int client)
 {
     private readonly RandomStreams _streams = new(plan.Seed);
+    private SimulatedCredentials? _otherUser;
     private long _reuseCount;
 
     /// <summary>Called when the client learns that a command of its session was applied. Sometimes reuses the command's sequence number.</summary>
@@ -46,6 +47,7 @@ internal sealed class SequenceNumberReuse(SimulatedWorld world, RunPlan plan, in
         {
             EntryKind = EntryKind.Command,
             Payload = payload,
+            Credentials = request.Credentials is not null && random.Chance(0.5) ? _otherUser ??= request.Credentials.OfOtherUser() : request.Credentials,
             FirstReply = response.Reply,
             FirstEntry = entry,
         };

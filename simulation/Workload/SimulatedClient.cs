@@ -31,6 +31,7 @@ internal sealed class SimulatedClient : ISessionPort
     private readonly OperationGenerator _operations;
     private readonly OperationTracker _tracker;
     private readonly SequenceNumberReuse _sequenceReuse;
+    private readonly SimulatedCredentials? _credentials;
     private readonly TimeSpan _normalTimeout;
     private readonly TimeSpan _hastyTimeout;
     private readonly Queue<OperationStep> _waiting = new();
@@ -68,6 +69,7 @@ internal sealed class SimulatedClient : ISessionPort
         Index = index;
         DeterministicRandom random = _streams.Of(Concern.Client, index);
         _sequenceReuse = new SequenceNumberReuse(world, plan, index);
+        _credentials = SimulatedCredentials.Of(plan, index);
         _normalTimeout = plan.Node.Raft.ElectionTimeoutMax * random.Between(3, 12);
         _hastyTimeout = plan.Workload.IsHasty ? random.Between(plan.Node.Raft.ElectionTimeoutMin / 10, plan.Node.Raft.ElectionTimeoutMin * 2) : _normalTimeout;
         _session = new SessionClient(plan.Node.OwnSession, this, random.NextUInt64());
@@ -244,7 +246,8 @@ internal sealed class SimulatedClient : ISessionPort
     {
         // An earlier attempt may have been lost, or the node may be down, so try another node occasionally.
         if (_routing.Chance(0.2)) SwitchNode();
-        _world.SendRequest(_endpoint, new Request(Index, RequestKind.Command) { Attempt = attempt, EntryKind = kind, Payload = payload });
+        var request = new Request(Index, RequestKind.Command) { Attempt = attempt, EntryKind = kind, Payload = payload };
+        _world.SendRequest(_endpoint, _world.IsSettled ? request : request with { Credentials = _credentials });
     }
 
     void ISessionPort.Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
@@ -412,6 +415,7 @@ internal sealed class SimulatedClient : ISessionPort
     {
         TimeSpan now = _world.Queue.Now;
         operation.Response = outcome;
+        _tracker.CheckValidity(operation, outcome, RejectionCodec.Read(outcome, reply));
         if (RejectionCodec.Read(
             outcome, reply) is { Cause: RejectionCause.MemoryBudget or RejectionCause.HeapFull or RejectionCause.EventBound or RejectionCause.FedMachineFull })
         {
@@ -430,7 +434,7 @@ internal sealed class SimulatedClient : ISessionPort
             case OperationOutcome.NoLeader:
             case OperationOutcome.Overloaded:
             case OperationOutcome.StorageFull:
-            case OperationOutcome.Malformed when AccessRejection.In(reply) == AccessCheckResult.Unauthenticated:
+            case OperationOutcome.Malformed when AccessRejection.In(reply) != AccessCheckResult.Allowed || operation.IsInvalid:
             case OperationOutcome.Malformed when _plan.Machine is { IsService: true } && operation.Function == ClientFunction.Add:
             case OperationOutcome.Malformed when operation.Proposal?.Machine.MayReject(operation.Command, RejectionCodec.Read(outcome, reply)!) == true:
             case OperationOutcome.Malformed when operation.Step.Store != StoreAction.None || CallerMark.IsIn(operation.Command):

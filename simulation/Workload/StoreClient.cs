@@ -1,3 +1,4 @@
+using DEngine.Core.Service;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.KeyValue;
@@ -21,6 +22,8 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     private const string LockPrefix = "lock/";
 
     private readonly string _clientName = $"client {client}";
+    private readonly RequestModel? _limits = InputPlan.LimitsOf(plan.Workload);
+    private readonly RequestLimits? _nodeLimits = InputPlan.NodeLimitsOf(plan.Workload);
     private (long Index, long Revision, long CompactRevision) _known;
     private (CommittedStates? Branch, long Revision) _acknowledged;
     private StoreCommand? _sent;
@@ -31,8 +34,9 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     private CommittedStates? _watched;
 
     /// <returns>The command, which is empty for a read-only operation.</returns>
-    public byte[] Begin(OperationStep step)
+    public byte[] Begin(ClientOperation operation)
     {
+        OperationStep step = operation.Step;
         StoreRequestGenerator generator = GeneratorFor(step);
         _sent = step.Store switch
         {
@@ -43,7 +47,11 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
             StoreAction.CompactAll => new StoreCommand.Compact(Math.Max(1, world.States.At(world.States.LastIndex).Store.Revision)),
             _ => null,
         };
-        return _sent is null ? [] : _sent.Encode().Fill(0, 0, 0)[SessionEnvelope.HeaderSize..].ToArray();
+        byte[] command = _sent is null ? [] : _sent.Encode().Fill(0, 0, 0)[SessionEnvelope.HeaderSize..].ToArray();
+        if (_limits is null || _sent is not StoreCommand.Transact { Transaction: var transaction }) return command;
+        operation.IsInvalid = !_limits.Allows(transaction);
+        RequestLimitsChecker.OnCounted(transaction, TxnCodec.FirstKeyIn(command.AsSpan(1)));
+        return command;
     }
 
     /// <summary>Updates the client's state from a reply that has already been checked against the model.</summary>
@@ -52,7 +60,7 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         ModelState state = branch.At(reply.Index).Store;
         _known = (reply.Index, reply.StoreRevision, state.CompactRevision);
         _acknowledged = (branch, reply.StoreRevision);
-        if (reply.Status == StoreStatus.Ok && _sent is not null) RequestLimitsChecker.OnAccepted(_clientName, _sent);
+        if (reply.Status == StoreStatus.Ok && _sent is not null && _limits is null) RequestLimitsChecker.OnAccepted(_clientName, _sent);
         foreach (ModelLease renewed in state.Leases.Values.Where(lease => lease.Renewed == reply.Index))
             world.KeyLeases.OnRenewed(renewed, operation.StartedAt);
         bool isLock = operation.Step.Store == StoreAction.Lock;
@@ -75,13 +83,15 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     /// <summary>
     /// Runs a query or watch against a state that a node has published. The state is read only now, as by a slow thread, while the node has moved on.
     /// </summary>
-    public void OnShown(OperationStep step, CommittedStates branch, PublishedRoot root)
+    public void OnShown(OperationStep step, NodeResponse response)
     {
+        (CommittedStates branch, PublishedRoot root) = (response.Branch!, response.Root!);
         _known = (root.AppliedIndex, root.StoreRevision, root.Header.CompactRevision);
         StoreRequestGenerator generator = GeneratorFor(step);
         if (step.Store == StoreAction.Query)
         {
-            CheckerOf(branch).Ask(root, generator.Query());
+            Ask(generator.Query(), response);
+            Ask(generator.RareQuery(), response);
             if (_acknowledged.Branch == branch && !world.Branches.HasForked)
                 CheckerOf(branch).AskAtAcknowledged(root, _acknowledged.Revision, step.Consistency);
             return;
@@ -95,6 +105,27 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
         if (goesOn && generator.Chance(0.5)) _watch.AskForProgress(branch, root);
         if (_watch.Events > before) world.Contents.Add(Quantity.WatchDeliveries);
         if (!goesOn) _watch = null;
+    }
+
+    /// <summary>Executes a query as a front end does, and checks whether it is valid, its result, and who may receive that.</summary>
+    private void Ask(StoreQuery query, NodeResponse shown)
+    {
+        (CommittedStates branch, PublishedRoot root) = (shown.Branch!, shown.Root!);
+        RequestError? error = _nodeLimits?.ErrorOf(query);
+        RequestLimitsChecker.OnValidated(error, _limits?.Allows(query) ?? true);
+        if (error is not null) return;
+        StoreResponse? response = query is StoreQuery.Users or StoreQuery.TimeOf ? null : QueryReader.Execute(root, query);
+        if (response is not null) CheckerOf(branch).Check(query, response);
+        if (query is StoreQuery.TimeOf time) branch.Times.CheckNode(shown.QueryTimes!, time.Revision);
+
+        // The model has only the newest users and roles.
+        if (branch.Access.ChangedAt <= root.AppliedIndex)
+            AdmissionChecker.CheckQuery(shown.Access!, branch.Access, branch.At(root.AppliedIndex).Store, query, response);
+
+        // A list in key order continues with its next page, whose count a node takes from the previous page.
+        if (query is StoreQuery.Ranges { Queries: [{ Options.OrderBy: RangeOrder.Key } range, ..] }
+            && response!.Pages is [{ More: true, Entries: [.., var last] }, ..])
+            Ask(new StoreQuery.Ranges([range with { Keys = range.Keys.After(last.Key, range.Options.Descending) }]), shown);
     }
 
     /// <summary>
@@ -122,7 +153,13 @@ internal sealed class StoreClient(SimulatedWorld world, RunPlan plan, int client
     }
 
     private StoreRequestGenerator GeneratorFor(OperationStep step) =>
-        new(new RandomStreams(plan.Seed).Of(Concern.StoreRequest, client, step.Number), _known, _lease);
+        new(new RandomStreams(plan.Seed).Of(Concern.StoreRequest, client, step.Number), _known, _lease)
+        {
+            Limits = _limits,
+
+            // Small disks and memory budgets are sized for short values.
+            HasLargeValues = _limits is not null && plan is { Disk.CapacityBytes: long.MaxValue, Node.Memory: null },
+        };
 
     private QueryChecker CheckerOf(CommittedStates branch) =>
         new(branch, _clientName) { CompactedTo = world.Branches.All.Max(states => states.At(states.LastIndex).Store.CompactRevision) };

@@ -1,6 +1,9 @@
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
+using DEngine.Simulation.Invariants.Responses;
+using DEngine.Simulation.Model;
 
 namespace DEngine.Simulation.Workload;
 
@@ -15,6 +18,12 @@ internal sealed class StoreRequestGenerator(DeterministicRandom random, (long In
     public const string Prefix = "s/";
 
     private DeterministicRandom _random = random;
+
+    /// <summary>The nodes' limits. If there are any, requests use every option, and some are invalid or beyond the limits.</summary>
+    public RequestModel? Limits { get; init; }
+
+    /// <summary>Whether some values are so long that the store keeps them in arrays of their own.</summary>
+    public bool HasLargeValues { get; init; }
 
     public bool Chance(double probability) => _random.Chance(probability);
 
@@ -31,14 +40,19 @@ internal sealed class StoreRequestGenerator(DeterministicRandom random, (long In
         _ => known.Index - _random.Next(Math.Max(1, known.Index - known.CompactRevision)),
     });
 
-    /// <param name="name">A key for a condition that always holds, which makes the command unique.</param>
+    /// <param name="name">A key that does not exist. The transaction compares or reads it, which makes the command unique.</param>
     public StoreCommand Transaction(string name)
     {
         while (true)
         {
-            Txn generated = Transaction(writes: true, depth: 0);
-            Txn named = Txn.If([Txn.Absent(name), .. generated.Conditions]).Then(generated.Success).Else(generated.Failure);
-            if (TxnRules.ForLog.Validate(named) is null) return new StoreCommand.Transact(named);
+            Txn generated = Rarely(0.15) ? Txn.Do(ExtremeOperations()) : Transaction(writes: true, depth: 0);
+            Txn named = Rarely(0.5) ? Txn.If(generated.Conditions).Then(generated.Success).Else([.. generated.Failure, Txn.Get(name)])
+                : Txn.If([Txn.Absent(name), .. generated.Conditions]).Then(generated.Success).Else(generated.Failure);
+
+            // The native client validates a transaction before it sends it, but other clients may not.
+            RequestError? error = TxnRules.ForLog.Validate(named);
+            if (Limits is not null) RequestLimitsChecker.OnValidated(error, RequestModel.Unlimited.Allows(named));
+            if (error is null || Rarely(0.15)) return new StoreCommand.Transact(named);
         }
     }
 
@@ -56,6 +70,19 @@ internal sealed class StoreRequestGenerator(DeterministicRandom random, (long In
         _ => new StoreQuery.Ranges(Some(1, 3, () => new RangeQuery(Range(), Options(past: 0.8)))),
     };
 
+    /// <summary>Generates a query for a later page, about times, or about users and roles.</summary>
+    public StoreQuery RareQuery() => Next(8) switch
+    {
+        0 => new StoreQuery.Leases(FromId: lease + Next(2)),
+        1 => new StoreQuery.Lease(lease, Chance(0.2) ? (ReadOnlyMemory<byte>?)null : StoreBytes.Encode(Key())),
+        2 or 3 => new StoreQuery.Scan(
+            StoreBytes.Encode(OneOf("", "k", Prefix, $"{Prefix}1")), StoreBytes.Encode(OneOf("", "k0", Key(), Key())),
+            OneOf(1, 2, 1000), OneOf(1, 100, 1 << 20)),
+        4 => new StoreQuery.TimeOf(Revision()),
+        5 when Rarely(0.3) => new StoreQuery.Ranges([.. Enumerable.Repeat(new RangeQuery(Key(), RangeOptions.Default), (4 * Limits!.OperationsMax) + Next(2))]),
+        _ => new StoreQuery.Users((AccessQueryKind)Next(7), OneOf(AccessGenerator.User, AccessGenerator.Role, "nobody")),
+    };
+
     public WatchRequest Watch() => new(
         Chance(0.3) ? KeyRange.All : Range(),
         new KeyWatchOptions { FromRevision = Revision(), WithPrevious = Chance(0.6), SkipPuts = Chance(0.1), SkipDeletes = Chance(0.1) });
@@ -64,16 +91,46 @@ internal sealed class StoreRequestGenerator(DeterministicRandom random, (long In
 
     private T[] Some<T>(int min, int max, Func<T> generate) => [.. Enumerable.Range(0, min + Next(max - min + 1)).Select(_ => generate())];
 
-    private string Key() => $"{Prefix}{Next(3)}{OneOf("", "a", "b")}";
+    /// <summary>Decides whether to do something that only runs with <see cref="Limits"/> do.</summary>
+    private bool Rarely(double probability) => Limits is not null && Chance(probability);
+
+    private string Key() => Rarely(0.4) ? LongKey() : $"{Prefix}{Next(3)}{OneOf("", "a", "b")}";
+
+    /// <summary>Generates a key with a long common prefix. It has the maximum length, or in a few cases exceeds it.</summary>
+    private string LongKey() => $"{Prefix}1".PadRight(Limits!.KeyBytesMax - 2 + (Chance(0.03) ? OneOf(1, 2, 200) : 0), '-') + $"{Next(4)}{OneOf("a", "b")}";
+
+    /// <summary>Generates operations that are at a limit or just beyond it, or that have options which exclude each other.</summary>
+    private TxnOperation[] ExtremeOperations() => Next(10) switch
+    {
+        < 2 => Reads(Limits!.OperationsMax + OneOf(-1, 0, 1)),
+        2 => [.. Enumerable.Range(0, 3 + Next(2)).Select(_ => Txn.Do(Reads(Limits!.OperationsMax / 2)).Else(Reads(Limits.OperationsMax / 2)))],
+        3 => [Enumerable.Range(0, 15 + Next(2)).Aggregate(Put(), (inner, _) => Txn.Do(inner))],
+        4 => [Txn.Put(Key(), new string('v', Limits!.ValueBytesMax + (HasLargeValues && Limits.ValueBytesMax < 5000 ? Next(2) : 1)))],
+        5 => Chance(0.5) ? [] : [Txn.Put("", Value())],
+        < 8 => [Txn.Get(Range(), OneOf<RangeOptions>(
+            new() { Limit = OneOf(0, StoreLimits.PageEntriesMax, StoreLimits.PageEntriesMax + 1) },
+            new() { OrderBy = (RangeOrder)5 }, new() { MinRevision = -1 }))],
+        _ => [Txn.Put(Key(), Value(), new()
+        {
+            KeepValue = Chance(0.3),
+            KeepLease = Chance(0.3),
+            Lease = Chance(0.3) ? lease : 0,
+            TimeToLive = Chance(0.4) ? null
+                : TimeSpan.FromMilliseconds(OneOf(StoreLimits.TimeToLiveMsMin - 1, TimeToLiveMs(), StoreLimits.TimeToLiveMsMax + 1)),
+        })],
+    };
+
+    private TxnOperation[] Reads(int count) => [.. Enumerable.Repeat(Txn.Get($"{Prefix}0"), count)];
 
     /// <summary>Generates a value. The lengths include the longest that stays in its row, and longer ones, which a paged store has to read from disk.</summary>
-    private string Value() => new((char)('a' + Next(3)), OneOf(0, 1, 1, Row.ShortValueBytesMax, Row.ShortValueBytesMax + 1, Row.ShortValueBytesMax + 1, 90));
+    private string Value() => new((char)('a' + Next(3)), HasLargeValues && Chance(0.04) ? SlabValues.LargeBytesMin - Next(2)
+        : OneOf(0, 1, 1, Row.ShortValueBytesMax, Row.ShortValueBytesMax + 1, Row.ShortValueBytesMax + 1, 90));
 
     private KeyRange Range() => Next(5) switch
     {
         0 => KeyRange.Prefix(Prefix),
         1 => KeyRange.Prefix($"{Prefix}{Next(3)}"),
-        2 => KeyRange.Between(Key(), Key()),
+        2 => Rarely(0.4) ? KeyRange.From(Key()) : KeyRange.Between(Key(), Key()),
         _ => KeyRange.Key(Key()),
     };
 

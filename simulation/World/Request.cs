@@ -1,9 +1,12 @@
+using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Client;
+using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants.Responses;
+using DEngine.Simulation.Workload;
 
 namespace DEngine.Simulation.World;
 
@@ -48,6 +51,9 @@ internal sealed record Request(int Client, RequestKind Kind)
     /// <inheritdoc cref="Nodes.HostOperation.CancelAfter"/>
     public TimeSpan? CancelAfter { get; init; }
 
+    /// <summary>The credentials of the client's connection, or null if it has none.</summary>
+    public SimulatedCredentials? Credentials { get; init; }
+
     /// <summary>The connection that carries the request, or 0 if there is none.</summary>
     public long Wire { get; init; }
 
@@ -79,6 +85,12 @@ internal sealed record NodeResponse
 
     /// <summary>For a scan, the same state as the view, including its history and leases.</summary>
     public PublishedRoot? Root { get; init; }
+
+    /// <summary>For a scan, the users and roles that the node had applied.</summary>
+    public AccessState? Access { get; init; }
+
+    /// <summary>For a scan, executes a query about times against <see cref="Root"/>.</summary>
+    public Func<StoreQuery, StoreResponse>? QueryTimes { get; init; }
 
     /// <summary>The branch of the committed log that produced the state.</summary>
     public CommittedStates? Branch { get; init; }

@@ -2,6 +2,7 @@ using DEngine.Core.Service;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Model;
 using DEngine.Simulation.Workload;
@@ -39,15 +40,36 @@ internal static class AdmissionChecker
                 Compare(StoreRequest.Command(call), model.May(user, service, ServiceAccess.Commands, message));
             }
 
-            void Compare(in StoreRequest request, bool isAllowed)
-            {
-                AccessCheckResult expected = !model.IsEnabled ? AccessCheckResult.Allowed
-                    : !model.CredentialIds.ContainsKey(user) ? AccessCheckResult.Unauthenticated
-                    : isAllowed ? AccessCheckResult.Allowed : AccessCheckResult.Denied;
-                if (Admission.Of(permissions, new NamedCaller(user), request).Result is var verdict && verdict != expected)
-                    throw new ViolationException($"AUTH at index {permissions.Revision} a {request.Kind} of {user} is {verdict}; the model says {expected}");
-            }
+            void Compare(in StoreRequest request, bool isAllowed) => Check(permissions, model, user, request, isAllowed);
         }
+    }
+
+    /// <summary>Checks who may receive a node's result of a query, and what a query about users and roles shows to each caller.</summary>
+    public static void CheckQuery(AccessState permissions, AccessModel model, ModelState store, StoreQuery query, StoreResponse? response)
+    {
+        foreach (string user in Callers)
+        {
+            Admission admission = Check(permissions, model, user, StoreRequest.Of(query), model.MayAsk(user, query, store), response);
+            if (admission.After(response, ReadConsistency.Linearizable) == AfterRead.Respond != admission.IsAllowed)
+                throw new ViolationException($"AUTH a linearizable query of {user} is {admission.Result}, but is not handled accordingly");
+            if (query is not StoreQuery.Users users) continue;
+            AccessView view = permissions.ViewOf(admission.Mark, users);
+            string shown = AccessModel.TextOf(view.Users, view.Roles.Select(role => (role.Name, role.Permissions.Count, role.ServicePermissions.Count)));
+            if (shown != model.ViewOf(user, users))
+                throw new ViolationException($"AUTH {users} shows '{shown}' to {user}; the model says '{model.ViewOf(user, users)}'");
+        }
+    }
+
+    private static Admission Check(
+        AccessState permissions, AccessModel model, string user, in StoreRequest request, bool isAllowed, StoreResponse? response = null)
+    {
+        bool isPublic = request.Query is StoreQuery.Users { Question: AccessQueryKind.AuthStatus };
+        AccessCheckResult expected = !model.IsEnabled || isPublic ? AccessCheckResult.Allowed
+            : !model.CredentialIds.ContainsKey(user) ? AccessCheckResult.Unauthenticated
+            : isAllowed ? AccessCheckResult.Allowed : AccessCheckResult.Denied;
+        Admission admission = Admission.Of(permissions, new NamedCaller(user), request, response);
+        return admission.Result == expected ? admission : throw new ViolationException(
+            $"AUTH at index {permissions.Revision} a {request.Kind} {request.Query} of {user} is {admission.Result}; the model says {expected}");
     }
 }
 

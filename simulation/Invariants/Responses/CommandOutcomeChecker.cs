@@ -1,4 +1,5 @@
 using System.Text;
+using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -88,7 +89,10 @@ internal sealed class CommandOutcomeChecker(CommittedBranches branches)
     {
         command = default;
         if (entry.Kind != EntryKind.Command || !SessionEnvelope.TryRead(entry.Payload.Span, out SessionEnvelope envelope)) return false;
+
+        // The node adds the mark of a session's owner, so the client's command lacks it.
         command = envelope.Command;
+        if (CallerMark.Take(ref command).Kind != CallerKind.SessionOwner) command = envelope.Command;
         return true;
     }
 }

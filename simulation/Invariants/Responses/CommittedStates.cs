@@ -61,7 +61,6 @@ internal sealed class CommittedStates
     private readonly List<CommittedState> _states = [];
     private readonly List<ulong> _digests = [];
     private readonly StoreModel _records;
-    private readonly TimelineChecker _times = new();
     private readonly SessionModel _sessions;
     private readonly WorkloadStore _store;
     private readonly Applier _applier;
@@ -85,6 +84,8 @@ internal sealed class CommittedStates
 
     /// <summary>The users and roles after the last entry.</summary>
     public AccessModel Access => _records.Access;
+
+    public TimelineChecker Times { get; } = new();
 
     /// <summary>The positions of the entries, starting at index 1.</summary>
     public List<LogPosition> Positions { get; } = [];
@@ -113,7 +114,7 @@ internal sealed class CommittedStates
         ModelOutcome outcome = entry.Kind switch
         {
             EntryKind.Command => _sessions.Apply(entry.Index, entry.Payload),
-            EntryKind.RegisterSession => _sessions.Open(entry.Index, reply),
+            EntryKind.RegisterSession => _sessions.Open(entry.Index, reply, entry.Payload.Span),
             _ => _states[0].Outcome,
         };
         _entries.Add(entry);
@@ -122,7 +123,7 @@ internal sealed class CommittedStates
         if (status.ToString() != outcome.Status || !reply.SequenceEqual(outcome.Reply))
             throw new ViolationException($"STORE entry {entry.Index} results in {status} {Convert.ToHexString(reply)}; the model says {outcome}");
         CheckHeader();
-        _times.OnCommitted(entry, _records.State.Revision);
+        Times.OnCommitted(entry, _records.State.Revision);
         MemoryChecker.OnCommitted(_records.State, _plan.Node.Memory, hasPages: _plan.Pages.PageBytes > 0 && entry.Stamp.Level >= FeatureLevel.Third);
         QuotaChecker.OnCommitted(_records.State, index => At(index).Store);
         QuotaChecker.CheckUsage(_store.Store.Engine.Quotas.Table, _records.State);
@@ -149,7 +150,7 @@ internal sealed class CommittedStates
     public void CheckEncoding()
     {
         if (LastIndex == 0) return;
-        _times.Check(_applier.Times.Current);
+        Times.Check(_applier.Times.Current);
         _applier.Publish();
         DeterministicRandom random = new RandomStreams(_plan.Seed).Of(Concern.Encoding);
         using SnapshotCapture capture = _applier.Capture();

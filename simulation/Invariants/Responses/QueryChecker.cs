@@ -40,9 +40,11 @@ internal sealed class QueryChecker(CommittedStates states, string clientName)
     {
         ModelState state = states.At(actual.AppliedIndex).Store;
         if (actual.Status == StoreStatus.Compacted && actual.CompactRevision > state.CompactRevision && actual.CompactRevision <= CompactedTo) return;
-        Compare(
-            actual.AppliedIndex, $"revision {actual.StoreRevision}, compacted to {actual.CompactRevision}: {Shown(query, actual)}",
-            $"revision {(state.HasHistory ? state.Revision : state.Index)}, compacted to {state.CompactRevision}: {Expected(query, state)}");
+        if (query is StoreQuery.Scan scan) Compare(actual.AppliedIndex, Shown(query, actual), state.Scan(scan));
+        else
+            Compare(
+                actual.AppliedIndex, $"revision {actual.StoreRevision}, compacted to {actual.CompactRevision}: {Shown(query, actual)}",
+                $"revision {(state.HasHistory ? state.Revision : state.Index)}, compacted to {state.CompactRevision}: {Expected(query, state)}");
     }
 
     /// <summary>Reads from the store's history the values that a transaction read and replaced, and compares them with the model.</summary>
@@ -72,7 +74,7 @@ internal sealed class QueryChecker(CommittedStates states, string clientName)
     private static string Shown(StoreQuery query, StoreResponse actual) => query switch
     {
         _ when actual.Status != StoreStatus.Ok => $"{actual.Status}",
-        StoreQuery.Ranges => Join(actual.Pages.Select(page => ModelState.Page(page.Entries.Select(RecordOf), page.More, page.Count))),
+        StoreQuery.Ranges or StoreQuery.Scan => Join(actual.Pages.Select(page => ModelState.Page(page.Entries.Select(RecordOf), page.More, page.Count))),
         StoreQuery.Evaluate evaluate =>
             $"{actual.Reply!.Succeeded} {Join(Responses(new TxnOutcome(evaluate.Transaction, actual.Reply).ToResult(actual.Pages)))}",
         _ => Join(actual.Leases.Select(lease =>
@@ -86,9 +88,9 @@ internal sealed class QueryChecker(CommittedStates states, string clientName)
         {
             if (!state.HasHistory) return $"{StoreStatus.UpgradeRequired}";
             var one = query as StoreQuery.Lease;
-            return Join(state.Leases.Values.Where(lease => one is null || one.Id == lease.Id).Select(lease => TextOf(
+            return Join(state.Leases.Values.Where(lease => lease.Id >= (query as StoreQuery.Leases)?.FromId || lease.Id == one?.Id).Select(lease => TextOf(
                 lease.Id, lease.TimeToLiveMs, Math.Max(0, lease.DeadlineMs - state.ClockMs),
-                state.KeysOf(lease.Id).Length, one is null ? [] : state.KeysOf(lease.Id),
+                state.KeysOf(lease.Id).Length, one?.KeysAfter is { } after ? state.KeysOf(lease.Id, after) : [],
                 lease.Owner)));
         }
 

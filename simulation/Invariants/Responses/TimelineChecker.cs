@@ -47,6 +47,20 @@ internal sealed class TimelineChecker
         }
     }
 
+    /// <summary>Asks a node when a revision was created and, if no clock has jumped, which revision the store had at the start of that second.</summary>
+    public void CheckNode(Func<StoreQuery, StoreResponse> ask, long revision)
+    {
+        StoreResponse span = ask(new StoreQuery.TimeOf(revision));
+        Dated? change = revision <= span.AppliedIndex ? _entries.Skip(1).FirstOrDefault(entry => entry.Index == revision && entry.Revision == revision) : null;
+        if (span.Status == StoreStatus.FutureRevision != revision > span.AppliedIndex || span.Time?.EarlierMs > change?.DateMs
+            || span.Time?.LaterMs < change?.DateMs)
+            throw new ViolationException($"TIME revision {revision} is {change}, but a node at index {span.AppliedIndex} says {span.Status} {span.Time}");
+        if (change is null || change.DateMs % 1000 == 0 || _entries.Exists(entry => entry.ReachedMs != entry.DateMs)) return;
+        long secondMs = change.DateMs / 1000 * 1000;
+        if (ask(new StoreQuery.RevisionAt(secondMs)).Time is var found && (found?.Kind == TimeResultKind.Exact ? found.Revision : null) != RevisionAt(secondMs))
+            throw new ViolationException($"TIME at {secondMs} the store had revision {RevisionAt(secondMs)}, but a node says {found}");
+    }
+
     private void CheckTime(TimeSearch search, long dateMs)
     {
         TimeResponse response = search.RevisionAt(dateMs);

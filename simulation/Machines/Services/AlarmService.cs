@@ -30,7 +30,7 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
     {
         PieceBytes = forms.JsonPieceBytes(200);
         AddCommand<SetAlarm, long>((count, set, context) => Set(count, set.Alarm, set.Trouble, context)).Expose();
-        AddCommand<Cancel, bool>((count, cancel, context) => (count + 1, context.CancelTimer(cancel.Key)));
+        AddCommand<Cancel, bool>((count, cancel, context) => (count + 1, context.CancelTimer(cancel.Key))).Shrinks();
         AddCommand<Note, long>(HandleNote).Expose();
         AddCommand<Ask, long>((count, ask, context) => (Call(count, ask, ask.Trouble, context), count)).Expose();
         AddCommand<Several, int>(DoAll).Expose();
@@ -87,8 +87,13 @@ internal sealed class AlarmService : ReplicatedService<long>, IVariedMachine
 
     public IStateMachine With(MachineForms forms) => new AlarmService(((IVersionedStateMachine)this).Version, forms);
 
+    public static bool IsDefinedBy(MachineDefinition machine) => machine.Responders == Plain.Responders;
+
     /// <summary>Returns a command that emits an event.</summary>
     public static byte[] NoteOf(int token) => Codec.Encode(new Note(token));
+
+    /// <inheritdoc cref="ServiceCodec.Encode"/>
+    public static byte[] Encode(object command, string idempotencyKey = "") => Codec.Encode(command, idempotencyKey);
 
     /// <summary>
     /// Returns the external call that a command or a result makes, or null if it makes none. A result may start another call with the key that has just become

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Services;
@@ -11,7 +12,7 @@ namespace DEngine.Simulation.Machines.Services;
 /// is then rejected, but below feature level 0.9, the key is forgotten too. If several users own keys, the service evicts from the user whose keys take the
 /// most space, so older keys of other users may also be what fills that space.
 /// </summary>
-internal sealed class KeyedCallChecker
+internal sealed partial class KeyedCallChecker
 {
     /// <summary>An upper bound on the size of one key of the simulator's service, including its reply.</summary>
     private const int KeyBytesMax = 320;
@@ -30,6 +31,8 @@ internal sealed class KeyedCallChecker
     public void OnApplied(
         string key, MachineCoverage.Decoded step, bool hasEmitted, TimeSpan time, IdempotencyBounds bounds, FeatureLevel level, string? owner = null)
     {
+        // A quoted string (RFC 9651) is another spelling of its content.
+        if (level >= FeatureLevel.Fifth && QuotedString().Match(key) is { Success: true } quoted) key = Regex.Unescape(quoted.Groups[1].Value);
         key = owner is null ? key : $"{owner}/{key}";
         _owners.Add(owner);
         bool isKnown = _first.TryGetValue(key, out (MachineCoverage.Decoded Step, TimeSpan Time, long Number, FeatureLevel Level) first);
@@ -49,4 +52,7 @@ internal sealed class KeyedCallChecker
         MachineCoverage.Decoded expected = Equals(first.Step.Command, step.Command) ? first.Step : rejected;
         if (step != expected) throw new ViolationException($"a retry with the key {key} results in {step}, but should result in {expected}");
     }
+
+    [GeneratedRegex(@"^""((?:[^""\\]|\\[""\\])*)""$")]
+    private static partial Regex QuotedString();
 }

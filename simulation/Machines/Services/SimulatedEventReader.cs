@@ -13,8 +13,11 @@ internal sealed class SimulatedEventReader
 
     public EventPosition Position { get; private set; }
 
-    /// <summary>Returns true if the reader can see events of this type. One type of event is not exposed to it.</summary>
-    public static bool IsVisible(string name) => name != nameof(AlarmService.Raised);
+    /// <summary>The only type of event that the reader may see, or null if it may see all exposed types.</summary>
+    public string? OnlyType { get; set; }
+
+    /// <summary>Returns true if the reader can see events of this type. By default, one type of event is not exposed to it.</summary>
+    public bool IsVisible(string name) => OnlyType is null ? name != nameof(AlarmService.Raised) : name == OnlyType;
 
     public void Inherit(SimulatedEventReader old) => (Position, _last) = (old.Position, old._last);
 

@@ -1,4 +1,5 @@
 using DEngine.Core.Nodes;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
@@ -16,7 +17,7 @@ namespace DEngine.Simulation.Machines.Services;
 /// </summary>
 internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, ServiceCore service, HostTenure? tenure, DeterministicRandom random)
 {
-    private const double ReadChance = 0.03, FailureChance = 0.15;
+    private const double ReadChance = 0.03, SlowReadChance = 0.002, FailureChance = 0.15;
 
     /// <summary>The maximum number of consecutive failures of a handler. The pause doubles with each failure, and must not outlast a run.</summary>
     private const int FailuresInARowMax = 3;
@@ -39,7 +40,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
     public void Run()
     {
         Node running = node.Node!;
-        if (_random.Chance(ReadChance)) ServeReader();
+        if (_random.Chance(node.Inputs.UsesAllOptions ? SlowReadChance : ReadChance)) ServeReader();
         if (tenure is { IsActive: false }) Array.ForEach(_handlers, Cancel);
         if (!node.IsLeader) return;
         if (_term != running.Raft.Term)
@@ -51,6 +52,7 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
         }
 
         if (!world.IsSettled && _random.Chance(_resolveChance)) Resolve();
+        if (!world.IsSettled && node.Inputs.UsesAllOptions && _random.Chance(node.OwnReplica!.Record.Halts.Count > 0 ? 0.05 : 0.001)) SkipByMistake();
         if (tenure is { HasStopped: true }) return;
         foreach (Handler handler in _handlers)
         {
@@ -68,10 +70,21 @@ internal sealed class SimulatedHost(SimulatedWorld world, SimulatedNode node, Se
         world.Contents.Add(Quantity.ResolvedFailures);
     }
 
+    /// <summary>Asks to skip an entry that cannot have halted the service, which must be rejected.</summary>
+    private void SkipByMistake()
+    {
+        var skip = new MachineControl.Skip(MachineDefinition.Name, _random.Chance(0.5) ? 0 : int.MaxValue);
+        node.SubmitOperation(new HostOperation(skip.ToBytes(), AlarmService.CallTimeout, SkipChecker.OnMistakenSkip));
+    }
+
     private void ServeReader()
     {
-        EventPage page = service.Published.Events.Read(MachineChecker.Reader.Position, SimulatedEventReader.IsVisible, bytesMax: 1 + (int)_random.Next(1_000));
-        MachineChecker.Reader.OnPage(page, MachineChecker.EventsOf(node.Branch));
+        SimulatedEventReader reader = MachineChecker.Reader;
+
+        // A reader of a rare event often finds that its position has been dropped, although it has missed nothing.
+        if (node.Inputs.UsesAllOptions) reader.OnlyType = _random.Chance(0.7) ? nameof(AlarmService.Raised) : null;
+        EventPage page = service.Published.Events.Read(reader.Position, reader.IsVisible, bytesMax: 1 + (int)_random.Next(1_000));
+        reader.OnPage(page, MachineChecker.EventsOf(node.Branch));
         if (page.Events.Count > 0) world.Contents.Add(Quantity.EventPages);
     }
 

@@ -29,6 +29,7 @@ internal sealed class TimerChecker
         int cancelled = 0;
         foreach (object part in PartsOf(done))
         {
+            if (part is SetAlarm { Alarm.DelayMs: Timeout.Infinite }) throw Violation("a caller has set a timer with an infinite delay");
             if (part is SetAlarm set) Set(set.Alarm, time);
             if (part is Snooze snooze) Set(snooze.Alarm, time);
             if (part is Alarm { Repeats: > 0 } alarm) Set(alarm with { Repeats = alarm.Repeats - 1 }, time);

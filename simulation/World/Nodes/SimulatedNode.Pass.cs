@@ -26,6 +26,7 @@ internal sealed partial class SimulatedNode : IPassPort
     private NodePass? _pass;
     private ThreadReadStep? _threadRead;
     private SlowReaders? _slowReaders;
+    private SimulatedHeap? _heap;
     private bool _isInPass;
     private int _reached;
     private int _readsToAsk;
@@ -110,6 +111,7 @@ internal sealed partial class SimulatedNode : IPassPort
         }
 
         _slowReaders!.BeforePass();
+        if (Running.Machines is { } machines) _heap?.BeforePass(machines);
         OperateMachine();
         if (_operations!.CancelDue()) _world.Contents.Add(Quantity.CanceledOperations);
         (long applied, long logged) = (Running.AppliedIndex, Running.Raft.Log.LastIndex);
@@ -195,6 +197,8 @@ internal sealed partial class SimulatedNode : IPassPort
         _readsToAsk = 0;
         _store!.Reached = Reach;
         _slowReaders = new SlowReaders(_world, _plan, this);
+        _heap = _plan.Workload.Inputs.HeapBytes > 0 ? new SimulatedHeap(_world, _plan, Position) : null;
+        Running.CredentialSharing.Proofs.UnixMs = () => WallClocks.TrueDateMsAt(_world.Queue.Now);
         if (_plan.Views.RetainedBytesMax > 0) Running.ViewBudget?.BytesMax = _plan.Views.RetainedBytesMax;
     }
 

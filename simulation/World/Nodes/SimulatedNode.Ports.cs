@@ -85,6 +85,10 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// <summary>How many of the reads and writes that the simulator submitted directly have found no leader, or have an unknown outcome.</summary>
     public int OwnRequestsFailed { get; private set; }
 
+    public InputPlan Inputs => _plan.Workload.Inputs;
+
+    private SimulatedFrontEnd FrontEnd => field ??= new SimulatedFrontEnd(_plan);
+
     public void OnFrame(int from, SimulatedFrame sent)
     {
         FrameResult frame = FrameParser.Parse(sent.Bytes, FrameFormat.PeerFrameBytesMax);
@@ -140,12 +144,17 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         switch (request.Kind)
         {
             case RequestKind.Command or RequestKind.Repetition:
-                // Mark the caller as a connection does for an authenticated client, once the node knows that authentication is required.
-                ReadOnlyMemory<byte> payload = request.EntryKind == EntryKind.RegisterSession && Running.Access.Published.IsEnabled
-                    ? CallerMark.Trusted.ToArray()
-                    : request.Payload;
+                if (FrontEnd.Admit(Running, request, out ReadOnlyMemory<byte> payload) is { } rejected)
+                {
+                    _world.Respond(this, number, new NodeResponse { Status = CommandStatus.Malformed, Reply = rejected });
+                    break;
+                }
+
                 _behavior.Deadlines.OnWrite((ulong)number, payload.Length, Now);
                 Running.SubmitCommand((ulong)number, request.EntryKind, payload, Now);
+                break;
+            case RequestKind.Operation when FrontEnd.RejectionOf(request.Payload.Span) is { } rejection:
+                _world.Respond(this, number, new NodeResponse { Outcome = OperationOutcome.Malformed, Reply = rejection.Encode() });
                 break;
             case RequestKind.Operation:
                 _behavior.Deadlines.OnOperation((ulong)number, Now + request.Timeout);
@@ -565,7 +574,18 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         {
             var page = new List<KeyValueRecord>();
             bool hasMore = view.Scan(Encoding.UTF8.GetBytes(request.Key), default, FirstPageMax, page);
-            return new NodeResponse { ReadStatus = ReadStatus.Ready, View = view, Root = Root, Branch = Branch, FirstPage = page, HasMore = hasMore };
+            (Node node, PublishedRoot root, TimeSpan now) = (Running, Root, Now);
+            return new NodeResponse
+            {
+                ReadStatus = ReadStatus.Ready,
+                View = view,
+                Root = root,
+                Access = node.Access.State,
+                QueryTimes = query => node.Times.Query(root, query, now),
+                Branch = Branch,
+                FirstPage = page,
+                HasMore = hasMore,
+            };
         }
 
         ReadConsistencyChecker.CheckValue(Branch, Id, request.Key, view);

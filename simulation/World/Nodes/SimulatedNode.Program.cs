@@ -27,6 +27,7 @@ internal sealed partial class SimulatedNode
             Raft = options.Raft with { KnownLevel = Release.Level, IsRelease5 = Position < _plan.Release5Nodes && starts % 2 == 1 },
             Memory = options.Memory is { } budget ? budget with { HasPages = Pages is not null, CountsValues = Pages is null } : null,
             Store = _plan.StoreBounds,
+            Requests = InputPlan.NodeLimitsOf(_plan.Workload),
             PreferredLeaders = PreferredLeaders,
 
             // Without a state machine, the slow code of a scenario can only be that of the store.
