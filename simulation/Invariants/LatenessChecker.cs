@@ -25,6 +25,9 @@ internal sealed class LatenessChecker(Node node, RaftOptions options)
 
     /// <summary>The lease that expires first, and when it was first seen. Its last renewal was no later than that.</summary>
     private (long Id, long DeadlineMs, TimeSpan Since)? _lease;
+
+    /// <summary>The first idle pass in which that lease was overdue. Until then, the leader may have been unable to commit.</summary>
+    private TimeSpan? _leaseOverdueSince;
     private (long Term, TimeSpan At) _lastPass;
 
     private bool IsIdle => node.AppliedIndex == _raft.Log.LastIndex;
@@ -53,8 +56,8 @@ internal sealed class LatenessChecker(Node node, RaftOptions options)
         }
 
         if (_lease is not var (id, deadlineMs, since) || (id, deadlineMs) != (lease.Id, lease.DeadlineMs))
-            _lease = (lease.Id, lease.DeadlineMs, now);
-        else if ((now - since - Bounds.ForMessage(options)).TotalMilliseconds > lease.TimeToLiveMs)
+            (_lease, _leaseOverdueSince) = ((lease.Id, lease.DeadlineMs, now), null);
+        else if ((now - since).TotalMilliseconds > lease.TimeToLiveMs && now - (_leaseOverdueSince ??= now) > Bounds.ForMessage(options))
             throw new ViolationException($"LATE {node.Id} keeps lease {id} of {lease.TimeToLiveMs} ms for {(now - since).TotalMilliseconds:0} ms (V3)");
     }
 
