@@ -120,7 +120,7 @@ internal sealed class StoreRequestGenerator(DeterministicRandom random, (long In
         })],
     };
 
-    private TxnOperation[] Reads(int count) => [.. Enumerable.Repeat(Txn.Get($"{Prefix}0"), count)];
+    private static TxnOperation[] Reads(int count) => [.. Enumerable.Repeat(Txn.Get($"{Prefix}0"), count)];
 
     /// <summary>Generates a value. The lengths include the longest that stays in its row, and longer ones, which a paged store has to read from disk.</summary>
     private string Value() => new((char)('a' + Next(3)), HasLargeValues && Chance(0.04) ? SlabValues.LargeBytesMin - Next(2)

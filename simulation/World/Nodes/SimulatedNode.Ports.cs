@@ -16,7 +16,6 @@ using DEngine.Core.Witnesses;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
-using DEngine.Protocol.Log;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
