@@ -125,6 +125,7 @@ internal sealed class DirectoryBackup(IDisk copy, long bootId)
         save(applier, applier.Level > found.Level ? applier.Level : found.Level, snapshots);
         string missing = found.Storage.Recovery switch
         {
+            _ when Salvage is { OmitsLog: true } => "The log cannot be opened, so every write after the newest snapshot is left out",
             RecoveryReason.None => isEndUnknown ? "The log is missing, or the file hard-state, which says where it must end" : "",
             _ when found.Storage.Damage.Length > 0 => found.Storage.Damage,
             RecoveryReason.UnsyncedLost => "The node ran with MemFirst and did not stop cleanly, so the end of its log may not have reached the disk",

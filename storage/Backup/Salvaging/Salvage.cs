@@ -39,6 +39,9 @@ internal sealed class Salvage
     /// <summary>Whether a checkpoint with a corrupted page is loaded through <see cref="Load"/> instead of being skipped.</summary>
     public bool LeavesKeysOut => _attempt != Attempt.Whole;
 
+    /// <summary>Whether the copy lacks the log, because an earlier attempt could not open it.</summary>
+    public bool OmitsLog => _attempt == Attempt.WithoutLog;
+
     /// <param name="save">Makes a copy with <see cref="Copy"/>, and writes a <see cref="DirectoryBackup"/> of it that uses this salvage.</param>
     /// <returns>The reason why acknowledged entries may be missing, apart from <see cref="Keys"/>, or an empty string if none are.</returns>
     /// <exception cref="IOException">Nothing can be saved.</exception>
@@ -53,7 +56,7 @@ internal sealed class Salvage
     /// </summary>
     public void Copy(IDisk source, IReadOnlyList<string> names, IDisk copy)
     {
-        foreach (string name in names.Where(name => _attempt != Attempt.WithoutLog || !IsLogFile(name))) CopyFile(source, name, copy);
+        foreach (string name in names.Where(name => !OmitsLog || !IsLogFile(name))) CopyFile(source, name, copy);
         if (!copy.List().Any(static name => IsLogFile(name) && name != HardStateFile.Name)) ReinstateNewest(copy);
     }
 
@@ -106,8 +109,7 @@ internal sealed class Salvage
         catch (IOException rejection) when (!_isWriting && rejection is StorageDamagedException or ForeignStorageException)
         {
             _attempt = Attempt.WithoutLog;
-            _ = save();
-            return "The log cannot be opened, so every write after the newest snapshot is left out";
+            return save();
         }
     }
 

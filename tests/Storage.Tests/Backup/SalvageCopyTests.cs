@@ -1,3 +1,4 @@
+using DEngine.Core.Persistence;
 using DEngine.Storage.Backups.Salvaging;
 using DEngine.Storage.Disk;
 using DEngine.Testing.Disk;
@@ -30,5 +31,13 @@ public sealed class SalvageCopyTests : IDiskFaults
         bytes.AsSpan(BadBlock, BlockBytes).Clear();
         Assert.Equal(bytes, copy.Peek("a.page"));
         Assert.Equal("The disk cannot read parts of a.page", missing);
+    }
+
+    [Fact]
+    public void A_salvage_that_omits_the_log_still_warns_about_a_lost_state_machine()
+    {
+        const string Warning = "The state of \"orders\" is lost";
+        var salvage = new Salvage();
+        Assert.Equal(Warning, salvage.Run(() => salvage.OmitsLog ? Warning : throw new StorageDamagedException("The log cannot be opened.")));
     }
 }

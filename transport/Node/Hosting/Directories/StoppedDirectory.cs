@@ -132,7 +132,8 @@ internal static class StoppedDirectory
             Salvage = salvage,
         };
 
-    private static string MissingIn(IDisk copy, string missing) => copy.Exists(LostLogMarker.Name) ? LostLogMarker.Description : missing;
+    private static string MissingIn(IDisk copy, string missing) =>
+        copy.Exists(LostLogMarker.Name) ? $"{LostLogMarker.Description}. {missing}".TrimEnd(' ', '.') : missing;
 
     /// <exception cref="IOException">The directory contains no node files, or a command has left it partially changed.</exception>
     private static string[] FilesIn(string directory)
