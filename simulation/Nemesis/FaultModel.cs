@@ -18,6 +18,9 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
 
     private SimulatedNode[] Nodes => world.Nodes.ToArray();
 
+    /// <summary>While a durable state machine is halted, no node can send a snapshot. Only the voters that are up to date can then end the halt.</summary>
+    private bool MayHaltFiles => plan.Application.HasDurableMachine && plan.Machine!.MayFail;
+
     public void OnDiverging(SimulatedNode node) => _diverging.Add(node);
 
     public bool Permits(Step step) => plan.ExceedsFaultModel || step switch
@@ -63,9 +66,7 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
             return "no up-to-date voter has an intact copy of the values";
         if (!plan.Application.HasDurableMachine) return null;
         if (!copies.Any(node => IsCurrent(node) && HasIntactState(node))) return "no up-to-date member has intact files for a durable state machine";
-
-        // While such a state machine is halted, no node can send a snapshot, and the command that ends the halt needs a quorum.
-        return plan.Machine!.MayFail && (harmed.Length > 0 || !areAllLeft) ? "a voter has lost data while the code of a durable state machine fails" : null;
+        return MayHaltFiles && (harmed.Length > 0 || !areAllLeft) ? "a voter has lost data while the code of a durable state machine fails" : null;
     }
 
     private bool MayHarm(bool mayBeLost, params int[] positions)
@@ -89,7 +90,7 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
             ? changes.Contains(new MemberChange(node.Position, MembershipTarget.Voter))
             : world.Members.IsVoter(node.Id);
         SimulatedNode[] voters = Array.FindAll(Nodes, WillVote);
-        return voters.Count(IsSound) >= Membership.MajorityOf(voters.Length);
+        return !MayHaltFiles && voters.Count(IsSound) >= Membership.MajorityOf(voters.Length);
     }
 
     private bool IsSound(SimulatedNode node) => world.IsIntact(node.Id, world.Members) && HasIntactState(node) && IsUsable(node);
