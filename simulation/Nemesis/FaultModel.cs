@@ -38,7 +38,9 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
 
     public bool PermitsFileFault(SimulatedNode node) => plan.ExceedsFaultModel || world.IsQuorumOfAll(other => other != node && HasIntactState(other));
 
-    public bool PermitsPermanentFault(SimulatedNode node) => plan.ExceedsFaultModel || FindBreach([node], [node]) is null;
+    /// <summary>A leader that can still send, but cannot continue, may give a witness entries that no other voter will ever store.</summary>
+    public bool PermitsPermanentFault(SimulatedNode node, Aftermath fault) => plan.ExceedsFaultModel
+        || (FindBreach([node], [node]) is null && !(plan.Witnesses > 0 && node.IsLeader && (fault is Aftermath.Deaf or Aftermath.DiskHangs)));
 
     /// <summary>Describes how the faults so far exceed the model, or returns null if they do not.</summary>
     public string? FindBreach() => FindBreach([], []);

@@ -300,9 +300,10 @@ internal sealed partial class SimulatedWorld
         foreach (SimulatedNode node in _nodes)
         {
             if (node.Aftermath == Aftermath.Down || node.Finding != DiskFinding.Intact || node.IsIncomplete) continue;
-            if (_plannedAftermaths[node.Position] == Aftermath.Whole || mayBreak <= 0 || !Model.PermitsPermanentFault(node)) continue;
+            Aftermath planned = _plannedAftermaths[node.Position];
+            if (planned == Aftermath.Whole || mayBreak <= 0 || !Model.PermitsPermanentFault(node, planned)) continue;
             mayBreak--;
-            node.Aftermath = _plannedAftermaths[node.Position];
+            node.Aftermath = planned;
         }
 
         foreach (SimulatedNode node in _nodes)
