@@ -62,6 +62,9 @@ internal readonly record struct MachineForms
     /// <summary>Whether some startups during that service's rolling update get a defective build.</summary>
     public bool HasDefectiveBuilds { get; init; }
 
+    /// <summary>Whether the two releases of a <see cref="Meter"/> announce their builds, so that each must confirm the commands of the other.</summary>
+    public bool AnnouncesBuilds { get; init; }
+
     /// <param name="plan">The plan of the run.</param>
     /// <param name="isDurable">Whether the state machine is durable, which requires a version.</param>
     public static MachineForms Of(ApplicationPlan plan, bool isDurable = false)
@@ -83,6 +86,7 @@ internal readonly record struct MachineForms
             ReordersState = random.Chance(0.5),
             KeepsVersion = random.Chance(0.5),
             HasDefectiveBuilds = random.Chance(0.7),
+            AnnouncesBuilds = random.Chance(0.5),
         };
     }
 

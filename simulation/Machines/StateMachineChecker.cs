@@ -75,7 +75,10 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
 
     public bool HasLevelForBatches => branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level >= FeatureLevel.Fifth;
 
-    /// <summary>The rolling update between builds, or null if the run's nodes announce no builds.</summary>
+    /// <summary>Whether the releases of a hand-written state machine announce their builds.</summary>
+    public bool AnnouncesBuilds => forms.AnnouncesBuilds && (own == Meter.Releases || own == Meter.Faults);
+
+    /// <summary>The rolling update between the builds of the <see cref="CatalogService"/>, or null if the run has none.</summary>
     public CatalogRollout? Rollout { get; } = own == CatalogService.Builds ? new(forms) : null;
 
     public MachineClock Clock { get; private set; } = new();

@@ -32,7 +32,8 @@ internal sealed class WatchedReplica : IStateMachineObserver
     public WatchedReplica(NodeId node, StateMachineChecker machineChecker, IStateMachine machine, bool isOldCode = false)
     {
         (_node, _machineChecker, _machine, _events) = (node, machineChecker, machine, isOldCode ? null : new EventChecker(node));
-        Code = new NamedStateMachine(machineChecker.Name, machine, this) { Build = (ulong)((machine as ICatalogService)?.Build ?? 0) };
+        ulong build = machine is ICatalogService catalog ? (ulong)catalog.Build : !machineChecker.AnnouncesBuilds ? 0UL : isOldCode ? 1UL : 2UL;
+        Code = new NamedStateMachine(machineChecker.Name, machine, this) { Build = build };
     }
 
     public NamedStateMachine Code { get; }

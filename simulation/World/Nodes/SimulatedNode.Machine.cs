@@ -248,6 +248,7 @@ internal sealed partial class SimulatedNode
         if (replica?.Fault?.Kind == HaltKind.Overruled && Home.OperatorOf(halted.Name)?.HasOverruled == true) return;
         bool isOwn = halted.Name == MachineDefinition.Name;
         if (replica?.Code?.Machine is ICatalogService catalog && Home.Machine!.Rollout?.Explains(halted.Fault, catalog) == true) return;
+        if (isOwn && Home.Machine!.AnnouncesBuilds && halted.Fault?.Kind == HaltKind.Unconfirmed) return;
         bool isOutdated = isOwn && RunsOldCode && replica?.Fault?.Kind is HaltKind.Outdated or null && halted.Failure is null;
         if (Durability is not null && DurableHost.IsFileFault(replica?.Fault)) Durability.CheckHalt(replica!);
         else if (!(isOwn && Home.Machine!.Own.MayFail) && !isOutdated)
