@@ -8,9 +8,7 @@ internal static class BatchGenerator
 {
     private const double ShareOfRuns = 0.5;
 
-    public static RunPlan Generate(RunPlan plan) => InputGenerator.Generate(WithBatches(plan));
-
-    private static RunPlan WithBatches(RunPlan plan)
+    public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Batches, -1);
         bool isCustom = plan.Machine == Ledger.Own || plan.Machine == Meter.Releases || plan.Machine == Meter.Faults;
