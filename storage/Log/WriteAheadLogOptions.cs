@@ -89,7 +89,7 @@ public sealed record WriteAheadLogOptions
 
     /// <summary>
     /// Gets a value that indicates whether the log is opened only to read its entries, and not to run a node. If true, the log opens even if the node's last
-    /// vote is unknown because its record is missing or corrupted. The default is false.
+    /// vote is unknown because its record is missing or corrupted, or if a segment is missing. The default is false.
     /// </summary>
     public bool IsForReading { get; init; }
 

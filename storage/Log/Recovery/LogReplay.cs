@@ -118,10 +118,18 @@ internal sealed partial class LogReplay(IDisk disk, LogAddress reach, WriteAhead
         // startup found, or an earlier one that ended before it rewrote the record. Corruption that the node has fully recovered from does not explain
         // missing segments, because the startup that found it rewrote the drop record first.
         bool mayLackDropRecord = IsCorrupted || Incarnation.Recovery == RecoveryReason.Damaged;
-        if (sequences[first] > FirstNeeded && !mayLackDropRecord) throw LogErrors.Missing(SegmentName.Of(sequences[first] - 1), FirstNeeded, sequences[first]);
+        if (sequences[first] > FirstNeeded && !mayLackDropRecord) OnMissingSegment(sequences[first] - 1);
         if (!IsCorrupted) return;
         DropEntriesCoveredBySnapshot();
         KeepEntriesBeforeGap();
+    }
+
+    /// <summary>Rejects the log, unless it is only read for a backup. A backup saves what is left, as it does after any other corruption.</summary>
+    private void OnMissingSegment(long sequence)
+    {
+        if (!options.IsForReading) throw LogErrors.Missing(SegmentName.Of(sequence), FirstNeeded, sequence + 1);
+        IsCorrupted = true;
+        _corruptions.Add((sequence, $"{SegmentName.Of(sequence)} is missing"));
     }
 
     private void ReadSegment(long sequence, SegmentHeader? found, SegmentHeader? next, uint? chainOfNext, bool isFirst, bool isLast)
