@@ -198,7 +198,7 @@ public sealed partial class Node
         };
         if (_pages is not null)
         {
-            var offerSpace = new OfferSpace(_freeSpace, Machines, ports.Observer, _options.Snapshots.RetryInterval);
+            var offerSpace = new OfferSpace(_freeSpace, Machines, ports.Observer, _options.Snapshots.RetryInterval, _options.Limits);
             _offers = new OfferScheduler(_raft, _applier, _pages, offerSpace, _timer, _options.Snapshots.Patience);
         }
 

@@ -2,6 +2,7 @@ using DEngine.Core.DiskSpace;
 using DEngine.Core.Nodes.Machines;
 using DEngine.Core.Output;
 using DEngine.Core.Snapshots;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Nodes;
 
@@ -16,10 +17,10 @@ internal sealed record OfferLacksSpace(long NeededBytes, long FreeBytes) : NodeE
 /// its floor, the number of bytes that it must leave free. Because the estimate may also be too high, a copy is occasionally tried anyway. Such a probe uses
 /// only space that no write needs.
 /// </summary>
-internal sealed class OfferSpace(FreeSpace space, MachineManager? machines, INodeObserver observer, TimeSpan retryInterval)
+internal sealed class OfferSpace(FreeSpace space, MachineManager? machines, INodeObserver observer, TimeSpan retryInterval, StepLimits limits)
 {
     /// <summary>A copy up to this size has no floor, because it takes no more space than a few entries.</summary>
-    private const long SmallCopyBytes = 1 << 20;
+    private const int SmallCopyBytes = 1 << 20;
 
     private const int DoublingsMax = 6;
 
@@ -40,7 +41,7 @@ internal sealed class OfferSpace(FreeSpace space, MachineManager? machines, INod
     {
         floorBytes = 0;
         long copyBytes = machines?.DurableBytes ?? 0;
-        if (copyBytes <= SmallCopyBytes || space.Bytes is not { } freeBytes) return true;
+        if (copyBytes <= limits.Of(StepLimit.SmallCopyBytes, SmallCopyBytes) || space.Bytes is not { } freeBytes) return true;
         DiskFloors floors = space.Floors;
         long surplus = freeBytes - copyBytes - floors.TransferCopy, probeFloor = Math.Max(floors.Urgent, floors.TransferCopy);
         _probeAt ??= now + (retryInterval * (1 << Math.Min(_failures, DoublingsMax)));

@@ -45,4 +45,7 @@ internal enum StepLimit : byte
 
     // This threshold decides whether a store stays in memory while a snapshot is installed, or is released first.
     KeptStoreBytes,
+
+    // This threshold decides whether a copy of the durable state machines waits for free disk space.
+    SmallCopyBytes,
 }
