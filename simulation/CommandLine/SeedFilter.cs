@@ -13,6 +13,8 @@ internal sealed record SeedFilter(string Flag, string Description, Func<RunPlan,
         new("--services", "Run only the seeds that have a service with timers and events.", plan => plan.Machine is { IsService: true }),
         new("--rare-inputs", "Run only the seeds that have request limits, credentials or a full heap.", plan => plan.Workload.Inputs != default),
         new("--durable-machines", "Run only the seeds that have a durable state machine.", plan => plan.Application.HasDurableMachine),
+        new("--combined-faults", "Run only the seeds in which a disk fault meets a second fault, or hits data that is needed.",
+            plan => plan.Faults.WeightOf(FaultKind.SecondFault) + plan.Faults.WeightOf(FaultKind.Unreadable) + plan.Faults.WeightOf(FaultKind.FullAtWork) > 0),
         new("--archives", "Run only the seeds in which the cluster writes an archive.", plan => plan.Archive.IsOn),
         new("--lost-volumes", "Run only the seeds in which leaders replace empty members.", plan => plan.ReplacesEmpty),
     ];

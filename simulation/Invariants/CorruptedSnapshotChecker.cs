@@ -20,13 +20,15 @@ internal sealed class CorruptedSnapshotChecker
     private readonly Dictionary<(NodeId Node, string File), byte[]> _originalContents = [];
     private readonly Dictionary<(NodeId Node, string File), int> _firstChunkSends = [];
     private readonly HashSet<(NodeId Node, string File)> _offered = [];
+    private readonly HashSet<string> _corruptedFiles = [];
 
-    /// <summary>Returns true if the snapshot that ends at <paramref name="last"/> has been corrupted on any disk.</summary>
-    public bool WasCorrupted(LogPosition last) => _originalContents.Keys.Any(hit => hit.File == FileOf(last));
+    /// <summary>Returns true if the snapshot that ends at <paramref name="last"/> has been corrupted on any disk, even as a partial file.</summary>
+    public bool WasCorrupted(LogPosition last) => _corruptedFiles.Any(file => file.StartsWith(FileOf(last)[..^".snap".Length], StringComparison.Ordinal));
 
     /// <summary>Records the contents of a snapshot file that is about to be corrupted.</summary>
     public void OnCorrupting(NodeId node, string file, byte[] content)
     {
+        _corruptedFiles.Add(file);
         if (!file.EndsWith(".snap", StringComparison.Ordinal)) return;
         _originalContents.TryAdd((node, file), content);
 

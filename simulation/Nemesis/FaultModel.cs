@@ -25,8 +25,8 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
 
     public bool Permits(Step step) => plan.ExceedsFaultModel || step switch
     {
-        PartLossStep { Part: not (DirectoryPart.HardState or DirectoryPart.AllSegments) } loss => MayHarm(mayBeLost: false, loss.Node),
-        BitRotStep or BadSectorStep or DamageStep or NamedDamageStep or MisdirectStep or PartLossStep or WrongEffectStep =>
+        PartLossStep { MayPreventStartup: false } loss => MayHarm(mayBeLost: false, loss.Node),
+        BitRotStep or BadSectorStep or DamageStep or NamedDamageStep or MisdirectStep or PartLossStep or TransferDamageStep or WrongEffectStep =>
             MayHarm(mayBeLost: true, ((NodeStep)step).Node),
         WipeStep when !world.Checker.IsFormed => true,
         WipeStep or RollbackStep or MisplaceStep or ForeignDirectoryStep or RestoreStep => MayHarm(mayBeLost: true, ((NodeStep)step).Node),

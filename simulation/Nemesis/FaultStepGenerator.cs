@@ -26,6 +26,8 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
     private readonly CorruptionStepGenerator _corruption = new(plan, world);
     private readonly LossGenerator _losses = new(plan, world);
     private readonly SuccessorCrashGenerator _successors = new(plan, world);
+    private readonly SecondFaultGenerator _secondFaults = new(plan, world, new LossGenerator(plan, world));
+    private readonly BusyDiskFaultGenerator _busyDisks = new(plan, world, new LossGenerator(plan, world));
     private int? _divergedNode;
     private int? _lastIsolatedNode;
     private int? _nodeWithFailedDirectorySync;
@@ -78,6 +80,15 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
             case FaultKind.GiveUp:
                 _losses.GiveUp(node, ref random);
                 break;
+            case FaultKind.SecondFault:
+                _secondFaults.Perform(node, ref random);
+                break;
+            case FaultKind.Unreadable:
+                _busyDisks.MakeUnreadable(node, ref random);
+                break;
+            case FaultKind.FullAtWork:
+                _busyDisks.Fill(node, ref random);
+                break;
             case FaultKind.Forge:
                 _forgeries.Perform();
                 break;
@@ -129,6 +140,8 @@ internal sealed class FaultStepGenerator(RunPlan plan, SimulatedWorld world)
             case Moment.Conflict when plan.Disk.Flush is not null && !plan.Faults.SparesProcesses && random.Chance(0.6):
                 // The node's earlier entries are synced, but those that it has acknowledged since are not.
                 world.Perform(new CrashStep(node, GenerateUnsynced(node, ref random), random.Between(Shortest, plan.Node.Raft.ElectionTimeoutMin / 3)));
+                return;
+            case Moment.Sending when _busyDisks.TryStrikeTransfer(node, ref random):
                 return;
             case Moment.Sending when MayCorrupt(node) && random.Chance(0.7):
                 world.Perform(GenerateCorruption(node, inSnapshots: true, ref random));

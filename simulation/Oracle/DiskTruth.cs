@@ -216,6 +216,8 @@ internal sealed class DiskTruth
 
     private void ReadSegment(WrittenFile file, long address)
     {
+        // The log begins after the last gap in the numbering.
+        if (_segments is [.., var previous] && address - previous.Address > 1L << 32) Log.Clear();
         _segments.Add((file, address));
         if (file.Bytes.Length < SectorBytes) return;
 

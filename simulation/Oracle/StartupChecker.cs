@@ -36,7 +36,8 @@ internal enum PastCorruption : byte
 /// <param name="node">The node that is starting.</param>
 /// <param name="before">The data directory before the startup.</param>
 /// <param name="past">The corruption or data loss since the last completed startup that is no longer visible in the directory.</param>
-internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorruption past)
+/// <param name="isOnlyVoter">Whether no peer can replace a lost snapshot, so that the node must not give up its log.</param>
+internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorruption past, bool isOnlyVoter = false)
 {
     /// <summary>The corruption or data loss to carry over to the next startup if this one does not complete.</summary>
     public PastCorruption Corruption { get; } =
@@ -60,6 +61,7 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     public void OnRejected(string reason)
     {
         if (before.IsIdentityLost && before.Log.Count > 0) return;
+        if (isOnlyVoter && (Corruption & (PastCorruption.Snapshot | PastCorruption.Log)) != 0) return;
         if (!Corruption.HasFlag(PastCorruption.Files) && !Corruption.HasFlag(PastCorruption.Log | PastCorruption.Copy))
             throw Violation($"does not start: {reason}");
     }

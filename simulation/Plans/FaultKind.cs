@@ -116,4 +116,16 @@ public enum FaultKind : byte
 
     /// <summary>One node is down, others lose power, and an operator tells them to continue without that node.</summary>
     GiveUp,
+
+    /// <summary>
+    /// One data directory is harmed in several ways before its node starts, or gets lost files back. This kind and the following ones are selected separately;
+    /// see <see cref="CombinedFaultGenerator"/>.
+    /// </summary>
+    SecondFault,
+
+    /// <summary>Pages, snapshots or the files of a transfer are unreadable or corrupted while they are needed.</summary>
+    Unreadable,
+
+    /// <summary>A disk is full while its node has to truncate its log, or to send or receive a state.</summary>
+    FullAtWork,
 }

@@ -3,16 +3,26 @@ using DEngine.Simulation.World.Nodes;
 
 namespace DEngine.Simulation.World;
 
-/// <summary>The disk steps that only scenarios use: controlling the order of disk jobs, and corrupting a named location.</summary>
+/// <summary>The disk steps that control the order of disk jobs, or that affect particular files.</summary>
 internal sealed partial class SimulatedWorld
 {
-    /// <summary>Performs a scenario-only disk step. Returns false if the step is of another kind.</summary>
+    /// <summary>Performs such a step. Returns false if the step is of another kind.</summary>
     private bool PerformOnDisk(SimulatedNode node, NodeStep step)
     {
         switch (step)
         {
             case NamedDamageStep corruption:
                 node.CorruptNamed(corruption);
+                return true;
+            case TransferDamageStep corruption:
+                node.CorruptTransferFiles(corruption.Offset);
+                return true;
+            case ReadOutageStep outage:
+                TimeSpan end = Queue.Now + outage.Duration;
+                node.Faults.FailReads(node.Position, outage.Suffix, _plan.Node.Raft.ElectionTimeoutMin, isOver: () => IsSettled || Queue.Now >= end);
+                return true;
+            case ReturnFilesStep:
+                if (node.CanGetFilesBack) Restart(node, node.PutFilesBack);
                 return true;
             case DiskResumeStep resume:
                 node.Hang(resume.Part, TimeSpan.Zero);

@@ -1,5 +1,7 @@
 using DEngine.Core.Members;
+using DEngine.Core.Recovery;
 using DEngine.Protocol.Messages;
+using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.World.Nodes;
@@ -55,7 +57,12 @@ internal sealed partial class SimulatedWorld
     {
         SimulatedNode[] named = Array.FindAll(_nodes, other => IsUnreachable(other, node) || other.Node!.Raft.IsAbandoned
             || !IsServer(other, node.Node!.Raft.Membership) || !IsServer(other, other.Node.Raft.Membership) || other.Node.Raft.Membership.IsInitial);
-        if (!node.AcceptLoss([.. named.Select(other => other.Id)])) return;
+        NodeId[] givenUp = [.. named.Select(other => other.Id)];
+        LossOutcome preview = node.Node!.PreviewLoss(givenUp).Answer.Outcome;
+        bool isAccepted = node.AcceptLoss(givenUp);
+        if (isAccepted != (preview == LossOutcome.Accepted))
+            throw new ViolationException($"REC {node.Id} previews a request to accept a loss as {preview}, and then does the opposite");
+        if (!isAccepted) return;
         foreach (SimulatedNode other in named) other.OnGivenUp();
         HasAcceptedLoss = true;
     }

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
@@ -25,6 +27,12 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
 
     public MachineDisk Disk { get; set; } = new();
 
+    /// <summary>Whether the state machines write each change twice, as SQLite does. It is one of the forms that the seed selects.</summary>
+    public bool DefersWrites => plan.Application.FormsSeed % 3 == 2;
+
+    /// <summary>Returns a nearby forms seed for which <see cref="DefersWrites"/> is true.</summary>
+    public static int WithDeferredWrites(int formsSeed) => (formsSeed / 3 * 3) + 2;
+
     /// <summary>Whether a replica has halted because of its files.</summary>
     public static bool IsFileFault(MachineFault? fault) => fault?.Cause.StartsWith(MachineFault.FilesCausePrefix, StringComparison.Ordinal) == true;
 
@@ -36,7 +44,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         if (random.Chance(FaultChance()) && Disk.Directories.Length > 0 && world.Model.PermitsFileFault(node))
         {
             MachineDisk other = world.Nodes[(node.Position + 1) % world.Nodes.Length].Durability!.Disk;
-            Disk.InjectFault((FileFault)random.Next(Enum.GetValues<FileFault>().Length), other, ref random);
+            Disk.InjectFault(random.Chance(0.4) ? FileFault.Undetected : (FileFault)random.Next((int)FileFault.Undetected), other, ref random);
             world.Contents.Add(Quantity.MachineFileFaults);
         }
 
@@ -49,15 +57,15 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         if (machineChecker.DurableFrom == 0 || machine is not (CustomMachine custom and IVersionedStateMachine code)
             || code.Version < machineChecker.DurableFrom)
             return (machine, null);
-        var durable = new DurableMachine(custom, Disk, machineChecker.DurableFrom)
-        {
-            Opened = () => world.Contents.Add(Quantity.OpenedMachineFiles),
-            MayFail = () => node.Node is { Machines.Set.IsIsolating: true },
-        };
+        DurableMachine durable = DefersWrites
+            ? new DeferringMachine(custom, Disk, machineChecker.DurableFrom, () => node.Node is { Raft.IsRoomShort: true })
+            : new DurableMachine(custom, Disk, machineChecker.DurableFrom);
+        durable.Opened = () => world.Contents.Add(Quantity.OpenedMachineFiles);
+        durable.MayFail = () => node.Node is { Machines.Set.IsIsolating: true };
         _machines.Add(durable);
         DeterministicRandom random = _streams.Of(Concern.MachineFiles, (_machines.Count * 100) + node.Position, node.IncarnationNumber);
-        if (random.Chance(FaultChance())) durable.ArmFailure(ref random);
-        return (durable, Disk.Open(machineChecker.Name, new DeterministicRandom(random.NextUInt64())));
+        if (random.Chance(2 * FaultChance())) durable.ArmFailure(ref random);
+        return (durable, Disk.Open(machineChecker.Name, new DeterministicRandom(random.NextUInt64()), () => random.Chance(2 * FaultChance())));
     }
 
     /// <summary>Cancels the write failures that have not happened yet.</summary>
@@ -98,10 +106,10 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     /// </summary>
     private bool IsCheckpointOutdated(Replica replica)
     {
-        if (!node.IsCorrupted || replica.LastGoodState?.Header.Files is not { } files) return false;
-        string directory = MachineDisk.NameOf(replica.Name, files.Directory);
-        return !Disk.Files.Exists(directory)
-            || (CauseContains(replica, "lack receipt") && Disk.Saves.Count(save => save.Directory == directory && save.Receipt > files.Receipt) >= 2);
+        // A replica that halts at startup has no last good state yet, so only the message says what the checkpoint refers to.
+        Match lack = Regex.Match(replica.Fault!.Cause, @"files in (\S+) lack receipt (\d+)");
+        return node.IsCorrupted && (CauseContains(replica, "is missing from the folder") || (lack.Success && Disk.Saves.Count(save =>
+            save.Directory == lack.Groups[1].Value && save.Receipt > long.Parse(lack.Groups[2].Value, CultureInfo.InvariantCulture)) >= 2));
     }
 
     /// <summary>

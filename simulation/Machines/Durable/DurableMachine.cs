@@ -2,6 +2,7 @@ using System.Buffers;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 
@@ -15,7 +16,7 @@ namespace DEngine.Simulation.Machines.Durable;
 /// <param name="inner">An empty state machine that declares a version.</param>
 /// <param name="disk">The node's disk for durable state machines.</param>
 /// <param name="firstDurableVersion">See <see cref="IDurableStateMachine.FirstDurableVersion"/>.</param>
-internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDurableVersion) : IDurableStateMachine
+internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDurableVersion) : IDurableStateMachine
 {
     /// <summary>The prefix of the message of every injected failure.</summary>
     public const string Injected = "Injected failure:";
@@ -30,6 +31,8 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
     private long _newestReceipt;
     private int _writesToFailure;
     private Func<IOException>? _failure;
+    private bool _failsOnlySyncs;
+    private int _failuresLeft;
 
     public CustomMachine Inner => inner;
 
@@ -47,20 +50,44 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
     public string? Directory => _directory;
 
     /// <summary>Called after each successful <see cref="Open"/>.</summary>
-    public Action? Opened { get; init; }
+    public Action? Opened { get; set; }
 
     /// <summary>Whether a failure is allowed now. Below feature level 0.2 it would end the process.</summary>
-    public required Func<bool> MayFail { private get; init; }
+    public Func<bool> MayFail { private get; set; } = static () => false;
 
     private long Length { get; set; }
 
-    /// <summary>Makes one of the next writes or syncs fail.</summary>
-    public void ArmFailure(ref DeterministicRandom random) => (_writesToFailure, _failure) = (1 + (int)random.Next(40), random.Next(3) switch
+    /// <summary>
+    /// Returns the contents of a file with one record changed and all checksums valid, as a database without page checksums would read them. The record gets
+    /// another state, or a receipt that is corrupted or truncated.
+    /// </summary>
+    public static byte[] Falsify(byte[] file, ref DeterministicRandom random)
     {
-        0 => static () => new DiskFullException($"{Injected} the disk is full."),
-        1 => static () => new StorageDamagedException($"{Injected} a page is corrupted."),
-        _ => (Func<IOException>)(static () => new IOException($"{Injected} the device has failed.")),
-    });
+        List<byte[]> records = [.. RecordsIn(file)];
+        if (records.Count == 0) return file;
+        int chosen = random.Chance(0.5) ? records.Count - 1 : (int)random.Next(records.Count);
+        (ulong sum, bool isTainted, long number, long deleteBefore, byte[] receipt) = Fields.Read(records[chosen], ReadRecord);
+        if (random.Chance(0.25)) sum++;
+        else if (random.Chance(0.3) || receipt.Length == 0) receipt = receipt[..(int)random.Next(receipt.Length + 1)];
+        else receipt[random.Next(receipt.Length)] ^= 1;
+        records[chosen] = WriteRecord(sum, isTainted, number, deleteBefore, receipt);
+        uint checksum = 0;
+        return [.. records.SelectMany(record => Frame(record, checksum = Crc32C.Compute(record, checksum)))];
+    }
+
+    /// <summary>Makes one of the next writes or syncs fail, or several syncs in a row.</summary>
+    public void ArmFailure(ref DeterministicRandom random)
+    {
+        (_writesToFailure, _failure) = (1 + (int)random.Next(40), random.Next(3) switch
+        {
+            0 => static () => new DiskFullException($"{Injected} the disk is full."),
+            1 => static () => new StorageDamagedException($"{Injected} a page is corrupted."),
+            _ => (Func<IOException>)(static () => new IOException($"{Injected} the device has failed.")),
+        });
+        _failsOnlySyncs = random.Chance(0.4);
+        _failuresLeft = _failsOnlySyncs ? (int)random.Between(1, 6) : 1;
+        if (_failsOnlySyncs) _writesToFailure = 1 + (_writesToFailure % 2);
+    }
 
     public void Disarm() => _failure = null;
 
@@ -102,15 +129,10 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
         Use(directory);
         if (!disk.Files.Exists(directory)) throw new StorageDamagedException($"{directory} is missing.");
         long newest = 0;
-        for (ReadOnlySpan<byte> rest = disk.Files.Peek(directory); rest.Length >= HeaderBytes;)
+        foreach (byte[] record in RecordsIn(disk.Files.Peek(directory)))
         {
-            int length = BitConverter.ToInt32(rest);
-            if (length <= 0 || length > rest.Length - HeaderBytes) break;
-            ReadOnlySpan<byte> record = rest.Slice(HeaderBytes, length);
-            if (BitConverter.ToUInt32(rest[sizeof(int)..]) != Crc32C.Compute(record, _checksum)) break;
             newest = Fields.Read(record, Load);
             Advance(record);
-            rest = rest[(HeaderBytes + length)..];
         }
 
         using (IDiskFile file = disk.Files.Open(directory)) file.SetLength(Length);
@@ -123,19 +145,10 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
 
     public void Publish(long appliedIndex, in StateReceipt receipt)
     {
-        FailIfDue(_directory!);
+        if (!_failsOnlySyncs) FailIfDue(_directory!);
         inner.Publish(appliedIndex);
-        StateReceipt stored = receipt;
-        byte[] record = Fields.Write([], writer =>
-        {
-            writer.Write(inner.Published.Sum);
-            writer.Write(inner.Published.IsTainted);
-            writer.Write(stored.Number);
-            writer.Write(stored.DeleteBefore);
-            writer.WriteBlock(stored.Bytes.Span);
-        });
-        using (IDiskFile file = disk.Files.Open(_directory!))
-            file.Write(Length, [.. BitConverter.GetBytes(record.Length), .. BitConverter.GetBytes(Crc32C.Compute(record, _checksum)), .. record]);
+        byte[] record = WriteRecord(inner.Published.Sum, inner.Published.IsTainted, receipt.Number, receipt.DeleteBefore, receipt.Bytes.ToArray());
+        using (IDiskFile file = disk.Files.Open(_directory!)) file.Write(Length, Frame(record, Crc32C.Compute(record, _checksum)));
         _ = Fields.Read(record, Load);
         Advance(record);
     }
@@ -152,9 +165,37 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
         };
     }
 
+    private static IEnumerable<byte[]> RecordsIn(byte[] file)
+    {
+        uint checksum = 0;
+        for (int at = 0, length; at + HeaderBytes <= file.Length; at += HeaderBytes + length)
+        {
+            length = BitConverter.ToInt32(file, at);
+            if (length <= 0 || length > file.Length - at - HeaderBytes) yield break;
+            byte[] record = file[(at + HeaderBytes)..(at + HeaderBytes + length)];
+            checksum = Crc32C.Compute(record, checksum);
+            if (BitConverter.ToUInt32(file, at + sizeof(int)) != checksum) yield break;
+            yield return record;
+        }
+    }
+
+    private static byte[] Frame(byte[] record, uint checksum) => [.. BitConverter.GetBytes(record.Length), .. BitConverter.GetBytes(checksum), .. record];
+
+    private static byte[] WriteRecord(ulong sum, bool isTainted, long number, long deleteBefore, byte[] receipt) => Fields.Write([], writer =>
+    {
+        writer.Write(sum);
+        writer.Write(isTainted);
+        writer.Write(number);
+        writer.Write(deleteBefore);
+        writer.WriteBlock(receipt);
+    });
+
+    private static (ulong Sum, bool IsTainted, long Number, long DeleteBefore, byte[] Receipt) ReadRecord(BinaryReader record) =>
+        (record.ReadUInt64(), record.ReadBoolean(), record.ReadInt64(), record.ReadInt64(), record.ReadBlock());
+
     private void FailIfDue(string directory)
     {
-        if (_failure is not { } failure || !MayFail() || --_writesToFailure != 0) return;
+        if (_failure is not { } failure || !MayFail() || --_writesToFailure > 0 || _failuresLeft-- <= 0) return;
         disk.Failed.Add(directory);
         throw failure();
     }
@@ -170,9 +211,9 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
     /// <returns>The number of the record's receipt.</returns>
     private long Load(BinaryReader record)
     {
-        inner.Reset(new CustomState(record.ReadUInt64(), record.ReadBoolean()));
-        (long number, long deleteBefore) = (record.ReadInt64(), record.ReadInt64());
-        _receipts[number] = record.ReadBlock();
+        (ulong sum, bool isTainted, long number, long deleteBefore, byte[] receipt) = ReadRecord(record);
+        inner.Reset(new CustomState(sum, isTainted));
+        _receipts[number] = receipt;
         while (_deletedBefore < deleteBefore) _receipts.Remove(_deletedBefore++);
         return _newestReceipt = number;
     }
@@ -189,4 +230,13 @@ internal sealed class DurableMachine(CustomMachine inner, MachineDisk disk, int 
 
         public void Dispose() => state.Dispose();
     }
+}
+
+/// <summary>A <see cref="DurableMachine"/> that, like SQLite, needs space for published changes, and publishes early while the node's disk is low.</summary>
+internal sealed class DeferringMachine(CustomMachine inner, MachineDisk disk, int firstDurableVersion, Func<bool> isDiskLow)
+    : DurableMachine(inner, disk, firstDurableVersion), IDeferredWrites
+{
+    public long PendingBytes => SizeInBytes;
+
+    public bool WantsPublish => isDiskLow();
 }

@@ -18,6 +18,9 @@ internal enum FileFault
     /// <summary>The files are replaced by those of another node.</summary>
     Foreign,
     FlippedBit,
+
+    /// <summary>A receipt or the state has changed in a way that the state machine's own checksums do not reveal.</summary>
+    Undetected,
 }
 
 /// <summary>
@@ -91,6 +94,7 @@ internal sealed class MachineDisk
             if (fault == FileFault.Lost) Files.Lose(name);
             else if (fault == FileFault.Stale) Replace(name, _earlier.GetValueOrDefault(name, []));
             else if (fault == FileFault.Foreign) Replace(name, other.Directories is [var foreign, ..] ? other.Files.Peek(foreign) : []);
+            else if (fault == FileFault.Undetected) Replace(name, DurableMachine.Falsify(Files.Peek(name), ref random));
             else if (length > 0) Files.FlipBit(name, random.Next(length), (int)random.Next(8));
         }
     }
@@ -98,7 +102,9 @@ internal sealed class MachineDisk
     /// <summary>Returns a state machine's directories as a new process finds them.</summary>
     /// <param name="machine">The name of the state machine.</param>
     /// <param name="random">Provides the IDs of new directories.</param>
-    public IStateDirectories Open(string machine, DeterministicRandom random) => new StateDirectories(this, machine, random);
+    /// <param name="failsDeletion">Decides whether an attempt to delete a directory fails.</param>
+    public IStateDirectories Open(string machine, DeterministicRandom random, Func<bool>? failsDeletion = null) =>
+        new StateDirectories(this, machine, random, failsDeletion);
 
     private void Replace(string name, byte[] bytes)
     {
@@ -108,7 +114,7 @@ internal sealed class MachineDisk
         file.Sync();
     }
 
-    private sealed class StateDirectories(MachineDisk disk, string machine, DeterministicRandom random) : IStateDirectories
+    private sealed class StateDirectories(MachineDisk disk, string machine, DeterministicRandom random, Func<bool>? failsDeletion) : IStateDirectories
     {
         private DeterministicRandom _random = random;
         private StateDirectory[] _directories =
@@ -145,6 +151,7 @@ internal sealed class MachineDisk
 
         public void Delete(StateDirectory directory)
         {
+            if (failsDeletion?.Invoke() == true) throw new IOException($"{DurableMachine.Injected} a file is in use.");
             disk.Files.Delete(directory.Path + MarkSuffix);
             disk.Files.Delete(directory.Path);
             _directories = [.. _directories.Where(other => other != directory)];

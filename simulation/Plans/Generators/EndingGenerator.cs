@@ -13,9 +13,13 @@ internal static class EndingGenerator
 
     public static RunPlan Generate(RunPlan plan)
     {
+        plan = CombinedFaultGenerator.Generate(plan);
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Ending);
         FaultPlan faults = plan.Faults;
         bool isDestructive = faults.WeightOf(FaultKind.BitRot) + faults.WeightOf(FaultKind.PartLoss) + plan.Application.FileFaultPercent + plan.Witnesses > 0;
+
+        // An only node has no peer that could make up for any harm.
+        bool harmsOnlyNode = plan.NodeCount == 1 && faults.WeightOf(FaultKind.SecondFault) + faults.WeightOf(FaultKind.Unreadable) > 0;
 
         // No nemesis can keep a diverged leader from sending its state to a majority.
         bool maySpread = faults.WeightOf(FaultKind.WrongEffect) > 0 && plan.Node.Snapshots.IsEnabled;
@@ -25,7 +29,7 @@ internal static class EndingGenerator
         return plan with
         {
             IsExercised = random.Chance(ExercisedShare) || suitsLeases,
-            ExceedsFaultModel = maySpread || (isDestructive && random.Chance(UnrestrictedShare)),
+            ExceedsFaultModel = maySpread || harmsOnlyNode || (isDestructive && random.Chance(UnrestrictedShare)),
         };
     }
 }

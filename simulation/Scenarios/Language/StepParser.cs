@@ -155,6 +155,7 @@ internal sealed class StepParser(RunPlan plan)
     private static Step ReadCorruption(int node, Words words)
     {
         if (words.Skip("value")) return new BitRotStep(node, words.Number("number", 0, long.MaxValue), ReadExtent(words), IsInValue: true);
+        if (words.Skip("transfer")) return new TransferDamageStep(node, words.Skip("at") ? words.Number("offset", 0, long.MaxValue) : 0);
         if (words.Skip("at")) return new BitRotStep(node, words.Number("place", 0, long.MaxValue), ReadExtent(words));
         if (char.IsAsciiLetterUpper(words.Peek.FirstOrDefault())) return ReadCorruptionByRole(node, words);
         long? entry = words.Skip("entry") ? words.Number("index", 1, long.MaxValue) : null;
@@ -164,10 +165,10 @@ internal sealed class StepParser(RunPlan plan)
         return new NamedDamageStep(node, entry, offset, ReadExtent(words), isIdentity);
     }
 
-    private static BadSectorStep ReadBadSector(int node, Words words)
+    private static NodeStep ReadBadSector(int node, Words words)
     {
         words.Expect("read");
-        words.Expect("value");
+        if (!words.Skip("value")) return new ReadOutageStep(node, ReadName<ReadFiles>(words), words.For());
         return new BadSectorStep(node, words.Number("number", 0, long.MaxValue), ReadExtent(words));
     }
 
@@ -186,6 +187,12 @@ internal sealed class StepParser(RunPlan plan)
         if (words.Skip("full")) return new DiskFullStep(node, words.Skip("but") ? words.Number("number of bytes", 0, long.MaxValue / 4) : 0, words.For());
         if (words.Skip("loses")) return ReadLoss(node, words);
         if (words.Skip("garbles")) return ReadGarbage(node, words);
+
+        if (words.Skip("regains"))
+        {
+            words.Expect("files");
+            return new ReturnFilesStep(node);
+        }
 
         if (words.Skip("misdirects"))
         {
@@ -245,6 +252,14 @@ internal sealed class StepParser(RunPlan plan)
             return new PartLossStep(node, DirectoryPart.AllSegments, 0, words.For());
         }
 
+        if (words.Skip("older"))
+        {
+            words.Expect("segment");
+            return new PartLossStep(node, DirectoryPart.OlderSegment, (int)words.Number("number of a segment", 0, int.MaxValue), words.For());
+        }
+
+        if (words.Skip("page")) return new PartLossStep(node, DirectoryPart.Page, (int)words.Number("number of a page", 0, int.MaxValue), words.For());
+        if (words.Skip("identity")) return new PartLossStep(node, DirectoryPart.Identity, 0, words.For());
         int bytes = char.IsAsciiDigit(words.Peek.FirstOrDefault()) ? ReadKept(words) : 0;
         DirectoryPart part = DirectoryPart.HardState;
         if (!words.Skip("hard-state"))

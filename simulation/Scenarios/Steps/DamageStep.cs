@@ -16,6 +16,9 @@ internal enum CorruptionKind : byte
 
     /// <summary>The region gets the bytes that precede or follow it, as if it had received a write that was meant for there.</summary>
     Misdirected,
+
+    /// <summary>One bit is flipped in a record that spans sectors and that no later record shows to be synced, so that it resembles a torn write.</summary>
+    TailBit,
 }
 
 /// <summary>Corrupts a region that is selected by its role, so that even very small regions can be targeted.</summary>
@@ -33,3 +36,8 @@ internal sealed record MisdirectStep(int Node, int Sectors) : NodeStep(Node);
 
 /// <summary>The next command that the node applies has a different effect there than on the other nodes, as if its memory or processor were faulty.</summary>
 internal sealed record WrongEffectStep(int Node) : NodeStep(Node);
+
+/// <summary>Corrupts a byte in every file that exists only during a transfer: a partly received snapshot, or a scratch file.</summary>
+/// <param name="Node">The node whose disk is corrupted.</param>
+/// <param name="Offset">The offset of the byte, modulo the length of the file.</param>
+internal sealed record TransferDamageStep(int Node, long Offset) : NodeStep(Node);

@@ -43,3 +43,18 @@ internal sealed record BitRotStep(int Node, long Where, int Bytes = 0, bool IsIn
 /// <param name="Value">Selects the value, among those stored in pages, at which the region starts.</param>
 /// <param name="Bytes">The length of the region, or 0 for a single byte.</param>
 internal sealed record BadSectorStep(int Node, long Value, int Bytes = 0) : NodeStep(Node);
+
+/// <summary>The files whose reads fail.</summary>
+internal enum ReadFiles : byte
+{
+    All,
+    Pages,
+    Snapshots,
+    Scratch,
+}
+
+/// <summary>For a while, every read of some files fails, in this process and later ones. The bytes stay intact.</summary>
+internal sealed record ReadOutageStep(int Node, ReadFiles Files, TimeSpan Duration) : NodeStep(Node)
+{
+    public string Suffix => Files switch { ReadFiles.Pages => ".page", ReadFiles.Snapshots => ".snap", ReadFiles.Scratch => ".scratch", _ => "" };
+}

@@ -20,6 +20,15 @@ internal enum DirectoryPart : byte
 
     /// <summary>A record that is too long for a flipped bit in it to be repaired.</summary>
     LongRecord,
+
+    /// <summary>A segment of the log other than the newest.</summary>
+    OlderSegment,
+
+    /// <summary>A page that a checkpoint refers to.</summary>
+    Page,
+
+    /// <summary>The file that identifies the directory.</summary>
+    Identity,
 }
 
 /// <summary>
@@ -30,10 +39,16 @@ internal enum DirectoryPart : byte
 /// <param name="Part">The part that is lost or overwritten with garbage.</param>
 /// <param name="Bytes">
 /// For a segment or a snapshot, the number of bytes that are lost from the end of the used part, or 0 for the whole file. For the last records, how many are
-/// affected. For a long record, which one is affected.
+/// affected. For a long record, an older segment or a page, which one is affected.
 /// </param>
 /// <param name="Down">How long the process is down.</param>
-internal sealed record PartLossStep(int Node, DirectoryPart Part, int Bytes, TimeSpan Down) : NodeStep(Node);
+internal sealed record PartLossStep(int Node, DirectoryPart Part, int Bytes, TimeSpan Down) : NodeStep(Node)
+{
+    public bool MayPreventStartup => Part is DirectoryPart.HardState or DirectoryPart.AllSegments or DirectoryPart.OlderSegment or DirectoryPart.Identity;
+}
+
+/// <summary>An operator puts intact copies of the lost files back, and restarts the node. It has no effect unless the node still needs them.</summary>
+internal sealed record ReturnFilesStep(int Node) : NodeStep(Node);
 
 /// <summary>Corrupts the record of an entry, the copy of the term and vote, or the identity file. The process keeps running.</summary>
 /// <param name="Node">The node whose data directory is affected.</param>

@@ -20,7 +20,7 @@ internal sealed class DiskFaults : IDiskFaults
     private Extent? _copy;
     private DiskFaultStep? _failure;
     private bool _hasRejected;
-    private (DiskFaultStep Step, string Suffix)? _failingReads;
+    private (DiskFaultStep Step, string Suffix, Func<bool>? IsOver)? _failingReads;
 
     /// <summary>
     /// The latest triggered fault that ends the process, until it is taken. A write that is rejected for lack of space does not end the process.
@@ -60,14 +60,15 @@ internal sealed class DiskFaults : IDiskFaults
 
     public void Arm(DiskFaultStep step) => _armed.Add(new Armed(step, step.Count));
 
-    public bool AreReadsFailing => _failingReads is not null;
+    public bool AreReadsFailing => _failingReads is { } reads && reads.IsOver?.Invoke() != true;
 
     /// <summary>Makes every read fail until <see cref="EndFailingReads"/> is called, in this process and later ones. The bytes stay intact.</summary>
     /// <param name="node">The node that owns this disk.</param>
     /// <param name="suffix">The file name suffix. Only reads of files with this suffix fail.</param>
     /// <param name="down">How long a process stays down if a failed read terminates it.</param>
-    public void FailReads(int node, string suffix, TimeSpan down) =>
-        _failingReads = (new DiskFaultStep(node, DiskFaultKind.IoError, DiskOperationKind.Read, 1, 0, down), suffix);
+    /// <param name="isOver">Ends the failures without that call.</param>
+    public void FailReads(int node, string suffix, TimeSpan down, Func<bool>? isOver = null) =>
+        _failingReads = (new DiskFaultStep(node, DiskFaultKind.IoError, DiskOperationKind.Read, 1, 0, down), suffix, isOver);
 
     public void EndFailingReads() => (_failingReads, Fired) = (null, null);
 
@@ -120,7 +121,8 @@ internal sealed class DiskFaults : IDiskFaults
     {
         RecordWrittenExtent(operation);
         Misdirected?.Before(operation);
-        if (_failingReads is var (failing, suffix) && operation.Kind == DiskOperationKind.Read && operation.File.EndsWith(suffix, StringComparison.Ordinal))
+        if (_failingReads is var (failing, suffix, _) && operation.Kind == DiskOperationKind.Read && AreReadsFailing
+            && operation.File.EndsWith(suffix, StringComparison.Ordinal))
         {
             (Fired, FailedReads) = (failing, FailedReads + 1);
             return new DiskFault(DiskFaultKind.IoError);

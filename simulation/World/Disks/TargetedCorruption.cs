@@ -19,12 +19,19 @@ internal static class TargetedCorruption
         IEnumerable<DiskRegion> meant = step.Role is { } role
             ? truth.Regions.Where(place => place.Role == role)
             : truth.Log.Where((place, at) => place.Role != RegionRole.Header && truth.Log[at - 1].Role == RegionRole.Header);
+        if (step.Kind == CorruptionKind.TailBit) return meant.LastOrDefault(IsAmbiguousTail);
         DiskRegion[] places = [.. meant.Where(place => place.Length > 0 && (place.Address + place.Length <= durable.KnownSyncedBefore || IsNoTear(place)))];
         return places.Length == 0 ? null : places[^(1 + (step.Back % places.Length))];
 
         // A sector is written atomically, so one wrong bit within a sector is recognizable as corruption even at the very end of the log.
         bool IsNoTear(DiskRegion place) => step.Kind == CorruptionKind.Bit && place.Length <= Math.Min(repairBytesMax, 512 - (place.Offset % 512))
             && durable.Log.Contains(place) && durable.Log.TrueForAll(any => any.WrongBits == 0);
+
+        // A record whose part of some sector is all zeros counts as torn, so each part must keep a set bit.
+        bool IsAmbiguousTail(DiskRegion place) => place.Address >= durable.KnownSyncedBefore && place.Length <= repairBytesMax
+            && durable.Log.Contains(place) && durable.Log.TrueForAll(any => any.WrongBits == 0)
+            && disk.Peek(place.File).Index().Skip(place.Offset).Take(place.Length).GroupBy(at => at.Index / 512).ToArray() is { Length: > 1 } sectors
+            && Array.TrueForAll(sectors, sector => sector.Count(at => at.Item != 0) > 1);
     }
 
     /// <summary>Reads what survives any power loss.</summary>
@@ -45,6 +52,7 @@ internal static class TargetedCorruption
     public static void Apply(SimulatedDisk disk, DiskRegion place, CorruptionKind corruptionKind, ref DeterministicRandom random)
     {
         byte[] content = disk.Peek(place.File);
+        if (corruptionKind == CorruptionKind.TailBit) corruptionKind = CorruptionKind.Bit;
 
         // Half of the time, start within the leading header fields.
         int from = corruptionKind is CorruptionKind.Bit or CorruptionKind.Garbage

@@ -97,6 +97,16 @@ internal sealed partial class SimulatedNode
         return true;
     }
 
+    /// <summary>Inverts one byte in each file that exists only during a transfer.</summary>
+    public void CorruptTransferFiles(long offset)
+    {
+        foreach (string file in Disk.Shown().Where(name => PageName.IsScratch(name) || name.EndsWith(".part", StringComparison.Ordinal)))
+        {
+            long length = Disk.LengthOf(file);
+            for (int bit = 0; bit < 8 && length > 0; bit++) FlipBit(file, offset % length, bit);
+        }
+    }
+
     public void Misdirect(MisdirectStep step) => Faults.Misdirected = new MisdirectedWrite(Disk, step, _plan.Disk.MendBytesMax);
 
     /// <summary>Whether, according to the oracle, the node is missing acknowledged data, or would be if it restarted now.</summary>
@@ -118,7 +128,7 @@ internal sealed partial class SimulatedNode
 
     public DiskTruth ReadTruth(SimulatedDisk disk) => new(disk, _plan.Disk.MendBytesMax);
 
-    public StartupChecker CreateStartupChecker() => new(Id, ReadTruth(Disk), _truth.Corruption);
+    public StartupChecker CreateStartupChecker() => new(Id, ReadTruth(Disk), _truth.Corruption, IsOnlyNode);
 
     private bool IsBeyondRepair(long page) => Disk.Shown().Contains(PageName.Of(page))
         && (Faults.Sectors.AnyInRange(PageName.Of(page)) || Disk.FlipsOf(PageName.Of(page)).Values.Sum(bits => BitOperations.PopCount(bits)) > 1);
@@ -171,7 +181,7 @@ internal sealed partial class SimulatedNode
             var pages = new SimulatedPages(Id, copy, PageOptions with { PageBytes = 4 << 20 }, hit: []);
             NodeRecovery found = NodeRecovery.Read(
                 new WriteAheadLog(copy, LogOptions()), new PagedSnapshots(new SnapshotFiles(copy), pages.Files, pages.Store),
-                MachineOver(new OnceOnlyStore(Id, _plan.TreeFill, pages)), _plan.Node.Sessions);
+                MachineOver(new OnceOnlyStore(Id, _plan.TreeFill, pages)), _plan.Node.Sessions, IsOnlyNode);
             found.Restore?.Dispose();
             startupChecker.OnStarted(found, Durable.StableEntries, ReadTruth(copy));
             Home.Recoveries.CheckClaim(Position, Id, found, _mayLackUnsynced,

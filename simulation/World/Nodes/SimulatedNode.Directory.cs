@@ -160,7 +160,7 @@ internal sealed partial class SimulatedNode
     private DirectoryLife BeginIncarnation(SimulatedDisk disk)
     {
         uint nonce = _world.NonceOf(Position, _hasRun ? IncarnationNumber : 0);
-        return DirectoryIdentity.Begin(disk, new DirectoryOwner(Cluster, Id), WriteAheadLog.IsIn(disk), () => _truth.Identity.Value, nonce);
+        return DirectoryIdentity.Begin(disk, new DirectoryOwner(Cluster, Id), WriteAheadLog.IsIn(disk), () => _truth.Identity.Value, nonce, IsOnlyNode);
     }
 
     /// <summary>Begins a new incarnation of the data directory. A directory that is not the node's own must be rejected and left unchanged (Z8).</summary>

@@ -1,8 +1,12 @@
+using DEngine.Core.Persistence;
+using DEngine.Core.Recovery;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
+using DEngine.Simulation.World.Disks;
 using DEngine.Storage.Disk;
+using DEngine.Storage.Identity;
 using DEngine.Storage.Pages;
 using DEngine.Storage.Wal;
 using DEngine.Storage.Wal.Format;
@@ -20,35 +24,32 @@ internal sealed partial class SimulatedNode
     /// <summary>The minimum payload size that can contain both the garbage that imitates a flipped bit and that bit.</summary>
     private const int ImitatedBytesMin = 16;
 
-    private (string File, byte[] Bytes)? _movedPage;
+    private LostFiles? _lostFiles;
+    private int _incarnationOfLoss;
 
     /// <summary>Whether the operator has a page that was moved out of this directory.</summary>
-    public bool HasMovedPage => _movedPage is not null;
+    public bool HasMovedPage { get; private set; }
+
+    /// <summary>Whether the operator has copies of lost files, without which the node does not start or is still recovering.</summary>
+    public bool CanGetFilesBack => _lostFiles is { IsEmpty: false } lost && lost.Before.Identity == Identity && HasOwnDirectory && !HasChangedDirectory
+        && (IsBroken || (lost.HasLogChanged && Durable.IsMarkedRecovering && IncarnationOfLastSave < _incarnationOfLoss));
 
     /// <summary>Moves one of the pages that a checkpoint refers to out of the directory. The process must be down.</summary>
-    public void MovePageOut(long which)
-    {
-        string[] named = [.. new NamedPages(Disk).All.Select(PageName.Of).Intersect(Disk.Shown())];
-        if (named.Length == 0) return;
-        string page = named[which % named.Length];
-        _movedPage = (page, Disk.Peek(page));
-        LoseEnd(page, 0, 0);
-    }
+    public void MovePageOut(long which) => HasMovedPage |= LosePage(which);
 
     /// <summary>Copies the moved page back, overwriting any file that now has its name. The process must be down.</summary>
     public void PutPageBack()
     {
-        if (_movedPage is not var (page, bytes)) return;
-        (_movedPage, Disk.Faults) = (null, null);
-        Disk.Delete(page);
-        using (IDiskFile file = Disk.Create(page))
-        {
-            file.Write(0, bytes);
-            file.Sync();
-        }
+        if (HasMovedPage) _lostFiles!.PutBack(Disk);
+        (HasMovedPage, _lostFiles) = (false, null);
+    }
 
-        Disk.SyncDirectory();
-        Disk.Faults = Faults;
+    /// <summary>Copies the lost files back. If every startup since their loss was rejected, the directory must be as good as before.</summary>
+    public void PutFilesBack()
+    {
+        _lostFiles!.PutBack(Disk);
+        if (!_lostFiles.HasLogChanged) _truth = _truth with { Corruption = _lostFiles.Before.Corruption };
+        (IsBroken, _lostFiles) = (false, null);
     }
 
     /// <summary>Removes or corrupts a part of the directory. Does nothing if there is no such part, or if its loss could not be detected.</summary>
@@ -67,6 +68,15 @@ internal sealed partial class SimulatedNode
                 break;
             case DirectoryPart.AllSegments when reach != default:
                 foreach (string segment in Segments()) LoseEnd(segment, 0, 0);
+                break;
+            case DirectoryPart.OlderSegment when Segments() is [.. { Length: > 0 } older, _]:
+                LoseEnd(older[bytes % older.Length], 0, 0);
+                break;
+            case DirectoryPart.Page:
+                LosePage(bytes);
+                break;
+            case DirectoryPart.Identity when reach != default:
+                LoseEnd(DirectoryIdentity.FileName, 0, 0);
                 break;
             case DirectoryPart.HardState when reach != default:
                 LoseEnd(HardStateFile.Name, bytes, 2 * HardStateFile.SlotBytes);
@@ -100,6 +110,32 @@ internal sealed partial class SimulatedNode
 
         // A snapshot still identifies the lineage that it belongs to.
         BecomeNew(Newest(".snap") is null ? _world : Home);
+    }
+
+    private bool LosePage(long which)
+    {
+        string[] named = [.. new NamedPages(Disk).All.Select(PageName.Of).Intersect(Disk.Shown())];
+        if (named.Length > 0) LoseEnd(named[which % named.Length], 0, 0);
+        return named.Length > 0;
+    }
+
+    /// <summary>Runs the part of a startup that may change the log. A startup that rejects the directory promises to have changed nothing.</summary>
+    private NodeRecovery ReadDirectory(Func<NodeRecovery> read)
+    {
+        bool isRejected = false;
+        try
+        {
+            return read();
+        }
+        catch (StorageDamagedException)
+        {
+            isRejected = true;
+            throw;
+        }
+        finally
+        {
+            if (!isRejected) _lostFiles?.OnLogChanged();
+        }
     }
 
     private static bool IsSegment(string name) => SegmentName.TryParse(name, out _) || SegmentName.TryParseTemporary(name, out _);
@@ -147,8 +183,13 @@ internal sealed partial class SimulatedNode
     {
         if (!Disk.Shown().Contains(file, StringComparer.Ordinal)) return;
         OnCorrupted(file);
-        PastCorruption corruptionKind = IsSegment(file) ? PastCorruption.Log : file == HardStateFile.Name ? PastCorruption.Copy : PastCorruption.Snapshot;
-        bool isGone = corruptionKind == PastCorruption.Copy || (bytes == 0 && corruptionKind == PastCorruption.Log && Segments().Length == 1);
+        if (_lostFiles is not { HasLogChanged: false } || _lostFiles.Before.Identity != Identity) _lostFiles = new LostFiles(_truth);
+        _lostFiles.Keep(Disk, file);
+        _incarnationOfLoss = IncarnationNumber;
+        PastCorruption corruptionKind = IsSegment(file) ? PastCorruption.Log : file == HardStateFile.Name ? PastCorruption.Copy
+            : file == DirectoryIdentity.FileName ? PastCorruption.Files : PastCorruption.Snapshot;
+        bool isGone = corruptionKind == PastCorruption.Copy
+            || (bytes == 0 && corruptionKind == PastCorruption.Log && (Segments().Length == 1 || file != Segments()[^1]));
         _truth = _truth with { Corruption = _truth.Corruption | corruptionKind | (isGone ? PastCorruption.Files : 0) };
         if (bytes == 0) Disk.Lose(file);
         else Disk.Truncate(file, Math.Max(0, end - bytes));

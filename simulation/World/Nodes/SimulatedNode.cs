@@ -110,6 +110,8 @@ internal sealed partial class SimulatedNode
     /// <summary>The paged store of the current or last incarnation, or null if that store has no pages.</summary>
     public SimulatedPages? Pages { get; private set; }
 
+    private bool IsOnlyNode => _plan.NodeCount == 1;
+
     private PageOptions PageOptions => _plan.Pages.ToOptions(_plan.Disk, _plan.TreeFill);
 
     public TurningPoints Turns { get; } = new();
@@ -237,7 +239,7 @@ internal sealed partial class SimulatedNode
         IStateMachine machine = MachineOver(_store, Durability);
         string? part = Disk.Shown().Where(name => name.EndsWith(".part", StringComparison.Ordinal)).Max(StringComparer.Ordinal);
         long operations = Disk.OperationCount;
-        NodeRecovery recovery = NodeRecovery.Read(log, files, machine, _plan.Node.Sessions);
+        NodeRecovery recovery = ReadDirectory(() => NodeRecovery.Read(log, files, machine, _plan.Node.Sessions, IsOnlyNode));
         _world.Contents.RecordMax(Quantity.StartOperations, Disk.OperationCount - operations);
         if (part is not null && !Disk.Exists(part)) throw new ViolationException($"SNAP {Id} throws {part} away, so its transfer has to start over");
         DirectoryIdentity.OnLogOpened(Disk);
@@ -452,6 +454,7 @@ internal sealed partial class SimulatedNode
     private WriteAheadLogOptions LogOptions() => new()
     {
         SegmentBytes = _plan.Disk.SegmentBytes,
+        SegmentBytesOnLowDisk = Durability is { DefersWrites: true } ? _plan.Disk.SegmentBytes / 4 : 0,
         ZeroAheadBytes = 4096,
         BlockBytes = 1024,
         RecycledSegmentsMax = _plan.Disk.RecycledSegmentsMax,
