@@ -104,7 +104,7 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
     /// A witness has no copy of a durable state machine. Corruption can make a node fall back to a checkpoint that the state machine's files no longer match.
     /// </summary>
     private bool HasIntactState(SimulatedNode node) => !node.HasCorruptedPage
-        && !(plan.Application.HasDurableMachine && (node.IsWitness || node.IsCorrupted || node.Durability!.Disk.Faulted.Count > 0));
+        && (node.Durability is null || node is { IsWitness: false, IsCorrupted: false, Durability.Disk: { Faulted.Count: 0, HasFailedSync: false } });
 
     /// <summary>Until the faults have ended, the voter can lose what is not on its disk.</summary>
     private bool HoldsLogOf(SimulatedNode voter, SimulatedNode node) => (world.IsSettled ? LastOf(voter) : voter.Durable.LastAcknowledgedEntry) >= LastOf(node);

@@ -39,12 +39,13 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     /// <summary>Called when the process starts, before its state machines are created.</summary>
     public void OnStarting()
     {
+        bool hasDigests = _machines.Count > 0 && _machines.TrueForAll(static machine => machine.StateDigest != 0);
         _machines.Clear();
         DeterministicRandom random = _streams.Of(Concern.MachineFiles, node.Position, node.IncarnationNumber);
         if (random.Chance(FaultChance()) && Disk.Directories.Length > 0 && world.Model.PermitsFileFault(node))
         {
             MachineDisk other = world.Nodes[(node.Position + 1) % world.Nodes.Length].Durability!.Disk;
-            Disk.InjectFault(random.Chance(0.4) ? FileFault.Undetected : (FileFault)random.Next((int)FileFault.Undetected), other, ref random);
+            Disk.InjectFault(random.Chance(0.4) ? FileFault.Undetected : (FileFault)random.Next((int)FileFault.Undetected), other, ref random, hasDigests);
             world.Contents.Add(Quantity.MachineFileFaults);
         }
 
@@ -62,6 +63,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
             : new DurableMachine(custom, Disk, machineChecker.DurableFrom);
         durable.Opened = () => world.Contents.Add(Quantity.OpenedMachineFiles);
         durable.MayFail = () => node.Node is { Machines.Set.IsIsolating: true };
+        durable.MayLoseFiles = () => world.Model.PermitsFileFault(node);
         _machines.Add(durable);
         DeterministicRandom random = _streams.Of(Concern.MachineFiles, (_machines.Count * 100) + node.Position, node.IncarnationNumber);
         if (random.Chance(2 * FaultChance())) durable.ArmFailure(ref random);

@@ -55,19 +55,22 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
     /// <summary>Whether a failure is allowed now. Below feature level 0.2 it would end the process.</summary>
     public Func<bool> MayFail { private get; set; } = static () => false;
 
+    /// <summary>Whether a sync may fail now, which costs the replica its files.</summary>
+    public Func<bool> MayLoseFiles { private get; set; } = static () => false;
+
     private long Length { get; set; }
 
     /// <summary>
     /// Returns the contents of a file with one record changed and all checksums valid, as a database without page checksums would read them. The record gets
-    /// another state, or a receipt that is corrupted or truncated.
+    /// a receipt that is corrupted or truncated. It may get another state instead, if the state has a digest by which the engine can notice that.
     /// </summary>
-    public static byte[] Falsify(byte[] file, ref DeterministicRandom random)
+    public static byte[] Falsify(byte[] file, bool hasDigest, ref DeterministicRandom random)
     {
         List<byte[]> records = [.. RecordsIn(file)];
         if (records.Count == 0) return file;
         int chosen = random.Chance(0.5) ? records.Count - 1 : (int)random.Next(records.Count);
         (ulong sum, bool isTainted, long number, long deleteBefore, byte[] receipt) = Fields.Read(records[chosen], ReadRecord);
-        if (random.Chance(0.25)) sum++;
+        if (hasDigest && random.Chance(0.4)) sum++;
         else if (random.Chance(0.3) || receipt.Length == 0) receipt = receipt[..(int)random.Next(receipt.Length + 1)];
         else receipt[random.Next(receipt.Length)] ^= 1;
         records[chosen] = WriteRecord(sum, isTainted, number, deleteBefore, receipt);
@@ -145,7 +148,7 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
 
     public void Publish(long appliedIndex, in StateReceipt receipt)
     {
-        if (!_failsOnlySyncs) FailIfDue(_directory!);
+        if (!_failsOnlySyncs) FailIfDue(_directory!, isSync: false);
         inner.Publish(appliedIndex);
         byte[] record = WriteRecord(inner.Published.Sum, inner.Published.IsTainted, receipt.Number, receipt.DeleteBefore, receipt.Bytes.ToArray());
         using (IDiskFile file = disk.Files.Open(_directory!)) file.Write(Length, Frame(record, Crc32C.Compute(record, _checksum)));
@@ -159,7 +162,7 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
         disk.Saves.Add((directory, _newestReceipt));
         return () =>
         {
-            FailIfDue(directory);
+            FailIfDue(directory, isSync: true);
             using IDiskFile file = disk.Files.Open(directory);
             file.Sync();
         };
@@ -193,11 +196,18 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
     private static (ulong Sum, bool IsTainted, long Number, long DeleteBefore, byte[] Receipt) ReadRecord(BinaryReader record) =>
         (record.ReadUInt64(), record.ReadBoolean(), record.ReadInt64(), record.ReadInt64(), record.ReadBlock());
 
-    private void FailIfDue(string directory)
+    private void FailIfDue(string directory, bool isSync)
     {
         if (_failure is not { } failure || !MayFail() || --_writesToFailure > 0 || _failuresLeft-- <= 0) return;
+        IOException error = failure();
+        if (isSync && error is not DiskFullException)
+        {
+            if (!MayLoseFiles()) return;
+            disk.HasFailedSync = true;
+        }
+
         disk.Failed.Add(directory);
-        throw failure();
+        throw error;
     }
 
     private void Use(string directory)

@@ -46,6 +46,9 @@ internal sealed class MachineDisk
     /// <summary>The directories in which a write or a sync was made to fail. That leaves their files intact.</summary>
     public HashSet<string> Failed { get; private init; } = [];
 
+    /// <summary>Whether a sync was made to fail for a reason other than a full disk. The engine then no longer trusts the files.</summary>
+    public bool HasFailedSync { get; set; }
+
     /// <summary>The directories that an operator has adopted although they did not match the log. The model does not know their state.</summary>
     public HashSet<string> Unmatched { get; private init; } = [];
 
@@ -69,6 +72,7 @@ internal sealed class MachineDisk
             Files = files,
             Faulted = [.. Faulted],
             Failed = [.. Failed],
+            HasFailedSync = HasFailedSync,
             Unmatched = [.. Unmatched],
             Saves = [.. Saves],
             _syncFailed = [.. _syncFailed],
@@ -85,7 +89,8 @@ internal sealed class MachineDisk
     /// <param name="fault">What happens to every directory.</param>
     /// <param name="other">The disk of another node.</param>
     /// <param name="random">Chooses the bit to flip.</param>
-    public void InjectFault(FileFault fault, MachineDisk other, ref DeterministicRandom random)
+    /// <param name="hasDigests">Whether all the state machines provide a digest of their state.</param>
+    public void InjectFault(FileFault fault, MachineDisk other, ref DeterministicRandom random, bool hasDigests = false)
     {
         foreach (string name in Directories)
         {
@@ -94,7 +99,7 @@ internal sealed class MachineDisk
             if (fault == FileFault.Lost) Files.Lose(name);
             else if (fault == FileFault.Stale) Replace(name, _earlier.GetValueOrDefault(name, []));
             else if (fault == FileFault.Foreign) Replace(name, other.Directories is [var foreign, ..] ? other.Files.Peek(foreign) : []);
-            else if (fault == FileFault.Undetected) Replace(name, DurableMachine.Falsify(Files.Peek(name), ref random));
+            else if (fault == FileFault.Undetected) Replace(name, DurableMachine.Falsify(Files.Peek(name), hasDigests, ref random));
             else if (length > 0) Files.FlipBit(name, random.Next(length), (int)random.Next(8));
         }
     }

@@ -16,10 +16,14 @@ internal static class CombinedFaultGenerator
     /// <summary>The share for the runs with a durable state machine or an only node. They are few, and a fault takes other paths in them.</summary>
     private const double RareClusterShare = 0.3;
 
+    private const int FrequentFileFaultPercent = 45;
+
     public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Rot, 1);
         if (plan.Faults.SparesProcesses || plan.Faults.WeightOf(FaultKind.WrongEffect) > 0) return plan;
+        if (plan.Application.HasDurableMachine && new RandomStreams(plan.Seed).Of(Concern.Rot, 2).Chance(RareClusterShare))
+            plan = plan with { Application = plan.Application with { FileFaultPercent = FrequentFileFaultPercent } };
         bool isAlone = plan.NodeCount == 1;
         if (random.Chance(isAlone ? RareClusterShare : SecondFaultShare) && plan.NodeCount != 2) return WithSecondFaults(plan, ref random);
         if (!plan.Node.Snapshots.IsEnabled) return plan;

@@ -88,6 +88,10 @@ internal sealed class NodeRemoval
                 return NewPositionOf(via) is { } asked ? operation with { Via = asked } : null;
             case CutStep cut:
                 return RemainingLinks(cut.Links) is { Count: > 0 } severed ? cut with { Links = severed } : null;
+            case RuleStep rule:
+                return RemainingLinks(rule.Links) is { Count: > 0 } ruled ? rule with { Links = ruled } : null;
+            case PassStep pass:
+                return RemainingLinks(pass.Links) is { Count: > 0 } freed ? pass with { Links = freed } : null;
             case ClogStep clog:
                 return RemainingLinks(clog.Links) is { Count: > 0 } held ? clog with { Links = held } : null;
             default:

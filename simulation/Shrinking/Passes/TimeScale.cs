@@ -57,6 +57,7 @@ internal static class TimeScale
             DiskFaultStep s => s with { Down = Of(s.Down, factor) },
             DiskHangStep s => s with { Duration = Of(s.Duration, factor) },
             DiskFullStep s => s with { Duration = Of(s.Duration, factor) },
+            ReadOutageStep s => s with { Duration = Of(s.Duration, factor) },
             PauseStep s => s with { Duration = Of(s.Duration, factor) },
             SlowStep s => s with { Duration = Of(s.Duration, factor) },
             ClockJumpStep s => s with { By = Of(s.By, factor) },

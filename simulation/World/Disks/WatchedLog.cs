@@ -1,9 +1,11 @@
+using DEngine.Core.Log;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Logs;
+using DEngine.Simulation.Oracle;
 using DEngine.Testing.Disk;
 
 namespace DEngine.Simulation.World.Disks;
@@ -67,7 +69,7 @@ internal sealed class WatchedLog(
         groups.OnWritten(batch);
         _endsWithRecords |= hasRecords;
         onWritten(batch);
-        if (batch.HardState is not null) syncs.OnVoteWritten();
+        if (batch.HardState is { } vote && !IsDurableInCopy(vote)) syncs.OnVoteWritten();
         UnsyncedEntries += batch.EntryCount;
         IsDirty = _isWrittenSinceBegin = true;
         HasUnsyncedPromise |= batch.HardState is not null;
@@ -109,6 +111,10 @@ internal sealed class WatchedLog(
     public ScrubStep Scrub(int bytesMax) => log.Scrub(bytesMax);
 
     public void Dispose() => log.Dispose();
+
+    /// <summary>A write on a full disk may sync the vote copy itself, or may repeat a vote that an early truncation has written.</summary>
+    private bool IsDurableInCopy(HardState vote) =>
+        VoteCopy.Read(disk)?.Vote == vote && TargetedCorruption.ReadDurable(disk, repairBytesMax: 0).Copy?.Vote == vote;
 
     private void OnSynced()
     {
