@@ -46,7 +46,7 @@ internal sealed class LeaderState
         _log = new LeaderLog(state, host, time, term);
         _heartbeat = new HeartbeatTimer(state.Options.HeartbeatInterval, state.Now);
         _health = new LeaderHealth(state, followers, backoff);
-        Snapshots = new SnapshotFeed(state, _log, followers);
+        Snapshots = new SnapshotFeed(state, _log, followers, host);
         _replicator = new Replicator(state, _log, followers, Snapshots, _transfer, time);
         Reads = new LeaderReads(state, _log, followers, _replicator, _transfer);
         Members = new MembershipChanger(state, host, _log, followers, Reads, _transfer, time);

@@ -11,7 +11,7 @@ namespace DEngine.Core.Leaders;
 /// decides which compacted entries the backlog keeps on disk, so that a follower can avoid a snapshot. What it sends is a snapshot file or an offer,
 /// which is a snapshot that the leader generates from its live state because it has no file that a follower could use.
 /// </summary>
-internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTracker followers)
+internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTracker followers, ILeaderHost host)
 {
     /// <summary>When the rate limit allows the next chunk, or null if no transfer waits for it.</summary>
     public TimeSpan? NextDeadline
@@ -131,9 +131,10 @@ internal sealed class SnapshotFeed(RaftState state, LeaderLog log, ProgressTrack
 
     /// <summary>
     /// Whether the leader may stop sending entries to a follower, as it does during a repair. It may if the other live voters can commit without that
-    /// follower. It also may if they could never be a quorum without it, because postponing the repair would then gain nothing.
+    /// follower. It also may if they could never be a quorum without it, or if its full disk already blocks new data, because postponing the repair would
+    /// then gain nothing.
     /// </summary>
-    private bool MayPause(NodeId follower) => !state.Membership.IsQuorum(voter => voter != follower)
+    private bool MayPause(NodeId follower) => !state.Membership.IsQuorum(voter => voter != follower) || host.HealthOf(follower).IsDiskFull
         || state.Membership.IsQuorum(voter => voter != follower && followers.IsAlive(voter, state.Now) && followers.Find(voter) is not { IsUnderRepair: true });
 
     /// <summary>Whether the log no longer continues from the snapshot that a follower is receiving, or has just installed.</summary>
