@@ -119,9 +119,13 @@ internal sealed partial class SimulatedNode
         return named.Length > 0;
     }
 
-    /// <summary>Runs the part of a startup that may change the log. A startup that rejects the directory promises to have changed nothing.</summary>
+    /// <summary>
+    /// Runs the part of a startup that may change the log. A startup that rejects the log changes nothing, but an only voter rejects a lost snapshot after it
+    /// has opened the log, which rewrites the vote copy.
+    /// </summary>
     private NodeRecovery ReadDirectory(Func<NodeRecovery> read)
     {
+        VoteCopy? copy = VoteCopy.Read(Disk);
         bool isRejected = false;
         try
         {
@@ -129,7 +133,7 @@ internal sealed partial class SimulatedNode
         }
         catch (StorageDamagedException)
         {
-            isRejected = true;
+            isRejected = VoteCopy.Read(Disk) == copy;
             throw;
         }
         finally
