@@ -13,6 +13,9 @@ internal static class CatalogGenerator
     /// <summary>Few runs start at an older feature level, and replicas compare the states of two releases differently there.</summary>
     private const double OlderLevelShare = 0.6;
 
+    /// <summary>Every node stores every member's announcement, so the cost of a run grows with the square of the cluster's size.</summary>
+    private const double LargeClusterFactor = 0.25;
+
     /// <summary>A snapshot has tens of kilobytes, mostly the defaults that each member has announced, so smaller chunks would make a run slow.</summary>
     private const int ChunkBytesMin = 2 << 10;
 
@@ -21,7 +24,7 @@ internal static class CatalogGenerator
         if (plan is not { Machine: null, IsForming: true, Disk.CapacityBytes: long.MaxValue, Node.Memory: null }) return plan;
         if (plan.Workload is not { Ebbs: false, ValueLengthMax: < 1 << 20, QuotaShare: 0 } || plan.InitialLevel < FeatureLevel.Fourth) return plan;
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Rollout, -1);
-        if (!random.Chance(plan.OldNodes > 0 ? OlderLevelShare : Share)) return plan;
+        if (!random.Chance((plan.OldNodes > 0 ? OlderLevelShare : Share) * (plan.NodeCount > 3 ? LargeClusterFactor : 1))) return plan;
         SnapshotPolicy snapshots = plan.Node.Snapshots;
         WorkloadPlan workload = plan.Workload.With(ClientFunction.Add, 1 + (plan.Workload.TotalWeight / 3));
         int factor = 1 + (ChunkBytesMin / snapshots.ChunkBytes);
