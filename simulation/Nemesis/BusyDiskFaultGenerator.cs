@@ -71,7 +71,7 @@ internal sealed class BusyDiskFaultGenerator(RunPlan plan, SimulatedWorld world,
         else if (!mayFail) world.Perform(new DiskFullStep(node, random.Next(20_000), Timeout * random.Between(1, 4)));
         else if (random.Chance(0.3) || !losses.MayCorrupt(node)) FailReads(node, ref random);
         else if (node == sender && random.Chance(0.5)) world.Perform(CorruptSnapshot(node, ref random));
-        else world.Perform(new TransferDamageStep(node, random.Next(1 << 20)));
+        else world.Perform(new TransferCorruptionStep(node, random.Next(1 << 20)));
         return true;
     }
 

@@ -26,7 +26,7 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
     public bool Permits(Step step) => plan.ExceedsFaultModel || step switch
     {
         PartLossStep { MayPreventStartup: false } loss => MayHarm(mayBeLost: false, loss.Node),
-        BitRotStep or BadSectorStep or DamageStep or NamedDamageStep or MisdirectStep or PartLossStep or TransferDamageStep or WrongEffectStep =>
+        BitRotStep or BadSectorStep or DamageStep or NamedDamageStep or MisdirectStep or PartLossStep or TransferCorruptionStep or WrongEffectStep =>
             MayHarm(mayBeLost: true, ((NodeStep)step).Node),
         WipeStep when !world.Checker.IsFormed => true,
         WipeStep or RollbackStep or MisplaceStep or ForeignDirectoryStep or RestoreStep => MayHarm(mayBeLost: true, ((NodeStep)step).Node),
@@ -103,7 +103,7 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
     /// <summary>
     /// A witness has no copy of a durable state machine. Corruption can make a node fall back to a checkpoint that the state machine's files no longer match.
     /// </summary>
-    private bool HasIntactState(SimulatedNode node) => !node.HasCorruptedPage
+    private static bool HasIntactState(SimulatedNode node) => !node.HasCorruptedPage
         && (node.Durability is null || node is { IsWitness: false, IsCorrupted: false, Durability.Disk: { Faulted.Count: 0, HasFailedSync: false } });
 
     /// <summary>Until the faults have ended, the voter can lose what is not on its disk.</summary>

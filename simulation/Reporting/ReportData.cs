@@ -142,7 +142,8 @@ internal static class ReportData
         SlowStep slow => ("slow", slow.Duration, []),
         DiskHangStep hang => ("hang", hang.Duration, []),
         DiskFullStep full => ("full", full.Duration, []),
-        DiskFaultStep or DamageStep or MisdirectStep or BitRotStep or BadSectorStep or PartLossStep or TransferDamageStep or ReadOutageStep or ReturnFilesStep
+        DiskFaultStep or DamageStep or MisdirectStep or BitRotStep or BadSectorStep or PartLossStep or TransferCorruptionStep
+            or ReadOutageStep or ReturnFilesStep
             or RollbackStep or MisplaceStep or SwapStep or ForeignDirectoryStep or RestoreStep =>
             ("disk", default, []),
         ClockJumpStep => ("clock", default, []),

@@ -14,7 +14,7 @@ internal sealed partial class SimulatedWorld
             case NamedDamageStep corruption:
                 node.CorruptNamed(corruption);
                 return true;
-            case TransferDamageStep corruption:
+            case TransferCorruptionStep corruption:
                 node.CorruptTransferFiles(corruption.Offset);
                 return true;
             case ReadOutageStep outage:

@@ -155,7 +155,7 @@ internal sealed class StepParser(RunPlan plan)
     private static Step ReadCorruption(int node, Words words)
     {
         if (words.Skip("value")) return new BitRotStep(node, words.Number("number", 0, long.MaxValue), ReadExtent(words), IsInValue: true);
-        if (words.Skip("transfer")) return new TransferDamageStep(node, words.Skip("at") ? words.Number("offset", 0, long.MaxValue) : 0);
+        if (words.Skip("transfer")) return new TransferCorruptionStep(node, words.Skip("at") ? words.Number("offset", 0, long.MaxValue) : 0);
         if (words.Skip("at")) return new BitRotStep(node, words.Number("place", 0, long.MaxValue), ReadExtent(words));
         if (char.IsAsciiLetterUpper(words.Peek.FirstOrDefault())) return ReadCorruptionByRole(node, words);
         long? entry = words.Skip("entry") ? words.Number("index", 1, long.MaxValue) : null;

@@ -31,7 +31,7 @@ internal static class StepWriter
         DiskHangStep hang => $"disk n{hang.Node + 1} hangs{DiskPartClause(hang.Part)}{DurationClause(hang.Duration)}",
         DiskFullStep full => $"disk n{full.Node + 1} full but {full.FreeBytes}{DurationClause(full.Duration)}",
         DamageStep corruption => $"disk n{corruption.Node + 1} damages {corruption.Role?.ToString() ?? "First"} back {corruption.Back} with {corruption.Kind}",
-        TransferDamageStep corruption => $"disk n{corruption.Node + 1} damages transfer at {corruption.Offset}",
+        TransferCorruptionStep corruption => $"disk n{corruption.Node + 1} damages transfer at {corruption.Offset}",
         ReadOutageStep outage => $"disk n{outage.Node + 1} cannot read {outage.Files}{DurationClause(outage.Duration)}",
         ReturnFilesStep files => $"disk n{files.Node + 1} regains files",
         MisdirectStep write => $"disk n{write.Node + 1} misdirects by {write.Sectors}",

@@ -40,4 +40,4 @@ internal sealed record WrongEffectStep(int Node) : NodeStep(Node);
 /// <summary>Corrupts a byte in every file that exists only during a transfer: a partly received snapshot, or a scratch file.</summary>
 /// <param name="Node">The node whose disk is corrupted.</param>
 /// <param name="Offset">The offset of the byte, modulo the length of the file.</param>
-internal sealed record TransferDamageStep(int Node, long Offset) : NodeStep(Node);
+internal sealed record TransferCorruptionStep(int Node, long Offset) : NodeStep(Node);

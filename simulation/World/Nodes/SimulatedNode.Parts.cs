@@ -5,7 +5,6 @@ using DEngine.Simulation.Oracle;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Disks;
-using DEngine.Storage.Disk;
 using DEngine.Storage.Identity;
 using DEngine.Storage.Pages;
 using DEngine.Storage.Wal;
