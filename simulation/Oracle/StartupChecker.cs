@@ -58,10 +58,10 @@ internal sealed class StartupChecker(NodeId node, DiskTruth before, PastCorrupti
     /// Checks that a failed startup is justified. The term and vote are stored both in the log and in a separate copy, so a node may give up only if neither
     /// can be trusted, if required files are lost, or if nothing identifies their owner (Z8).
     /// </summary>
-    public void OnRejected(string reason)
+    public void OnRejected(string reason, IReadOnlyList<LogPosition> requiredEntries)
     {
         if (before.IsIdentityLost && before.Log.Count > 0) return;
-        if (isOnlyVoter && (Corruption & (PastCorruption.Snapshot | PastCorruption.Log)) != 0) return;
+        if (isOnlyVoter && (Corruption & (PastCorruption.Snapshot | PastCorruption.Log)) != 0 && MayClaimCorruption(requiredEntries)) return;
         if (!Corruption.HasFlag(PastCorruption.Files) && !Corruption.HasFlag(PastCorruption.Log | PastCorruption.Copy))
             throw Violation($"does not start: {reason}");
     }

@@ -66,7 +66,9 @@ public static class Simulator
         {
             NeededOperator = world.HasAcceptedLoss,
             Cause = cause,
-            IsWithinModel = !plan.ExceedsFaultModel,
+
+            // Pages that are missing on most nodes exceed the model, although such a run has to recover with the operator's help.
+            IsWithinModel = !plan.ExceedsFaultModel && !plan.LastingFault.HasFlag(LastingFault.MissingPages),
             Exemptions = world.Exemptions.Taken,
             Contents = world.Contents.Finish(world),
         };

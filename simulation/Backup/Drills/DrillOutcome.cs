@@ -123,6 +123,8 @@ internal sealed class DrillOutcome(SimulatedWorld world, RunPlan plan, DrillStep
             if (Warning.Contains($"\"{checker.Name}\"", StringComparison.Ordinal)) continue;
             if (((IMachineSetHolder)state.Machines).Set.Find(checker.Name) is { IsRunning: true, Code: { } code })
                 checker.OnPublished(world.Nodes[step.Node].Id, Last.Index, code.Machine);
+            else if (!checker.MayHalt)
+                throw new ViolationException($"BAK at {Last}, the state machine \"{checker.Name}\" does not run, and the tool has not warned about it");
         }
     }
 }

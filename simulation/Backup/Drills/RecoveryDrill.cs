@@ -85,7 +85,10 @@ internal sealed class RecoveryDrill
         }
         catch (IOException rejection)
         {
-            if (MayLackLog || (_salvage is null && (_step.Fault == DrillFault.Pages || MayLackMachine))) return null;
+            bool isJustified = _salvage is null
+                ? MayLackLog || _step.Fault == DrillFault.Pages || MayLackMachine
+                : MayLackLog && _node.ReadTruth(_directory.Disk).ReadableSnapshot.Index == 0;
+            if (isJustified) return null;
             throw new ViolationException($"BAK nothing is saved: {rejection.Message}");
         }
     }

@@ -193,7 +193,7 @@ internal sealed partial class SimulatedNode
         }
         catch (StorageDamagedException unusable)
         {
-            startupChecker.OnRejected(unusable.Message);
+            startupChecker.OnRejected(unusable.Message, Durable.StableEntries);
             return (DiskFinding.Unusable, unusable.Message);
         }
     }

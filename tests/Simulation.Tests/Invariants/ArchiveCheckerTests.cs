@@ -3,6 +3,7 @@ using DEngine.Protocol.Archive;
 using DEngine.Protocol.Log;
 using DEngine.Simulation.Archives;
 using DEngine.Simulation.Contents;
+using DEngine.Simulation.World.Nodes;
 using DEngine.Storage.Archive;
 using static DEngine.Simulation.Tests.Invariants.Stage;
 
@@ -52,6 +53,14 @@ public sealed class ArchiveCheckerTests
     {
         _stage.Node(2).Archive!.Writer.Progress.RestorableIndex += 5;
         AssertViolation("ARC", "the archive has never been able to restore it", () => Checker.AfterPass(_stage[2]));
+    }
+
+    [Fact]
+    public void A_leader_must_not_stop_before_the_archive_has_its_writes()
+    {
+        SimulatedNode leader = _stage.World.Nodes[_stage.World.LeaderOr(0)];
+        var stop = new HostStop(leader.Node!, Ms(1000), lastRestorableIndex: () => 0);
+        AssertViolation("STOP", "stops with the archive at 0", () => stop.Step(leader.Now));
     }
 
     [Fact]

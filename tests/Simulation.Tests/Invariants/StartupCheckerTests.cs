@@ -68,9 +68,9 @@ public sealed class StartupCheckerTests : IDisposable
     public void Startup_may_fail_only_if_both_the_log_and_the_vote_copy_are_corrupted()
     {
         Flip(Third, 2);
-        AssertViolation("does not start", () => Checker.OnRejected(""));
+        AssertViolation("does not start", () => Checker.OnRejected("", []));
         Flip(Truth.Copies[0], 2);
-        Checker.OnRejected("");
+        Checker.OnRejected("", []);
     }
 
     [Fact]
@@ -79,9 +79,9 @@ public sealed class StartupCheckerTests : IDisposable
         using (IDiskFile identity = _disk.Create("identity")) identity.Write(0, new byte[1024]);
         _disk.FlipBit("identity", 0, 0);
         _disk.FlipBit("identity", 511, 0);
-        AssertViolation("does not start", () => Checker.OnRejected(""));
+        AssertViolation("does not start", () => Checker.OnRejected("", []));
         _disk.FlipBit("identity", 512, 0);
-        Checker.OnRejected("");
+        Checker.OnRejected("", []);
         AssertViolation("whose owner it cannot know", () => Checker.OnStarted(Start(), DurableEntries, Truth));
     }
 
