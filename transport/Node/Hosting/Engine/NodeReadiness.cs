@@ -1,4 +1,5 @@
 using DEngine.Network.Service;
+using DEngine.Protocol.Messages;
 
 namespace DEngine.Engine;
 
