@@ -77,11 +77,15 @@ internal static class ArchiveSurvey
             [.. unfinished.Where(upload => IsOwn(upload.Meant.History) && upload.Meant.Last.Time < newest.Last.Time).Select(static upload => upload.Name)];
         List<(ArchiveHistory, long)> logs = [];
         List<string> newMarks = [];
+        long restorableIndex = own.Summarize(marks).RestorableIndex;
         HashSet<ArchiveFile> monthly = FindMonthly(histories.Where(listed => IsOwn(listed.History)).SelectMany(static listed => listed.Fulls), job.Monthly);
         foreach (Listed listed in histories.Where(listed => IsOwn(listed.History)))
         {
+            // An earlier leader may have begun a lineage that reaches further on this log than the current one does yet.
+            bool isAhead = listed.History.Branch == own.History.Branch && listed.Last.Index > restorableIndex;
+
             // A lineage that has ended is deleted completely. Any other is kept starting from its last backup before the retention period.
-            bool hasEnded = listed != own && IsOld(listed.Last);
+            bool hasEnded = listed != own && IsOld(listed.Last) && !isAhead;
             ArchiveFile? kept = hasEnded ? null : listed.Fulls.Where(full => IsOld(full.Last)).MaxBy(static full => full.Last.Index);
             long lastIndex = hasEnded ? listed.Last.Index : kept?.Last.Index ?? 0;
             foreach (ArchiveFile full in listed.Fulls.Where(full => full != kept && full.Last.Index <= lastIndex).OrderBy(static full => full.Last.Index))

@@ -103,6 +103,14 @@ public sealed class RetentionTests
     }
 
     [Fact]
+    public void Another_lineage_of_the_same_log_is_kept_until_the_current_one_reaches_as_far()
+    {
+        string other = ArchiveFile.Full(Own with { Number = 3 }, At(50)).Name, early = ArchiveFile.Full(Own, At(10)).Name;
+        Assert.Empty(FindExpired([early, other], At(1000), TimeSpan.FromDays(1)));
+        Assert.Contains(other, FindExpired([early, ArchiveFile.Full(Own, At(60)).Name, other], At(1000), TimeSpan.FromDays(1)));
+    }
+
+    [Fact]
     public void An_unfinished_upload_is_deleted_once_a_later_backup_is_complete_and_unrelated_files_are_kept()
     {
         string[] partial = [.. new[] { 5, 20 }.Select(index => $"{ArchiveFile.Full(Own, At(index)).Name}{ArchiveFile.PartialMark}x")];
