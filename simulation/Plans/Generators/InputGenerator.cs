@@ -12,9 +12,12 @@ internal static class InputGenerator
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.StorePlan, 5);
         (WorkloadPlan load, bool hasTransactions) = (plan.Workload, plan.Workload.StoreShare > 0);
+
+        // An open-ended deletion would remove the key by which the simulator recognizes a diverged state.
+        bool suitsAllOptions = (hasTransactions || plan.Machine is { IsService: true }) && plan.Faults.WeightOf(FaultKind.WrongEffect) == 0;
         var inputs = new InputPlan
         {
-            OperationsMax = random.Chance(AllOptionsShare) && (hasTransactions || plan.Machine is { IsService: true }) ? random.Chance(0.5) ? 8 : 140 : 0,
+            OperationsMax = random.Chance(AllOptionsShare) && suitsAllOptions ? random.Chance(0.5) ? 8 : 140 : 0,
             HasCredentials = random.Chance(CredentialsShare) && hasTransactions && plan.Machine is null or { MayRequireAuthentication: true },
             HeapBytes = random.Chance(FullHeapShare) && plan.Machine is not null ? 1024 << (int)random.Next(10) : 0,
         };
