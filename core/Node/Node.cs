@@ -326,6 +326,9 @@ public sealed partial class Node
     /// <summary>The number of proposed or forwarded commands that are pending. It never exceeds its limit (S3).</summary>
     public int PendingWrites => _pendingWrites.Count;
 
+    /// <summary>The number of operations that have not been handed to the node's own session yet.</summary>
+    internal int WaitingOperations => _ownSession.WaitingCount;
+
     /// <summary>The total size of the pending commands, in bytes. It exceeds its limit only if a single command is pending (S3).</summary>
     public long PendingWriteBytes => _pendingWrites.Bytes;
 

@@ -37,7 +37,9 @@ internal sealed class PassChecker(RunPlan plan)
     {
         ref State state = ref _states[position];
         state.Passes++;
-        bool isIdle = !state.HasInput && !state.HasEffect && node.AppliedIndex == appliedBefore && node.Machines?.NextToCatchUp is null;
+        bool isIdle = !state.HasInput && !state.HasEffect && node.AppliedIndex == appliedBefore && node.Machines?.NextToCatchUp is null
+            && node.WaitingOperations >= state.WaitingOperations;
+        state.WaitingOperations = node.WaitingOperations;
         state.IdleInARow = isIdle && node.NextDeadline <= now ? state.IdleInARow + 1 : 0;
         state.HasInput = state.HasEffect = false;
         if (state.IdleInARow > 1)
@@ -73,6 +75,7 @@ internal sealed class PassChecker(RunPlan plan)
         public bool HasInput;
         public bool HasEffect;
         public int IdleInARow;
+        public int WaitingOperations;
         public long Passes;
         public long Frames;
     }

@@ -61,6 +61,8 @@ internal sealed class OperationBacklog(
     private TimeSpan _sweepAt = TimeSpan.MaxValue;
     private TimeSpan? _leaderSince;
 
+    public int WaitingCount => _waitingCount;
+
     /// <summary>When the backlog next has something to do, or null if no operation is waiting.</summary>
     public TimeSpan? NextDeadline => _canceled.Count > 0 || NextLane() is not null ? TimeSpan.Zero : _waitingCount > 0 ? _sweepAt : null;
 

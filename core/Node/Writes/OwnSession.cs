@@ -40,6 +40,9 @@ internal sealed class OwnSession : ISessionPort
         _backlog = new OperationBacklog(raft, _session, options, timer.Slice, Reject);
     }
 
+    /// <inheritdoc cref="Node.WaitingOperations"/>
+    public int WaitingCount => _backlog.WaitingCount;
+
     /// <summary>When <see cref="Tick"/> next has work to do, or null if no operation is in progress.</summary>
     public TimeSpan? NextDeadline => Deadline.Earlier(_backlog.NextDeadline, _session.NextDeadline);
 
