@@ -61,7 +61,8 @@ internal sealed class Sweep(SeedRange range, SweepTotals totals) : IDisposable
         _journal = SweepJournal.Open(path);
         foreach (SeedOutcome outcome in _journal.Resume(OptionsFor(range) + (totals.Contents is null ? "" : " --contents")))
         {
-            if (_finished.Add(outcome.Seed)) totals.Add(outcome);
+            // A seed without a verdict runs again, because it may only have needed a longer timeout.
+            if (outcome.Verdict is not null && _finished.Add(outcome.Seed)) totals.Add(outcome);
         }
     }
 
