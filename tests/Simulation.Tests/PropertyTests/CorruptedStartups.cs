@@ -216,7 +216,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         }
         catch (StorageDamagedException rejection)
         {
-            checker.OnRejected(rejection.Message);
+            checker.OnRejected(rejection.Message, expected.StableEntries);
             return null;
         }
 
