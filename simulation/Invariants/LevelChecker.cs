@@ -59,9 +59,12 @@ internal sealed class LevelChecker(SafetyChecker checker)
         _reported.Add(node.Id);
     }
 
-    public void OnOutdated(NodeId reporter, OutdatedProgram report)
+    /// <param name="reporter">The node that reports.</param>
+    /// <param name="report">What it reports.</param>
+    /// <param name="ownLevel">The level of the reporter's configuration, which is in effect before it is handed to the disk.</param>
+    public void OnOutdated(NodeId reporter, OutdatedProgram report, FeatureLevel ownLevel)
     {
-        if (!HasRunBelow(report.Node, report.Needed) || report.Known >= report.Needed || report.Needed > Highest)
+        if (!HasRunBelow(report.Node, report.Needed) || report.Known >= report.Needed || (report.Needed > Highest && report.Needed != ownLevel))
             throw new ViolationException($"LVL {reporter} reports {report}, which is incorrect");
         _reported.Add(report.Node);
     }

@@ -536,7 +536,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 _reportedWitnessAheadAt = _world.Queue.Now;
                 break;
             case OutdatedProgram outdated when !HasForeignDirectory:
-                _world.Levels.OnOutdated(Id, outdated);
+                _world.Levels.OnOutdated(Id, outdated, Node?.Raft.Membership.Level ?? FeatureLevel.None);
                 _world.Contents.Add(Quantity.OutdatedMessages);
                 break;
             case MachineHalted halted:

@@ -54,7 +54,7 @@ public sealed class LevelCheckerTests
     {
         Stage stage = Upgraded();
         AssertViolation("LVL", "does not start", () => stage.World.Levels.OnStartRejected(stage[2], Second.Refusal("The log")));
-        AssertViolation("LVL", "which is incorrect", () => stage.World.Levels.OnOutdated(N1, new OutdatedProgram(N2, First, Second)));
+        AssertViolation("LVL", "which is incorrect", () => stage.World.Levels.OnOutdated(N1, new OutdatedProgram(N2, First, Second), First));
     }
 
     private static Stage Old() => new(settings: "level 0.1");
