@@ -16,12 +16,14 @@ internal static class DiskSpaceRemedy
         if (node.Disk.CapacityBytes == long.MaxValue || !IsOutOfSpace(node)) return null;
 
         // Old data can fill the disk, so that the node cannot receive the state however small that becomes.
-        if (node is { Health.LacksSpaceForState: true, Node.AppliedIndex: > 0 } && values.Deletions >= DeletionsBeforeReplacing)
+        SimulatedNode? leader = world.LeaderOr(-1) is >= 0 and var position ? world.Nodes[position] : null;
+        bool needsState = node.Health.LacksSpaceForState || node.Node!.Raft.Log.LastIndex < leader?.Node!.Raft.Log.Base.Index;
+        if (needsState && node.Node!.AppliedIndex > 0 && values.Deletions >= DeletionsBeforeReplacing)
             return IsNeededForQuorum(node) ? Enlarge(node, node.Disk.CapacityBytes * 2) : new($"reset {node.Id}", IsAdvised: true, () => world.Empty(node));
 
         // Deletions reach a follower only after the puts that do not fit on its smaller disk.
         if (node.Disk.CapacityBytes < plan.Disk.CapacityBytes && !node.Health.LacksSpaceForState) return Enlarge(node, plan.Disk.CapacityBytes);
-        if (world.LeaderOr(-1) is >= 0 and var position && world.Nodes[position] is { Node.Raft: var raft } leader && raft.CommitIndex < raft.Log.LastIndex
+        if (leader is { Node.Raft: var raft } && raft.CommitIndex < raft.Log.LastIndex
             && Array.Find(world.Nodes.ToArray(), any => IsOutOfSpace(any) && any.Disk.CapacityBytes < leader.Disk.CapacityBytes && IsNeededForQuorum(any))
                 is { } follower)
         {
