@@ -53,6 +53,6 @@ internal sealed partial class KeyedCallChecker
         if (step != expected) throw new ViolationException($"a retry with the key {key} results in {step}, but should result in {expected}");
     }
 
-    [GeneratedRegex(@"^""((?:[^""\\]|\\[""\\])*)""$")]
+    [GeneratedRegex(@"^""((?:[^""\\]|\\[""\\])*)""$", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex QuotedString();
 }
