@@ -46,6 +46,9 @@ internal sealed class DiskFaults : IDiskFaults
     /// <summary>The sync checker of the most recently started process.</summary>
     public SyncChecker? Syncs { get; set; }
 
+    /// <summary>The disk, whose capacity can reject a write just as an injected fault does.</summary>
+    public SimulatedDisk? Disk { get; set; }
+
     /// <summary>The checker for the running process, or null while the process is starting.</summary>
     public LogFileChecker? Files { get; set; }
 
@@ -109,13 +112,16 @@ internal sealed class DiskFaults : IDiskFaults
     public DiskFault Before(in DiskOperation operation)
     {
         DiskFault fault = Strike(operation);
-        if (fault.Kind != DiskFaultKind.Full) Syncs?.Before(operation);
+        if (fault.Kind != DiskFaultKind.Full && !ExceedsCapacity(operation)) Syncs?.Before(operation);
         Reads.Before(operation);
         PowerCuts?.Before(operation);
         if (fault.Kind != DiskFaultKind.Full) FallbackChecker?.Before(operation);
         Files?.Before(operation, isRejected: fault.Kind == DiskFaultKind.Full);
         return fault;
     }
+
+    private bool ExceedsCapacity(in DiskOperation write) => write.Kind == DiskOperationKind.Write && Disk is { } disk
+        && disk.FreeBytes < write.Length && disk.Shown().Contains(write.File) && write.Offset + write.Length - disk.LengthOf(write.File) > disk.FreeBytes;
 
     private DiskFault Strike(in DiskOperation operation)
     {

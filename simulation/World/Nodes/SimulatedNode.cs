@@ -86,7 +86,7 @@ internal sealed partial class SimulatedNode
         double off = (2 * _streams.Of(Concern.ClockRate, position).NextDouble()) - 1;
         Clock = new SimulatedClock(1 + (plan.Clocks.Drift * (plan.Clocks.IsAtBounds ? Math.Sign(off) : off)));
         Faults = new DiskFaults();
-        Disk = new SimulatedDisk(Faults) { CapacityBytes = plan.Disk.CapacityBytes };
+        Disk = Faults.Disk = new SimulatedDisk(Faults) { CapacityBytes = plan.Disk.CapacityBytes };
         _truth = new DirectoryTruth { Owner = position, Identity = world.IdentityOf(position, 0), Home = world };
         _worker = new SimulatedDiskWorker(world, plan, this, Faults);
         _snapshots = new SimulatedSnapshotWorker(world, plan, this);
