@@ -83,7 +83,7 @@ internal sealed partial class SimulatedWorld
         if (forgingNode == receiver || forgingNode.Node is null || receiver.Node is null) return null;
 
         // A frame that is delayed in transit may have become legitimate by the time that it arrives.
-        if (receiver.PausedUntil > Queue.Now || !Network.IsOpen(forgingNode.Position, receiver.Position)) return null;
+        if (receiver.PausedUntil > Queue.Now || receiver.BusyUntil > Queue.Now || !Network.IsOpen(forgingNode.Position, receiver.Position)) return null;
 
         // If nothing responds at a node's address, a copy of its data directory is accepted as the node.
         if (step.What == Forgery.CopyOfDirectory && Dials.IncarnationAt(receiver, forgingNode.Position) != forgingNode.Node.Raft.Incarnation) return null;
