@@ -1,6 +1,7 @@
 using DEngine.Core.Archive;
 using DEngine.Protocol.Archive;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Archives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.World.Nodes;
@@ -53,6 +54,18 @@ public sealed class ArchiveCheckerTests
     {
         _stage.Node(2).Archive!.Writer.Progress.RestorableIndex += 5;
         AssertViolation("ARC", "the archive has never been able to restore it", () => Checker.AfterPass(_stage[2]));
+    }
+
+    [Fact]
+    public void A_request_for_the_end_of_a_lineage_must_find_its_last_revision()
+    {
+        // No cluster writes two folders with one ID, so the search prefers the folder with the later term.
+        ArchiveFile last = LastRun;
+        WriteEmpty(ArchiveFile.Full(last.History with { Branch = last.History.Branch + 1 }, last.Last with { Position = new LogPosition(99, 1) }));
+        AssertViolation("", $"lineages have revision {last.Last.Index}", () =>
+        {
+            for (ulong seed = 1; seed <= 10; seed++) new UntidyArchiveChecker(Files, new DeterministicRandom(seed)).Check((_, _) => { });
+        });
     }
 
     [Fact]
