@@ -40,7 +40,7 @@ public sealed record NodeOptions
     /// <summary>The maximum number of pending reads. Further reads are rejected as Overloaded.</summary>
     public int PendingReadsMax { get; init; } = 10_000;
 
-    /// <summary>How long a follower waits for the leader's response to a request. After writes time out, they wait up to eight times as long.</summary>
+    /// <summary>How long a follower waits for the leader's response. After a write times out, it waits up to eight times as long for writes.</summary>
     public TimeSpan ForwardTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The maximum number of entries that one pass applies, so that a long catch-up does not delay heartbeats.</summary>

@@ -6,7 +6,7 @@ internal enum OfflineTool
     /// <summary><c>dengine snapshot save --data-dir</c>, followed by a reset and a restore.</summary>
     Save,
 
-    /// <summary>The same with <c>--salvage</c>.</summary>
+    /// <summary><c>dengine snapshot save --data-dir --salvage</c>, followed by a reset and a restore.</summary>
     Salvage,
 
     /// <summary><c>dengine recover</c>.</summary>
