@@ -19,7 +19,7 @@ internal static class ScrubChecker
         SimulatedNode[] corrupted =
             [.. world.Nodes.ToArray()
                 .Where(node => node is { IsCorrupted: true, Aftermath: Aftermath.Whole, Node: not null } && !IsBehindAndOutOfLeadersReach(node))];
-        double pass = 2.0 * world.Nodes.ToArray().Max(node => node.Disk.UsedBytes) / limits.BytesPerSecond;
+        double pass = 2.0 * world.Nodes.ToArray().Max(node => Math.Max(node.Disk.UsedBytes, node.LargestScrubStep)) / limits.BytesPerSecond;
         TimeSpan bound = (limits.Interval + TimeSpan.FromSeconds(pass)) * 5;
         if (corrupted.Length == 0) return FindSkipped(world, bound);
         if (!world.RunUntil(world.Queue.Now + bound, () => Array.TrueForAll(corrupted, node => node.HasScrubbed)))

@@ -42,6 +42,9 @@ internal sealed partial class SimulatedNode
     /// </summary>
     public bool HasScrubbed => _passes[0] >= PassesAllowed && _passes[1] >= PassesAllowed;
 
+    /// <summary>The most bytes that one step of a scrub has read. The scrub rests for them at its pace, even if that data has been deleted since.</summary>
+    public long LargestScrubStep { get; private set; }
+
     /// <summary>Corrupts one bit, or the given number of bytes, of data that was synced long enough ago. Returns false if there is no such data yet.</summary>
     public bool CorruptSyncedData(long where, int bytes, bool isInValue = false)
     {
@@ -207,6 +210,7 @@ internal sealed partial class SimulatedNode
     private void OnScrubbed(in ScrubStep step, bool isLog)
     {
         Syncs.EndScrub();
+        LargestScrubStep = Math.Max(LargestScrubStep, step.Bytes);
         if (step.EndsPass) _passes[isLog ? 0 : 1]++;
         if (step.Repaired.Length == 0 && step.Damage.Length == 0) return;
 
