@@ -1,3 +1,4 @@
+using DEngine.Sqlite;
 using DEngine;
 using DEngine.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
@@ -11,6 +12,10 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// </summary>
 public static class DEngineEntityFrameworkServiceExtensions
 {
+    private const string NotForTools =
+        "The EF Core tools cannot connect to a replicated database. Call Database.MigrateAsync() in the application instead of `dotnet ef database "
+        + "update`. To remove a migration that was never deployed, use `dotnet ef migrations remove --force`.";
+
     /// <summary>Registers a context as a scoped service, and adds its database to the node that <c>AddDEngine</c> registers.</summary>
     /// <typeparam name="TContext">The context. It needs a constructor that takes its <see cref="DbContextOptions{TContext}"/>.</typeparam>
     /// <param name="services">The service collection.</param>
@@ -80,7 +85,8 @@ public static class DEngineEntityFrameworkServiceExtensions
     {
         if (options.Options.FindExtension<ReplicatedOptionsExtension>()?.Client.Name is { } earlier && earlier != name)
             throw DatabaseChoice.Conflict(earlier, $"the database \"{name}\"", "Register each context type for one database.");
-        new ReplicatedOptionsExtension(new DatabaseClient(provider, name), Consistency.Linearizable).AddTo(options.UseSqlite());
+        var client = new DatabaseClient(provider, name) { ReasonNotToStart = EF.IsDesignTime ? NotForTools : null };
+        new ReplicatedOptionsExtension(client, Consistency.Linearizable).AddTo(options.UseSqlite());
 
         // The warning says that a table rebuild can be left half done, but here it is atomic.
         options.ConfigureWarnings(static warnings => warnings.Ignore(RelationalEventId.NonTransactionalMigrationOperationWarning));

@@ -1,3 +1,5 @@
+using DEngine.Sqlite;
+
 namespace DEngine.EntityFrameworkCore;
 
 /// <summary>Marks the time during which a context reads or changes the state of its migrations. See <see cref="DatabaseSession.IsMigrating"/>.</summary>

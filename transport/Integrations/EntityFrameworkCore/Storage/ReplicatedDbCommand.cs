@@ -1,5 +1,6 @@
 using System.Data;
 using System.Data.Common;
+using DEngine.Sqlite;
 using Microsoft.Data.Sqlite;
 
 namespace DEngine.EntityFrameworkCore;

@@ -1,4 +1,5 @@
 using DEngine.Protocol.Messages;
+using DEngine.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;

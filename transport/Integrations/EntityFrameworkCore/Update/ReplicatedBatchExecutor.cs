@@ -5,6 +5,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.EntityFrameworkCore.Update;
+using SQLitePCL;
 
 namespace DEngine.EntityFrameworkCore;
 
@@ -101,7 +102,8 @@ internal sealed class ReplicatedBatchExecutor(
             {
                 List<RowChange> suspects = failure.Data[StatementCommandType.StepKey] is int step ? [changes[step]] : changes;
                 await events.OnFailedAsync(suspects[^1], failure).ConfigureAwait(false);
-                throw new DbUpdateException(RelationalStrings.UpdateStoreException, failure, [.. suspects.SelectMany(static row => row.Source.Entries)]);
+                string message = failure is SqliteException { SqliteErrorCode: raw.SQLITE_TOOBIG } ? failure.Message : RelationalStrings.UpdateStoreException;
+                throw new DbUpdateException(message, failure, [.. suspects.SelectMany(static row => row.Source.Entries)]);
             }
         }
     }

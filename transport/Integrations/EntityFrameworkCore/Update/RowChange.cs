@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Text;
+using DEngine.Sqlite;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Update;

@@ -1,4 +1,4 @@
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>The only command of an <see cref="EntityFrameworkDatabase"/>: statements that run in order, and atomically.</summary>
 /// <param name="Kind">Determines the name of the command in the log.</param>

@@ -1,9 +1,8 @@
 using System.Text;
-using DEngine.Sqlite;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>The execution of one <see cref="StatementList"/>, on the event loop.</summary>
 internal sealed class StatementRun(DatabaseWriter database, StatementList list)

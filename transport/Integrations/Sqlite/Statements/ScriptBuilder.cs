@@ -1,7 +1,6 @@
-using DEngine.Sqlite;
 using Microsoft.Data.Sqlite;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>Builds the command for SQL that does not come from the change tracker: ExecuteUpdate, ExecuteDelete, ExecuteSql and migrations.</summary>
 internal sealed class ScriptBuilder

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>
 /// Writes and reads SQLite's values in commands and replies. NULL, integers and text are plain JSON. The others are <c>{"real":"1.5"}</c> and

@@ -3,7 +3,7 @@ using System.Data.Common;
 using System.Globalization;
 using Microsoft.Data.Sqlite;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>
 /// Converts between .NET values and SQLite's with <c>SELECT @value</c> on an empty in-memory connection. Microsoft.Data.Sqlite exposes its conversions in no

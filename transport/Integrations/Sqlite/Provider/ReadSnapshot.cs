@@ -1,6 +1,4 @@
-using DEngine.Sqlite;
-
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>A read transaction on this node's replica, which the open queries of one context share.</summary>
 internal sealed class ReadSnapshot(QueryConnection connection)

@@ -1,7 +1,6 @@
 using DEngine.Protocol.Identity;
-using DEngine.Sqlite;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>Applies a <see cref="StatementList"/>. Its behavior is replicated, so any change to it needs a new feature level.</summary>
 internal sealed class StatementCommandType(ListKind kind) : DatabaseCommandType(NameOf(kind))

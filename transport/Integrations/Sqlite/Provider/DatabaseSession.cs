@@ -1,7 +1,6 @@
 using DEngine.Protocol.Messages;
-using DEngine.Sqlite;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>The reads and writes of one context. Like the context, it is not thread-safe.</summary>
 /// <remarks>

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>
 /// The format of a <see cref="StatementList"/> in the log, as of feature level 0.8. A statement is its action, its SQL and its series. A step is the position

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>
 /// The SQL functions that EF Core's SQLite provider expects, for decimals and regular expressions. Commands do not use the provider's own, because replicas

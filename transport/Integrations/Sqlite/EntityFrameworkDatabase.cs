@@ -1,4 +1,4 @@
-using DEngine.EntityFrameworkCore;
+using DEngine.Sqlite;
 using Microsoft.Extensions.Options;
 
 namespace DEngine;

@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Text;
-using DEngine.Sqlite;
 using Microsoft.Data.Sqlite;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>
 /// Collects the steps of a <see cref="StatementList"/>. It replaces parameter names with numbers, so that steps whose SQL differs only in those names

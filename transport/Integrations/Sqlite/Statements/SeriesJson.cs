@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>
 /// The format of the reply to a <see cref="StatementList"/>: an array of series. In a series, <c>[count,increment]</c> stands for that many further values,

@@ -1,11 +1,10 @@
 using System.Collections;
 using System.Data;
 using System.Data.Common;
-using DEngine.Sqlite;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>Reads a query's rows, and handles SQLite's errors as <c>QueryAsync</c> does. For example, corruption halts the replica.</summary>
 internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection connection) : DbDataReader

@@ -1,13 +1,12 @@
 using System.Diagnostics;
 using DEngine.Extensions;
 using DEngine.Protocol.Messages;
-using DEngine.Sqlite;
 using Microsoft.Data.Sqlite;
-using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using SQLitePCL;
 
-namespace DEngine.EntityFrameworkCore;
+namespace DEngine.Sqlite;
 
 /// <summary>
 /// Gives contexts access to one database of this process's node. Thread-safe. See <see cref="DatabaseCalls"/> for the parameter <c>blocks</c>.
@@ -18,15 +17,15 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
 
     public string Name => name;
 
+    /// <summary>Gets why this process must not start its node, or null if it may.</summary>
+    public string? ReasonNotToStart { get; init; }
+
     /// <summary>Gets the node, and starts it if necessary, because applications usually migrate before they start their host.</summary>
-    public EmbeddedEngine Engine => field ??= EF.IsDesignTime
-        ? throw new InvalidOperationException(
-            "The EF Core tools cannot connect to a replicated database. Call Database.MigrateAsync() in the application instead of `dotnet ef database "
-            + "update`. To remove a migration that was never deployed, use `dotnet ef migrations remove --force`.")
+    public EmbeddedEngine Engine => field ??= ReasonNotToStart is { } reason ? throw new InvalidOperationException(reason)
         : services.GetService<EmbeddedEngine>()
             ?? throw new InvalidOperationException($"The database \"{name}\" needs a DEngine node in this process. Call AddDEngine on the services.");
 
-    private IReplicated<ReplicatedDatabase> Database
+    public IReplicated<ReplicatedDatabase> Database
     {
         get
         {
@@ -39,9 +38,8 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
         QueryRunner.OpenAsync(Database, consistency, blocks, cancellationToken);
 
     /// <summary>Runs the statements on every node, and returns the series of the reply.</summary>
-    /// <exception cref="SqliteException">A statement failed. If it is known which, the exception's data has its step.</exception>
+    /// <exception cref="SqliteException">A statement failed, whose step may be in the exception's data, or the command is too large.</exception>
     /// <exception cref="RowCountException">A statement did not affect its row.</exception>
-    /// <exception cref="DbUpdateException">The command or its reply is too large.</exception>
     public async ValueTask<List<object?>[]> SendAsync(StatementList list, bool blocks, CancellationToken cancellationToken)
     {
         try
@@ -60,13 +58,13 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
         {
             string advice = list.Kind == ListKind.Schema ? "Split the migration into several, or insert its rows with SaveChanges."
                 : "Save fewer rows at a time, for example 1,000 with Chunk. Split a large value over several rows, and save each separately.";
-            throw new DbUpdateException($"Nothing was saved, because the changes are too large for one command. {advice} {failure.Message}", failure);
+            throw new SqliteException($"Nothing was saved, because the changes are too large for one command. {advice} {failure.Message}", raw.SQLITE_TOOBIG);
         }
         catch (ApplyFailedException failure) when (failure.ExceptionType == nameof(NotSupportedException))
         {
-            throw new DbUpdateException(
+            throw new SqliteException(
                 "Nothing was saved, because the values that the database generated exceed 32 KiB. Save fewer rows at a time, for example 200 with Chunk. "
-                + "Consecutive integer keys and repeated values take no space.", failure);
+                + "Consecutive integer keys and repeated values take no space.", raw.SQLITE_TOOBIG);
         }
     }
 
