@@ -21,7 +21,7 @@ public sealed class SchemaTests
     public void There_are_as_many_fields_as_options()
     {
         int options = typeof(DEngineOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance)
-            .Sum(section => section.PropertyType.GetProperties(BindingFlags.Public | BindingFlags.Instance)
+            .Sum(section => section.PropertyType.IsValueType ? 1 : section.PropertyType.GetProperties(BindingFlags.Public | BindingFlags.Instance)
             .Count(option => option.PropertyType != typeof(TlsCertificates)));
         Assert.Equal(options, ConfigurationSchema.Fields.Count);
     }
@@ -73,7 +73,7 @@ public sealed class SchemaTests
     public void Copying_a_default_from_the_reference_page_changes_nothing()
     {
         string[] rows = ConfigurationReference.ToMarkdown().Split('\n');
-        Assert.All(ConfigurationSchema.Fields, field =>
+        Assert.All(ConfigurationSchema.Fields.Where(field => field.Path != FieldPaths.Temporary), field =>
         {
             string[] names = field.Option.Split('.');
             object section = typeof(DEngineOptions).GetProperty(names[0])!.GetValue(new DEngineOptions())!;

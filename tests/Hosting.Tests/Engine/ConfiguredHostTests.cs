@@ -103,9 +103,9 @@ public sealed class ConfiguredHostTests
     [Fact]
     public void A_host_that_is_given_a_file_gets_every_section_of_it()
     {
-        DEngineOptions file = new(), host = new();
+        DEngineOptions file = new() { Temporary = true }, host = new();
         host.Take(file);
-        Assert.All(typeof(DEngineOptions).GetProperties(), section => Assert.Same(section.GetValue(file), section.GetValue(host)));
+        Assert.All(typeof(DEngineOptions).GetProperties(), section => Assert.Equal(section.GetValue(file), section.GetValue(host)));
     }
 
     private static IHost HostWith(Action<IServiceCollection> add)

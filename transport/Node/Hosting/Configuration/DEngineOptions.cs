@@ -72,6 +72,19 @@ public sealed class DEngineOptions
     /// <summary>Gets or sets the options for authentication tokens and the audit log (<c>[auth]</c>).</summary>
     public AuthOptions Auth { get; set; } = new();
 
+    /// <summary>
+    /// Gets or sets a value indicating whether <c>AddDEngine</c> runs an empty single node for a test instead of the configured node. That node listens on a
+    /// free loopback port, uses no peers, TLS or archive, and keeps its data in a new directory that is deleted with the host.
+    /// </summary>
+    /// <remarks>
+    /// The key <c>DEngine:Temporary</c> in the application's configuration enables this option, wherever the other options come from. It is applied after all
+    /// other configuration. It is rejected in the Production environment, and for a node that <c>AddDEngine</c> has not registered.
+    /// </remarks>
+    public bool Temporary { get; set; }
+
+    /// <summary>Whether <see cref="Temporary"/> has been applied, so that these options no longer refer to any real data.</summary>
+    internal bool IsIsolated { get; set; }
+
     /// <summary>The result of reading a section of the application's configuration into these options, or null if none was read.</summary>
     internal SectionReport? Section { get; set; }
 
@@ -100,5 +113,6 @@ public sealed class DEngineOptions
         (Promotion, Watch, Limits, Store, Memory) = (other.Promotion, other.Watch, other.Limits, other.Store, other.Memory);
         (Storage, Monitoring, Tls, Auth) = (other.Storage, other.Monitoring, other.Tls, other.Auth);
         (Backup, Handlers, ConfigurationPath) = (other.Backup, other.Handlers, other.ConfigurationPath);
+        Temporary |= other.Temporary;
     }
 }

@@ -14,7 +14,7 @@ internal sealed class ConfigurationFileSource(string path) : IConfigureOptions<D
     /// <exception cref="ConfigurationException">The file has errors. The exception lists all of them, with their line numbers.</exception>
     public void Configure(DEngineOptions options)
     {
-        ConfigurationResult file = NodeOpener.Load(path);
+        ConfigurationResult file = NodeOpener.LoadForHost(path, options.Temporary);
         options.Take(file.Options ?? throw new ConfigurationException(file.Mistakes));
         Notices = file.Notices;
     }

@@ -180,6 +180,8 @@ public static class DEngineServiceCollectionExtensions
     {
         services.AddOptions<DEngineOptions>().ValidateOnStart();
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<DEngineOptions>, OptionsValidator>());
+        services.TryAddTransient<IOptionsFactory<DEngineOptions>, NodeOptionsFactory>();
+        services.TryAddSingleton<TemporaryNode>();
         services.TryAddSingleton<EngineHost>();
         services.TryAddSingleton<IEmbeddedNode>(provider => provider.GetRequiredService<EngineHost>());
         services.TryAddSingleton(provider => provider.GetRequiredService<EngineHost>().Begin());

@@ -12,7 +12,8 @@ using Microsoft.Extensions.Options;
 namespace DEngine.DependencyInjection;
 
 /// <summary>Starts the engine before the application's hosted services and stops it after them, in whatever order they were added.</summary>
-internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleService, IEmbeddedNode, IDisposable
+/// <remarks>The container disposes a constructor's dependencies last, so a temporary node's directory outlives the engine.</remarks>
+internal sealed class EngineHost(IServiceProvider provider, TemporaryNode temporary) : IHostedLifecycleService, IEmbeddedNode, IDisposable
 {
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource<EmbeddedEngine> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -114,7 +115,11 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
     /// </summary>
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        if (IsStarted) await Engine.StopAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!IsStarted) return;
+        await Engine.StopAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A WebApplicationFactory waits until the host has stopped, but not for a disposal that the application's own thread has begun.
+        if (Engine.Completion.IsCompleted) temporary.DeleteData();
     }
 
     public void Dispose()
@@ -152,10 +157,14 @@ internal sealed class EngineHost(IServiceProvider provider) : IHostedLifecycleSe
     /// </summary>
     private async Task<EmbeddedEngine> StartEngineAsync(FactoryThread factories)
     {
-        ConfigurationResult configuration = ConfigurationLoader.Check(provider.GetRequiredService<IOptions<DEngineOptions>>().Value);
+        DEngineOptions options = provider.GetRequiredService<IOptions<DEngineOptions>>().Value;
+        ConfigurationResult configuration = ConfigurationLoader.Check(options);
         if (provider.GetService<ConfigurationFileSource>() is { } file)
             configuration = configuration with { Notices = [.. file.Notices.Union(configuration.Notices)] };
-        return await EmbeddedEngine.StartAsync(configuration, factories.Redirect(Services()), _startCancellation).ConfigureAwait(false);
+
+        // A custom log storage may keep the real node's log anywhere.
+        EngineServices services = options.Temporary ? Services() with { LogStorage = null } : Services();
+        return await EmbeddedEngine.StartAsync(configuration, factories.Redirect(services), _startCancellation).ConfigureAwait(false);
     }
 
     private EngineServices Services()

@@ -2,6 +2,7 @@ using System.Collections;
 using DEngine.Archive;
 using DEngine.Configuration;
 using DEngine.Configuration.Loading;
+using DEngine.Configuration.Schema;
 using DEngine.Connection;
 using DEngine.Directories;
 using DEngine.Engine.Texts;
@@ -46,6 +47,10 @@ internal static class NodeOpener
     }
 
     public static ConfigurationResult Load(string configPath) => ConfigurationLoader.Load(configPath, EnvironmentVariables(), [], ReadingPurpose.Embedded);
+
+    /// <summary>Loads the file of a node that <c>AddDEngine</c> has registered. Only such a node can be temporary.</summary>
+    public static ConfigurationResult LoadForHost(string configPath, bool isTemporary) => ConfigurationLoader.Load(
+        configPath, EnvironmentVariables(), isTemporary ? [new(FieldPaths.Temporary, "true")] : [], ReadingPurpose.Embedded, isHosted: true);
 
     /// <summary>Closes the node, without running it, if a startup that was abandoned succeeds after all.</summary>
     private static async Task DiscardAsync(Task<NodeParts> opening)

@@ -32,6 +32,15 @@ internal sealed class ConfigurationChecks(DEngineOptions options, ConfigurationD
 
     public void Run()
     {
+        if (options is { Temporary: true, IsIsolated: false })
+        {
+            ledger.ReportAcross(FieldPaths.Temporary, "true", "false, unless an application registers the node with AddDEngine. "
+                + "To run a node that keeps no data, use 'dengine dev' or EmbeddedTestCluster");
+            return;
+        }
+
+        if (options.IsIsolated)
+            ledger.Notice($"{FieldPaths.Temporary}: this node is for tests. It starts empty, and deletes {options.Cluster.DbRootDir} when it stops");
         CheckTimes();
         CheckMembers();
         CheckOwnAddress();

@@ -26,7 +26,8 @@ public static class ConfigurationLoader
         IReadOnlyList<KeyValuePair<string, string>> commandLineOverrides) => Load(path, environment, commandLineOverrides, ReadingPurpose.Server);
 
     internal static ConfigurationResult Load(
-        string path, IReadOnlyDictionary<string, string> environment, IReadOnlyList<KeyValuePair<string, string>> commandLineOverrides, ReadingPurpose purpose)
+        string path, IReadOnlyDictionary<string, string> environment, IReadOnlyList<KeyValuePair<string, string>> commandLineOverrides, ReadingPurpose purpose,
+        bool isHosted = false)
     {
         ArgumentNullException.ThrowIfNull(environment);
         ArgumentNullException.ThrowIfNull(commandLineOverrides);
@@ -51,6 +52,9 @@ public static class ConfigurationLoader
         ConfigurationOverrides overrides = new(options, ledger);
         overrides.ApplyEnvironment(environment);
         overrides.ApplyCommandLine(commandLineOverrides);
+
+        // The checks would access the real node's directories and certificates, and a test machine may lack even the file. The host validates what remains.
+        if (options.Temporary && isHosted) return new ConfigurationResult(options, [], [.. ledger.Errors.Select(error => $"{error} (ignored for a test)")]);
         ReportMissing(document.Root, file.Name, ledger);
         ClusterOptions cluster = options.Cluster;
         cluster.DbRootDir = paths.ExpandDirectory(FieldPaths.DbRootDir, cluster.DbRootDir, cluster.NodeId, ledger);

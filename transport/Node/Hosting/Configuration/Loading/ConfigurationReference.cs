@@ -49,7 +49,7 @@ internal static class ConfigurationReference
         DEngineOptions defaults = new();
         foreach (IGrouping<string, ConfigurationField<DEngineOptions>> section in ConfigurationSchema.Fields.GroupBy(f => Section(f.Path)))
         {
-            AppendTable(page, $"## [{section.Key}]", section, defaults, f => Name(f.Path));
+            AppendTable(page, section.Key.Length == 0 ? "## Top level" : $"## [{section.Key}]", section, defaults, f => Name(f.Path));
             if (section.Key == Section(FieldPaths.InitialCluster))
                 AppendTable(page, "### Members of `initial_cluster`", ConfigurationSchema.MemberFields, new ClusterMember(), f => f.Path);
             if (section.Key == Section(FieldPaths.Strategy))
@@ -76,7 +76,7 @@ internal static class ConfigurationReference
         }
     }
 
-    private static string Section(string path) => path[..path.LastIndexOf('.')];
+    private static string Section(string path) => path[..Math.Max(path.LastIndexOf('.'), 0)];
 
     private static string Name(string path) => path[(path.LastIndexOf('.') + 1)..];
 }

@@ -311,6 +311,9 @@ internal static class ConfigurationSchema
         Path(FieldPaths.Authority, isRequired: false,
             o => o.Tls.CertificateAuthorityRootPath, (o, v) => o.Tls.CertificateAuthorityRootPath = v,
             "The PEM file with the trusted certificate authorities (CAs). Every certificate issued under one of them is trusted."),
+        Boolean(FieldPaths.Temporary, o => o.Temporary, (o, v) => o.Temporary = v,
+            "Whether an application runs [an empty single node for a test](../guides/testing.md#test-a-web-application) instead of the configured node. "
+            + "It is rejected in the Production environment, and by the standalone server."),
     ];
 
     private static ConfigurationField<DEngineOptions, int> Integer(

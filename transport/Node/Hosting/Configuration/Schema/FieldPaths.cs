@@ -3,6 +3,7 @@ namespace DEngine.Configuration.Schema;
 /// <summary>The field paths that are used both by the schema's table and by the cross-field checks.</summary>
 internal static class FieldPaths
 {
+    public const string Temporary = "temporary";
     public const string NodeId = "cluster.node_id";
     public const string ListenAddress = "cluster.listen_address";
     public const string InitialCluster = "cluster.initial_cluster";
