@@ -1,3 +1,4 @@
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Control;
@@ -41,6 +42,7 @@ internal abstract record MachineControl
         7 => new Adopt(reader.ReadName(), new NodeId(reader.ReadUInt32())),
         8 => new AcceptEdit(reader.ReadName()),
         9 => new UseBuild(reader.ReadName(), reader.ReadUInt64(), reader.ReadInt64()),
+        10 => new UseLock(reader.ReadName(), LockRequest.Read(reader) is { IsCommit: false } request ? request : throw Fields.Unreadable()),
         _ => throw Fields.Unreadable(),
     };
 
@@ -141,6 +143,16 @@ internal abstract record MachineControl
             Begin(writer, 9);
             writer.Write(Build);
             writer.Write(Term);
+        }
+    }
+
+    /// <summary>A request to a database's <see cref="WriteLock"/>, other than a commit. Needs feature level 0.9.</summary>
+    internal sealed record UseLock(string Name, LockRequest Request) : OfMachine(Name)
+    {
+        protected override void Write(BinaryWriter writer)
+        {
+            Begin(writer, 10);
+            Request.Write(writer);
         }
     }
 }

@@ -1,3 +1,5 @@
+using DEngine.Core.StateMachine.Locks;
+
 namespace DEngine.Core.StateMachine.Control;
 
 /// <summary>The information that the log holds about one state machine. It is the same on every node, regardless of which code the node runs.</summary>
@@ -22,6 +24,9 @@ internal sealed class MachineRecord
 
     /// <summary>The indexes of recently skipped commands, which are kept so that a request to skip one can be retried.</summary>
     public SortedSet<long> Skipped { get; } = [];
+
+    /// <summary>The write lock of a database, or null if nothing has asked for it yet. <see cref="MachineRegistry"/> stores it in snapshots.</summary>
+    public WriteLock? Lock { get; set; }
 
     /// <summary>Whether the record has nothing that a snapshot must store (U2).</summary>
     public bool IsBlank => !IsUsed && Halts.Count == 0;

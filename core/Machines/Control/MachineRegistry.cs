@@ -1,4 +1,5 @@
 using DEngine.Core.Members;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -31,6 +32,8 @@ internal sealed class MachineRegistry
         foreach ((string name, MachineRecord record) in reader.ReadList(() => (reader.ReadName(), MachineRecord.Read(reader)))) read.Records[name] = record;
         if (reader.BaseStream.Position == reader.BaseStream.Length) return read;
         foreach ((string name, ulong build) in reader.ReadList(() => (reader.ReadName(), reader.ReadUInt64()))) read._buildsInEffect[name] = build;
+        if (reader.BaseStream.Position == reader.BaseStream.Length) return read;
+        foreach ((string name, WriteLock held) in reader.ReadList(() => (reader.ReadName(), WriteLock.Read(reader)))) read.RecordOf(name).Lock = held;
         return read;
     }
 
@@ -47,12 +50,19 @@ internal sealed class MachineRegistry
             record.Value.Write(writer);
         });
 
-        // No build is known below feature level 0.9.
-        if (_buildsInEffect.Count == 0) return;
+        // No build is known, and no lock exists, below feature level 0.9.
+        KeyValuePair<string, MachineRecord>[] locked = [.. Records.Where(record => record.Value.Lock is not null)];
+        if (_buildsInEffect.Count == 0 && locked.Length == 0) return;
         writer.WriteList(_buildsInEffect, build =>
         {
             writer.Write(build.Key);
             writer.Write(build.Value);
+        });
+        if (locked.Length == 0) return;
+        writer.WriteList(locked, record =>
+        {
+            writer.Write(record.Key);
+            record.Value.Lock!.Write(writer);
         });
     }
 
@@ -143,6 +153,17 @@ internal sealed class MachineRegistry
         return new MachineStep(StepKind.Begin, context with { Version = oldest.Version }, pieces);
     }
 
+    /// <summary>Passes a command through the state machine's write lock. Returns false if the lock keeps the command from the state machine.</summary>
+    public static bool TryAdmit(MachineRecord record, in ApplyContext context, ReadOnlySpan<byte> command)
+    {
+        if (record.Lock is null) return true;
+        LockRequest? commit = CommitCommand.FindRequest(command);
+        WriteLock current = record.Lock = record.Lock.At(context);
+        if (!current.Admits(commit)) return false;
+        if (commit is not null) record.Lock = current.Apply(commit, context);
+        return true;
+    }
+
     public static MachineStep OnCommand(MachineRecord record, StepKind kind, in ApplyContext context, ReadOnlyMemory<byte> command)
     {
         // Below this feature level, neither the size nor the change is recorded. Otherwise the nodes' records would differ, because they would start
@@ -201,6 +222,9 @@ internal sealed class MachineRegistry
             case MachineControl.UseBuild use when use.Term == context.Term && _buildsInEffect.ContainsKey(use.Name):
                 _buildsInEffect[use.Name] = use.Build;
                 break;
+            case MachineControl.UseLock use when context.Level >= FeatureLevel.Seventh && record.IsUsed:
+                record.Lock = (record.Lock ?? WriteLock.Free).At(context).Apply(use.Request, context);
+                break;
             case MachineControl.Raise:
                 return Raise(control.Name, record, context, steps);
 
@@ -227,6 +251,13 @@ internal sealed class MachineRegistry
     private static void Overrule(MachineRecord record, in MachineStep step, List<MachineStep> steps)
     {
         record.Comparison.Restart();
+        Redefine(record, step, steps);
+    }
+
+    /// <summary>Adds a step that changes the state without a command. The holder's transactions have read the previous state, so its turn ends (U20).</summary>
+    private static void Redefine(MachineRecord record, in MachineStep step, List<MachineStep> steps)
+    {
+        record.Lock = record.Lock?.At(step.Context).EndTurn(step.Context);
         steps.Add(step);
     }
 
@@ -308,7 +339,7 @@ internal sealed class MachineRegistry
             if (ChangedDefaultOf(name, record) is { } rejection) return new ControlReply(version, rejection);
             TakeVersion(name, record, oldest);
             uint library = LibraryRule.IdOf(record.Code.Library);
-            steps.Add(new MachineStep(StepKind.Version, context with { Version = oldest.Version }, Subject: version + 1L, Shape: library));
+            Redefine(record, new MachineStep(StepKind.Version, context with { Version = oldest.Version }, Subject: version + 1L, Shape: library), steps);
 
             // The application's hook may change the state.
             if (context.Level >= FeatureLevel.Fourth) record.Comparison.OnChanged();

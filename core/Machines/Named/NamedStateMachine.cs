@@ -2,11 +2,13 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Messages;
@@ -69,6 +71,9 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     /// <summary>The state machine as a replicated database, or null if it is another kind of state machine.</summary>
     internal IDatabaseStateMachine? Database { get; } = machine as IDatabaseStateMachine;
+
+    /// <summary>The state machine as a user of its write lock, or null if it is none.</summary>
+    internal IWriteLockObserver? LockObserver { get; } = machine as IWriteLockObserver;
 
     /// <summary>A copy of <see cref="Replica.Schema"/> that is at most one heartbeat interval old. Any thread may read it.</summary>
     internal SchemaStatus? PublishedSchema { get; set; }
@@ -149,6 +154,10 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
         if (step.Kind == StepKind.Service) ServiceReply.Write(kept, ServiceStatus.Deferred, text);
         else kept.Write([Deferred, .. text]);
     }
+
+    /// <summary>Writes the reply to a command that the write lock has kept from the state machine, in the form in which a session keeps it.</summary>
+    internal static void WriteBusy(IBufferWriter<byte> kept, long turn) =>
+        kept.Write([Whole, .. CommitCommand.BusyReply, .. Encoding.ASCII.GetBytes(turn.ToString(CultureInfo.InvariantCulture)), (byte)' ']);
 
     /// <summary>Writes a reply that a durable state machine's files have recorded, in the form in which a session keeps it.</summary>
     internal static void WriteRecorded(IBufferWriter<byte> kept, in RecordedStep step)

@@ -164,6 +164,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         foreach (Replica replica in _replicas)
         {
             if (replica.IsRunning) replica.Code?.FlushEvents();
+            replica.ReportLock();
         }
     }
 
@@ -263,13 +264,19 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         }
 
         command = command[replica.Prefix.Length..];
+        if (!MachineRegistry.TryAdmit(replica.Record, context, command))
+        {
+            NamedStateMachine.WriteBusy(reply, replica.Record.Lock!.Turn);
+            return;
+        }
+
         ReadOnlyMemory<byte> kept = Payload.Span.Overlaps(command, out int offset) ? Payload.Slice(offset, command.Length) : command.ToArray();
         replica.Take(replica.WithBuild(MachineRegistry.OnCommand(replica.Record, kind, context, kept)), reply);
     }
 
     private void ApplyControl(MachineControl control, in ApplyContext context, IBufferWriter<byte> reply)
     {
-        NeedsAttention = true;
+        NeedsAttention |= control is not MachineControl.UseLock;
         if (control is MachineControl.Announce or MachineControl.Raise or MachineControl.Report or MachineControl.AcceptEdit or MachineControl.UseBuild)
             Changes++;
         if (control is MachineControl.Announce announce) OnAnnounce(announce, context.Index);

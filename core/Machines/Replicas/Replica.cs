@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -29,6 +30,7 @@ internal sealed class Replica
 
     private Recovery? _recovery;
     private bool _hasReportedOutage;
+    private LockView? _reportedLock;
 
     /// <summary>The cached value of <see cref="Builds"/>, and the <see cref="StateMachineSet.Changes"/> for which it is valid.</summary>
     private (int? Changes, (ulong Logged, ulong InEffect) Value) _builds;
@@ -376,6 +378,16 @@ internal sealed class Replica
         string? outage = Outage;
         if (outage is not null || _hasReportedOutage) Code?.OnOutage(outage);
         _hasReportedOutage = outage is not null;
+        if (_hasReportedOutage || _reportedLock is not { IsRunning: true }) ReportLock();
+    }
+
+    /// <summary>Tells the state machine about its write lock, if that has changed. If the replica runs, its state must be published.</summary>
+    public void ReportLock()
+    {
+        if (Code?.LockObserver is not { } observer) return;
+        (WriteLock current, bool serves) = (Record.Lock ?? WriteLock.Free, IsRunning && !IsDisputed);
+        if (ReferenceEquals(current, _reportedLock?.Lock) && serves == _reportedLock.IsRunning && _set.Level == _reportedLock.Level) return;
+        observer.OnLockPublished(_reportedLock = new LockView(current, serves, _set.Level));
     }
 
     /// <summary>Requests an <see cref="Offer"/> of the newest state.</summary>
@@ -459,6 +471,7 @@ internal sealed class Replica
         Code?.Bytes = part?.Header.Files?.Bytes ?? part?.Bytes ?? 0;
         if (part?.Header.Files is { } referenced) Code?.Durable?.Directories.Find(referenced.Directory)?.IsReferenced = true;
         _recovery = new Recovery(this, _set);
+        ReportLock();
         _recovery.Restore(part, index);
     }
 
