@@ -59,7 +59,7 @@ internal class LockUser(bool isTransaction)
     public LockStage Stage { get; private set; }
 
     /// <summary>The outcome, once the user has ended.</summary>
-    public LockOutcome Outcome { get; private set; }
+    public LockOutcome Outcome { get; private set; } = LockOutcome.Left;
 
     public Exception? Cause { get; private set; }
 

@@ -1,3 +1,4 @@
+using DEngine.StateMachines;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -16,6 +17,7 @@ internal sealed partial class DatabaseHostedService(string name, IReplicated<Rep
         // The event loop raises the event, and must not wait for a logger or fail with it.
         database.Local.Runner.MigrationFailed += (version, failure) => _ = Task.Run(() => LogFailure(logger, name, version, failure), CancellationToken.None);
         database.Local.Files.Warnings.Subscribe(message => LogWarning(logger, name, message));
+        if (database is IWriteLockSender sender) database.Local.Files.Lock.Attach(sender);
         return Task.CompletedTask;
     }
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Durable;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Sqlite;
 
 namespace DEngine;
@@ -38,7 +39,7 @@ namespace DEngine;
 /// </example>
 [SuppressMessage("Design", "CA1033", Justification = "Only the engine calls the members of a state machine, and a derived class has no reason to see them.")]
 [SuppressMessage("Design", "CA1063", Justification = "Only the engine disposes of a state machine.")]
-public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateMachine, IDeferredWrites, IDisposable
+public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateMachine, IDeferredWrites, IWriteLockObserver, IDisposable
 {
     private (int Version, Exception? Cause) _failedMigration;
 
@@ -47,7 +48,7 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     protected ReplicatedDatabase(JsonSerializerOptions? json = null)
     {
         Commands = new CommandTable(json);
-        Runner = new CommandRunner(Commands, Files.Warnings);
+        Runner = new CommandRunner(Commands, Files.Warnings, Files.Lock);
         Runner.MigrationFailed += (version, cause) => _failedMigration = (version, cause);
     }
 
@@ -163,6 +164,8 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
         CommandRejection rejection = Reply.ReadRejection(reply)!;
         return Runner.Failures.Find(rejection.Index)?.Cause is { } cause ? $"{cause.GetType().Name}: {cause.Message}" : rejection.ToException(null).Message;
     }
+
+    void IWriteLockObserver.OnLockPublished(LockView view) => Files.Lock.OnView(view);
 
     void IDisposable.Dispose()
     {

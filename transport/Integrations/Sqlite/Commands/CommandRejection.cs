@@ -21,6 +21,9 @@ internal enum RejectionKind
 
     /// <summary>The bytes are not a command.</summary>
     Malformed = 'M',
+
+    /// <summary>A transaction has the write lock. The index is that of the lock's turn. The engine writes this reply, without the database.</summary>
+    Busy = 'B',
 }
 
 /// <summary>Describes a command that changed nothing, in terms that are the same on every node.</summary>

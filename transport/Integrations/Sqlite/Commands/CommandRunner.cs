@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Protocol.Identity;
 using Microsoft.Data.Sqlite;
 
@@ -12,7 +13,7 @@ namespace DEngine.Sqlite;
 /// The initial state is an empty database, and the first command runs the migrations. They therefore always run in a log entry, with its date and random
 /// numbers.
 /// </remarks>
-internal sealed class CommandRunner(CommandTable commands, DatabaseWarnings warnings)
+internal sealed class CommandRunner(CommandTable commands, DatabaseWarnings warnings, DatabaseLock writeLock)
 {
     /// <summary>Raised on the event loop with the target version, after a migration has been rolled back.</summary>
     public event Action<int, Exception>? MigrationFailed;
@@ -30,9 +31,18 @@ internal sealed class CommandRunner(CommandTable commands, DatabaseWarnings warn
         }
 
         using var culture = new InvariantCultureScope(isWanted: true);
+        if (CommitCommand.FindRequest(command) is { } commit)
+        {
+            int kept = writer.RunTransactions(context, shrinks: name == CommitCommand.ShrinkingName, TransactionJson.Read(json));
+            writeLock.OnApplied(commit, kept);
+            Reply.WriteNumber(reply, kept);
+            return;
+        }
+
+        writeLock.OnApplied(commit: null, kept: 0);
         bool isMigration = name == CommandFormat.MigrateName;
         if ((isMigration || writer.SchemaVersion == 0) && Migrate(writer, context) is { } failure) Reject(context, failure, reply);
-        else if (isMigration) Reply.WriteVersion(reply, writer.SchemaVersion);
+        else if (isMigration) Reply.WriteNumber(reply, writer.SchemaVersion);
         else Run(writer, context, name, json, reply);
     }
 
@@ -43,6 +53,7 @@ internal sealed class CommandRunner(CommandTable commands, DatabaseWarnings warn
         int from = writer.SchemaVersion, to = Math.Max(context.Version, 1);
         if (from >= to) return null;
         using var culture = new InvariantCultureScope(isWanted: true);
+        writeLock.OnApplied(commit: null, kept: 0);
         int completed = from;
         Exception? failure = writer.TryMigrate(context, to, database =>
         {

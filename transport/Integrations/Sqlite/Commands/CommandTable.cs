@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine.Json;
+using DEngine.Core.StateMachine.Locks;
 
 namespace DEngine.Sqlite;
 
@@ -69,7 +70,8 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
         try
         {
             return CommandFormat.TryRead(command, out string name, out ReadOnlySpan<byte> body)
-                && (name == CommandFormat.MigrateName || Find(name)?.Read(body) is not null);
+                && (name == CommandFormat.MigrateName
+                    || (CommitCommand.FindRequest(command) is null ? Find(name)?.Read(body) : TransactionJson.Read(body)) is not null);
         }
         catch (JsonException)
         {
@@ -77,7 +79,8 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
         }
     }
 
-    public bool Shrinks(ReadOnlySpan<byte> command) => CommandFormat.TryRead(command, out string name, out _) && Find(name) is { Shrinks: true };
+    public bool Shrinks(ReadOnlySpan<byte> command) =>
+        CommandFormat.TryRead(command, out string name, out _) && (name == CommitCommand.ShrinkingName || Find(name) is { Shrinks: true });
 
     public int VersionOf(ReadOnlySpan<byte> command)
     {

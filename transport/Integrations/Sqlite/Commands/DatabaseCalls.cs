@@ -12,11 +12,30 @@ namespace DEngine.Sqlite;
 internal static class DatabaseCalls
 {
     /// <summary>Sends a command, and returns its result as JSON. If the command was rolled back, it throws the cause.</summary>
+    /// <exception cref="Microsoft.Data.Sqlite.SqliteException">Transactions have kept the write lock for longer than the timeout.</exception>
     public static async ValueTask<ReadOnlyMemory<byte>> ProposeCheckedAsync(
-        this IReplicated<ReplicatedDatabase> database, byte[] command, bool blocks, CancellationToken cancellationToken)
+        this IReplicated<ReplicatedDatabase> database, byte[] command, bool blocks, CancellationToken cancellationToken, TimeSpan? lockTimeout = null)
     {
-        ReadOnlyMemory<byte> reply = await database.ProposeBytesAsync(command, cancellationToken).WaitIf(blocks).ConfigureAwait(false);
-        if (Reply.ReadRejection(reply.Span) is not { } rejection) return Reply.ResultOf(reply);
+        DatabaseLock writeLock = database.Local.Files.Lock;
+        TimeSpan deadline = writeLock.DeadlineAfter(lockTimeout ?? DatabaseLock.DefaultTimeout);
+        CommandRejection? rejection = null;
+        do
+        {
+            LockWaiter? waiter = rejection is null && writeLock.View.Lock.AdmitsWrites ? null
+                : new LockWaiter(isTransaction: false, (IWriteLockSender)database) { Deadline = deadline, BlockedBy = rejection?.Index ?? 0 };
+            if (waiter is not null) await writeLock.EnterAsync(waiter, blocks, cancellationToken).ConfigureAwait(false);
+            try
+            {
+                ReadOnlyMemory<byte> reply = await database.ProposeBytesAsync(command, cancellationToken).WaitIf(blocks).ConfigureAwait(false);
+                if ((rejection = Reply.ReadRejection(reply.Span)) is null) return Reply.ResultOf(reply);
+            }
+            finally
+            {
+                if (waiter is not null) writeLock.Leave(waiter);
+            }
+        }
+        while (rejection.Kind == RejectionKind.Busy);
+
         if (rejection.Kind == RejectionKind.RowCount) throw rejection.ToException(local: null);
 
         RecentFailures failures = database.Local.Runner.Failures;

@@ -19,7 +19,7 @@ internal static class Reply
         reply.Write(json);
     }
 
-    public static void WriteVersion(IBufferWriter<byte> reply, int version) => Write(reply, $"={version}");
+    public static void WriteNumber(IBufferWriter<byte> reply, int number) => Write(reply, $"={number}");
 
     public static void WriteRejection(IBufferWriter<byte> reply, CommandRejection rejection) =>
         Write(reply, $"!{(char)rejection.Kind} {rejection.Index} {rejection.Detail}");

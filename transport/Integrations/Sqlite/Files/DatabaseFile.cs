@@ -18,13 +18,16 @@ internal sealed class DatabaseFile : IDisposable
     /// <param name="warnings">Receives the warnings about the files.</param>
     /// <param name="failedAttempt">The last write that did not fit, which outlives this object.</param>
     /// <param name="jsonIndexRepair">Outlives this object too, so that the retry of a command does not repeat its check.</param>
+    /// <param name="writeLock">Learns which commands the file has.</param>
     public DatabaseFile(
-        DatabaseDirectory directory, DatabaseSettings settings, DatabaseWarnings warnings, FailedAttempt failedAttempt, JsonIndexRepair jsonIndexRepair)
+        DatabaseDirectory directory, DatabaseSettings settings, DatabaseWarnings warnings, FailedAttempt failedAttempt, JsonIndexRepair jsonIndexRepair,
+        DatabaseLock writeLock)
     {
         (Directory, _warnings, Pool) = (directory, warnings, new ConnectionPool(directory));
         if (!File.Exists(directory.DatabasePath)) throw new StorageDamagedException($"The database {directory.DatabasePath} is missing.");
-        _truncator = new WalTruncator(directory, Readers, settings.MaxWalBytes, Fail, warnings);
-        Writer = new WriteConnection(directory, settings, _truncator, failedAttempt, jsonIndexRepair);
+        Trial = new TrialConnection(directory, settings, writeLock);
+        _truncator = new WalTruncator(directory, Readers, Trial, settings.MaxWalBytes, Fail, warnings);
+        Writer = new WriteConnection(directory, settings, _truncator, failedAttempt, jsonIndexRepair, Trial, writeLock);
         foreach (string index in Writer.JsonIndexNames)
             warnings.Report($"The index {Connections.Quote(index)} is unreliable, so add a migration that drops it. {JsonIndexes.Reason}");
     }
@@ -32,6 +35,8 @@ internal sealed class DatabaseFile : IDisposable
     public DatabaseDirectory Directory { get; }
 
     public WriteConnection Writer { get; }
+
+    public TrialConnection Trial { get; }
 
     public ReaderSet Readers { get; } = new();
 
@@ -95,6 +100,7 @@ internal sealed class DatabaseFile : IDisposable
         _isDisposed = true;
         Readers.Close();
         Pool.Close();
+        Trial.Dispose();
         Writer.Dispose();
         _truncator.Stop();
         Directory.RemoveUser();

@@ -17,6 +17,8 @@ internal sealed class FileSlot : IDisposable
 
     public DatabaseWarnings Warnings { get; } = new();
 
+    public DatabaseLock Lock { get; } = new();
+
     /// <summary>Limits the number of threads and connections that queries use.</summary>
     public SemaphoreSlim QueryLimit { get; } = new(MaxConcurrentQueries);
 
@@ -46,7 +48,7 @@ internal sealed class FileSlot : IDisposable
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         _file?.Dispose();
         LibraryChange.Handle(directory, Settings.Library, Warnings);
-        return _file = new DatabaseFile(directory, Settings, Warnings, _failedAttempt, _jsonIndexRepair);
+        return _file = new DatabaseFile(directory, Settings, Warnings, _failedAttempt, _jsonIndexRepair, Lock);
     }
 
     /// <summary>
@@ -69,6 +71,7 @@ internal sealed class FileSlot : IDisposable
     public void Dispose()
     {
         _isDisposed = true;
+        Lock.Stop();
         _file?.Dispose();
         _integrityCheck?.WaitUntilStopped();
     }

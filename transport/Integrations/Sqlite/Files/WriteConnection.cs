@@ -30,12 +30,20 @@ internal sealed class WriteConnection : IDisposable
     private readonly SqliteConnection _connection;
     private readonly OwnStatements _own;
     private readonly SqlHandlerRunner _handlers;
+    private readonly TransactionRunner _transactions;
+    private readonly TrialConnection _trial;
+    private readonly DatabaseLock _lock;
     private bool _isInTransaction, _checksEachCommand;
+
+    /// <summary>The value of <see cref="SqlHandlerRunner.SchemaChanges"/> when SQLite's transaction began.</summary>
+    private int _schemaChangesBefore;
     private long _deletedBefore, _lastIndex;
 
     public WriteConnection(
-        DatabaseDirectory directory, DatabaseSettings settings, WalTruncator truncator, FailedAttempt failedAttempt, JsonIndexRepair jsonIndexRepair)
+        DatabaseDirectory directory, DatabaseSettings settings, WalTruncator truncator, FailedAttempt failedAttempt, JsonIndexRepair jsonIndexRepair,
+        TrialConnection trial, DatabaseLock writeLock)
     {
+        (_trial, _lock) = (trial, writeLock);
         (_directory, _truncator, _failedAttempt, _jsonIndexRepair) = (directory, truncator, failedAttempt, jsonIndexRepair);
         string path = directory.DatabasePath;
         try
@@ -49,6 +57,7 @@ internal sealed class WriteConnection : IDisposable
 
         _own = new OwnStatements(_connection);
         _handlers = new SqlHandlerRunner(_connection, _own, settings);
+        _transactions = new TransactionRunner(_connection, _handlers);
         Space = new SpaceGuard(_connection, directory);
         try
         {
@@ -114,6 +123,26 @@ internal sealed class WriteConnection : IDisposable
         return failure;
     }
 
+    /// <summary>Runs the transactions of a commit. It stops at one that fails, because the later ones may have read its changes.</summary>
+    /// <returns>How many of the transactions have taken effect.</returns>
+    public int RunTransactions(in ApplyContext context, bool shrinks, List<List<LoggedStatement>> transactions)
+    {
+        try
+        {
+            BeginCommand(context.Index);
+            (int kept, int schemaChanges) = (0, _handlers.SchemaChanges);
+            while (kept < transactions.Count && (transactions[kept] is [] || _transactions.TryApply(context, transactions[kept]) is null)) kept++;
+            if (_handlers.SchemaChanges != schemaChanges) JsonIndexNames = JsonIndexes.Find(_connection);
+            if (_checksEachCommand) Space.VerifyCommand(CurrentBytes, mayUseReserve: shrinks);
+            return kept;
+        }
+        catch (Exception failure)
+        {
+            RollBackAfter(failure, context.Index);
+            throw;
+        }
+    }
+
     public void Commit(in StateReceipt receipt)
     {
         (long number, ReadOnlyMemory<byte> bytes, long deleteBefore) = (receipt.Number, receipt.Bytes, receipt.DeleteBefore);
@@ -164,9 +193,7 @@ internal sealed class WriteConnection : IDisposable
     {
         try
         {
-            _failedAttempt.ThrowIfUnchanged(context.Index);
-            Begin();
-            _lastIndex = context.Index;
+            BeginCommand(context.Index);
             Exception? failure = newVersion is { } version ? _handlers.TryMigrate(context, version, handler) : _handlers.TryRun(context, handler);
             if (_checksEachCommand) Space.VerifyCommand(CurrentBytes, mayUseReserve: shrinks);
             return failure;
@@ -188,16 +215,25 @@ internal sealed class WriteConnection : IDisposable
         _own.Run("COMMIT");
         Space.OnCommitted(bytes);
         _failedAttempt.OnCommitted(_lastIndex);
+        _lock.OnCommitted();
         End(requestsTruncation);
         return true;
     });
+
+    private void BeginCommand(long index)
+    {
+        _failedAttempt.ThrowIfUnchanged(index);
+        Begin();
+        _lastIndex = index;
+    }
 
     private void Begin()
     {
         if (_isInTransaction) return;
         _checksEachCommand = Space.BeginTransaction(_failedAttempt.Exists);
         _truncator.EnterWrite(needsSpace: _checksEachCommand && Space.IsWalLarge);
-        _isInTransaction = true;
+        _trial.Preempt();
+        (_isInTransaction, _schemaChangesBefore) = (true, _handlers.SchemaChanges);
         _own.Run("BEGIN IMMEDIATE");
     }
 
@@ -205,6 +241,7 @@ internal sealed class WriteConnection : IDisposable
     {
         _isInTransaction = false;
         _truncator.ExitWrite(requestsTruncation);
+        _trial.Resume(hasChangedSchema: _handlers.SchemaChanges != _schemaChangesBefore);
         _truncator.Poll(Space.AvailableBytes);
     }
 
@@ -212,6 +249,8 @@ internal sealed class WriteConnection : IDisposable
     private void RollBack()
     {
         if (!_isInTransaction) return;
+
+        _lock.OnRolledBack();
 
         // This fails if SQLite has already rolled back.
         raw.sqlite3_exec(_connection.Handle, "ROLLBACK");

@@ -60,6 +60,8 @@ internal sealed class ReadConnection : IDisposable
     private bool HasForeignCallbacks => _hooks.authorizer != _authorizer || _hooks.progress != _progressHandler
         || (_hooks.trace ?? _hooks.profile ?? _hooks.commit ?? _hooks.rollback) is not null;
 
+    public static bool AllowsPragma(string name) => AllowedPragmas.Contains(name, StringComparer.OrdinalIgnoreCase);
+
     /// <summary>Begins a transaction, and fixes its view of the database.</summary>
     /// <returns>False if a statement of an earlier query is still active.</returns>
     public bool TryBegin()
@@ -120,7 +122,7 @@ internal sealed class ReadConnection : IDisposable
         _ when _isInterrupted => raw.SQLITE_DENY,
         raw.SQLITE_ATTACH or raw.SQLITE_TRANSACTION or raw.SQLITE_SAVEPOINT => raw.SQLITE_DENY,
         raw.SQLITE_INSERT when database.utf8_to_string() == "temp" => raw.SQLITE_DENY,
-        raw.SQLITE_PRAGMA when !AllowedPragmas.Contains(first.utf8_to_string(), StringComparer.OrdinalIgnoreCase) => raw.SQLITE_DENY,
+        raw.SQLITE_PRAGMA when !AllowsPragma(first.utf8_to_string()) => raw.SQLITE_DENY,
         _ => raw.SQLITE_OK,
     };
 }

@@ -42,6 +42,9 @@ internal sealed class DateFunctions(CurrentTimeGuard timeGuard) : IDisposable
     private readonly Dictionary<(string Name, int Arguments), sqlite3_stmt> _statements = [];
     private SqliteConnection? _connection;
 
+    /// <summary>Gets or sets whether the running statement is a query, whose result may depend on the node.</summary>
+    public bool AllowsTimeZone { get; set; }
+
     public static DateArgument RoleOf(string function, int position) => (function, position) switch
     {
         ("strftime", 0) => DateArgument.Other,
@@ -65,7 +68,7 @@ internal sealed class DateFunctions(CurrentTimeGuard timeGuard) : IDisposable
         {
             ReadOnlySpan<byte> text = TextOf(arguments[i]);
             DateArgument role = RoleOf(name, i);
-            if (role == DateArgument.Modifier && IsAnyOf(text, TimeZoneModifiers)) throw WriteRules.Reject(TimeZoneMessage);
+            if (role == DateArgument.Modifier && !AllowsTimeZone && IsAnyOf(text, TimeZoneModifiers)) throw WriteRules.Reject(TimeZoneMessage);
             if (role != DateArgument.Time || !IsCurrentTime(text)) continue;
             if (!timeGuard.AllowsNow) throw WriteRules.Reject(RuleSet.Of(entry.Level).AcceptsOrdinarySql ? RepeatableMessage : LegacyNowMessage);
             timeGuard.OnNowUsed(name);

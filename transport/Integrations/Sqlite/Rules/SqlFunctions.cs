@@ -24,6 +24,12 @@ internal sealed class SqlFunctions(CurrentTimeGuard timeGuard) : IDisposable
     private DeterministicRandom _random;
     private bool _isSeeded;
 
+    /// <summary>The inputs of the running statement of a transaction, or null in any other command.</summary>
+    private StatementInputs? _inputs;
+
+    /// <summary>Gets those of the running statement's inputs that it has used.</summary>
+    public StatementInputs UsedInputs { get; private set; }
+
     /// <summary>Returns why a function cannot be called, or null if it can.</summary>
     public static string? FindViolation(string name, int arguments) =>
         Array.Find(Rejected, function => function.Name == name && function.Arguments == arguments).Advice is { } advice
@@ -31,24 +37,31 @@ internal sealed class SqlFunctions(CurrentTimeGuard timeGuard) : IDisposable
             : null;
 
     /// <summary>Sets the log entry that the date and the random numbers come from.</summary>
-    public void Enter(ApplyContext context) => (_context, _isSeeded) = (context, false);
+    public void Enter(ApplyContext context) => (_context, _isSeeded, _inputs) = (context, false, null);
+
+    /// <summary>Sets the inputs of a statement in a transaction, which replace those of the log entry.</summary>
+    public void Enter(StatementInputs inputs, bool isQuery)
+    {
+        (_context, _isSeeded, _inputs, UsedInputs) = (_context with { DateMs = inputs.DateMs }, false, inputs, default);
+        _dates.AllowsTimeZone = isQuery;
+    }
 
     public void Register(SqliteConnection connection)
     {
         foreach ((string name, int arguments, _) in Rejected)
             Add(connection, name, arguments, (_, _) => throw WriteRules.Reject(FindViolation(name, arguments)!));
-        Add(connection, "last_insert_rowid", 0, (result, _) => ReturnCounter(result, "last_insert_rowid", raw.sqlite3_last_insert_rowid(connection.Handle)));
-        Add(connection, "changes", 0, (result, _) => ReturnCounter(result, "changes", raw.sqlite3_changes(connection.Handle)));
+        Add(connection, "last_insert_rowid", 0, (result, _) => ReturnCounter(result, "last_insert_rowid", ReadLastRowid(connection)));
+        Add(connection, "changes", 0, (result, _) => ReturnCounter(result, "changes", ReadChanges(connection)));
         Add(connection, RowidLimit.Function, 0, (_, _) => throw WriteRules.Reject(RowidLimit.Message));
         Add(connection, "random", 0, (result, _) => raw.sqlite3_result_int64(result, NextInteger()));
         Add(connection, "randomblob", 1, RandomBlob);
 
         foreach (string name in DateFunctions.Names)
-            Add(connection, name, -1, (result, arguments) => _dates.Evaluate(name, result, arguments, _context), raw.SQLITE_DETERMINISTIC);
+            Add(connection, name, -1, (result, arguments) => _dates.Evaluate(name, result, arguments, UseDate()), raw.SQLITE_DETERMINISTIC);
 
         // These are not declared deterministic, so SQLite rejects them in indexes and generated columns. It prefers them to the variadic forms above.
         foreach ((string name, int count, string builtIn) in DateFunctions.CurrentTimeForms)
-            Add(connection, name, count, (result, arguments) => _dates.Evaluate(builtIn, result, arguments, _context, appendsNow: true));
+            Add(connection, name, count, (result, arguments) => _dates.Evaluate(builtIn, result, arguments, UseDate(), appendsNow: true));
     }
 
     public void Dispose() => _dates.Dispose();
@@ -73,6 +86,19 @@ internal sealed class SqlFunctions(CurrentTimeGuard timeGuard) : IDisposable
         }
     }
 
+    private ApplyContext UseDate()
+    {
+        UsedInputs = UsedInputs with { DateMs = _context.DateMs };
+        return _context;
+    }
+
+    /// <summary>SQLite's counters are reset before each statement of a transaction, so 0 stands for the value from before that statement.</summary>
+    private long ReadLastRowid(SqliteConnection connection) => raw.sqlite3_last_insert_rowid(connection.Handle) is not 0 and var own ? own
+        : (UsedInputs = UsedInputs with { LastRowid = _inputs?.LastRowid ?? 0 }).LastRowid;
+
+    private long ReadChanges(SqliteConnection connection) => raw.sqlite3_changes(connection.Handle) is not 0 and var own ? own
+        : (UsedInputs = UsedInputs with { Changes = _inputs?.Changes ?? 0 }).Changes;
+
     private void ReturnCounter(sqlite3_context result, string name, long value)
     {
         if (!RuleSet.Of(_context.Level).HasChangeCounters)
@@ -85,9 +111,9 @@ internal sealed class SqlFunctions(CurrentTimeGuard timeGuard) : IDisposable
     {
         if (!_isSeeded)
         {
-            ulong seed = 0;
-            for (int i = 0; i < 4; i++) seed = (seed << 16) | (uint)_context.NextRandom(1 << 16);
-            (_random, _isSeeded) = (new DeterministicRandom(seed), true);
+            long seed = _inputs?.Seed ?? 0;
+            for (int i = 0; i < 4 && _inputs is null; i++) seed = (seed << 16) | (uint)_context.NextRandom(1 << 16);
+            (_random, _isSeeded, UsedInputs) = (new DeterministicRandom(unchecked((ulong)seed)), true, UsedInputs with { Seed = seed });
         }
 
         return Math.Max((long)_random.NextUInt64(), -long.MaxValue);

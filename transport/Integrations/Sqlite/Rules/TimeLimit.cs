@@ -9,7 +9,9 @@ namespace DEngine.Sqlite;
 /// Stops a command or migration that runs for too long. Time differs between nodes, and so does a count of SQLite's steps, so this halts the replica instead
 /// of rejecting the command. A replica that was fast enough keeps running, and the others copy its state.
 /// </summary>
-internal sealed class TimeLimit(DatabaseSettings settings)
+/// <param name="settings">Has the limits.</param>
+/// <param name="isInterrupted">Stops a statement of a trial, which has no time limit here. It is null on a replica.</param>
+internal sealed class TimeLimit(DatabaseSettings settings, Func<bool>? isInterrupted)
 {
     private const int StepsBetweenChecks = 200;
 
@@ -48,7 +50,7 @@ internal sealed class TimeLimit(DatabaseSettings settings)
 
     private bool IsExceeded()
     {
-        if (_setting is null) return false;
+        if (_setting is null) return isInterrupted?.Invoke() == true;
         long now = Stopwatch.GetTimestamp();
         TimeSpan gap = Stopwatch.GetElapsedTime(_checkedAt, now);
         (_elapsed, _checkedAt) = (_elapsed + (gap < MaxGap ? gap : MaxGap), now);

@@ -58,6 +58,7 @@ internal sealed class PreparedStatement : IDisposable
         }
 
         _connection.Check(result);
+        rows?.OnCompleted(_statement);
 
         // A cached statement must not hold on to large values.
         if (!values.IsEmpty) _connection.Check(raw.sqlite3_clear_bindings(_statement));

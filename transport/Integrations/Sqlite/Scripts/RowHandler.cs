@@ -14,6 +14,11 @@ internal abstract class RowHandler
 
     public virtual void Read(sqlite3_stmt row) => throw new NotSupportedException("This handler needs a reader.");
 
+    /// <summary>Called when a statement has run to its end without a reader.</summary>
+    public virtual void OnCompleted(sqlite3_stmt statement)
+    {
+    }
+
     /// <summary>Converts every row.</summary>
     internal sealed class All<T>(Func<SqliteDataReader, T> map) : RowHandler
     {

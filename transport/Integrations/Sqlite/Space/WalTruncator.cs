@@ -9,7 +9,8 @@ namespace DEngine.Sqlite;
 /// queries wait while the running ones get a second to finish. If they do not, the next attempt is at twice the size. At the maximum size, they are aborted.
 /// A snapshot is never aborted, so the WAL also holds what is written while one is being read. All sizes shrink with the free space.
 /// </summary>
-internal sealed class WalTruncator(DatabaseDirectory directory, ReaderSet readers, long maxBytes, Action<SqliteException> onFailure, DatabaseWarnings warnings)
+internal sealed class WalTruncator(
+    DatabaseDirectory directory, ReaderSet readers, TrialConnection trial, long maxBytes, Action<SqliteException> onFailure, DatabaseWarnings warnings)
 {
     private const long UsualBytes = 16 << 20, MinBytes = 256 << 10;
 
@@ -148,6 +149,7 @@ internal sealed class WalTruncator(DatabaseDirectory directory, ReaderSet reader
     /// <returns>Whether the WAL was truncated, or null if the writer was in the way.</returns>
     private bool? Truncate(SqliteConnection connection)
     {
+        trial.Preempt();
         try
         {
             lock (_lock)
@@ -171,6 +173,8 @@ internal sealed class WalTruncator(DatabaseDirectory directory, ReaderSet reader
                 _isTruncating = false;
                 Monitor.PulseAll(_lock);
             }
+
+            trial.Resume();
         }
     }
 }

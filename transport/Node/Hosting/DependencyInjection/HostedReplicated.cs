@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Protocol.Messages;
 using DEngine.StateMachines;
 using Microsoft.Extensions.DependencyInjection;
@@ -8,10 +9,13 @@ namespace DEngine.DependencyInjection;
 /// <summary>
 /// The state machine handle that is injected into the application. It can be resolved before the engine has started, and used once the engine has started.
 /// </summary>
-internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, long fence = 0) : IReplicated<TMachine>, IBlockingReads<TMachine>
+internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, long fence = 0)
+    : IReplicated<TMachine>, IBlockingReads<TMachine>, IWriteLockSender
     where TMachine : class, IStateMachine
 {
     public TMachine Local => Started.Local;
+
+    public LockSenderSettings LockSettings => ((IWriteLockSender)Started).LockSettings;
 
     private IReplicated<TMachine> Started => field ??= host.Engine.Parts.Machines.Of<TMachine>(name, fence);
 
@@ -34,4 +38,6 @@ internal sealed class HostedReplicated<TMachine>(EngineHost host, string? name, 
     public TResult Read<TResult>(ReadConsistency? consistency, Func<TMachine, TResult> query) => ((IBlockingReads<TMachine>)Started).Read(consistency, query);
 
     public IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default) => Started.WatchAsync(cancellationToken);
+
+    public void Send(LockRequest request, byte[]? commit, Action<Exception> onFailed) => ((IWriteLockSender)Started).Send(request, commit, onFailed);
 }

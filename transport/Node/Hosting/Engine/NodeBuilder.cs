@@ -138,7 +138,9 @@ internal sealed class NodeBuilder
             Members = members,
             Losses = new DataLossAdmin(_context, calls, condition),
             Gateway = gateway,
-            Machines = new MachineClients(service, _storage.Machines, reader, released, migrations, Options.Limits.MaxValueBytes),
+            Machines = new MachineClients(
+                service, _storage.Machines, reader, released, migrations, identity.Node, Options.Limits.MaxValueBytes,
+                TimeSpan.FromMilliseconds(Options.Election.ElectionTimeoutMaxMs)),
             MachineAdmin = machineAdmin,
             Inspector = new MachineInspector(calls, authentication, handlers, _storage.Machines.Databases),
             Databases = _storage.Machines.Databases,

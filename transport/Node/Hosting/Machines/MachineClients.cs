@@ -1,16 +1,22 @@
 using DEngine.Core.StateMachine;
 using DEngine.Network.Service;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.StateMachines;
 
 /// <summary>Creates the clients through which the application proposes commands to its state machines, and reads them. Thread-safe.</summary>
 internal sealed class MachineClients(
-    StoreService service, HostedMachines machines, MachineReader reader, LegacyRejectionCauses legacyCauses, MigrationWait migrations, int commandBytesMax)
+    StoreService service, HostedMachines machines, MachineReader reader, LegacyRejectionCauses legacyCauses, MigrationWait migrations, NodeId node,
+    int commandBytesMax, TimeSpan electionTimeout)
 {
     /// <param name="name">The state machine's name, or null for the only state machine of that type.</param>
     /// <param name="fence">See <see cref="RequestContext.Fence"/>.</param>
     public IReplicated<TMachine> Of<TMachine>(string? name, long fence)
-        where TMachine : class, IStateMachine =>
-        new Replicated<TMachine>(
-            service, reader, legacyCauses, migrations, machines.Find<TMachine>(name), RequestContext.Embedded with { Fence = fence }, commandBytesMax);
+        where TMachine : class, IStateMachine
+    {
+        HostedMachine machine = machines.Find<TMachine>(name);
+        return new Replicated<TMachine>(
+            service, reader, legacyCauses, migrations, machine, RequestContext.Embedded with { Fence = fence },
+            new LockSenderSettings(machine.Name, node, commandBytesMax, electionTimeout, fence));
+    }
 }

@@ -1,5 +1,8 @@
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Events;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
@@ -11,25 +14,25 @@ namespace DEngine.StateMachines;
 
 internal sealed class Replicated<TMachine>(
     StoreService service, MachineReader reader, LegacyRejectionCauses released, MigrationWait migrations, HostedMachine hosted, RequestContext context,
-    int commandBytesMax) : IReplicated<TMachine>, IBlockingReads<TMachine>
+    LockSenderSettings settings) : IReplicated<TMachine>, IBlockingReads<TMachine>, IWriteLockSender
     where TMachine : class, IStateMachine
 {
     private readonly ReplyForm<ReadOnlyMemory<byte>> _reply = new MachineReplies(hosted, released).Form;
-    private readonly BatchProposer _batches = new(service, hosted, context, commandBytesMax);
+    private readonly BatchProposer _batches = new(service, hosted, context, settings.CommandBytesMax);
 
     public TMachine Local => (TMachine)hosted.Machine;
 
+    public LockSenderSettings LockSettings => settings;
+
     public ValueTask<ReadOnlyMemory<byte>> ProposeBytesAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
     {
-        if (command.Length > commandBytesMax)
+        if (command.Length > settings.CommandBytesMax)
         {
             return Call.Failed<ReadOnlyMemory<byte>>(new InvalidRequestException($"The command is too large: it has {command.Length} bytes, "
-                + $"and at most {commandBytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge));
+                + $"and at most {settings.CommandBytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge));
         }
 
-        var buffer = new CommandBuffer(hosted.Prefix.Length + command.Length);
-        hosted.Prefix.CopyTo(buffer.Span);
-        command.Span.CopyTo(buffer.Span[hosted.Prefix.Length..]);
+        CommandBuffer buffer = WithPrefix(command.Span);
         ReplyForm<ReadOnlyMemory<byte>> form = HandlerFlow.Machine is { } sender ? _reply with { Sender = sender } : _reply;
         if (DatabaseCommand.IsMigration(command.Span) && hosted.Machine is IDatabaseStateMachine)
             return migrations.ExecuteAsync(context, buffer, form, migrations.NewDeadline(), cancellationToken);
@@ -46,6 +49,38 @@ internal sealed class Replicated<TMachine>(
         ReadAsync(consistency, query, blocks: true, CancellationToken.None).AsTask().GetAwaiter().GetResult();
 
     public IAsyncEnumerable<StateMachineEvent> WatchAsync(CancellationToken cancellationToken = default) => hosted.Watch(cancellationToken);
+
+    public void Send(LockRequest request, byte[]? commit, Action<Exception> onFailed) => _ = SendAsync(request, commit, onFailed);
+
+    private CommandBuffer WithPrefix(ReadOnlySpan<byte> command)
+    {
+        var buffer = new CommandBuffer(hosted.Prefix.Length + command.Length);
+        hosted.Prefix.CopyTo(buffer.Span);
+        command.CopyTo(buffer.Span[hosted.Prefix.Length..]);
+        return buffer;
+    }
+
+    [SuppressMessage("Design", "CA1031", Justification = "The callers that wait for the entry get the exception.")]
+    private async Call<bool> SendAsync(LockRequest request, byte[]? commit, Action<Exception> onFailed)
+    {
+        try
+        {
+            if (commit is not null)
+            {
+                _ = await service.ExecuteAsync(context, WithPrefix(commit), _reply, CancellationToken.None).ConfigureAwait(false);
+                return true;
+            }
+
+            CommandBuffer control = CommandBuffer.Copy(new MachineControl.UseLock(hosted.Name, request).ToBytes());
+            var form = new ReplyForm<bool>(static _ => true) { Machine = hosted.Name };
+            return await service.ExecuteAsync(RequestContext.Internal, control, form, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            onFailed(failure);
+            return false;
+        }
+    }
 
     private async ValueTask<TResult> ReadAsync<TResult>(
         ReadConsistency? consistency, Func<TMachine, TResult> query, bool blocks, CancellationToken cancellationToken)
