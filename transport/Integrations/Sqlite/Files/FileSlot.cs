@@ -65,7 +65,9 @@ internal sealed class FileSlot : IDisposable
         if (_file is not { } file) return;
         file.ThrowIfFailed();
         file.Pool.Trim();
-        if (!file.Writer.IsInTransaction) file.ReleaseSpace();
+
+        // A large trial grows the write-ahead log. Truncating the log for that reason would restart the trial again and again.
+        if (!file.Writer.IsInTransaction && !Lock.HasOpenTransaction) file.ReleaseSpace();
     }
 
     public void Dispose()

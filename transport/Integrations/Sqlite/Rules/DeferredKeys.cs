@@ -29,7 +29,8 @@ internal sealed class DeferredKeys(SqliteConnection connection, OwnStatements ow
     /// <returns>The error that a commit would fail with, or null. After an error, the caller must roll back to a savepoint, which restores the count.</returns>
     public SqliteException? FindViolation(SqlScope scope)
     {
-        if (IsCountPositive()) return new SqliteException("A deferred foreign key is violated.", raw.SQLITE_CONSTRAINT, raw.SQLITE_CONSTRAINT_FOREIGNKEY);
+        if (IsCountPositive())
+            return new SqliteException("SQLite Error 19: 'FOREIGN KEY constraint failed'.", raw.SQLITE_CONSTRAINT, raw.SQLITE_CONSTRAINT_FOREIGNKEY);
         if (scope == SqlScope.Migration) connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, true);
         else if (!(_areDeclared ??= AreDeclared())) return null;
 

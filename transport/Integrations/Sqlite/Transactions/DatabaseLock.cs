@@ -26,16 +26,25 @@ internal sealed class DatabaseLock : ILockPort
     private volatile LockView _view = new(WriteLock.Free, IsRunning: false, FeatureLevel.None);
     private TimeSpan _turnSeenAt;
     private LockCoordinator? _coordinator;
+    private LockOptions? _options;
     private IWriteLockSender? _sender;
     private bool _hasTimer, _isTimerIdle, _isStopped;
 
     public LockView View => _view;
 
-    /// <summary>Gets or sets the limits. Only a test sets them, before the lock is first used.</summary>
-    public LockOptions? Options { get; set; }
+    /// <summary>Gets or sets a shorter <see cref="LockOptions.IdleLimit"/>. Only a test sets it, before the lock is first used.</summary>
+    public TimeSpan? IdleLimit { get; set; }
 
     /// <summary>Gets the most <see cref="LockUser.Bytes"/> that one transaction may have.</summary>
-    public int TransactionBytesMax => Options!.EntryBytesMax;
+    public int TransactionBytesMax => _options!.EntryBytesMax;
+
+    public bool HasOpenTransaction
+    {
+        get
+        {
+            lock (_state) return _coordinator?.Open is not null;
+        }
+    }
 
     private TimeSpan Now => Stopwatch.GetElapsedTime(_startedAt);
 
@@ -47,8 +56,9 @@ internal sealed class DatabaseLock : ILockPort
             if (_coordinator is not null) return;
             LockSenderSettings settings = sender.LockSettings;
             var options = new LockOptions(settings.CommandBytesMax - CommitCommand.OverheadBytes);
-            Options ??= settings.ElectionTimeout > options.Lease ? options with { Lease = settings.ElectionTimeout } : options;
-            (_sender, _coordinator) = (sender, new LockCoordinator(new LockOwner(settings.Node, (ulong)Random.Shared.NextInt64()), Options, this));
+            TimeSpan lease = settings.ElectionTimeout > options.Lease ? settings.ElectionTimeout : options.Lease;
+            _options = options with { Lease = lease, IdleLimit = IdleLimit ?? options.IdleLimit };
+            (_sender, _coordinator) = (sender, new LockCoordinator(new LockOwner(settings.Node, (ulong)Random.Shared.NextInt64()), _options, this));
             if (_isStopped) _coordinator.Stop();
             else _coordinator.OnView(_view, Now);
         }
@@ -90,7 +100,7 @@ internal sealed class DatabaseLock : ILockPort
         }
     }
 
-    public Exception ErrorOf(LockWaiter user) => TransactionErrors.Of(user, Options!);
+    public Exception ErrorOf(LockWaiter user) => TransactionErrors.Of(user, _options!);
 
     /// <summary>Returns the committing transactions whose changes the open one must see, and that the file lacks.</summary>
     public List<PendingTransaction> FindPredecessors(PendingTransaction transaction)
