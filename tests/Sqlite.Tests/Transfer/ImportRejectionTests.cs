@@ -52,6 +52,21 @@ public sealed class ImportRejectionTests : IDisposable
         Assert.All(rejection.Problems, problem => Assert.StartsWith(_folder.PathOf("app.db"), problem, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public Task An_FTS5_index_whose_content_is_a_broken_view_is_rejected_with_the_cause() => AssertRejectedAsync(
+        _folder.Create("CREATE TABLE t (a); CREATE VIEW v AS SELECT rowid, a FROM gone; CREATE VIRTUAL TABLE search USING fts5(a, content = v)"),
+        "no such table: main.gone");
+
+    [Fact]
+    public async Task The_counter_of_a_table_that_no_longer_exists_is_no_obstacle()
+    {
+        _folder.Databases["db"] = ["CREATE TABLE t (id INTEGER PRIMARY KEY AUTOINCREMENT)"];
+        await _folder.ImportAsync(_folder.Create(
+            $"{_folder.Databases["db"][0]}; INSERT INTO t VALUES (5); INSERT INTO sqlite_sequence VALUES ('gone', 9223372036854775807)"));
+        await using EmbeddedTestCluster cluster = await _folder.StartAsync();
+        Assert.Equal("t,5", await ImportFolder.At(cluster).QueryAsync(db => AnySql.Read(db, "SELECT * FROM sqlite_sequence")));
+    }
+
     [Theory]
     [InlineData("", "utf-8", "is empty")]
     [InlineData("PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;", "utf-8", "is an SQL script")]

@@ -131,9 +131,22 @@ internal sealed class RowCheck(SqliteConnection connection, ImportProgress progr
         {
             _problems.Add($"The FTS5 index {table} does not match its content. Run INSERT INTO {name} ({name}) VALUES ('rebuild').");
         }
+        catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_ERROR)
+        {
+            // The check reports only "SQL logic error" if it cannot read the content. A query names the cause.
+            connection.Run($"SELECT * FROM {name} LIMIT 1");
+            throw;
+        }
     }
 
-    private void CheckCounters() => _problems.AddRange(connection.Select(
-        $"SELECT name FROM sqlite_sequence WHERE CAST(seq AS INTEGER) > {RowidLimit.Max}",
-        static row => $"The AUTOINCREMENT counter of the table {row.GetValue(0)} exceeds {RowidLimit.Max}. Lower it in sqlite_sequence."));
+    private void CheckCounters()
+    {
+        string tooLarge = $"FROM sqlite_sequence WHERE CAST(seq AS INTEGER) > {RowidLimit.Max}";
+
+        // The counter of a table that no longer exists is removed from the copy, because a new table with that name would continue from it.
+        connection.Run($"DELETE {tooLarge} AND NOT EXISTS (SELECT 1 FROM sqlite_schema AS s WHERE s.type = 'table' AND s.name = sqlite_sequence.name)");
+        _problems.AddRange(connection.Select(
+            $"SELECT name {tooLarge}",
+            static row => $"The AUTOINCREMENT counter of the table {row.GetValue(0)} exceeds {RowidLimit.Max}. Lower it in sqlite_sequence."));
+    }
 }
