@@ -1,3 +1,4 @@
+using DEngine.Protocol.Identity;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -74,6 +75,20 @@ public sealed class SqlRuleTests
         const string Sql = "DROP TABLE IF EXISTS t; CREATE TABLE t (a)";
         using var replica = new Replica(Sql);
         Assert.Equal(NotReplicable, replica.Reject(Sql).SqliteErrorCode);
+    }
+
+    [Fact]
+    public void A_column_can_be_named_rollback_after_the_upgrade()
+    {
+        const string Use = "INSERT INTO deployments (id, rollback) VALUES (0, 1) RETURNING id OR rollback";
+        using var replica = new Replica(
+            "CREATE TABLE deployments (id, [rollback])", "CREATE INDEX by_rollback ON deployments (rollback)") { Level = FeatureLevel.Sixth };
+        Assert.Equal(NotReplicable, replica.Reject(Use).SqliteErrorCode);
+        Assert.Contains("dengine upgrade", replica.TryMigrate()?.Message, StringComparison.Ordinal);
+        replica.Level = FeatureLevel.Seventh;
+        Assert.Null(replica.TryMigrate());
+        Assert.Equal("1", replica.Run(Use));
+        Assert.Equal(NotReplicable, replica.Reject("UPDATE OR ROLLBACK deployments SET rollback = 2").SqliteErrorCode);
     }
 
     [Fact]

@@ -54,6 +54,9 @@ internal readonly record struct RuleSet(FeatureLevel Level)
     /// <summary>Gets whether a scalar that is not a number fails the command if a number is expected, instead of becoming 0.</summary>
     public bool VerifiesNumbers => Level >= FeatureLevel.Seventh;
 
+    /// <summary>Gets whether "rollback" can be a name without quotes, instead of being rejected wherever it occurs.</summary>
+    public bool AcceptsRollbackAsName => Level >= FeatureLevel.Seventh;
+
     /// <summary>
     /// Gets whether the caller may have received a successful reply to a command that fails with <see cref="DeferredKeys.NegativeCountException"/>. The command
     /// is rolled back at every level, because release 0.8.0 cannot commit it either.

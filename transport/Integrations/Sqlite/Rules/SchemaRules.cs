@@ -28,7 +28,7 @@ internal static class SchemaRules
 
     private static List<string> FindProblems(List<SchemaObject> schema, RuleSet ruleSet)
     {
-        List<string> problems = [.. schema.SelectMany(item => FindInText(item).Select(problem => Describe(item, problem)))];
+        List<string> problems = [.. schema.SelectMany(item => FindInText(item, ruleSet).Select(problem => Describe(item, problem)))];
 
         // Creating the schema again shows whether a snapshot of it can be restored. Virtual tables come first, and create their own shadow tables.
         using SqliteConnection copy = Connections.Open(":memory:", SqliteOpenMode.Memory);
@@ -67,14 +67,14 @@ internal static class SchemaRules
         copy.Run(create);
     }
 
-    private static IEnumerable<string> FindInText(SchemaObject item)
+    private static IEnumerable<string> FindInText(SchemaObject item, RuleSet ruleSet)
     {
         if (item.Type == "view") yield break;
+        SqlToken[] tokens = [.. SqlTokenizer.Read(item.Sql)];
+        if (SqlText.FindRollback(tokens, ruleSet) is { } rollback) yield return rollback;
         SqlToken previous = default;
-        foreach (SqlToken token in SqlTokenizer.Read(item.Sql))
+        foreach (SqlToken token in tokens)
         {
-            if (token.Is("ROLLBACK")) yield return SqlText.RollbackMessage;
-
             // Compiling a trigger does not reveal these reads: the copy lacks the engine's own table, and a pragma is authorized only when it runs.
             if (item.Type == "trigger" && (previous.Is("FROM") || previous.Is("JOIN"))
                 && (token.IsName(WriteConnection.ReceiptTable) || token.Value.StartsWith("pragma_", StringComparison.OrdinalIgnoreCase)))

@@ -6,12 +6,28 @@ namespace DEngine.Sqlite;
 /// <summary>Examines the application's SQL before SQLite prepares it.</summary>
 internal static partial class SqlText
 {
-    public const string RollbackMessage = "ROLLBACK is not allowed, because commands share a transaction. Use ABORT, which rolls back the whole command.";
+    private const string RollbackMessage = "ROLLBACK is not allowed, because commands share a transaction. Use ABORT, which rolls back the whole command.";
 
     /// <summary>SQLite ends a statement at a NUL character, and Microsoft.Data.Sqlite would then loop forever on the rest.</summary>
     public static void RejectNul(string sql)
     {
         if (sql.Contains('\0', StringComparison.Ordinal)) throw WriteRules.Reject("The SQL contains a NUL character. Pass such text as a parameter.");
+    }
+
+    /// <summary>Returns why a statement is rejected if it can roll back SQLite's transaction, and otherwise null.</summary>
+    public static string? FindRollback(ReadOnlySpan<SqlToken> tokens, RuleSet rules)
+    {
+        string? violation = null;
+        for (int i = 0; i < tokens.Length; i++)
+        {
+            if (!tokens[i].Is("ROLLBACK")) continue;
+            bool isKeyword = i == 0 || (tokens[..i] is [.., var first, var second] && ((second.Is("OR") && (first.Is("INSERT") || first.Is("UPDATE")))
+                || (first.Is("ON") && second.Is("CONFLICT")) || (first.Is("RAISE") && second.Is('('))));
+            if (isKeyword) return RollbackMessage;
+            if (!rules.AcceptsRollbackAsName) violation = $"The name rollback needs quotes.{RuleSet.AfterUpgrade("it works without them")}";
+        }
+
+        return violation;
     }
 
     /// <summary>Rejects what release 0.7.0 rejects before SQLite sees it. <see cref="StatementClassifier"/> does this for the current rules.</summary>

@@ -27,7 +27,7 @@ internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, 
         bool isCached = _scripts.TryGetValue(sql, out SqlScript? script);
         if (script is null)
         {
-            script = new SqlScript(sql, scope);
+            script = new SqlScript(sql, scope, rules.ActiveRules);
             isCached = TryCache(sql, script);
         }
 

@@ -15,12 +15,12 @@ internal sealed class SqlScript
 
     /// <exception cref="SqliteException">The SQL cannot be replicated.</exception>
     /// <exception cref="InvalidOperationException">The SQL uses parameters in a way that is not supported.</exception>
-    public SqlScript(string sql, SqlScope scope)
+    public SqlScript(string sql, SqlScope scope, RuleSet rules)
     {
         SqlText.RejectNul(sql);
         foreach (List<SqlToken> tokens in SqlTokenizer.ReadStatements(sql))
         {
-            StatementKind kind = StatementClassifier.Classify(tokens, scope);
+            StatementKind kind = StatementClassifier.Classify(tokens, scope, rules);
             _statements.Add(new ScriptStatement(kind, sql[tokens[0].Start..tokens[^1].End], ReadParameters(tokens)));
         }
 
