@@ -4,8 +4,8 @@ using Microsoft.Extensions.Options;
 namespace DEngine;
 
 /// <summary>
-/// The replicated SQLite database of an EF Core context. It runs the SQL that the contexts send, and no code of the application. <c>AddDEngineDbContext</c>
-/// registers it. Inject its <see cref="IReplicated{TMachine}"/> to export the database, or to query it with Dapper. See docs/guides/ef-core.md.
+/// The replicated SQLite database of ADO.NET connections and EF Core contexts. It runs the SQL that they send, and no code of the application.
+/// <c>AddDEngineDatabase</c> registers it. Inject its <see cref="IReplicated{TMachine}"/> to export the database. See docs/guides/ado-net.md.
 /// </summary>
 public sealed class EntityFrameworkDatabase : ReplicatedDatabase
 {

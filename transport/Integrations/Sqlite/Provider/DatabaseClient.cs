@@ -1,21 +1,29 @@
 using System.Diagnostics;
+using DEngine.Configuration;
 using DEngine.Extensions;
 using DEngine.Protocol.Messages;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using SQLitePCL;
 
 namespace DEngine.Sqlite;
 
 /// <summary>
-/// Gives contexts access to one database of this process's node. Thread-safe. See <see cref="DatabaseCalls"/> for the parameter <c>blocks</c>.
+/// Gives connections access to one database of this process's node. Thread-safe. See <see cref="DatabaseCalls"/> for the parameter <c>blocks</c>.
 /// </summary>
-internal sealed partial class DatabaseClient(IServiceProvider services, string name)
+/// <param name="services">Provides the node.</param>
+/// <param name="name">The name of the database.</param>
+/// <param name="database">The handle that has the fence of a leader service, or null to resolve one at the first use.</param>
+internal sealed partial class DatabaseClient(IServiceProvider services, string name, IReplicated<ReplicatedDatabase>? database = null)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1), RetryInterval = TimeSpan.FromSeconds(1);
 
     public string Name => name;
+
+    /// <summary>Gets whether the node is a temporary one for tests. This does not start it.</summary>
+    public bool IsTemporary => services.GetService<IOptions<DEngineOptions>>()?.Value.Temporary == true;
 
     /// <summary>Gets why this process must not start its node, or null if it may.</summary>
     public string? ReasonNotToStart { get; init; }
@@ -30,9 +38,14 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
         get
         {
             _ = Engine;
-            return field ??= services.GetRequiredKeyedService<IReplicated<EntityFrameworkDatabase>>(name);
+            return database ??= services.GetRequiredKeyedService<IReplicated<EntityFrameworkDatabase>>(name);
         }
     }
+
+    /// <summary>Returns a client for the service that a provider is constructing, with that service's fence. It can outlive the provider's scope.</summary>
+    public DatabaseClient For(IServiceProvider provider) => provider.GetService<IServiceProviderIsService>()?.IsService(typeof(EmbeddedEngine)) == false
+        ? this
+        : new(services, name, provider.GetRequiredKeyedService<IReplicated<EntityFrameworkDatabase>>(name));
 
     public ValueTask<QueryConnection> OpenAsync(ReadConsistency consistency, bool blocks, CancellationToken cancellationToken) =>
         QueryRunner.OpenAsync(Database, consistency, blocks, cancellationToken);
@@ -40,12 +53,12 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
     /// <summary>Runs the statements on every node, and returns the series of the reply.</summary>
     /// <exception cref="SqliteException">A statement failed, whose step may be in the exception's data, or the command is too large.</exception>
     /// <exception cref="RowCountException">A statement did not affect its row.</exception>
-    public async ValueTask<List<object?>[]> SendAsync(StatementList list, bool blocks, CancellationToken cancellationToken)
+    public async ValueTask<List<object?>[]> SendAsync(StatementList list, bool blocks, CancellationToken cancellationToken, TimeSpan? lockTimeout = null)
     {
         try
         {
             byte[] command = StatementCommandType.Write(list);
-            return SeriesJson.Read((await Database.ProposeCheckedAsync(command, blocks, cancellationToken).ConfigureAwait(false)).Span);
+            return SeriesJson.Read((await Database.ProposeCheckedAsync(command, blocks, cancellationToken, lockTimeout).ConfigureAwait(false)).Span);
         }
         catch (SqlCommandException failure)
         {

@@ -2,10 +2,10 @@ using DEngine.Protocol.Messages;
 
 namespace DEngine.Sqlite;
 
-/// <summary>The reads and writes of one context. Like the context, it is not thread-safe.</summary>
+/// <summary>The reads and writes of one connection. Like the connection, it is not thread-safe.</summary>
 /// <remarks>
 /// A query that starts while another is being read shares its snapshot, as on plain SQLite. Otherwise, the parts of a split query could disagree. A write
-/// ends the sharing, so that the context sees its own changes, or the row that caused a concurrency conflict.
+/// ends the sharing, so that the connection sees its own changes, or the row that caused a concurrency conflict.
 /// </remarks>
 internal sealed class DatabaseSession(DatabaseClient client, ReadConsistency consistency)
 {
@@ -34,9 +34,11 @@ internal sealed class DatabaseSession(DatabaseClient client, ReadConsistency con
             _snapshots.Add(_shared = new ReadSnapshot(await opening.ConfigureAwait(false)));
         }
 
-        _shared.Readers++;
-        return _shared;
+        return _shared.Share();
     }
+
+    /// <summary>Makes the next query read a new state. The open ones keep theirs.</summary>
+    public void EndSharing() => _shared = null;
 
     public void EndRead(ReadSnapshot snapshot)
     {
@@ -55,10 +57,10 @@ internal sealed class DatabaseSession(DatabaseClient client, ReadConsistency con
     }
 
     /// <inheritdoc cref="DatabaseClient.SendAsync"/>
-    public ValueTask<List<object?>[]> SendAsync(StatementList list, bool blocks, CancellationToken cancellationToken)
+    public ValueTask<List<object?>[]> SendAsync(StatementList list, bool blocks, CancellationToken cancellationToken, TimeSpan? lockTimeout = null)
     {
-        _shared = null;
-        return client.SendAsync(list, blocks, cancellationToken);
+        EndSharing();
+        return client.SendAsync(list, blocks, cancellationToken, lockTimeout);
     }
 
     private ValueTask<QueryConnection> OpenWithRetriesAsync(bool blocks, CancellationToken cancellationToken) => client.RetryAsync(

@@ -7,8 +7,10 @@ using SQLitePCL;
 namespace DEngine.Sqlite;
 
 /// <summary>Reads a query's rows, and handles SQLite's errors as <c>QueryAsync</c> does. For example, corruption halts the replica.</summary>
-internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection connection) : DbDataReader
+internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection connection, Action? onClosed) : DbDataReader
 {
+    private Action? _onClosed = onClosed;
+
     public override int Depth => rows.Depth;
 
     public override int FieldCount => rows.FieldCount;
@@ -23,14 +25,24 @@ internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection con
 
     public override object this[string name] => rows[name];
 
-    public static QueryDataReader Execute(SqliteCommand command, QueryConnection connection) =>
-        new(Guard(connection, command, static query => query.ExecuteReader()), connection);
+    public static QueryDataReader Execute(SqliteCommand command, QueryConnection connection, Action? onClosed = null) =>
+        new(Guard(connection, command, static query => query.ExecuteReader()), connection, onClosed);
 
     public override bool Read() => Guard(connection, rows, static reader => reader.Read());
 
     public override bool NextResult() => Guard(connection, rows, static reader => reader.NextResult());
 
-    public override void Close() => rows.Close();
+    public override void Close()
+    {
+        try
+        {
+            rows.Close();
+        }
+        finally
+        {
+            Interlocked.Exchange(ref _onClosed, null)?.Invoke();
+        }
+    }
 
     public override bool GetBoolean(int ordinal) => rows.GetBoolean(ordinal);
 
@@ -74,7 +86,11 @@ internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection con
 
     public override DataTable GetSchemaTable() => rows.GetSchemaTable();
 
+    public override Stream GetStream(int ordinal) => rows.GetStream(ordinal);
+
     public override string GetString(int ordinal) => rows.GetString(ordinal);
+
+    public override TextReader GetTextReader(int ordinal) => rows.GetTextReader(ordinal);
 
     public override object GetValue(int ordinal) => rows.GetValue(ordinal);
 

@@ -1,13 +1,32 @@
+using System.Data;
+
 namespace DEngine.Sqlite;
 
-/// <summary>A read transaction on this node's replica, which the open queries of one context share.</summary>
+/// <summary>A read transaction on this node's replica, which the open queries of one connection share.</summary>
 internal sealed class ReadSnapshot(QueryConnection connection)
 {
     private bool _hasFunctions;
 
     public QueryConnection Connection => connection;
 
+    public bool IsOpen => connection.State == ConnectionState.Open;
+
     public int Readers { get; set; }
+
+    /// <summary>Adds a reader, which must call <see cref="DatabaseSession.EndRead"/>.</summary>
+    public ReadSnapshot Share()
+    {
+        Readers++;
+        return this;
+    }
+
+    /// <summary>Returns the connection, with the functions that a query needs.</summary>
+    public QueryConnection Prepare(string sql, ConnectionCounters counters)
+    {
+        connection.UseCounters(counters);
+        RegisterFunctionsFor(sql);
+        return connection;
+    }
 
     public void RegisterFunctionsFor(string sql)
     {

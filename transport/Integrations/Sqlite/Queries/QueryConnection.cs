@@ -30,6 +30,9 @@ internal sealed class QueryConnection(DatabaseFile file) : SqliteConnection(file
     /// <returns>False if the first migration has not run yet.</returns>
     public bool Begin() => (_borrowed = file.Pool.Rent()).HasSchema;
 
+    /// <inheritdoc cref="ReadConnection.Counters"/>
+    public void UseCounters(ConnectionCounters counters) => _borrowed?.Counters = counters;
+
     public override void Open()
     {
         if (State != ConnectionState.Open)

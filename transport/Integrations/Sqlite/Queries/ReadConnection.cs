@@ -11,7 +11,7 @@ internal sealed class ReadConnection : IDisposable
     private static readonly string[] AllowedPragmas =
     [
         "user_version", "data_version", "page_size", "table_list", "table_info", "table_xinfo", "index_list", "index_info", "index_xinfo", "foreign_key_list",
-        "integrity_check", "quick_check",
+        "foreign_key_check", "integrity_check", "quick_check",
     ];
 
     private readonly DatabaseDirectory _directory;
@@ -47,6 +47,9 @@ internal sealed class ReadConnection : IDisposable
         raw.sqlite3_extended_result_codes(Handle, 1);
         raw.sqlite3_set_authorizer(Handle, (delegate_authorizer)Authorize, null);
         raw.sqlite3_progress_handler(Handle, StepsBetweenChecks, _ => _isInterrupted ? 1 : 0, null);
+        AddCounter("last_insert_rowid", static counters => counters.LastRowid);
+        AddCounter("changes", static counters => counters.Changes);
+        AddCounter("total_changes", read: null);
         _hooks = Handle.GetOrCreateExtra<hook_handles>(static () => throw new InvalidOperationException("SQLitePCLRaw has not recorded the callbacks."));
         (_authorizer, _progressHandler) = (_hooks.authorizer, _hooks.progress);
     }
@@ -55,6 +58,9 @@ internal sealed class ReadConnection : IDisposable
 
     /// <summary>Gets whether the first migration is visible in the current transaction.</summary>
     public bool HasSchema { get; private set; }
+
+    /// <summary>Gets or sets what last_insert_rowid() and changes() return in the current transaction. Without counters, they fail.</summary>
+    public ConnectionCounters? Counters { get; set; }
 
     /// <summary>Gets whether a query has used the handle to add or replace a callback.</summary>
     private bool HasForeignCallbacks => _hooks.authorizer != _authorizer || _hooks.progress != _progressHandler
@@ -66,6 +72,7 @@ internal sealed class ReadConnection : IDisposable
     /// <returns>False if a statement of an earlier query is still active.</returns>
     public bool TryBegin()
     {
+        Counters = null;
         int result = RunAlone(_begin);
         if (result == raw.SQLITE_INTERRUPT) return false;
         _connection.Check(result);
@@ -100,6 +107,13 @@ internal sealed class ReadConnection : IDisposable
         _connection.Dispose();
         _directory.RemoveUser();
     }
+
+    /// <summary>Replaces a function that describes a connection's writes. SQLite's own would return 0, because this connection never writes.</summary>
+    private void AddCounter(string name, Func<ConnectionCounters, long>? read) => raw.sqlite3_create_function(Handle, name, 0, null, (result, _, _) =>
+    {
+        if (read is not null && Counters is { } counters) raw.sqlite3_result_int64(result, read(counters));
+        else raw.sqlite3_result_error(result, $"{name}() is not available in this query of a replicated database. Use RETURNING, or the result of the write");
+    });
 
     /// <summary>
     /// Runs a statement unless a query has left another one active, which would give the next query an old state. SQLite keeps an interruption in effect

@@ -2,34 +2,42 @@ using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite;
 
-/// <summary>Builds the command for SQL that does not come from the change tracker: ExecuteUpdate, ExecuteDelete, ExecuteSql and migrations.</summary>
+/// <summary>Builds the one command for SQL that runs outside a transaction, and whose rows nobody reads: a connection's writes, and migrations.</summary>
 internal sealed class ScriptBuilder
 {
-    private const string Changes = "changes", Stopped = "stopped";
+    private const string Changes = "changes", LastChanges = "last changes", LastRowid = "last rowid", Stopped = "stopped";
 
     private readonly StatementListBuilder _list = new();
-    private bool _changesSchema;
+    private bool _changesSchema, _changesRows;
 
     public bool LeavesForeignKeysOff { get; private set; }
 
     public bool HasCondition => _list.FindSeries(Stopped) is not null;
 
     /// <summary>Returns the number of changed rows in the reply to a script that has no condition.</summary>
-    public static int CountChanges(List<object?>[] reply) => reply is [[long total]] ? (int)total : 0;
+    public static int CountChanges(List<object?>[] reply) => reply is [[long total], ..] ? (int)total : 0;
 
     public void AddScript(string sql, SqliteParameterCollection? parameters = null)
     {
-        Func<string, object?> values = StatementListBuilder.ValuesOf(parameters);
-        List<SqlToken[]> statements = [.. SqlTokenizer.ReadStatements(sql).Select(static tokens => tokens.ToArray())];
-
         // The script is atomic anyway. A transaction that it leaves open is rejected by the database.
-        if (statements is [var first, .., var last] && IsOnly(first, "BEGIN") && (IsOnly(last, "COMMIT") || IsOnly(last, "END")))
-            statements = statements[1..^1];
-        foreach (SqlToken[] tokens in statements)
+        List<TextStatement> statements = TextParser.Parse(sql);
+        Add(TextStatement.WithoutTransactions(statements) ?? statements, StatementListBuilder.ValuesOf(parameters));
+    }
+
+    public void Add(List<TextStatement> statements, Func<string, object?> findValue)
+    {
+        foreach (TextStatement statement in statements)
         {
-            if (tokens is [var pragma, var name, ..] && pragma.Is("PRAGMA") && TryAddPragma(name, tokens.AsSpan(2))) continue;
-            _changesSchema |= tokens[0].IsName("CREATE", "ALTER", "DROP", "REINDEX");
-            _list.Add(StatementAction.Count, sql[tokens[0].Start..tokens[^1].End], values, Changes);
+            if (statement.Role is StatementRole.ForeignKeysOn or StatementRole.ForeignKeysOff)
+            {
+                SetForeignKeys(turnsOff: statement.Role == StatementRole.ForeignKeysOff);
+            }
+            else if (statement.Role is not (StatementRole.IgnoredPragma or StatementRole.Inspection))
+            {
+                _changesSchema |= statement.ChangesSchema;
+                _changesRows |= statement.ChangesRows;
+                _list.Add(StatementAction.Count, statement.Sql, findValue, Changes);
+            }
         }
     }
 
@@ -42,32 +50,27 @@ internal sealed class ScriptBuilder
 
     public bool HasStopped(List<object?>[] reply) => _list.FindSeries(Stopped) is { } series && reply[series].Count > 0;
 
+    /// <summary>Ends the script with a step that returns the values for <see cref="UpdateCounters"/>.</summary>
+    public void ReturnCounters()
+    {
+        if (!_changesRows) return;
+        _list.Add(StatementAction.Return, "SELECT last_insert_rowid(), changes()", StatementListBuilder.ValuesOf(null), LastRowid, LastChanges);
+    }
+
+    public void UpdateCounters(List<object?>[] reply, ConnectionCounters counters)
+    {
+        if (_list.FindSeries(LastChanges) is { } changes) counters.Changes = (long)reply[changes][0]!;
+
+        // Each command starts with 0, which remains if it inserts no row.
+        if (_list.FindSeries(LastRowid) is { } rowid && reply[rowid] is [long inserted and not 0]) counters.LastRowid = inserted;
+    }
+
     public StatementList Build() => _list.Build(_changesSchema);
 
-    private static bool IsOnly(SqlToken[] statement, string keyword) =>
-        statement[0].Is(keyword) && statement.Skip(1).All(static token => token.IsName("TRANSACTION", "DEFERRED", "IMMEDIATE", "EXCLUSIVE"));
-
-    /// <returns>False if the pragma is left to the database, which rejects it.</returns>
-    private bool TryAddPragma(SqlToken name, ReadOnlySpan<SqlToken> argument)
+    private void SetForeignKeys(bool turnsOff)
     {
-        // Accept only "= value" or "(value)". Any other syntax could hide a further statement after a missing semicolon.
-        if (argument is not [var opening, .. var value] || !(opening.Is('=') || opening.Is('('))) return false;
-        if (opening.Is('(')) value = value is [.., var closing] && closing.Is(')') ? value[..^1] : [];
-        if (value is [var sign, _] && sign.Is('-')) value = value[1..];
-        if (value is not [var setting]) return false;
-
-        if (name.IsName("defer_foreign_keys"))
-            throw new InvalidOperationException(
-                "A replicated database does not support PRAGMA defer_foreign_keys. Reorder the statements, or use PRAGMA foreign_keys to turn the keys and "
-                + "their actions off and on again.");
-
-        // Many applications tune their connection at startup. The node manages those settings itself.
-        if (!name.IsName("foreign_keys")) return name.IsName("journal_mode", "synchronous", "busy_timeout", "cache_size", "temp_store", "mmap_size");
-
-        bool turnsOff = !setting.IsName("1", "on", "true", "yes");
-        if (turnsOff == LeavesForeignKeysOff) return true;
+        if (turnsOff == LeavesForeignKeysOff) return;
         _list.Add(turnsOff ? StatementAction.ForeignKeysOff : StatementAction.ForeignKeysOn, "", StatementListBuilder.ValuesOf(null));
         (LeavesForeignKeysOff, _changesSchema) = (turnsOff, true);
-        return true;
     }
 }

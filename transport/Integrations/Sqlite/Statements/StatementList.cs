@@ -14,7 +14,7 @@ internal enum ListKind
 {
     Write,
 
-    /// <summary>All statements delete rows, so the command is accepted when disk space is low.</summary>
+    /// <summary>All statements delete or read rows, so the command is accepted when disk space is low.</summary>
     Delete,
 
     /// <summary>The command runs under the rules of a migration.</summary>

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite;
@@ -26,26 +24,15 @@ internal sealed class StatementListBuilder
     /// <param name="seriesKeys">Identifies the series of each value of the result.</param>
     public void Add(StatementAction action, string sql, Func<string, object?> findValue, params IEnumerable<object> seriesKeys)
     {
-        var numbered = new StringBuilder(sql.Length);
-        List<object?> values = [];
-        Dictionary<string, int> numbers = new(StringComparer.Ordinal);
-        int copied = 0;
-        foreach (SqlToken token in SqlTokenizer.Read(sql).Where(static token => token.Kind == TokenKind.Parameter))
-        {
-            string name = token.Value;
-            if (numbers.TryAdd(name, values.Count + 1)) values.Add(findValue(name));
-            numbered.Append(sql, copied, token.Start - copied).Append(CultureInfo.InvariantCulture, $"?{numbers[name]}");
-            copied = token.End;
-        }
-
-        string text = numbered.Append(sql, copied, sql.Length - copied).ToString();
+        var numbered = NumberedSql.From(sql);
+        (string text, object?[] values) = (numbered.Sql, numbered.FindValues(findValue));
         if (_positions.TryAdd((action, text), _statements.Count))
         {
             _statements.Add(new SqlStatement(action, text, [.. seriesKeys.Select(key => FindSeries(key) ?? (_series[key] = _series.Count))]));
-            _onlyDeletes &= SqlTokenizer.Read(text).FirstOrDefault().Is("DELETE");
+            _onlyDeletes &= SqlTokenizer.Read(text).FirstOrDefault().IsName("DELETE", "SELECT");
         }
 
-        _steps.Add(new StatementStep(_positions[(action, text)], [.. values]));
+        _steps.Add(new StatementStep(_positions[(action, text)], values));
     }
 
     /// <summary>Returns a function that finds a parameter's value as Microsoft.Data.Sqlite does, which also accepts a name without its prefix.</summary>

@@ -1,4 +1,3 @@
-using System.Text;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -65,17 +64,7 @@ internal sealed class StatementRun(DatabaseWriter database, StatementList list)
         {
             if (Values is not null) return;
             Values = new object?[columns];
-            for (int i = 0; i < columns; i++)
-            {
-                Values[i] = raw.sqlite3_column_type(row, i) switch
-                {
-                    raw.SQLITE_INTEGER => raw.sqlite3_column_int64(row, i),
-                    raw.SQLITE_FLOAT => raw.sqlite3_column_double(row, i),
-                    raw.SQLITE_TEXT => Encoding.UTF8.GetString(raw.sqlite3_column_blob(row, i)),
-                    raw.SQLITE_BLOB => raw.sqlite3_column_blob(row, i).ToArray(),
-                    _ => null,
-                };
-            }
+            for (int i = 0; i < columns; i++) Values[i] = RowBuffer.ReadValue(row, i);
         }
     }
 }

@@ -1,0 +1,225 @@
+using System.Data;
+using System.Diagnostics;
+using DEngine.Protocol.Messages;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
+namespace DEngine.Sqlite;
+
+/// <summary>Runs all statements of a command, each where it belongs, and collects their results.</summary>
+/// <remarks>
+/// Outside a transaction, the statements are atomic. They become one log entry if its reply can carry their results, and otherwise run in an implicit
+/// transaction, which is committed before the caller sees a row.
+/// </remarks>
+internal sealed class TextExecution(DEngineConnection connection, DEngineCommand command, bool needsRows, bool blocks, CancellationToken cancellationToken)
+{
+    private readonly List<StatementResult> _results = [];
+    private readonly Func<string, object?> _findValue = StatementListBuilder.ValuesOf(command.Parameters);
+    private readonly TimeSpan _timeout = DEngineConnection.ToTimeout(command.CommandTimeout);
+
+    public async Task<List<StatementResult>> RunAsync(List<TextStatement> statements)
+    {
+        if (!connection.IsInTransaction && TextStatement.WithoutTransactions(statements) is { } atomic)
+        {
+            connection.ExpectsRollback = atomic.Count < statements.Count;
+            await RunAtomicallyAsync(atomic).ConfigureAwait(false);
+            connection.ExpectsRollback = false;
+            return _results;
+        }
+
+        for (int i = 0; i < statements.Count;)
+        {
+            if (statements[i].ControlsTransaction)
+            {
+                await ControlTransactionAsync(statements[i++]).ConfigureAwait(false);
+                AddChanges(0);
+            }
+            else if (connection.Transaction is { } transaction)
+            {
+                Run(statements[i++], transaction.Writer, transaction.Snapshot, connection.Counters);
+            }
+            else
+            {
+                List<TextStatement> outside = [.. statements.Skip(i).TakeWhile(static statement => !statement.ControlsTransaction)];
+                await RunAtomicallyAsync(outside).ConfigureAwait(false);
+                i += outside.Count;
+            }
+        }
+
+        return _results;
+    }
+
+    private async Task ControlTransactionAsync(TextStatement statement)
+    {
+        if (statement.Role == StatementRole.Begin || (statement.Role == StatementRole.Savepoint && !connection.IsInTransaction))
+        {
+            (await DEngineTransaction.BeginAsync(connection, IsolationLevel.Serializable, _timeout, blocks, cancellationToken).ConfigureAwait(false))
+                .BegunBy = statement.Role;
+        }
+
+        if (connection.Transaction is not { } transaction)
+        {
+            bool isExpected = statement.Role == StatementRole.Rollback && connection.ExpectsRollback;
+            connection.ExpectsRollback = false;
+            if (isExpected) return;
+            throw ProviderErrors.Create(raw.SQLITE_ERROR, statement.Role switch
+            {
+                StatementRole.Commit => "cannot commit - no transaction is active",
+                StatementRole.Rollback => "cannot rollback - no transaction is active",
+                _ => $"no such savepoint: {statement.Name}",
+            });
+        }
+
+        switch (statement.Role)
+        {
+            case StatementRole.Commit:
+            case StatementRole.Release when transaction.IsBegunBy(statement.Name):
+                await transaction.CommitAsync(blocks, cancellationToken).ConfigureAwait(false);
+                break;
+            case StatementRole.Rollback:
+                transaction.RollBackBySql();
+                break;
+            case StatementRole.Savepoint:
+                transaction.Save(statement.Name);
+                break;
+            case StatementRole.Release:
+                transaction.Release(statement.Name);
+                break;
+            case StatementRole.RollbackTo:
+                transaction.Rollback(statement.Name);
+                break;
+        }
+    }
+
+    private async Task RunAtomicallyAsync(List<TextStatement> statements)
+    {
+        // Only a log entry can turn foreign keys off, and its reply has no rows.
+        int keysOff = statements.FindLastIndex(static statement => statement.Role == StatementRole.ForeignKeysOff);
+        if (keysOff > statements.FindLastIndex(static statement => statement.Role == StatementRole.ForeignKeysOn))
+        {
+            throw new InvalidOperationException(
+                "PRAGMA foreign_keys lasts only for one command on a replicated database. Turn foreign keys off and on again in the same call.");
+        }
+
+        if (!statements.Exists(static statement => statement.Role == StatementRole.Write))
+        {
+            await ReadAsync(statements).ConfigureAwait(false);
+            return;
+        }
+
+        bool returnsRows = needsRows && statements.Exists(static statement => statement.IsQuery || statement.HasReturningClause);
+        if (returnsRows && keysOff >= 0)
+            throw new InvalidOperationException("A command that turns foreign keys off cannot return rows on a replicated database. Use ExecuteNonQuery.");
+        if (returnsRows || (keysOff < 0 && statements.Exists(static statement => statement.ReadsCounters)))
+        {
+            try
+            {
+                await RunInImplicitTransactionAsync(statements).ConfigureAwait(false);
+                return;
+            }
+            catch (InvalidRequestException failure) when (!returnsRows && failure.Code == ErrorCodes.UpgradeRequired)
+            {
+                // Until the cluster has transactions, the counters start at 0 in each command.
+            }
+        }
+
+        await SendAsync(statements).ConfigureAwait(false);
+    }
+
+    private async Task ReadAsync(List<TextStatement> statements)
+    {
+        ReadSnapshot? snapshot = statements.Exists(static statement => statement.IsQuery)
+            ? await connection.Session.BeginReadAsync(blocks, cancellationToken).ConfigureAwait(false)
+            : null;
+        try
+        {
+            foreach (TextStatement statement in statements) Run(statement, writer: null, snapshot, connection.Counters);
+        }
+        finally
+        {
+            if (snapshot is not null) connection.Session.EndRead(snapshot);
+        }
+    }
+
+    private async Task SendAsync(List<TextStatement> statements)
+    {
+        var script = new ScriptBuilder();
+        script.Add(statements, _findValue);
+        script.ReturnCounters();
+        List<object?>[] reply = await connection.Session.SendAsync(script.Build(), blocks, cancellationToken, _timeout).ConfigureAwait(false);
+        script.UpdateCounters(reply, connection.Counters);
+        AddChanges(ScriptBuilder.CountChanges(reply));
+        _results.AddRange(statements.Where(static statement => statement.Role == StatementRole.IgnoredPragma).Select(connection.Pragmas.Run));
+    }
+
+    /// <summary>Tries again if the node has lost the lock, because nothing was written, and the caller has not seen that attempt's results.</summary>
+    private async Task RunInImplicitTransactionAsync(List<TextStatement> statements)
+    {
+        connection.Session.EndSharing();
+        ConnectionCounters counters = connection.Counters;
+        (int results, long lastRowid, long changes) = (_results.Count, counters.LastRowid, counters.Changes);
+        long start = Stopwatch.GetTimestamp();
+        for (TimeSpan? timeout = _timeout; ;)
+        {
+            OpenTransaction writer =
+                await OpenTransaction.BeginAsync(connection.Source.Client.Database, timeout.Value, blocks, cancellationToken).ConfigureAwait(false);
+            try
+            {
+                foreach (TextStatement statement in statements) Run(statement, writer, snapshot: null, counters);
+                await writer.CommitAsync(blocks, cancellationToken).ConfigureAwait(false);
+                return;
+            }
+            catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_BUSY)
+            {
+                (counters.LastRowid, counters.Changes) = (lastRowid, changes);
+                _results.RemoveRange(results, _results.Count - results);
+                if ((timeout = TimeLeft(start)) is null) throw;
+            }
+            finally
+            {
+                writer.RollBack();
+            }
+        }
+    }
+
+    private TimeSpan? TimeLeft(long start) =>
+        _timeout == Timeout.InfiniteTimeSpan ? _timeout : _timeout - Stopwatch.GetElapsedTime(start) is { Ticks: > 0 } left ? left : null;
+
+    private void Run(TextStatement statement, OpenTransaction? writer, ReadSnapshot? snapshot, ConnectionCounters counters)
+    {
+        if (statement.Role == StatementRole.IgnoredPragma)
+        {
+            _results.Add(connection.Pragmas.Run(statement));
+        }
+        else if (statement.Role is StatementRole.ForeignKeysOn or StatementRole.ForeignKeysOff)
+        {
+            // SQLite ignores this pragma inside a transaction too.
+            AddChanges(0);
+        }
+        else if (writer is not null)
+        {
+            var numbered = NumberedSql.From(statement.Sql);
+            StatementResult result = writer.Execute(numbered.Sql, numbered.FindValues(_findValue), counters, cancellationToken);
+            _results.Add(numbered.Names.Count == 0 ? result : result with { Columns = Array.ConvertAll(result.Columns, numbered.RestoreName) });
+        }
+        else
+        {
+            _results.Add(statement.IsQuery ? Read(statement, snapshot!) : throw new SqliteException(
+                "A transaction with IsolationLevel.Snapshot cannot write, because it does not hold the write lock. Begin it with another isolation level.",
+                raw.SQLITE_READONLY));
+        }
+    }
+
+    private StatementResult Read(TextStatement query, ReadSnapshot snapshot)
+    {
+        using var select = new SqliteCommand(query.Sql, snapshot.Prepare(query.Sql, connection.Counters));
+        select.Parameters.AddRange(command.Parameters.Cast<SqliteParameter>());
+        using var reader = QueryDataReader.Execute(select, snapshot.Connection);
+        ResultColumn[] columns = [.. Enumerable.Range(0, reader.FieldCount).Select(i => new ResultColumn(reader.GetName(i), reader.GetDataTypeName(i)))];
+        List<object?[]> rows = [];
+        while (needsRows && reader.Read()) rows.Add([.. Enumerable.Range(0, columns.Length).Select(i => reader.IsDBNull(i) ? null : reader.GetValue(i))]);
+        return new StatementResult(columns, rows, Changes: -1);
+    }
+
+    private void AddChanges(int count) => _results.Add(new StatementResult([], [], count));
+}
