@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization.Metadata;
+using DEngine.Core.StateMachine.Locks;
 
 namespace DEngine.Core.StateMachine.Durable;
 
@@ -19,6 +20,9 @@ internal interface IDatabaseStateMachine
 
     /// <summary>Gets the JSON contracts of the application's commands. They omit a parameter that has its default.</summary>
     IEnumerable<(string Name, JsonTypeInfo Contract)> CommandContracts => [];
+
+    /// <summary>Describes the write lock, even if the replica has halted. Thread-safe.</summary>
+    LockStatus DescribeLock();
 
     /// <summary>Reads the schema. Returns null if there is none yet, or it cannot be read now. Never call it on the event loop.</summary>
     DatabaseOutline? TryReadOutline();

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Unicode;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Services;
@@ -49,9 +50,7 @@ internal sealed class RecentCommands
         switch (step.Kind)
         {
             case StepKind.Command when database is not null && DatabaseCommand.TryRead(bytes, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> json):
-                Slot named = Begin(step, RecentKind.Command);
-                named.Message.Set(name);
-                named.Command.Set(json);
+                BeginNamed(step, name, json);
                 break;
             case StepKind.Command:
                 // The command of a JSON state machine ends with its checksum.
@@ -146,6 +145,17 @@ internal sealed class RecentCommands
         return field;
     }
 
+    /// <summary>Records a database's command. Commits of transactions that have only read would crowd out the writes.</summary>
+    private void BeginNamed(in MachineStep step, ReadOnlySpan<byte> name, ReadOnlySpan<byte> json)
+    {
+        bool isCommit = CommitContents.TryRead(step.Bytes.Span, json, out CommitContents commit);
+        if (isCommit && !commit.HasWrites) return;
+        Slot slot = Begin(step, RecentKind.Command);
+        slot.Message.Set(name);
+        slot.Command.Set(isCommit ? "["u8 : json);
+        if (isCommit) slot.Command.Append(commit.Transactions);
+    }
+
     /// <summary>Records a batch in one slot, which holds the batch's size and its first command.</summary>
     private void BeginBatch(in MachineStep step)
     {
@@ -212,6 +222,13 @@ internal sealed class RecentCommands
         {
             (_kept, _length) = (Math.Min(bytes.Length, _start.Length), bytes.Length);
             bytes[.._kept].CopyTo(_start);
+        }
+
+        public void Append(ReadOnlySpan<byte> bytes)
+        {
+            int count = Math.Min(bytes.Length, _start.Length - _kept);
+            bytes[..count].CopyTo(_start.AsSpan(_kept));
+            (_kept, _length) = (_kept + count, _length + bytes.Length);
         }
 
         public void Append(string text)

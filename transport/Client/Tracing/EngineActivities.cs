@@ -16,6 +16,8 @@ internal static class EngineActivities
 
     public const string NodeTag = "dengine.node", LeaderTag = "dengine.leader", ConsistencyTag = "dengine.consistency", OperationTag = "db.operation.name";
 
+    public const string MachineTag = "dengine.state_machine";
+
     private static readonly ActivitySource Source = new(SourceName);
 
     public static bool HasListeners => Source.HasListeners();

@@ -155,6 +155,8 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
 
     Exception? IDatabaseStateMachine.FindMigrationFailure(int version) => _failedMigration.Version == version ? _failedMigration.Cause : null;
 
+    LockStatus IDatabaseStateMachine.DescribeLock() => Files.Lock.Describe();
+
     DatabaseOutline? IDatabaseStateMachine.TryReadOutline() => OutlineReader.TryRead(Files.Existing);
 
     bool IDatabaseStateMachine.TryReadResult(ReadOnlySpan<byte> reply, out ReadOnlySpan<byte> json) => Reply.TryReadResult(reply, out json);

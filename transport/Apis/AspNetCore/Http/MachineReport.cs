@@ -8,7 +8,7 @@ namespace DEngine.Server.Http;
 /// <summary>
 /// Combines this node's details of a state machine with what the leader knows about its handlers. Both <c>machine show</c> and the web UI display it.
 /// </summary>
-internal sealed class MachineReport(StateMachineDetails details, ClusterView view, JsonElement? leadersHandlers, long? walBytes = null)
+internal sealed class MachineReport(StateMachineDetails details, NodeParts parts, JsonElement? leadersHandlers, bool withState)
 {
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(2);
 
@@ -17,22 +17,22 @@ internal sealed class MachineReport(StateMachineDetails details, ClusterView vie
     {
         StateMachineDetails details =
             await parts.Inspector.GetStateMachineAsync(Callers.Of(context), name, rowsMax, withState, context.RequestAborted).ConfigureAwait(false);
-        if (details.Handlers.Count + details.CallHandlers.Count == 0) return new(details, parts.View, leadersHandlers: null, parts.Databases.WalBytesOf(name));
+        if (details.Handlers.Count + details.CallHandlers.Count == 0) return new(details, parts, leadersHandlers: null, withState);
 
         // A leader that runs release 0.4.0 rejects this parameter. No call can be pending in its cluster, so it never receives it.
         string calls = details.CallHandlers.Any(static handler => handler.Pending > 0) ? $"&calls={rowsMax}" : "";
-        return new(details, parts.View,
-            await AskLeaderAsync(context, parts.View, $"/machines/handlers?name={Uri.EscapeDataString(name)}{calls}").ConfigureAwait(false));
+        return new(details, parts,
+            await AskLeaderAsync(context, parts.View, $"/machines/handlers?name={Uri.EscapeDataString(name)}{calls}").ConfigureAwait(false), withState);
     }
 
     public void WriteFields(Utf8JsonWriter json)
     {
         MachinesApi.WriteFields(json, details.Status);
-        json.WriteNumber("node_id"u8, view.NodeId);
+        json.WriteNumber("node_id"u8, parts.View.NodeId);
         json.WriteNumber("applied_index"u8, details.AppliedIndex);
         json.WriteBoolean("is_current"u8, details.IsCurrent);
         if (details.Bytes > 0) json.WriteNumber("bytes"u8, details.Bytes);
-        if (walBytes is { } wal) json.WriteNumber("wal_bytes"u8, wal);
+        parts.Databases.WriteStatusOf(details.Status.Name, withSql: withState, json);
         ExcerptJson.Write(json, "state", details.State);
         MachineJson.WriteIfAny(json, "state_problem"u8, details.StateProblem);
         if (details.Events is not { } events) return;
@@ -40,7 +40,7 @@ internal sealed class MachineReport(StateMachineDetails details, ClusterView vie
         MachineJson.WriteFailed(json, details);
         MachineJson.WriteEvents(json, events);
         json.WriteBoolean("handlers_are_held"u8, details.AreHandlersHeld);
-        json.WriteBoolean("handlers_are_from_leader"u8, leadersHandlers is not null || view.IsLeader);
+        json.WriteBoolean("handlers_are_from_leader"u8, leadersHandlers is not null || parts.View.IsLeader);
         MachineJson.WriteHandlers(json, details, leadersHandlers);
     }
 

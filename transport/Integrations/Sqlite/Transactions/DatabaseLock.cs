@@ -74,6 +74,8 @@ internal sealed class DatabaseLock : ILockPort
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (Volatile.Read(ref _coordinator) is null) Attach(user.Via);
+        Activity? span = LockSpans.StartWait(user.Via);
+        span?.SetLock(Describe());
         Change((coordinator, now) => coordinator.Begin(user, now));
         using (cancellationToken.UnsafeRegister(_ => Leave(user), null))
         {
@@ -81,6 +83,7 @@ internal sealed class DatabaseLock : ILockPort
             else await user.Started.Task.ConfigureAwait(false);
         }
 
+        LockSpans.EndWait(span, user);
         if (user is { Stage: LockStage.Ended, Outcome: LockOutcome.Left }) cancellationToken.ThrowIfCancellationRequested();
         ThrowIfEnded(user);
     }
@@ -101,6 +104,15 @@ internal sealed class DatabaseLock : ILockPort
     }
 
     public Exception ErrorOf(LockWaiter user) => TransactionErrors.Of(user, _options!);
+
+    public LockStatus Describe()
+    {
+        lock (_state)
+        {
+            TimeSpan age = _view.Lock.Holder is null ? TimeSpan.Zero : Now - _turnSeenAt;
+            return new LockStatus(_view.Lock, age, _coordinator?.WaitingCount ?? 0, (_coordinator?.Open as PendingTransaction)?.Origin);
+        }
+    }
 
     /// <summary>Returns the committing transactions whose changes the open one must see, and that the file lacks.</summary>
     public List<PendingTransaction> FindPredecessors(PendingTransaction transaction)
@@ -182,13 +194,12 @@ internal sealed class DatabaseLock : ILockPort
 
     private string DescribeHolder()
     {
-        (WriteLock current, LockSenderSettings settings) = (_view.Lock, _sender!.LockSettings);
+        (LockStatus current, LockSenderSettings settings) = (Describe(), _sender!.LockSettings);
         if (!_view.IsRunning) return $"The database \"{settings.Name}\" has halted or is catching up on this node.";
-        if (current.Holder is not { Owner.Node: var holder }) return $"The cluster has not granted the lock of \"{settings.Name}\" to this node yet.";
-        string local = _coordinator!.Open is PendingTransaction open ? $", where a transaction is open that began {open.Origin}" : "";
-        int nodes = current.Places.Skip(1).DistinctBy(static place => place.Owner.Node).Count();
-        return $"The lock of \"{settings.Name}\" has been held for {TransactionErrors.Seconds(Now - _turnSeenAt)} s by node {holder.Value}{local}. "
-            + $"Nodes in its queue: {nodes}.";
+        if (current.Holder is not { } holder) return $"The cluster has not granted the lock of \"{settings.Name}\" to this node yet.";
+        string local = current.Origin is null ? "" : $", where a transaction is open that began {current.Origin}";
+        return $"The lock of \"{settings.Name}\" has been held for {TransactionErrors.Seconds(current.Age)} s by node {holder.Value}{local}. "
+            + $"Nodes in its queue: {current.Queue.Count()}.";
     }
 
     private void SetRunning(PendingTransaction transaction, bool isRunning)

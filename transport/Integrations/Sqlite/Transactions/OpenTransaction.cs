@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using DEngine.Core.StateMachine.Locks;
 using DEngine.Protocol.Identity;
@@ -70,8 +71,17 @@ internal sealed class OpenTransaction
     {
         cancellationToken.ThrowIfCancellationRequested();
         Guard(trial => trial.Commit(_pending, cancellationToken));
-        if (blocks) _pending.Ended.Task.GetAwaiter().GetResult();
-        else await _pending.Ended.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        Activity? span = LockSpans.StartCommit(_pending.Via);
+        try
+        {
+            if (blocks) _pending.Ended.Task.GetAwaiter().GetResult();
+            else await _pending.Ended.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            LockSpans.EndCommit(span, _pending);
+        }
+
         if (_pending.Outcome != LockOutcome.Committed) throw _lock.ErrorOf(_pending);
     }
 

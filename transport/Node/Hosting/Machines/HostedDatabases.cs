@@ -1,11 +1,13 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
 using DEngine.Core.StateMachine.Durable;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Primitives;
 
 namespace DEngine.StateMachines;
 
-/// <summary>Reports the sizes and schema versions of a node's replicated databases, without waiting for the event loop. Thread-safe.</summary>
+/// <summary>Reports the sizes, schema versions and write locks of a node's replicated databases, without waiting for the event loop. Thread-safe.</summary>
 internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases)
 {
     public IEnumerable<string> Names => databases.Select(static database => database.Name);
@@ -13,8 +15,29 @@ internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases
     /// <summary>Gets the total size of the databases, or null if the node has none.</summary>
     public long? Bytes => databases.Count == 0 ? null : databases.Sum(static database => database.Bytes);
 
-    /// <summary>Returns the size of a database's write-ahead log, or null if no database has this name.</summary>
-    public long? WalBytesOf(string name) => databases.FirstOrDefault(database => database.Name == name)?.Database!.WalBytes;
+    /// <summary>Writes the properties "wal_bytes" and "lock", unless no database has this name.</summary>
+    /// <param name="name">The name of a state machine.</param>
+    /// <param name="withSql">Whether to describe the open transaction. Its SQL may contain the application's data.</param>
+    /// <param name="json">Receives the properties.</param>
+    public void WriteStatusOf(string name, bool withSql, Utf8JsonWriter json)
+    {
+        if (databases.FirstOrDefault(database => database.Name == name)?.Database is not { } found) return;
+        json.WriteNumber("wal_bytes"u8, found.WalBytes);
+        LockStatus status = found.DescribeLock();
+        json.WriteStartObject("lock"u8);
+        if (status.Holder is { } holder)
+        {
+            json.WriteNumber("holder"u8, holder.Value);
+            json.WriteNumber("held_ms"u8, (long)status.Age.TotalMilliseconds);
+        }
+
+        json.WriteStartArray("queue"u8);
+        foreach (NodeId node in status.Queue) json.WriteNumberValue(node.Value);
+        json.WriteEndArray();
+        json.WriteNumber("waiters"u8, status.Waiters);
+        if (withSql && status.Origin is { } origin) json.WriteString("open_transaction"u8, $"began {origin}");
+        json.WriteEndObject();
+    }
 
     /// <summary>Writes the tables and migrations of a database as the property "outline", unless it has no schema yet or cannot be read now.</summary>
     public void WriteOutlineOf(string name, Utf8JsonWriter json)
@@ -62,9 +85,21 @@ internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases
             "Versions by which a database's schema is behind the cluster's version, because a migration has failed");
         _ = meter.CreateObservableGauge(
             "dengine_database_wal_bytes", () => Measure(static database => database.Database!.WalBytes), "By", "Size of a database's write-ahead log on disk");
+        _ = meter.CreateObservableGauge(
+            "dengine_database_lock_holder", () => Measure(static database => database.Database!.DescribeLock().Holder?.Value ?? 0), null,
+            "ID of the node that holds a database's write lock, or 0 if the lock is free");
+        _ = meter.CreateObservableGauge(
+            "dengine_database_lock_held_seconds", () => Measure<double>(static database => database.Database!.DescribeLock().Age.TotalSeconds), "s",
+            "Time since a database's write lock was granted to its holder, or 0 if the lock is free");
+        _ = meter.CreateObservableGauge(
+            "dengine_database_lock_waiters", () => Measure(static database => database.Database!.DescribeLock().Waiters), null,
+            "Transactions and writes on this node that wait for a database's write lock");
     }
 
-    private IEnumerable<Measurement<long>> Measure(Func<NamedStateMachine, long?> read)
+    private IEnumerable<Measurement<long>> Measure(Func<NamedStateMachine, long?> read) => Measure<long>(read);
+
+    private IEnumerable<Measurement<T>> Measure<T>(Func<NamedStateMachine, T?> read)
+        where T : struct
     {
         foreach (NamedStateMachine database in databases)
         {

@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine.Durable;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Network.Requests;
 using DEngine.Network.Service;
@@ -17,11 +18,15 @@ internal sealed class MachineReplies(HostedMachine machine, LegacyRejectionCause
             ?? $"The command was applied, but its reply was discarded because it was larger than {NamedStateMachine.ReplyBytesMax} bytes. "
                 + "Return a smaller reply, and read the rest with a query.");
 
-    /// <summary>Classifies a reply. A command that was rolled back counts as the caller's error, as a service's failed command does.</summary>
+    /// <summary>
+    /// Classifies a reply. A command that was rolled back counts as the caller's error, as a service's failed command does. A write that has found the database
+    /// locked is no error, because it is retried.
+    /// </summary>
     public RequestOutcome OutcomeOf(ReadOnlyMemory<byte> reply)
     {
         if (!NamedStateMachine.TryReadReply(reply, out ReadOnlyMemory<byte> own)) return RequestOutcome.UnknownOutcome;
-        bool hasFailed = machine.Machine is IDatabaseStateMachine database ? !database.TryReadResult(own.Span, out _)
+        bool hasFailed = machine.Machine is IDatabaseStateMachine database
+            ? !database.TryReadResult(own.Span, out _) && !own.Span.StartsWith(CommitCommand.BusyReply)
             : machine.Service is not null && own.Span is [(byte)'!', ..];
         return hasFailed ? RequestOutcome.InvalidRequest : RequestOutcome.Ok;
     }

@@ -67,12 +67,12 @@ internal sealed class Replicated<TMachine>(
         {
             if (commit is not null)
             {
-                _ = await service.ExecuteAsync(context, WithPrefix(commit), _reply, CancellationToken.None).ConfigureAwait(false);
+                _ = await service.ExecuteAsync(context, WithPrefix(commit), _reply with { IsUntraced = true }, CancellationToken.None).ConfigureAwait(false);
                 return true;
             }
 
             CommandBuffer control = CommandBuffer.Copy(new MachineControl.UseLock(hosted.Name, request).ToBytes());
-            var form = new ReplyForm<bool>(static _ => true) { Machine = hosted.Name };
+            var form = new ReplyForm<bool>(static _ => true) { Machine = hosted.Name, IsUntraced = true };
             return await service.ExecuteAsync(RequestContext.Internal, control, form, CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception failure)

@@ -27,6 +27,9 @@ internal sealed record ReplyForm<T>(Func<ReadOnlySpan<byte>, T> Read)
     /// <summary>Whether the command is a remote caller's call to a service.</summary>
     public bool IsRemoteCall { get; init; }
 
+    /// <summary>Whether the command gets no span, because it belongs to no single caller, and the event loop may send it.</summary>
+    public bool IsUntraced { get; init; }
+
     /// <summary>The state machine whose handler sends the command, or null if an ordinary caller sends it.</summary>
     public string? Sender { get; init; }
 
@@ -70,8 +73,9 @@ internal sealed class PendingWrite<T>(
 
     public Call<T> Submit()
     {
-        if (EngineActivities.IsWantedFor(command)) Span = service.StartSpan(form.Machine is null ? EngineActivities.Write : "dengine.propose");
-        if (form.Machine is not null) Span?.SetTag("dengine.state_machine", form.Machine);
+        if (!form.IsUntraced && EngineActivities.IsWantedFor(command))
+            Span = service.StartSpan(form.Machine is null ? EngineActivities.Write : "dengine.propose");
+        if (form.Machine is not null) Span?.SetTag(EngineActivities.MachineTag, form.Machine);
         else if (Span is { IsAllDataRequested: true }) Span.SetTag(EngineActivities.OperationTag, RequestSummary.Of(command.Span).Operation);
 
         if (form.Sender is { } sender) service.Loop.MarkAsHandlerCommand(command, sender);

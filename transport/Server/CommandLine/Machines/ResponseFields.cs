@@ -19,6 +19,8 @@ internal readonly struct ResponseFields(JsonElement element)
     /// <summary>Returns a number, or null if the field is missing.</summary>
     public long? FindNumber(string name) => element.TryGetProperty(name, out JsonElement number) ? number.GetInt64() : null;
 
+    public IEnumerable<long> Numbers(string name) => element.GetProperty(name).EnumerateArray().Select(static number => number.GetInt64());
+
     /// <summary>Returns a date formatted in UTC with millisecond precision, or null if the field is missing.</summary>
     public string? Date(string name) => element.TryGetProperty(name, out JsonElement date)
         ? date.GetDateTimeOffset().UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)

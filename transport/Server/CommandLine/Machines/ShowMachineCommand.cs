@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.CommandLine;
+using System.Globalization;
 using System.Net;
 using System.Text;
 using DEngine.Server.CommandLine.Shared;
@@ -43,6 +44,7 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         if (response.FindNumber("wal_bytes") is { } wal)
             Terminal.Out.WriteLine($"size: {response.FindNumber("bytes") ?? 0} bytes, and {wal} bytes in its write-ahead log");
         else if (response.FindNumber("bytes") is { } bytes) Terminal.Out.WriteLine($"size: {bytes} bytes, when it was last saved or compared");
+        if (response.Object("lock") is { } writeLock) ShowLock(writeLock, response.Number("node_id"));
         if (response.Is("handlers_are_held"))
             Terminal.Out.WriteLine($"HELD: node {response.Number("node_id")} does not fire timers, run event handlers or make external calls. "
                 + "To resume them, remove handlers.hold and restart the node");
@@ -76,6 +78,16 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
             decoder.Convert(piece.Span, text, flush: false, out _, out _);
             Terminal.Out.Write(text.WrittenSpan);
         }
+    }
+
+    private void ShowLock(ResponseFields writeLock, long node)
+    {
+        Terminal.Out.WriteLine(writeLock.FindNumber("holder") is { } holder
+            ? string.Create(CultureInfo.InvariantCulture, $"write lock: held by node {holder} for {writeLock.Number("held_ms") / 1000.0:0.0} s")
+            : "write lock: free");
+        if (writeLock.Text("open_transaction") is { } open) Terminal.Out.WriteLine($"  the open transaction {open}");
+        if (string.Join(", ", writeLock.Numbers("queue")) is not "" and var queue) Terminal.Out.WriteLine($"  nodes in its queue: {queue}");
+        if (writeLock.Number("waiters") is > 0 and var waiters) Terminal.Out.WriteLine($"  transactions and writes that wait on node {node}: {waiters}");
     }
 
     private void ShowState(ResponseFields response, MachineResponseBody machine)

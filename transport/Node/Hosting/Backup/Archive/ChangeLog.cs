@@ -64,7 +64,7 @@ internal sealed class ChangeLog(BackupArchive archive, ArchivedChangeFilter filt
     {
         using var scratch = new ScratchReplay(archive.Files, span, archive.ScratchDirectory, archive.Services, onRead);
         scratch.Replay.Load(full);
-        var changes = new EntryChanges(scratch.Replay.Applier, scratch.Store, span.History.Id, filter.Keys, onChange);
+        var changes = new EntryChanges(scratch.Replay.Applier, scratch.Store, scratch.Machines, span.History.Id, filter.Keys, onChange);
         scratch.Replay.ApplyThrough(lastIndex, (entry, status) =>
         {
             long dateMs = scratch.Replay.Applier.DateMs;

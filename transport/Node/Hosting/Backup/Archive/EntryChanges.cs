@@ -2,7 +2,10 @@ using System.Text;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
 using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Locks;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Engine.Texts;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
@@ -21,6 +24,7 @@ internal sealed class EntryChanges
 {
     private readonly Applier _applier;
     private readonly IStore _store;
+    private readonly StateMachineSet _machines;
     private readonly string _history;
     private readonly KeyRange? _keys;
     private readonly Action<ArchivedChange> _onChange;
@@ -28,12 +32,13 @@ internal sealed class EntryChanges
 
     /// <param name="applier">The applier, which must have loaded its backup.</param>
     /// <param name="store">The applier's store.</param>
+    /// <param name="machines">The applier's state machines.</param>
     /// <param name="history">The lineage ID to report with the changes.</param>
     /// <param name="keys">See <see cref="ArchivedChangeFilter.Keys"/>.</param>
     /// <param name="onChange">Receives the changes.</param>
-    public EntryChanges(Applier applier, IStore store, string history, KeyRange? keys, Action<ArchivedChange> onChange)
+    public EntryChanges(Applier applier, IStore store, StateMachineSet machines, string history, KeyRange? keys, Action<ArchivedChange> onChange)
     {
-        (_applier, _store, _history, _keys, _onChange) = (applier, store, history, keys, onChange);
+        (_applier, _store, _machines, _history, _keys, _onChange) = (applier, store, machines, history, keys, onChange);
         applier.Access.OnChange = change => _lastAccessChange = change;
     }
 
@@ -51,7 +56,7 @@ internal sealed class EntryChanges
             _onChange(Describe(ArchivedChangeKind.Access, caller) with { User = change.User, Description = TextOf(change.Command) });
         else if (QuotaCommand.TryRead(command) is { } quota && _applier.Access.Allows(caller, command))
             _onChange(Describe(ArchivedChangeKind.Access, caller) with { Description = TextOf(quota) });
-        else if (TextOfMachineCommand(command) is { } text && _applier.Access.Allows(caller, command))
+        else if (TextOfMachineCommand(command) is { } text && _applier.Access.Allows(caller, command) && CanHaveWritten(command))
             _onChange(Describe(ArchivedChangeKind.Command, caller) with { Description = text });
     }
 
@@ -106,6 +111,18 @@ internal sealed class EntryChanges
             : keys.End.IsEmpty ? keys.Start.IsEmpty ? "all keys" : $"keys from {start} on"
             : KeyRange.Prefix(keys.Start).End.Span.SequenceEqual(keys.End.Span) ? $"prefix {start}"
             : $"keys from {start} to before {Encoding.UTF8.GetString(keys.End.Span)}";
+    }
+
+    /// <summary>Returns false for a command that a database's write lock has rejected, and for a commit of transactions that have only read.</summary>
+    private bool CanHaveWritten(ReadOnlySpan<byte> command)
+    {
+        var classified = ClassifiedCommand.Of(command);
+        if (classified.Kind != CommandKind.Custom || _machines.Find(classified.Name)?.Record.Lock is not { } after) return true;
+
+        // Every commit that the lock accepts starts a lease.
+        return DatabaseCommand.TryRead(classified.Body, out _, out ReadOnlySpan<byte> json) && CommitContents.TryRead(classified.Body, json, out var commit)
+            ? commit.HasWrites && after.RenewedIndex == _applier.AppliedIndex
+            : after.AdmitsWrites;
     }
 
     private void ReportKeys(CallerMark caller, ReadOnlySpan<byte> command)

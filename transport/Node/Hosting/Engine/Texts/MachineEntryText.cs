@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using DEngine.Core.StateMachine.Durable;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 
@@ -22,7 +23,12 @@ internal readonly record struct MachineEntryText(string Summary, ReadOnlyMemory<
         ReadOnlySpan<byte> body = classified.Body;
         var unknown = new MachineEntryText($"a command of {command.Length} bytes for {name}");
         if (!classified.HasServiceEncoding && DatabaseCommand.NameOf(body, out ReadOnlySpan<byte> json) is { } message)
-            return new($"the command {message} for {name}", json.ToArray());
+        {
+            return CommitContents.TryRead(body, json, out CommitContents commit)
+                ? new($"a commit of {(commit.HasWrites ? "" : "read-only ")}transactions for {name}", (byte[])[(byte)'[', .. commit.Transactions])
+                : new($"the command {message} for {name}", json.ToArray());
+        }
+
         if (!classified.HasServiceEncoding) return IsOfJsonMachine(body) ? new($"a command for {name}", body[..^sizeof(uint)].ToArray()) : unknown;
         if (classified.Kind == CommandKind.Batch)
             return new($"a batch of {CommandBatch.CountIn(body)} commands for {name}, {command.Length} bytes in total");
