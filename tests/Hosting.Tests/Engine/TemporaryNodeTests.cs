@@ -25,7 +25,11 @@ public sealed class TemporaryNodeTests : IDisposable
     public async Task A_temporary_node_uses_nothing_of_the_configured_node_and_leaves_nothing_behind(string form)
     {
         using var loggers = new RecordingLoggers();
-        var given = new EngineServices { LoggerFactory = loggers, LogStorage = _ => throw new InvalidOperationException("This is the real log.") };
+        EngineServices given = Machines.Durable.TallyCluster.Services with
+        {
+            LoggerFactory = loggers,
+            LogStorage = _ => throw new InvalidOperationException("This is the real log."),
+        };
         string directory;
         using (IHost host = HostWith(services => Register(services.AddSingleton(given), form)))
         {

@@ -37,9 +37,9 @@ internal sealed class TemporaryNode(IServiceProvider provider) : IConfigureOptio
             AllowedHosts = options.Cluster.AllowedHosts,
         };
 
-        // With its log in memory, a node would not give durable state machines their files, so a test would run other code than production does.
+        // Durable state machines have their files only with the default storage and persistence, so a test would otherwise run other code than production.
         options.Storage = options.Storage.StateMachine == StateMachineKind.None ? new() { StateMachine = StateMachineKind.None } : new();
-        options.Persistence = new() { Strategy = PersistenceStrategy.MemFirst };
+        options.Persistence = new();
         options.Monitoring = new() { SlowRequestMs = options.Monitoring.SlowRequestMs, LargeRequestBytes = options.Monitoring.LargeRequestBytes };
         options.Auth = new() { TokenTtlSecs = options.Auth.TokenTtlSecs };
         (options.Tls, options.Backup, options.ConfigurationPath, options.IsIsolated) = (new(), new(), null, true);
