@@ -1,8 +1,11 @@
+using System.Data.Common;
+using Dapper;
 using DEngine.Configuration;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -24,6 +27,8 @@ public sealed class DatabaseChoiceTests
 
         Scaffolded other = app.Open<Scaffolded>();
         Rejects("SetConnectionString", () => other.Database.SetConnectionString(Memory));
+        using var connection = new SqliteConnection(Memory);
+        Rejects("SetDbConnection", () => other.Database.SetDbConnection(connection));
         Assert.Equal(0, await other.Set<Row>().CountAsync());
     }
 
@@ -34,7 +39,12 @@ public sealed class DatabaseChoiceTests
         Conflicts("connection string", services => services.RemoveAll<DbContextOptions<Scaffolded>>()
             .AddDbContext<Scaffolded>(options => options.UseSqlite(Memory)));
         Conflicts("own connection", services => services.AddDbContext<Scaffolded>(options => options.UseSqlite(connection)));
-        Conflicts(nameof(TenantInterceptor), services => services.ConfigureDbContext<Scaffolded>(options => options.AddInterceptors(new TenantInterceptor())));
+        Conflicts("SqliteConnection", services => services.ConfigureDbContext<Scaffolded>(options => options.AddInterceptors(new OtherConnection(connection))));
+        Conflicts("connection string", services => services.ConfigureDbContext<Scaffolded>(options => options.AddInterceptors(new OtherConnectionString())));
+        Conflicts(nameof(IRelationalConnection), services => services.ConfigureDbContext<Scaffolded>(
+            options => options.ReplaceService<IRelationalConnection, RelationalConnection>()));
+        Conflicts("UseInternalServiceProvider", services => services.ConfigureDbContext<Scaffolded>(
+            options => options.UseInternalServiceProvider(new ServiceCollection().AddEntityFrameworkSqlite().BuildServiceProvider())));
         Conflicts("\"second\"", services => services.AddDEngineDbContext<Scaffolded>("second"));
 
         static void Conflicts(string text, Func<IServiceCollection, IServiceCollection> add)
@@ -71,6 +81,26 @@ public sealed class DatabaseChoiceTests
     }
 
     [Fact]
+    public async Task On_a_temporary_node_a_later_UseSqlite_wins_and_an_earlier_one_is_still_rejected()
+    {
+        using var connection = new SqliteConnection(Memory);
+        await connection.OpenAsync();
+        await using var app = new Instances(1, services => services.Configure<DEngineOptions>(options => options.Temporary = true).AddDEngineDatabase("app")
+            .AddDbContext<Scaffolded>(options => options.UseDEngine("app"))
+            .AddDbContext<North>(options => options.UseDEngine("app")).AddDbContext<North>(options => options.UseSqlite(connection))
+            .AddDbContext<South>(options => options.UseSqlite(Memory).UseDEngine("app")));
+        Assert.True(await app.Open<Scaffolded>().Database.EnsureCreatedAsync());
+        North plain = app.Open<North>();
+        plain.Database.SetReadConsistency(Consistency.Eventual);
+        Assert.True(await plain.Database.EnsureCreatedAsync());
+        plain.AddRange(new Row(), new Row());
+        await plain.SaveChangesAsync();
+        Assert.Equal(2, await connection.ExecuteScalarAsync<int>("SELECT count(*) FROM Row"));
+        Assert.Equal(0, await app.Open<Scaffolded>().Set<Row>().CountAsync());
+        Rejects("connection string", () => app.Open<South>());
+    }
+
+    [Fact]
     public void A_registered_context_cannot_fall_back_to_the_file_in_OnConfiguring()
     {
         Rejects("DbContextOptions<WithoutOptions>", () => new ServiceCollection().AddDEngineDbContext<WithoutOptions>("app"));
@@ -94,6 +124,8 @@ public sealed class DatabaseChoiceTests
             await tenant.Add(new Row()).Context.SaveChangesAsync();
             Assert.Equal(1, await tenant.Set<Row>().CountAsync());
         }
+
+        Rejects("SetDbConnection", () => app.Open<North>().Database.SetDbConnection(app.Open<South>().Database.GetDbConnection()));
     }
 
     private static int Count(IServiceCollection services)
@@ -144,5 +176,17 @@ public sealed class DatabaseChoiceTests
 
     public sealed class WithoutOptions(string file) : DbContext(new DbContextOptionsBuilder<WithoutOptions>().UseSqlite(file).Options);
 
-    private sealed class TenantInterceptor : DbConnectionInterceptor;
+    private sealed class OtherConnection(DbConnection other) : DbConnectionInterceptor
+    {
+        public override DbConnection ConnectionCreated(ConnectionCreatedEventData eventData, DbConnection result) => other;
+    }
+
+    private sealed class OtherConnectionString : DbConnectionInterceptor
+    {
+        public override InterceptionResult ConnectionOpening(DbConnection connection, ConnectionEventData eventData, InterceptionResult result)
+        {
+            connection.ConnectionString = Memory;
+            return result;
+        }
+    }
 }

@@ -24,7 +24,11 @@ internal sealed class Instances : IAsyncDisposable
     public static async Task<Instances> StartAsync<TContext>(int count = 1, Action<DbContextOptionsBuilder>? configure = null)
         where TContext : DbContext
     {
-        var instances = new Instances(count, services => services.AddDEngineDbContext<TContext>("app", configure));
+        var instances = new Instances(count, services => services.AddDEngineDatabase("app").AddDbContext<TContext>(options =>
+        {
+            options.UseDEngine("app");
+            configure?.Invoke(options);
+        }));
         await instances.StartAsync();
         await instances.Open<TContext>().Database.EnsureCreatedAsync();
         return instances;
@@ -53,7 +57,7 @@ internal sealed class Instances : IAsyncDisposable
 
     private IHost Build(int node, Action<IServiceCollection> configure)
     {
-        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = Environments.Development });
         builder.ConfigureContainer(new DefaultServiceProviderFactory(new ServiceProviderOptions { ValidateScopes = true, ValidateOnBuild = true }));
         builder.Services.AddDEngine(options =>
         {

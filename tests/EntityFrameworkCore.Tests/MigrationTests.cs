@@ -1,7 +1,10 @@
+using System.Reflection;
+using DEngine.Configuration;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -71,6 +74,76 @@ public sealed class MigrationTests
         Assert.Equal(exported.GetService<IMigrator>().GenerateScript(), db.GetService<IMigrator>().GenerateScript());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_seeder_learns_that_its_instance_has_created_the_schema_even_if_that_reply_was_lost(bool migrates)
+    {
+        bool? hasCreated = null;
+        await using var app = new Instances(1, services =>
+        {
+            services.AddDEngineDbContext<NoteContext>("notes", options => options.UseAsyncSeeding((_, created, _) => Task.FromResult(hasCreated = created)));
+            ServiceDescriptor real = services.Single(s => s.IsKeyedService && s.ServiceType == typeof(IReplicated<EntityFrameworkDatabase>));
+            services.AddKeyedSingleton("notes", (provider, key) => LostReply.Wrap(real.KeyedImplementationFactory!(provider, key)));
+        });
+        NoteContext db = app.Open<NoteContext>();
+        if (migrates) await db.Database.MigrateAsync("Create");
+        else Assert.True(await db.Database.EnsureCreatedAsync());
+        Assert.Equal(2, ((LostReply)app.Hosts[0].Services.GetRequiredKeyedService<IReplicated<EntityFrameworkDatabase>>("notes")).Attempts);
+        Assert.True(hasCreated);
+    }
+
+    [Fact]
+    public async Task A_migration_with_nothing_to_do_does_not_wait_for_another_transaction()
+    {
+        await using Instances app = Build(count: 1);
+        await app.Open<NoteContext>().Database.MigrateAsync();
+        await using IDbContextTransaction other = await app.Open<NoteContext>().Database.BeginTransactionAsync();
+        await app.Open<NoteContext>().Database.MigrateAsync();
+        app.Open<NoteContext>().Database.Migrate();
+        await other.CommitAsync();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_schema_and_the_seeded_rows_belong_to_the_transaction_of_the_application(bool migrates)
+    {
+        await using Instances app = Build(count: 1, options => options.UseAsyncSeeding(SeedAsync));
+        foreach (bool commits in (bool[])[false, true])
+        {
+            NoteContext db = app.Open<NoteContext>();
+            await using (IDbContextTransaction transaction = await db.Database.BeginTransactionAsync())
+            {
+                await (migrates ? db.Database.MigrateAsync("Create") : db.Database.EnsureCreatedAsync());
+                Assert.True(await db.Set<Note>().AnyAsync(n => n.Text == "seeded"));
+                if (commits) await transaction.CommitAsync();
+            }
+
+            Assert.Equal(commits, await db.GetService<IRelationalDatabaseCreator>().HasTablesAsync());
+        }
+    }
+
+    [Fact]
+    public async Task On_a_temporary_node_EnsureDeleted_drops_everything_and_the_schema_can_be_created_again()
+    {
+        await using var app = new Instances(1, services => services
+            .AddDEngineDbContext<NoteContext>("notes").Configure<DEngineOptions>(options => options.Temporary = true));
+        NoteContext db = app.Open<NoteContext>();
+        Assert.False(await db.Database.EnsureDeletedAsync());
+        await db.Database.MigrateAsync();
+        await db.Database.ExecuteSqlRawAsync("""
+            CREATE VIEW "a ""view"" too" AS SELECT * FROM Note; CREATE VIRTUAL TABLE words USING fts5(text);
+            CREATE TABLE child (id INTEGER PRIMARY KEY AUTOINCREMENT, note REFERENCES Note ON DELETE RESTRICT); INSERT INTO child (note) VALUES (1); ANALYZE
+            """);
+        Assert.True(await db.Database.EnsureDeletedAsync());
+        Assert.True(db.Database.EnsureCreated());
+        Assert.Equal(0, Count(db, "Note"));
+        Assert.True(db.Database.EnsureDeleted());
+        await db.Database.MigrateAsync();
+        Assert.Equal(All, await db.Database.GetAppliedMigrationsAsync());
+    }
+
     private static NoteContext OpenFile(string path) => new(new DbContextOptionsBuilder<NoteContext>().UseSqlite($"Data Source={path};Pooling=false").Options);
 
     /// <summary>Some of EF Core's debug messages read the ADO.NET connection.</summary>
@@ -82,8 +155,36 @@ public sealed class MigrationTests
     private static async Task SeedAsync(DbContext db, bool hasMigrated, CancellationToken cancellationToken)
     {
         if (await db.Set<Note>().AnyAsync(n => n.Text == "seeded", cancellationToken)) return;
+        await using IDbContextTransaction? own = db.Database.CurrentTransaction is null ? await db.Database.BeginTransactionAsync(cancellationToken) : null;
         db.Add(new Note { Text = "seeded" });
         await db.SaveChangesAsync(cancellationToken);
+        if (own is not null) await own.CommitAsync(cancellationToken);
+    }
+
+    /// <summary>Loses the reply to the first migration that has been applied.</summary>
+    public class LostReply : DispatchProxy
+    {
+        private IReplicated<EntityFrameworkDatabase> _real = null!;
+
+        public int Attempts { get; private set; }
+
+        public static IReplicated<EntityFrameworkDatabase> Wrap(object real)
+        {
+            IReplicated<EntityFrameworkDatabase> proxy = Create<IReplicated<EntityFrameworkDatabase>, LostReply>();
+            ((LostReply)proxy)._real = (IReplicated<EntityFrameworkDatabase>)real;
+            return proxy;
+        }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            args is [ReadOnlyMemory<byte> command, _] && command.Span.IndexOf("CREATE TABLE"u8) >= 0 && ++Attempts == 1
+                ? new ValueTask<ReadOnlyMemory<byte>>(LoseAsync(command))
+                : targetMethod!.Invoke(_real, args);
+
+        private async Task<ReadOnlyMemory<byte>> LoseAsync(ReadOnlyMemory<byte> command)
+        {
+            await _real.ProposeBytesAsync(command);
+            throw new UnknownOutcomeException("The reply was lost.");
+        }
     }
 
     internal sealed class Note

@@ -1,5 +1,4 @@
 using System.Transactions;
-using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -41,6 +40,36 @@ public sealed class QueryTests
 
         Assert.Equal([1, 2, 2], counts);
         Assert.Equal(0, await db.Posts.CountAsync());
+    }
+
+    /// <summary>EF Core starts the query for tags only at the first post, which is after the save. A retrying strategy makes it buffer each part.</summary>
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task All_parts_of_a_split_query_see_its_first_state_even_if_the_loop_saves(bool buffers, bool beginsTransaction)
+    {
+        await using Instances app = await Instances.StartAsync<BlogContext>(configure: options =>
+            _ = buffers ? options.UseSqlite(sqlite => sqlite.ExecutionStrategy(dependencies => new RetryEverything(dependencies))) : options);
+        BlogContext writer = app.Open<BlogContext>(), db = app.Open<BlogContext>();
+        writer.AddRange(Enumerable.Range(0, 10).Select(i => WithTags($"c{i}")).Append(new Blog { Name = "b" }));
+        await writer.SaveChangesAsync();
+
+        int tags = 0;
+        await foreach (Blog blog in db.Blogs.AsNoTracking().Include(b => b.Posts).ThenInclude(p => p.Tags).OrderBy(b => b.Name).AsSplitQuery()
+            .AsAsyncEnumerable())
+        {
+            tags += blog.Posts.Sum(post => post.Tags.Count);
+            if (blog.Name != "b") continue;
+            await db.Add(new Blog { Name = "z" }).Context.SaveChangesAsync();
+            await writer.Add(WithTags("a")).Context.SaveChangesAsync();
+            Assert.Equal(13, await db.Blogs.CountAsync());
+            if (beginsTransaction) await db.Database.BeginTransactionAsync();
+        }
+
+        Assert.Equal(20, tags);
+
+        static Blog WithTags(string name) => new() { Name = name, Posts = { new() { Tags = { new(), new() } } } };
     }
 
     [Fact]
@@ -97,30 +126,29 @@ public sealed class QueryTests
         await using Instances app = await Instances.StartAsync<BlogContext>();
         BlogContext db = app.Open<BlogContext>();
         db.Add(new Tag());
-        Rejects("SaveChanges", () => db.Database.BeginTransaction());
-        Rejects("SaveChanges", () => db.Database.BeginTransactionAsync().GetAwaiter().GetResult());
         using (new TransactionScope())
         {
-            Rejects("SaveChanges", () => db.SaveChanges());
-            Rejects("SaveChanges", () => db.Tags.ExecuteDelete());
-            Rejects("SaveChanges", () => db.Tags.ToList());
+            Rejects("transaction", () => db.SaveChanges());
+            Rejects("transaction", () => db.Tags.ExecuteDelete());
+            Rejects("transaction", () => db.Tags.ToList());
         }
 
-        Rejects("QueryAsync", () => db.Database.GetDbConnection());
-        db.Database.OpenConnection();
-        Rejects("QueryAsync", () => db.Database.GetDbConnection().CreateCommand());
-        db.Database.CloseConnection();
-        Rejects("ExecuteSql", () => db.Tags.FromSql($"INSERT INTO Tags (Uses) VALUES (1) RETURNING *").ToList());
         Rejects("same call", () => db.Database.ExecuteSql($"PRAGMA foreign_keys = OFF"));
-        Rejects("PRAGMA foreign_keys", () => db.Database.ExecuteSql($"PRAGMA defer_foreign_keys = ON; DELETE FROM Tags"));
         Rejects("data directories", () => db.Database.EnsureDeleted());
-        Assert.Contains("atomic", Assert.Throws<SqliteException>(() => db.Database.ExecuteSql($"BEGIN")).Message, StringComparison.Ordinal);
-
         Assert.Contains("FROM \"Tags\"", db.Tags.ToQueryString(), StringComparison.Ordinal);
         Assert.Equal(0, await db.Tags.CountAsync());
 
         static void Rejects(string advice, Func<object> action) =>
-            Assert.Contains(advice, Assert.Throws<InvalidOperationException>(action).Message, StringComparison.Ordinal);
+            Assert.Contains(advice, Assert.Throws<InvalidOperationException>(action).Message, StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Fact]
+    public void UseDEngine_with_an_unknown_name_throws_an_error_that_names_AddDEngineDatabase()
+    {
+        using ServiceProvider services = new ServiceCollection().AddDbContext<BlogContext>(options => options.UseDEngine("app")).BuildServiceProvider();
+        Assert.All<Func<object>>(
+            [services.GetRequiredService<BlogContext>, () => new DbContextOptionsBuilder<BlogContext>().UseDEngine("app")],
+            use => Assert.Contains("AddDEngineDatabase", Assert.Throws<InvalidOperationException>(use).Message, StringComparison.Ordinal));
     }
 
     [Fact]

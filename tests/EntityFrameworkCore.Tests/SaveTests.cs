@@ -99,8 +99,22 @@ public sealed class SaveTests
         db.Add(new Blog { Name = "draft" });
         db.Remove(new Post { Id = 99 });
         db.SaveChanges();
-        Assert.Equal(["DELETE", "INSERT"], interceptor.Executed.Order());
+        Assert.All(interceptor.Executed, text => Assert.Matches("(?s)^-- seen.*(?=.*DELETE)(?=.*INSERT)", text));
+        Assert.Equal(2, interceptor.Executed.Count);
+        Assert.Equal((1, "final!"), db.Blogs.Local.Select(b => (b.Id, b.Slug)).Single());
         Assert.Equal("final", await db.Blogs.Select(b => b.Name).SingleAsync());
+    }
+
+    [Fact]
+    public async Task An_open_connection_knows_the_last_rowid_of_a_save()
+    {
+        await using Instances app = await Instances.StartAsync<BlogContext>();
+        BlogContext db = app.Open<BlogContext>();
+        await db.Database.OpenConnectionAsync();
+        db.AddRange(new Sample { Id = 41 }, new Sample { Id = 42 });
+        await db.SaveChangesAsync();
+        await db.Remove(db.Samples.Find(41)!).Context.SaveChangesAsync();
+        Assert.Equal("42 1", await db.Database.SqlQuery<string>($"SELECT last_insert_rowid() || ' ' || changes() AS Value").SingleAsync());
     }
 
     [Fact]
@@ -233,16 +247,17 @@ public sealed class SaveTests
         public override InterceptionResult<DbDataReader> ReaderExecuting(DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result)
         {
             foreach (DbParameter parameter in command.Parameters) parameter.Value = parameter.Value is "draft" ? "final" : parameter.Value;
+            if (eventData.CommandSource == CommandSource.SaveChanges) command.CommandText = $"-- seen\n\n{command.CommandText}";
             return result;
         }
 
         public override DbDataReader ReaderExecuted(DbCommand command, CommandExecutedEventData eventData, DbDataReader result)
         {
-            Executed.Add(command.CommandText.Split(' ')[0]);
+            Executed.Add(command.CommandText);
             return result;
         }
 
         public InterceptionResult ThrowingConcurrencyException(ConcurrencyExceptionEventData eventData, InterceptionResult result) =>
-            InterceptionResult.Suppress();
+            eventData is RelationalConcurrencyExceptionEventData ? InterceptionResult.Suppress() : result;
     }
 }

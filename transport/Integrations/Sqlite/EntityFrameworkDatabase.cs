@@ -20,6 +20,10 @@ public sealed class EntityFrameworkDatabase : ReplicatedDatabase
         // EF Core's migrations are commands, so the state machine's version never changes.
         AddMigration(1, "");
         Files.Settings.AddFunctions = ProviderFunctions.RegisterForCommands;
-        foreach (StatementCommandType type in StatementCommandType.CreateAll()) Commands.AddBuiltIn<StatementList>(type);
+        foreach (StatementCommandType type in StatementCommandType.CreateAll((list, reply) => MigrationApplied?.Invoke(list, reply)))
+            Commands.AddBuiltIn<StatementList>(type);
     }
+
+    /// <summary>Occurs when this replica has run a migration's statements, on the thread that applies commands. A handler must not block or throw.</summary>
+    internal event Action<StatementList, List<object?>[]>? MigrationApplied;
 }

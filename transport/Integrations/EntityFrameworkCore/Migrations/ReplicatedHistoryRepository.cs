@@ -2,64 +2,64 @@ using Microsoft.EntityFrameworkCore.Migrations;
 
 namespace DEngine.EntityFrameworkCore;
 
-/// <summary>
-/// EF Core's history table, in the format of the SQLite provider. Only a migration's own command creates or changes it, so an instance that has nothing to
+/// <summary>Wraps the SQLite provider's history repository, or the application's replacement, which still define the table and its SQL.</summary>
+/// <param name="inner">The wrapped repository.</param>
+/// <param name="connection">The context's connection.</param>
+/// <param name="isForMigrator">
+/// Whether the caller is EF Core's migrator. A migration's own entry creates and changes the table, and needs no lock. So an instance that has nothing to
 /// migrate writes nothing, and can start when the disk is full.
-/// </summary>
-internal sealed class ReplicatedHistoryRepository(HistoryRepositoryDependencies dependencies) : HistoryRepository(dependencies), IHistoryRepository
+/// </param>
+internal sealed class ReplicatedHistoryRepository(IHistoryRepository inner, DataSourceConnection connection, bool isForMigrator) : IHistoryRepository
 {
-    private const string NoIdempotentScripts = "SQLite does not support idempotent migration scripts.";
+    public LockReleaseBehavior LockReleaseBehavior => isForMigrator ? LockReleaseBehavior.Explicit : inner.LockReleaseBehavior;
 
-    public override LockReleaseBehavior LockReleaseBehavior => LockReleaseBehavior.Explicit;
+    private bool IsCreatedByMigration => isForMigrator && !connection.Replicated.IsInTransaction;
 
-    protected override string ExistsSql => $"SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = {Literal(TableName)}";
+    public bool CreateIfNotExists() => !IsCreatedByMigration && inner.CreateIfNotExists();
 
-    private ReplicatedConnection Connection => (ReplicatedConnection)Dependencies.Connection;
-
-    /// <summary>Returns a query that yields a row only if the migration is in the table, or, if <c>isListed</c> is false, only if it is not.</summary>
-    public string GetConditionSql(string migrationId, bool isListed) =>
-        $"SELECT 1 WHERE {(isListed ? "" : "NOT ")}EXISTS (SELECT 1 FROM {SqlGenerationHelper.DelimitIdentifier(TableName)} "
-        + $"WHERE {SqlGenerationHelper.DelimitIdentifier(MigrationIdColumnName)} = {Literal(migrationId)} COLLATE NOCASE)";
-
-    bool IHistoryRepository.CreateIfNotExists() => false;
-
-    Task<bool> IHistoryRepository.CreateIfNotExistsAsync(CancellationToken cancellationToken) => Task.FromResult(false);
-
-    public override string GetCreateIfNotExistsScript() => GetCreateScript().Replace("CREATE TABLE ", "CREATE TABLE IF NOT EXISTS ", StringComparison.Ordinal);
+    public Task<bool> CreateIfNotExistsAsync(CancellationToken cancellationToken = default) =>
+        IsCreatedByMigration ? Task.FromResult(false) : inner.CreateIfNotExistsAsync(cancellationToken);
 
     /// <summary>Many applications check for pending migrations before they migrate, so this method waits for the cluster too.</summary>
-    public override IReadOnlyList<HistoryRow> GetAppliedMigrations()
+    public IReadOnlyList<HistoryRow> GetAppliedMigrations()
     {
-        using var scope = new MigrationScope(Connection);
-        return base.GetAppliedMigrations();
+        using var scope = new MigrationScope(connection);
+        return inner.GetAppliedMigrations();
     }
 
     /// <inheritdoc cref="GetAppliedMigrations"/>
-    public override async Task<IReadOnlyList<HistoryRow>> GetAppliedMigrationsAsync(CancellationToken cancellationToken = default)
+    public async Task<IReadOnlyList<HistoryRow>> GetAppliedMigrationsAsync(CancellationToken cancellationToken = default)
     {
-        using var scope = new MigrationScope(Connection);
-        return await base.GetAppliedMigrationsAsync(cancellationToken).ConfigureAwait(false);
+        using var scope = new MigrationScope(connection);
+        return await inner.GetAppliedMigrationsAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public override IMigrationsDatabaseLock AcquireDatabaseLock() => LockAsync(blocks: true, CancellationToken.None).GetAwaiter().GetResult();
+    public IMigrationsDatabaseLock AcquireDatabaseLock() => isForMigrator
+        ? SeedingLock.AcquireAsync(this, connection, blocks: true, CancellationToken.None).GetAwaiter().GetResult()
+        : inner.AcquireDatabaseLock();
 
-    public override Task<IMigrationsDatabaseLock> AcquireDatabaseLockAsync(CancellationToken cancellationToken = default) =>
-        LockAsync(blocks: false, cancellationToken);
+    public Task<IMigrationsDatabaseLock> AcquireDatabaseLockAsync(CancellationToken cancellationToken = default) =>
+        isForMigrator ? SeedingLock.AcquireAsync(this, connection, blocks: false, cancellationToken) : inner.AcquireDatabaseLockAsync(cancellationToken);
 
-    public override string GetBeginIfNotExistsScript(string migrationId) => throw new NotSupportedException(NoIdempotentScripts);
+    public bool Exists() => inner.Exists();
 
-    public override string GetBeginIfExistsScript(string migrationId) => throw new NotSupportedException(NoIdempotentScripts);
+    public Task<bool> ExistsAsync(CancellationToken cancellationToken = default) => inner.ExistsAsync(cancellationToken);
 
-    public override string GetEndIfScript() => throw new NotSupportedException(NoIdempotentScripts);
+    public void Create() => inner.Create();
 
-    protected override bool InterpretExistsResult(object? value) => value is > 0L;
+    public Task CreateAsync(CancellationToken cancellationToken = default) => inner.CreateAsync(cancellationToken);
 
-    private async Task<IMigrationsDatabaseLock> LockAsync(bool blocks, CancellationToken cancellationToken)
-    {
-        var seeding = new SeedingLock(this, Connection.Session.Client, Dependencies.Options);
-        await seeding.EnsureHeldAsync(blocks, cancellationToken).ConfigureAwait(false);
-        return seeding;
-    }
+    public string GetCreateScript() => inner.GetCreateScript();
 
-    private string Literal(string text) => Dependencies.TypeMappingSource.FindMapping(typeof(string))!.GenerateSqlLiteral(text);
+    public string GetCreateIfNotExistsScript() => inner.GetCreateIfNotExistsScript();
+
+    public string GetInsertScript(HistoryRow row) => inner.GetInsertScript(row);
+
+    public string GetDeleteScript(string migrationId) => inner.GetDeleteScript(migrationId);
+
+    public string GetBeginIfNotExistsScript(string migrationId) => inner.GetBeginIfNotExistsScript(migrationId);
+
+    public string GetBeginIfExistsScript(string migrationId) => inner.GetBeginIfExistsScript(migrationId);
+
+    public string GetEndIfScript() => inner.GetEndIfScript();
 }

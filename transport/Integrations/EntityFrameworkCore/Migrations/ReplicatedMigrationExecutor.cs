@@ -6,57 +6,68 @@ using Microsoft.EntityFrameworkCore.Storage;
 
 namespace DEngine.EntityFrameworkCore;
 
-/// <summary>Sends a migration as one command, which does nothing if the history table shows that another instance has already run it.</summary>
-internal sealed class ReplicatedMigrationExecutor : IMigrationCommandExecutor
+/// <summary>
+/// Sends a migration as one entry, which does nothing if the history table shows that another instance has already run it. Inside the application's
+/// transaction, EF Core's own executor runs the commands.
+/// </summary>
+internal sealed class ReplicatedMigrationExecutor(IMigrationCommandExecutor inner, DataSourceConnection own) : IMigrationCommandExecutor
 {
-    /// <summary>Adds the commands to a script, and sends it.</summary>
-    /// <returns>False if a condition in the script has stopped it.</returns>
-    public static async Task<bool> RunAsync(
-        ScriptBuilder script, IEnumerable<MigrationCommand> commands, IRelationalConnection connection, bool blocks, CancellationToken cancellationToken)
-    {
-        foreach (MigrationCommand command in commands) script.AddScript(command.CommandText);
-        DatabaseSession session = ((ReplicatedConnection)connection).Session;
-
-        // The condition makes a retry safe. After a halt, a retry would only halt the database again as soon as an operator has skipped the migration.
-        ValueTask<List<object?>[]> reply = script.HasCondition
-            ? session.Client.RetryAsync(SendAsync, retriesWhileHalted: false, blocks, cancellationToken)
-            : SendAsync();
-        return !script.HasStopped(await reply.ConfigureAwait(false));
-
-        ValueTask<List<object?>[]> SendAsync() => session.SendAsync(script.Build(), blocks, cancellationToken);
-    }
-
     public void ExecuteNonQuery(IEnumerable<MigrationCommand> migrationCommands, IRelationalConnection connection) =>
         ExecuteNonQuery([.. migrationCommands], connection, new MigrationExecutionState(), commitTransaction: true);
 
     public int ExecuteNonQuery(
         IReadOnlyList<MigrationCommand> migrationCommands, IRelationalConnection connection, MigrationExecutionState executionState, bool commitTransaction,
-        IsolationLevel? isolationLevel = null) =>
-        MigrateAsync(migrationCommands, connection, executionState, blocks: true, CancellationToken.None).GetAwaiter().GetResult();
+        IsolationLevel? isolationLevel = null) => SendsOneEntry(connection, executionState)
+        ? MigrateAsync(migrationCommands, executionState, blocks: true, CancellationToken.None).GetAwaiter().GetResult()
+        : inner.ExecuteNonQuery(migrationCommands, connection, executionState, commitTransaction, isolationLevel);
 
     public Task ExecuteNonQueryAsync(
         IEnumerable<MigrationCommand> migrationCommands, IRelationalConnection connection, CancellationToken cancellationToken = default) =>
-        MigrateAsync([.. migrationCommands], connection, new MigrationExecutionState(), blocks: false, cancellationToken);
+        ExecuteNonQueryAsync([.. migrationCommands], connection, new MigrationExecutionState(), commitTransaction: true, null, cancellationToken);
 
     public Task<int> ExecuteNonQueryAsync(
         IReadOnlyList<MigrationCommand> migrationCommands, IRelationalConnection connection, MigrationExecutionState executionState, bool commitTransaction,
-        IsolationLevel? isolationLevel = null, CancellationToken cancellationToken = default) =>
-        MigrateAsync(migrationCommands, connection, executionState, blocks: false, cancellationToken);
+        IsolationLevel? isolationLevel = null, CancellationToken cancellationToken = default) => SendsOneEntry(connection, executionState)
+        ? MigrateAsync(migrationCommands, executionState, blocks: false, cancellationToken)
+        : inner.ExecuteNonQueryAsync(migrationCommands, connection, executionState, commitTransaction, isolationLevel, cancellationToken);
 
-    private static async Task<int> MigrateAsync(
-        IReadOnlyList<MigrationCommand> commands, IRelationalConnection connection, MigrationExecutionState state, bool blocks,
-        CancellationToken cancellationToken)
+    /// <summary>Returns a query that yields a row if the migration is in the history table, or, if <c>isListed</c> is false, if it is not.</summary>
+    /// <remarks>The application can rename the table and its columns, and only the statement that deletes a row reveals those names.</remarks>
+    private static string GetConditionSql(IHistoryRepository history, string migrationId, bool isListed)
     {
-        var script = new ScriptBuilder();
-        if (state.CurrentMigrationId is { } id)
+        string delete = history.GetDeleteScript(migrationId);
+        return SqlTokenizer.ReadStatements(delete).Select(static tokens => tokens.ToArray()).ToList() is [[var verb, .., var last]] && verb.Is("DELETE")
+            ? $"SELECT 1 WHERE {(isListed ? "" : "NOT ")}EXISTS (SELECT 1 {delete[verb.End..last.End].TrimStart()} COLLATE NOCASE)"
+            : throw new InvalidOperationException(
+                "The migration was not applied, because the history repository's GetDeleteScript is not one DELETE statement. A replicated database derives "
+                + "from that statement how to check whether another instance has already applied a migration.");
+    }
+
+    /// <summary>A transaction in the execution state is the migrator's, and not the application's.</summary>
+    private bool SendsOneEntry(IRelationalConnection connection, MigrationExecutionState state) =>
+        connection == own && (state.Transaction is not null || !own.Replicated.IsInTransaction);
+
+    private async Task<int> MigrateAsync(
+        IReadOnlyList<MigrationCommand> commands, MigrationExecutionState state, bool blocks, CancellationToken cancellationToken)
+    {
+        // A migrator that the application has replaced begins a real transaction, whose lock the entry would wait for.
+        if (state.Transaction is { } transaction)
         {
-            var history = (ReplicatedHistoryRepository)connection.Context.GetService<IHistoryRepository>();
-            bool isReverting = commands[^1].CommandText == history.GetDeleteScript(id);
-            script.AddScript(history.GetCreateIfNotExistsScript());
-            script.StopIf(history.GetConditionSql(id, isListed: !isReverting));
+            if (blocks) transaction.Commit();
+            else await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
+            await transaction.DisposeAsync().ConfigureAwait(false);
+            state.Transaction = null;
         }
 
-        bool hasRun = await RunAsync(script, commands, connection, blocks, cancellationToken).ConfigureAwait(false);
+        var entry = new MigrationEntry(own, commands);
+        if (state.CurrentMigrationId is { } id)
+        {
+            IHistoryRepository history = own.Context.GetService<IHistoryRepository>();
+            bool isReverting = commands[^1].CommandText == history.GetDeleteScript(id);
+            (entry.Preparation, entry.Condition) = (history.GetCreateIfNotExistsScript(), GetConditionSql(history, id, isListed: !isReverting));
+        }
+
+        bool hasRun = await entry.RunAsync(blocks, cancellationToken).ConfigureAwait(false);
         state.AnyOperationPerformed |= hasRun;
         if (state.DatabaseLock is SeedingLock seeding) await seeding.EnsureHeldAsync(blocks, cancellationToken).ConfigureAwait(false);
         return hasRun ? 1 : 0;

@@ -1,20 +1,19 @@
 using Microsoft.EntityFrameworkCore.Migrations;
-using Microsoft.EntityFrameworkCore.Storage;
 
 namespace DEngine.EntityFrameworkCore;
 
 /// <summary>Tells the connection when EF Core's own migrator is running, which chooses the migrations, generates their SQL and calls the seeder.</summary>
-internal sealed class ReplicatedMigrator(IMigrator migrator, IRelationalConnection connection) : IMigrator
+internal sealed class ReplicatedMigrator(IMigrator migrator, DataSourceConnection connection) : IMigrator
 {
     public void Migrate(string? targetMigration = null)
     {
-        using var scope = new MigrationScope((ReplicatedConnection)connection, ignoresTransaction: true);
+        using var scope = new MigrationScope(connection, ignoresTransaction: true);
         migrator.Migrate(targetMigration);
     }
 
     public async Task MigrateAsync(string? targetMigration = null, CancellationToken cancellationToken = default)
     {
-        using var scope = new MigrationScope((ReplicatedConnection)connection, ignoresTransaction: true);
+        using var scope = new MigrationScope(connection, ignoresTransaction: true);
         await migrator.MigrateAsync(targetMigration, cancellationToken).ConfigureAwait(false);
     }
 

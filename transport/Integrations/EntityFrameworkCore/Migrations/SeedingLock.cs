@@ -8,17 +8,28 @@ namespace DEngine.EntityFrameworkCore;
 /// Lets only one instance at a time run the seeder of <c>UseSeeding</c>, which typically adds the rows that it does not find. Migrations need no lock, so a
 /// context without a seeder takes none. Unlike the SQLite provider's lock table, the lock ends if its holder is killed.
 /// </summary>
-internal sealed class SeedingLock(IHistoryRepository history, DatabaseClient client, IDbContextOptions options) : IMigrationsDatabaseLock
+internal sealed class SeedingLock(IHistoryRepository history, DataSourceConnection connection) : IMigrationsDatabaseLock
 {
     private KeyLock? _lock;
 
     IHistoryRepository IMigrationsDatabaseLock.HistoryRepository => history;
 
+    public static async Task<IMigrationsDatabaseLock> AcquireAsync(
+        IHistoryRepository history, DataSourceConnection connection, bool blocks, CancellationToken cancellationToken)
+    {
+        var seeding = new SeedingLock(history, connection);
+        await seeding.EnsureHeldAsync(blocks, cancellationToken).ConfigureAwait(false);
+        return seeding;
+    }
+
     /// <summary>Acquires the lock if it is not held, which includes a lock that has expired during a long migration.</summary>
     public async Task EnsureHeldAsync(bool blocks, CancellationToken cancellationToken)
     {
-        if (options.FindExtension<CoreOptionsExtension>() is null or { Seeder: null, AsyncSeeder: null }) return;
-        if (_lock is { Lost.IsCancellationRequested: false }) return;
+        if (connection.Context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>() is null or { Seeder: null, AsyncSeeder: null }) return;
+
+        // A transaction already excludes other writers, and the holder of this lock could be waiting for it.
+        if (_lock is { Lost.IsCancellationRequested: false } || connection.Replicated.IsInTransaction) return;
+        DatabaseClient client = connection.Replicated.Session.Client;
         try
         {
             _lock = await client.RetryAsync(

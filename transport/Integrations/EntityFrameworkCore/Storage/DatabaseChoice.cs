@@ -1,4 +1,4 @@
-using Microsoft.EntityFrameworkCore.Diagnostics;
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace DEngine.EntityFrameworkCore;
@@ -6,19 +6,40 @@ namespace DEngine.EntityFrameworkCore;
 /// <summary>Rejects whatever would choose a second database for a context on a replicated database. Ignoring it would mix up tenants, or test data.</summary>
 internal static class DatabaseChoice
 {
-    public static void Validate(IDbContextOptions options, string name)
-    {
-        RelationalOptionsExtension relational = RelationalOptionsExtension.Extract(options);
-        if (relational.Connection is not null) throw Conflict(name, "its own connection", "Remove it from UseSqlite, also in OnConfiguring.");
-        if (!string.IsNullOrEmpty(relational.ConnectionString)) throw Conflict(name, "a connection string", "Remove it from UseSqlite, also in OnConfiguring.");
+    private const string RemoveIt = "Remove it from UseSqlite, also in OnConfiguring.";
 
-        // Such an interceptor can set the connection string, or replace the connection.
-        if (options.FindExtension<CoreOptionsExtension>()?.Interceptors?.FirstOrDefault(static one => one is IDbConnectionInterceptor) is { } interceptor)
-            throw Conflict(name, $"the connection interceptor {interceptor.GetType().Name}", "It opens no connection, so remove the interceptor.");
+    /// <summary>Validates the options to which <c>UseDEngine</c> is being added. An earlier <c>UseSqlite</c> is rejected even on a temporary node.</summary>
+    public static void ValidateEarlier(IDbContextOptions options, DEngineDataSource source)
+    {
+        if (options.FindExtension<ReplicatedOptionsExtension>()?.Source.Client.Name is { } earlier && earlier != source.Client.Name)
+            throw Conflict(earlier, $"the database \"{source.Client.Name}\"", "Register each context type for one database.");
+        if (FindOther(options, source) is { } other) throw Conflict(source.Client.Name, other, RemoveIt);
     }
+
+    /// <summary>Validates the final options of a context.</summary>
+    /// <returns>False if the node is temporary, and a test has chosen its own database with a later <c>UseSqlite</c>.</returns>
+    public static bool IsReplicated(IDbContextOptions options, DEngineDataSource source) =>
+        FindOther(options, source) is not { } other || (source.Client.IsTemporary ? false : throw Conflict(source.Client.Name, other, RemoveIt));
+
+    /// <summary>Validates a connection from <c>SetDbConnection</c> or from an interceptor.</summary>
+    public static DEngineConnection Validate(DbConnection connection, DEngineDataSource source) => BelongsTo(connection, source)
+        ? (DEngineConnection)connection
+        : throw Conflict(source.Client.Name, $"this {connection.GetType().Name}", "SetDbConnection and interceptors must use a connection to that database.");
 
     /// <remarks>The message omits the connection string, which can contain a password.</remarks>
     public static InvalidOperationException Conflict(string name, string other, string remedy) => new(
         $"The context uses the replicated database \"{name}\", so it cannot also have {other}. {remedy} To give a test or a tenant its own data, see "
         + "\"Tests\" and \"Tenants\" in docs/guides/ef-core.md.");
+
+    /// <summary>Describes the other database that the options name, or returns null if there is none.</summary>
+    private static string? FindOther(IDbContextOptions options, DEngineDataSource source) =>
+        options.Extensions.OfType<RelationalOptionsExtension>().FirstOrDefault() switch
+        {
+            { Connection: { } connection } when !BelongsTo(connection, source) => "its own connection",
+            { ConnectionString.Length: > 0 } => "a connection string",
+            _ => null,
+        };
+
+    private static bool BelongsTo(DbConnection connection, DEngineDataSource source) =>
+        connection is DEngineConnection replicated && replicated.Source.Client.Name == source.Client.Name;
 }

@@ -20,6 +20,7 @@ internal sealed class RegisteredContexts : IObserver<DiagnosticListener>, IObser
 
     public static void Add(Type context, string name)
     {
+        if (Instance._databases.TryGetValue(context, out string? known) && known == name) return;
         bool takesOptions = context.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Any(static constructor => constructor.GetParameters().Any(static parameter => parameter.ParameterType.IsAssignableTo(typeof(DbContextOptions))));
         if (!takesOptions)

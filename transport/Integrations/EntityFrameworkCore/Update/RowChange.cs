@@ -1,8 +1,7 @@
-using System.Data.Common;
 using System.Text;
 using DEngine.Sqlite;
-using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.EntityFrameworkCore.Update;
 
 namespace DEngine.EntityFrameworkCore;
@@ -14,12 +13,11 @@ internal sealed class RowChange
     private readonly Dictionary<string, (IColumnModification Column, ReturnedValue Value)> _references = new(StringComparer.Ordinal);
 
     /// <param name="source">EF Core's description of the change.</param>
-    /// <param name="command">Receives the SQL and the parameters, as interceptors and logs expect them.</param>
     /// <param name="generator">The provider's SQL generator.</param>
     /// <param name="keys">The keys that the earlier steps generate.</param>
-    public RowChange(IReadOnlyModificationCommand source, DbCommand command, IUpdateSqlGenerator generator, GeneratedKeys keys)
+    public RowChange(IReadOnlyModificationCommand source, IUpdateSqlGenerator generator, GeneratedKeys keys)
     {
-        (Source, Command) = (source, command);
+        Source = source;
         foreach (IColumnModification column in source.ColumnModifications)
         {
             if (column is not ({ IsWrite: true } or { IsRead: true, Entry.EntityState: EntityState.Added }) || keys.Find(column) is not { } key) continue;
@@ -37,26 +35,19 @@ internal sealed class RowChange
             EntityState.Modified => generator.AppendUpdateOperation(sql, source, 0, out _),
             _ => generator.AppendDeleteOperation(sql, source, 0, out _),
         };
-        command.CommandText = sql.ToString().TrimEnd();
+        Sql = sql.ToString().TrimEnd().TrimEnd(';');
         Action = !result.HasFlag(ResultSetMapping.HasResultRow) ? StatementAction.Run
             : result.HasFlag(ResultSetMapping.ResultSetWithRowsAffectedOnly) ? StatementAction.Check
             : StatementAction.Return;
-        foreach (IColumnModification column in source.ColumnModifications)
-        {
-            if (column.UseCurrentValueParameter) AddParameter(column, column.ParameterName, column.Value);
-            if (column.UseOriginalValueParameter) AddParameter(column, column.OriginalParameterName, column.OriginalValue);
-        }
     }
 
     public IReadOnlyModificationCommand Source { get; }
 
-    public DbCommand Command { get; }
+    /// <summary>Gets the SQL, without its last semicolon.</summary>
+    public string Sql { get; }
 
     /// <summary>Gets or sets the action. It becomes <see cref="StatementAction.Run"/> if the application has chosen to ignore a conflict on the row.</summary>
     public StatementAction Action { get; set; }
-
-    /// <summary>Gets or sets the ID under which the statement is reported to logs and interceptors, or null if nothing listens.</summary>
-    public Guid? CommandId { get; set; }
 
     /// <summary>Gets the columns whose values the database generates, in the order in which the statement returns them.</summary>
     public IEnumerable<IColumnModification> ReturnedColumns =>
@@ -65,17 +56,24 @@ internal sealed class RowChange
     /// <summary>Gets the columns that receive a key that an earlier step generates.</summary>
     public IEnumerable<(IColumnModification Column, ReturnedValue Value)> References => _references.Values;
 
-    /// <exception cref="InvalidOperationException">SQLite cannot store one of the values, such as NaN.</exception>
-    public void AddTo(StatementListBuilder list)
+    public void AddParameters(IRelationalCommandBuilder builder, Dictionary<string, object?> values)
     {
-        Func<string, object?> values = StatementListBuilder.ValuesOf((SqliteParameterCollection)Command.Parameters);
+        foreach (IColumnModification column in Source.ColumnModifications)
+        {
+            if (column.UseCurrentValueParameter) Add(column, column.ParameterName, column.Value);
+            if (column.UseOriginalValueParameter) Add(column, column.OriginalParameterName, column.OriginalValue);
+        }
 
-        // All inserts into a table share a series, even if their SQL differs, so that their keys stay consecutive.
-        list.Add(
-            Action, Command.CommandText, name => _references.GetValueOrDefault(name).Value ?? values(name),
-            ReturnedColumns.Select(object (column) => (Source.TableName, column.ColumnName)));
+        void Add(IColumnModification column, string name, object? value)
+        {
+            builder.AddParameter(name, "@" + name, column.TypeMapping!, column.IsNullable);
+            values.Add(name, value);
+        }
     }
 
-    private void AddParameter(IColumnModification column, string name, object? value) =>
-        Command.Parameters.Add(column.TypeMapping!.CreateParameter(Command, "@" + name, value, column.IsNullable));
+    /// <summary>Adds the row's step. All inserts into a table share a series, even if their SQL differs, so that their keys stay consecutive.</summary>
+    /// <exception cref="InvalidOperationException">SQLite cannot store one of the values, such as NaN.</exception>
+    public void AddTo(StatementListBuilder list, string sql, Func<string, object?> findValue) => list.Add(
+        Action, sql, name => _references.GetValueOrDefault(name).Value ?? findValue(name),
+        ReturnedColumns.Select(object (column) => (Source.TableName, column.ColumnName)));
 }

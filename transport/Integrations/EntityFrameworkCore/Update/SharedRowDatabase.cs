@@ -17,8 +17,9 @@ internal sealed class SharedRowDatabase(DatabaseDependencies dependencies, Relat
     public override Task<int> SaveChangesAsync(IList<IUpdateEntry> entries, CancellationToken cancellationToken = default) =>
         base.SaveChangesAsync(MarkForeignKeysAsAssigned(entries), cancellationToken);
 
-    private static IList<IUpdateEntry> MarkForeignKeysAsAssigned(IList<IUpdateEntry> entries)
+    private IList<IUpdateEntry> MarkForeignKeysAsAssigned(IList<IUpdateEntry> entries)
     {
+        if (RelationalDependencies.BatchExecutor is not ReplicatedBatchExecutor { SendsOneEntry: true }) return entries;
         foreach (IUpdateEntry entry in entries)
         {
             // An entity can share a row only if its primary key references the owner.

@@ -3,13 +3,13 @@ using DEngine.Protocol.Identity;
 namespace DEngine.Sqlite;
 
 /// <summary>Applies a <see cref="StatementList"/>. Its behavior is replicated, so any change to it needs a new feature level.</summary>
-internal sealed class StatementCommandType(ListKind kind) : DatabaseCommandType(NameOf(kind))
+internal sealed class StatementCommandType(ListKind kind, Action<StatementList, List<object?>[]> onMigrated) : DatabaseCommandType(NameOf(kind))
 {
     /// <summary>The key in <see cref="Exception.Data"/> that holds the position of the failed step, in an exception thrown on this node.</summary>
     public const string StepKey = "DEngine.Step";
 
-    public static IEnumerable<StatementCommandType> CreateAll() =>
-        Enum.GetValues<ListKind>().Select(static kind => new StatementCommandType(kind) { Shrinks = kind == ListKind.Delete });
+    public static IEnumerable<StatementCommandType> CreateAll(Action<StatementList, List<object?>[]> onMigrated) =>
+        Enum.GetValues<ListKind>().Select(kind => new StatementCommandType(kind, onMigrated) { Shrinks = kind == ListKind.Delete });
 
     public static byte[] Write(StatementList list) => CommandFormat.Write(NameOf(list.Kind), StatementListJson.Write(list));
 
@@ -41,6 +41,7 @@ internal sealed class StatementCommandType(ListKind kind) : DatabaseCommandType(
             throw;
         }
 
+        if (kind == ListKind.Schema) onMigrated(list, run.Series);
         return SeriesJson.Write(run.Series);
     }
 
