@@ -4,12 +4,13 @@ using Medallion.Threading;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.Identity;
 using Microsoft.AspNetCore.Identity.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Caching.Distributed;
 
 WebApplicationBuilder builder = WebApplication.CreateBuilder(args);
 
 builder.Services.AddDEngine(builder.Configuration.GetSection("DEngine")).AddDEngineHttpApi();
-builder.Services.AddDEngineDbContext<IdentityDbContext>("users");
+builder.Services.AddDEngineDatabase("users").AddDbContext<IdentityDbContext>(options => options.UseDEngine("users"));
 builder.Services.AddIdentityApiEndpoints<IdentityUser>().AddEntityFrameworkStores<IdentityDbContext>();
 builder.Services.AddDataProtection().SetApplicationName("web-farm").PersistKeysToDEngine();
 builder.Services.AddDEngineCache();
