@@ -121,6 +121,29 @@ public sealed class QueryTests
     }
 
     [Fact]
+    public async Task A_loop_that_saves_while_it_reads_is_not_aborted_by_its_own_writes()
+    {
+        await using var app = new Instances(1, services => services
+            .AddDEngineDbContext<BlogContext>("app").Configure<EntityFrameworkDatabaseOptions>(options => options.MaxWalBytes = 1 << 20));
+        BlogContext db = app.Open<BlogContext>();
+        await db.Database.EnsureCreatedAsync();
+        int warnings = 0, saved = 0;
+        app.Open<IReplicated<EntityFrameworkDatabase>>().Local.Files.Warnings.Subscribe(_ => Interlocked.Increment(ref warnings));
+        using IEnumerator<int> endless = db.Database
+            .SqlQuery<int>($"WITH RECURSIVE n (Value) AS (SELECT 1 UNION ALL SELECT Value + 1 FROM n) SELECT Value FROM n").AsEnumerable().GetEnumerator();
+
+        // The warning follows the attempt to truncate that would have aborted the query.
+        await Waiting.UntilAsync(async () =>
+        {
+            Assert.True(endless.MoveNext());
+            saved += await db.Add(new Sample { Bytes = new byte[100_000] }).Context.SaveChangesAsync();
+            return Volatile.Read(ref warnings) > 0;
+        });
+        Assert.True(endless.MoveNext());
+        Assert.Equal(saved, await db.Samples.CountAsync());
+    }
+
+    [Fact]
     public async Task An_unsupported_operation_throws_and_names_the_alternative()
     {
         await using Instances app = await Instances.StartAsync<BlogContext>();

@@ -38,7 +38,11 @@ internal sealed class DatabaseSession(DatabaseClient client, ReadConsistency con
     }
 
     /// <summary>Makes the next query read a new state. The open ones keep theirs.</summary>
-    public void EndSharing() => _shared = null;
+    public void EndSharing()
+    {
+        _shared = null;
+        foreach (ReadSnapshot snapshot in _snapshots) snapshot.Connection.HasCallerWritten = true;
+    }
 
     public void EndRead(ReadSnapshot snapshot)
     {

@@ -26,6 +26,13 @@ internal sealed class QueryConnection(DatabaseFile file) : SqliteConnection(file
     /// <summary>Gets whether the query was stopped so that the write-ahead log can be truncated.</summary>
     public bool IsAborted { get; private set; }
 
+    /// <summary>Gets or sets whether the ADO.NET connection that runs the query has written since it began. Any thread can read it.</summary>
+    public bool HasCallerWritten
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Opens the connection, and fixes its view of the database.</summary>
     /// <returns>False if the first migration has not run yet.</returns>
     public bool Begin() => (_borrowed = file.Pool.Rent()).HasSchema;

@@ -42,12 +42,14 @@ internal sealed class ReaderSet
     /// <summary>Makes new queries wait until <see cref="ResumeQueries"/>, and waits for the running ones.</summary>
     /// <param name="gracePeriod">How long to wait.</param>
     /// <param name="abort">Whether to abort the queries that are still running after that.</param>
+    /// <param name="sparesWriters">Whether to abort nothing while a query is running whose own connection has written in the meantime.</param>
     /// <returns>False if queries are still running that were not aborted.</returns>
-    public bool PauseQueries(TimeSpan gracePeriod, bool abort)
+    public bool PauseQueries(TimeSpan gracePeriod, bool abort, bool sparesWriters = false)
     {
         lock (_queries) _pause = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         QueryConnection[] running = WaitForQueries(gracePeriod);
         if (running.Length == 0 || !abort) return running.Length == 0;
+        if (sparesWriters && Array.Exists(running, static query => query.HasCallerWritten)) return false;
         foreach (QueryConnection query in running) query.Abort();
         WaitForQueries(gracePeriod);
         return true;

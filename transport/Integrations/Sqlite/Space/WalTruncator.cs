@@ -7,7 +7,8 @@ namespace DEngine.Sqlite;
 /// <summary>
 /// Copies the write-ahead log (WAL) into the database on a background thread, and truncates it. SQLite can do that only at a moment without readers, so new
 /// queries wait while the running ones get a second to finish. If they do not, the next attempt is at twice the size. At the maximum size, they are aborted.
-/// A snapshot is never aborted, so the WAL also holds what is written while one is being read. All sizes shrink with the free space.
+/// A snapshot is never aborted, so the WAL also holds what is written while one is being read. A loop that writes while it reads fills the WAL itself, so it is
+/// aborted only when the disk needs the space. All sizes shrink with the free space.
 /// </summary>
 internal sealed class WalTruncator(
     DatabaseDirectory directory, ReaderSet readers, TrialConnection trial, long maxBytes, Action<SqliteException> onFailure, DatabaseWarnings warnings)
@@ -60,7 +61,7 @@ internal sealed class WalTruncator(
     /// <param name="availableBytes">See <see cref="SpaceGuard.AvailableBytes"/>.</param>
     public void Poll(long availableBytes)
     {
-        long bytes = Volumes.FileBytes(directory.WalPath), limit = Math.Min(maxBytes, Math.Max(availableBytes / 2, 4 * MinBytes));
+        long bytes = Volumes.FileBytes(directory.WalPath), diskLimit = Math.Max(availableBytes / 2, 4 * MinBytes), limit = Math.Min(maxBytes, diskLimit);
         lock (_lock)
         {
             // If other files have taken the space, a checkpoint would only use up the rest.
@@ -75,7 +76,8 @@ internal sealed class WalTruncator(
         }
 
         directory.AddUser();
-        new Thread(() => Run(bytes, abortsQueries: bytes >= limit)) { IsBackground = true, Name = "DEngine SQLite checkpoint" }.Start();
+        new Thread(() => Run(bytes, abortsQueries: bytes >= limit, sparesWriters: bytes < diskLimit))
+        { IsBackground = true, Name = "DEngine SQLite checkpoint" }.Start();
     }
 
     /// <summary>Called after the writer has closed. From then on, this object does not take the write lock, which the next writer needs.</summary>
@@ -111,7 +113,7 @@ internal sealed class WalTruncator(
         _hasWarned = true;
     }
 
-    private void Run(long bytes, bool abortsQueries)
+    private void Run(long bytes, bool abortsQueries, bool sparesWriters)
     {
         bool isTruncated = false, isBlockedByReader = false;
         try
@@ -121,7 +123,9 @@ internal sealed class WalTruncator(
 
             // Passive checkpoints do most of the work without blocking anyone. The second one copies what the queries had held back.
             Checkpoint(connection, raw.SQLITE_CHECKPOINT_PASSIVE);
-            if (readers.HasSnapshots || !readers.PauseQueries(GracePeriod, abortsQueries)) return;
+            if (readers.HasSnapshots) return;
+            isBlockedByReader = !readers.PauseQueries(GracePeriod, abortsQueries, sparesWriters);
+            if (isBlockedByReader) return;
             Checkpoint(connection, raw.SQLITE_CHECKPOINT_PASSIVE);
             bool? result = Truncate(connection);
             (isTruncated, isBlockedByReader) = (result == true, result == false && !readers.HasSnapshots);
