@@ -6,6 +6,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -115,6 +116,17 @@ public sealed class DatabaseChoiceTests
     }
 
     [Fact]
+    public async Task A_context_that_ignores_its_options_is_rejected_even_if_the_application_never_builds_them()
+    {
+        await using var app = new Instances(1, services => services.AddDEngineDatabase("app")
+            .AddDbContext<Configured>(options => options.UseDEngine("app")).AddDbContext<NeverInjected>(options => options.UseDEngine("app"))
+            .AddDbContext<Unrelated>(_ => throw new InvalidOperationException("There is no request.")));
+        await app.StartAsync();
+        Rejects("DbContextOptions<Configured>", () => app.Open<Configured>().Database.EnsureCreated());
+        Rejects("DbContextOptions<NeverInjected>", () => new NeverInjected().Database.EnsureCreated());
+    }
+
+    [Fact]
     public async Task Tenants_with_their_own_context_types_have_separate_databases()
     {
         await using var app = new Instances(1, services => services.AddDEngineDbContext<North>("north").AddDEngineDbContext<South>("south"));
@@ -173,6 +185,28 @@ public sealed class DatabaseChoiceTests
     public sealed class North(DbContextOptions<North> options) : Scaffolded(options);
 
     public sealed class South(DbContextOptions<South> options) : Scaffolded(options);
+
+    public sealed class Configured(IConfiguration settings) : DbContext
+    {
+        protected override void OnConfiguring(DbContextOptionsBuilder optionsBuilder) => optionsBuilder.UseSqlite(settings["File"] ?? Memory);
+    }
+
+    public sealed class NeverInjected : Scaffolded
+    {
+        public NeverInjected()
+        {
+        }
+
+        public NeverInjected(DbContextOptions<NeverInjected> options)
+            : base(options)
+        {
+        }
+    }
+
+    public sealed class Unrelated(IConfiguration settings) : DbContext
+    {
+        public IConfiguration Settings => settings;
+    }
 
     public sealed class WithoutOptions(string file) : DbContext(new DbContextOptionsBuilder<WithoutOptions>().UseSqlite(file).Options);
 

@@ -43,7 +43,7 @@ public static class DEngineEntityFrameworkServiceExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(name);
-        RegisteredContexts.Add(typeof(TContext), name);
+        RegisteredContexts.AddValidated(typeof(TContext), name);
         return services.AddDEngineDatabase(name);
     }
 

@@ -39,6 +39,8 @@ public static class DEngineSqliteServiceExtensions
         if (Has<DatabaseClient>()) return services;
         if (!Has<IReplicated<EntityFrameworkDatabase>>()) services.AddDEngineSqlite<EntityFrameworkDatabase>(name);
 
+        services.AddHostedService(provider => new ContextOptionsProbe(services, provider));
+
         // The data sources are transient, so that one that a leader service resolves has the fence of that service.
         return services
             .AddKeyedSingleton(name, (root, _) => new DatabaseClient(root, name))

@@ -18,9 +18,12 @@ internal sealed class RegisteredContexts : IObserver<DiagnosticListener>, IObser
 
     private RegisteredContexts() => DiagnosticListener.AllListeners.Subscribe(this);
 
-    public static void Add(Type context, string name)
+    public static void Add(Type context, string name) => Instance._databases[context] = name;
+
+    /// <summary>Adds a context type while it is being registered, and rejects it immediately if it cannot receive options.</summary>
+    public static void AddValidated(Type context, string name)
     {
-        if (Instance._databases.TryGetValue(context, out string? known) && known == name) return;
+        Add(context, name);
         bool takesOptions = context.GetConstructors(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
             .Any(static constructor => constructor.GetParameters().Any(static parameter => parameter.ParameterType.IsAssignableTo(typeof(DbContextOptions))));
         if (!takesOptions)
@@ -29,8 +32,6 @@ internal sealed class RegisteredContexts : IObserver<DiagnosticListener>, IObser
                 $"{context.Name} cannot use the replicated database \"{name}\", because none of its constructors takes options. Add a parameter of the type "
                 + $"DbContextOptions<{context.Name}>, pass it to the base constructor, and remove UseSqlite from OnConfiguring.");
         }
-
-        Instance._databases[context] = name;
     }
 
     public void OnNext(DiagnosticListener value)
