@@ -117,6 +117,31 @@ public sealed class ProviderTransactionTests
     }
 
     [Fact]
+    public async Task A_savepoint_between_writes_to_an_FTS5_table_does_not_fail_the_commit()
+    {
+        await using ProviderCluster cluster = await StartAsync("CREATE VIRTUAL TABLE t USING fts5(text); INSERT INTO t VALUES ('tea'), ('tea')");
+        DEngineConnection db = cluster.Open();
+        db.Execute("BEGIN; INSERT INTO t VALUES ('tea'); SAVEPOINT a; DELETE FROM t WHERE rowid = 1; COMMIT");
+        Assert.Equal([2, 3], db.Query<int>("SELECT rowid FROM t('tea')"));
+    }
+
+    [Fact]
+    public async Task A_command_that_loses_the_lock_runs_again_and_returns_the_attempt_that_took_effect()
+    {
+        await using ProviderCluster cluster = await StartAsync(Schema);
+        DEngineConnection db = cluster.Open(), other = cluster.Open();
+        using DEngineCommand command = db.CreateCommand();
+        command.CommandText = "INSERT INTO t (v) VALUES (last_insert_rowid()) RETURNING id; SELECT @slow";
+        command.CommandTimeout = 0;
+
+        // The other write waits until the node rolls back the idle transaction.
+        db.Source.Client.Database.Local.Files.Lock.IdleLimit = TimeSpan.FromMilliseconds(200);
+        command.Parameters.Add(new StallingParameter("slow", () => other.Execute("INSERT INTO t (v) VALUES ('other')")));
+        Assert.Equal(2L, command.ExecuteScalar());
+        Assert.Equal("1 other,2 0", db.ExecuteScalar<string>("SELECT group_concat(id || ' ' || v) FROM t"));
+    }
+
+    [Fact]
     public async Task A_buffer_that_is_reused_between_statements_is_stored_as_it_was()
     {
         await using ProviderCluster cluster = await StartAsync(Schema);
@@ -125,5 +150,22 @@ public sealed class ProviderTransactionTests
         for (byte[] buffer = [1]; buffer[0] < 4; buffer[0]++) db.Execute("INSERT INTO t (v) VALUES (@buffer)", new { buffer });
         transaction.Commit();
         Assert.Equal("01,02,03", db.ExecuteScalar<string>("SELECT group_concat(hex(v)) FROM t"));
+    }
+
+    /// <summary>Runs an action when its value is first read, which happens between two statements of a command.</summary>
+    private sealed class StallingParameter(string name, Action stall) : SqliteParameter(name, SqliteType.Integer)
+    {
+        private Action? _stall = stall;
+
+        public override object? Value
+        {
+            get
+            {
+                Interlocked.Exchange(ref _stall, null)?.Invoke();
+                return 1L;
+            }
+
+            set => throw new NotSupportedException();
+        }
     }
 }

@@ -10,6 +10,7 @@ namespace DEngine.Sqlite.Tests.Provider;
 public sealed class RandomTransactionTests : IDisposable
 {
     private const int Nodes = 3, Rounds = 25;
+    private const string ForeignKeyError = "error 19/787 ";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("dengine-sqlite-");
 
@@ -28,7 +29,7 @@ public sealed class RandomTransactionTests : IDisposable
         {
             List<string> history = [];
             Exception? failure = Record.Exception(() => Run(cluster, seed, history));
-            Assert.True(failure is null, $"Seed {seed}:\n{string.Join('\n', history)}\n{failure}");
+            Assert.True(failure is null, $"Seed {seed}:\n{string.Join('\n', history)}\n{failure?.Message}");
             all.AddRange(history);
         }
 
@@ -80,7 +81,7 @@ public sealed class RandomTransactionTests : IDisposable
 
     private sealed record Client(int Node, SqliteConnection Plain, DEngineConnection Replicated, List<string> History) : IDisposable
     {
-        /// <summary>Gets whether last_insert_rowid() is defined. It is not after a schema change, or a failure outside a transaction.</summary>
+        /// <summary>Gets whether last_insert_rowid() is defined. SQLite's own inserts affect it, and a failed log entry does not.</summary>
         public bool KnowsRowid { get; private set; }
 
         /// <summary>Gets whether the last statement was a successful write. SQLite's own statements can affect changes() at any other time.</summary>
@@ -92,11 +93,17 @@ public sealed class RandomTransactionTests : IDisposable
             var values = new { text = $"tea {History.Count % 7}", real = History.Count / 4.0, blob = new[] { (byte)History.Count } };
             string expected = Describe(Plain, sql, values, changesRows);
             History.Add($"{Node}: {sql} -> {expected}");
-            Assert.Equal(expected, Describe(Replicated, sql, values, changesRows));
+            string actual = Describe(Replicated, sql, values, changesRows);
+
+            // After a schema change, the error for a foreign key has a different text, which names the table.
+            bool isSame = expected.StartsWith(ForeignKeyError, StringComparison.Ordinal) ? actual.StartsWith(ForeignKeyError, StringComparison.Ordinal)
+                : expected == actual;
+            Assert.True(isSame, $"The cluster returned: {actual}");
 
             bool succeeded = !expected.StartsWith("error", StringComparison.Ordinal);
             KnowsChanges = succeeded && changesRows;
-            if (sql.Split(' ')[0] is "CREATE" or "ALTER" or "DROP" || (!succeeded && !Replicated.IsInTransaction)) KnowsRowid = false;
+            bool runsOwnInserts = sql.Split(' ') is ["CREATE" or "ALTER" or "DROP", ..] or ["UPDATE", "search", ..] or ["DELETE", _, "search", ..];
+            if (runsOwnInserts || (!succeeded && !Replicated.IsInTransaction)) KnowsRowid = false;
             else KnowsRowid |= succeeded && sql.StartsWith("INSERT INTO notes", StringComparison.Ordinal);
             return succeeded;
         }

@@ -45,7 +45,9 @@ internal sealed class TransactionGenerator(int seed)
     {
         < 3 => NextQuery(),
         < 5 when knowsRowid => Pick("SELECT last_insert_rowid()", "INSERT INTO notes (text, data) VALUES ('milk', last_insert_rowid())"),
-        < 6 when knowsChanges => Pick("SELECT changes()", "INSERT INTO notes (data) VALUES (changes()) RETURNING data"),
+
+        // In a transaction on plain SQLite, a write can begin by flushing FTS5, which overwrites changes().
+        < 6 when knowsChanges => isInTransaction ? "SELECT changes()" : "INSERT INTO notes (data) VALUES (changes()) RETURNING data",
         6 or 7 => NextSchemaChange(),
         8 or 9 or 10 or 11 when isInTransaction => Pick($"SAVEPOINT {Savepoint}", $"SAVEPOINT {Savepoint}", $"ROLLBACK TO {Savepoint}", $"RELEASE {Savepoint}"),
 

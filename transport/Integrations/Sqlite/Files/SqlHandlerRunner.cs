@@ -100,6 +100,13 @@ internal sealed class SqlHandlerRunner : IDisposable
     /// <summary>Runs one write of a transaction.</summary>
     public void RunStatement(string sql, object?[] values, StatementInputs inputs, RowHandler rows, SqlScope scope)
     {
+        // FTS5 changes SQLite's counters when it flushes, which it does at the trial's savepoints. A replica has none, so no write may find anything to flush.
+        if (scope == SqlScope.Migration || HasVirtualTables)
+        {
+            _own.Run("SAVEPOINT statement");
+            _own.Run("RELEASE statement");
+        }
+
         ChangeCounters.Reset(_connection, _own);
         _functions.Enter(inputs, isQuery: false);
         _runner.Run(sql, values, rows, scope);
