@@ -1,6 +1,5 @@
 using System.Data;
 using System.Data.Common;
-using System.Reflection;
 using System.Transactions;
 using Dapper;
 using DEngine.Protocol.Identity;
@@ -109,9 +108,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Before_the_upgrade_writes_work_and_a_transaction_names_the_command()
     {
-        var services = new EngineServices();
-        typeof(EngineServices).GetProperty("KnownLevel", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(services, FeatureLevel.Sixth);
-        await using ProviderCluster cluster = await StartAsync(Schema, services: services);
+        await using ProviderCluster cluster = await StartAsync(Schema, services: new EngineServices { KnownLevel = FeatureLevel.Sixth });
         DEngineConnection db = cluster.Open();
         Assert.Equal(2, db.Execute("""
             PRAGMA journal_mode = WAL; BEGIN;
@@ -234,20 +231,10 @@ public sealed class ConnectionTests
     public async Task A_data_source_starts_the_node_with_its_first_command_and_outlives_its_scope()
     {
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
-        DirectoryInfo folder = Directory.CreateTempSubdirectory("dengine-sqlite-");
         bool hasStarted = false;
-        builder.Services.AddDEngineDatabase("db").AddDEngineDatabase("db").AddDEngine(options =>
-        {
-            hasStarted = true;
-            options.Cluster = new()
-            {
-                NodeId = 1,
-                ListenAddress = "127.0.0.1:0",
-                InitialCluster = [new() { Id = 1, Address = "127.0.0.1:0" }],
-                DbRootDir = folder.FullName,
-            };
-        });
-        IHost host = builder.Build();
+        builder.Services.AddDEngineDatabase("db").AddDEngineDatabase("db").AddDEngine(options => (options.Temporary, hasStarted) = (true, true));
+        builder.Environment.EnvironmentName = Environments.Development;
+        using IHost host = builder.Build();
         DbDataSource source;
         using (IServiceScope scope = host.Services.CreateScope()) source = scope.ServiceProvider.GetRequiredKeyedService<DbDataSource>("db");
         using (new TransactionScope()) Assert.Contains("BeginTransaction", Assert.Throws<InvalidOperationException>(source.OpenConnection).Message);
@@ -257,7 +244,5 @@ public sealed class ConnectionTests
         await using DbCommand command = source.CreateCommand("CREATE TABLE t (a); INSERT INTO t VALUES (5)");
         Assert.Equal(1, await command.ExecuteNonQueryAsync());
         Assert.Equal(5, db.ExecuteScalar<int>("SELECT a FROM t"));
-        host.Dispose();
-        folder.Delete(recursive: true);
     }
 }

@@ -14,8 +14,6 @@ internal sealed class ProviderCluster(EmbeddedTestCluster nodes) : IAsyncDisposa
 
     private readonly List<DbConnection> _connections = [];
 
-    public EmbeddedTestCluster Nodes => nodes;
-
     public static async Task<ProviderCluster> StartAsync(string schema, int count = 1, EngineServices? services = null)
     {
         services ??= new();
@@ -55,7 +53,7 @@ internal sealed class ProviderCluster(EmbeddedTestCluster nodes) : IAsyncDisposa
         }
         catch (SqliteException error)
         {
-            return $"error {error.SqliteErrorCode}/{error.SqliteExtendedErrorCode} {(error.SqliteExtendedErrorCode == 787 ? "" : error.Message)}";
+            return $"error {error.SqliteErrorCode}/{error.SqliteExtendedErrorCode} {error.Message}";
         }
     }
 

@@ -25,13 +25,9 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
     /// <summary>Gets whether the node is a temporary one for tests. This does not start it.</summary>
     public bool IsTemporary => services.GetService<IOptions<DEngineOptions>>()?.Value.Temporary == true;
 
-    /// <summary>Gets why this process must not start its node, or null if it may.</summary>
-    public string? ReasonNotToStart { get; init; }
-
     /// <summary>Gets the node, and starts it if necessary, because applications usually migrate before they start their host.</summary>
-    public EmbeddedEngine Engine => field ??= ReasonNotToStart is { } reason ? throw new InvalidOperationException(reason)
-        : services.GetService<EmbeddedEngine>()
-            ?? throw new InvalidOperationException($"The database \"{name}\" needs a DEngine node in this process. Call AddDEngine on the services.");
+    public EmbeddedEngine Engine => field ??= services.GetService<EmbeddedEngine>()
+        ?? throw new InvalidOperationException($"The database \"{name}\" needs a DEngine node in this process. Call AddDEngine on the services.");
 
     public IReplicated<ReplicatedDatabase> Database
     {

@@ -1,8 +1,8 @@
 using System.Collections;
 using System.Data;
 using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Data.Sqlite;
-using SQLitePCL;
 
 namespace DEngine.Sqlite;
 
@@ -66,6 +66,7 @@ internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection con
 
     public override IEnumerator GetEnumerator() => new DbEnumerator(this);
 
+    [return: DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicFields | DynamicallyAccessedMemberTypes.PublicProperties)]
     public override Type GetFieldType(int ordinal) => rows.GetFieldType(ordinal);
 
     public override T GetFieldValue<T>(int ordinal) => rows.GetFieldValue<T>(ordinal);
@@ -103,10 +104,6 @@ internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection con
         try
         {
             return step(source);
-        }
-        catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_READONLY)
-        {
-            throw new InvalidOperationException("FromSql and SqlQuery cannot write to a replicated database. Use ExecuteSql or SaveChanges.", failure);
         }
         catch (SqliteException failure)
         {

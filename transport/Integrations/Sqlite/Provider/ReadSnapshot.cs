@@ -24,14 +24,9 @@ internal sealed class ReadSnapshot(QueryConnection connection)
     public QueryConnection Prepare(string sql, ConnectionCounters counters)
     {
         connection.UseCounters(counters);
-        RegisterFunctionsFor(sql);
-        return connection;
-    }
-
-    public void RegisterFunctionsFor(string sql)
-    {
-        if (_hasFunctions || !ProviderFunctions.MayBeUsedBy(sql)) return;
+        if (_hasFunctions || !ProviderFunctions.MayBeUsedBy(sql)) return connection;
         ProviderFunctions.RegisterForQueries(connection);
         _hasFunctions = true;
+        return connection;
     }
 }

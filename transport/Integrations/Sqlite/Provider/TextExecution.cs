@@ -36,7 +36,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
             }
             else if (connection.Transaction is { } transaction)
             {
-                Run(statements[i++], transaction.Writer, transaction.Snapshot, connection.Counters);
+                Run(statements[i++], transaction.Writer, transaction.Snapshot);
             }
             else
             {
@@ -133,7 +133,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
             : null;
         try
         {
-            foreach (TextStatement statement in statements) Run(statement, writer: null, snapshot, connection.Counters);
+            foreach (TextStatement statement in statements) Run(statement, writer: null, snapshot);
         }
         finally
         {
@@ -165,7 +165,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
                 await OpenTransaction.BeginAsync(connection.Source.Client.Database, timeout.Value, blocks, cancellationToken).ConfigureAwait(false);
             try
             {
-                foreach (TextStatement statement in statements) Run(statement, writer, snapshot: null, counters);
+                foreach (TextStatement statement in statements) Run(statement, writer, snapshot: null);
                 await writer.CommitAsync(blocks, cancellationToken).ConfigureAwait(false);
                 return;
             }
@@ -185,7 +185,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
     private TimeSpan? TimeLeft(long start) =>
         _timeout == Timeout.InfiniteTimeSpan ? _timeout : _timeout - Stopwatch.GetElapsedTime(start) is { Ticks: > 0 } left ? left : null;
 
-    private void Run(TextStatement statement, OpenTransaction? writer, ReadSnapshot? snapshot, ConnectionCounters counters)
+    private void Run(TextStatement statement, OpenTransaction? writer, ReadSnapshot? snapshot)
     {
         if (statement.Role == StatementRole.IgnoredPragma)
         {
@@ -199,7 +199,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         else if (writer is not null)
         {
             var numbered = NumberedSql.From(statement.Sql);
-            StatementResult result = writer.Execute(numbered.Sql, numbered.FindValues(_findValue), counters, cancellationToken);
+            StatementResult result = writer.Execute(numbered.Sql, numbered.FindValues(_findValue), connection.Counters, cancellationToken);
             _results.Add(numbered.Names.Count == 0 ? result : result with { Columns = Array.ConvertAll(result.Columns, numbered.RestoreName) });
         }
         else

@@ -1,5 +1,3 @@
-using Microsoft.Data.Sqlite;
-
 namespace DEngine.Sqlite;
 
 /// <summary>Builds the one command for SQL that runs outside a transaction, and whose rows nobody reads: a connection's writes, and migrations.</summary>
@@ -8,20 +6,16 @@ internal sealed class ScriptBuilder
     private const string Changes = "changes", LastChanges = "last changes", LastRowid = "last rowid", Stopped = "stopped";
 
     private readonly StatementListBuilder _list = new();
-    private bool _changesSchema, _changesRows;
-
-    public bool LeavesForeignKeysOff { get; private set; }
-
-    public bool HasCondition => _list.FindSeries(Stopped) is not null;
+    private bool _changesSchema, _changesRows, _areKeysOff;
 
     /// <summary>Returns the number of changed rows in the reply to a script that has no condition.</summary>
     public static int CountChanges(List<object?>[] reply) => reply is [[long total], ..] ? (int)total : 0;
 
-    public void AddScript(string sql, SqliteParameterCollection? parameters = null)
+    public void AddScript(string sql)
     {
         // The script is atomic anyway. A transaction that it leaves open is rejected by the database.
         List<TextStatement> statements = TextParser.Parse(sql);
-        Add(TextStatement.WithoutTransactions(statements) ?? statements, StatementListBuilder.ValuesOf(parameters));
+        Add(TextStatement.WithoutTransactions(statements) ?? statements, StatementListBuilder.ValuesOf(null));
     }
 
     public void Add(List<TextStatement> statements, Func<string, object?> findValue)
@@ -69,8 +63,8 @@ internal sealed class ScriptBuilder
 
     private void SetForeignKeys(bool turnsOff)
     {
-        if (turnsOff == LeavesForeignKeysOff) return;
+        if (turnsOff == _areKeysOff) return;
         _list.Add(turnsOff ? StatementAction.ForeignKeysOff : StatementAction.ForeignKeysOn, "", StatementListBuilder.ValuesOf(null));
-        (LeavesForeignKeysOff, _changesSchema) = (turnsOff, true);
+        (_areKeysOff, _changesSchema) = (turnsOff, true);
     }
 }
