@@ -1,7 +1,10 @@
 using System.Data.Common;
+using System.Reflection;
 using Dapper;
+using DEngine.Protocol.Identity;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -76,6 +79,25 @@ public sealed class ContextTransactionTests
         await transaction.RollbackToSavepointAsync("before");
         await transaction.CommitAsync();
         Assert.Equal("kept", await app.Open<BlogContext>().Blogs.Select(b => b.Name).SingleAsync());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_context_that_always_wants_a_transaction_gets_one_for_each_save_and_can_also_save_before_the_upgrade(bool isUpgraded)
+    {
+        var engine = new EngineServices { RequestTimeout = Waiting.Limit };
+        if (!isUpgraded) typeof(EngineServices).GetProperty("KnownLevel", BindingFlags.Instance | BindingFlags.NonPublic)!.SetValue(engine, FeatureLevel.Sixth);
+        List<string> commits = [];
+        await using var app = new Instances(1, services => services.AddSingleton(engine)
+            .AddDEngineDbContext<BlogContext>("app", options => options.LogTo(commits.Add, [RelationalEventId.TransactionCommitted])));
+        BlogContext db = app.Open<BlogContext>();
+        await db.Database.EnsureCreatedAsync();
+        await db.Add(new Blog { Name = "a", Posts = { new() } }).Context.SaveChangesAsync();
+        db.Database.AutoTransactionBehavior = AutoTransactionBehavior.Always;
+        await db.Add(new Post { BlogId = 1 }).Context.SaveChangesAsync();
+        db.Add(new Post { BlogId = 1 }).Context.SaveChanges();
+        Assert.Equal((isUpgraded ? 2 : 0, 3), (commits.Count, await db.Posts.CountAsync()));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using DEngine.Protocol.Identity;
 using DEngine.Sqlite;
 using Microsoft.Extensions.Options;
 
@@ -26,4 +27,7 @@ public sealed class EntityFrameworkDatabase : ReplicatedDatabase
 
     /// <summary>Occurs when this replica has run a migration's statements, on the thread that applies commands. A handler must not block or throw.</summary>
     internal event Action<StatementList, List<object?>[]>? MigrationApplied;
+
+    /// <summary>Gets whether this replica has reached the feature level that transactions need.</summary>
+    internal bool HasTransactions => Files.Lock.View.Level >= FeatureLevel.Seventh;
 }

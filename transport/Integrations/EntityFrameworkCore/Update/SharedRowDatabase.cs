@@ -12,14 +12,22 @@ namespace DEngine.EntityFrameworkCore;
 internal sealed class SharedRowDatabase(DatabaseDependencies dependencies, RelationalDatabaseDependencies relationalDependencies)
     : RelationalDatabase(dependencies, relationalDependencies)
 {
-    public override int SaveChanges(IList<IUpdateEntry> entries) => base.SaveChanges(MarkForeignKeysAsAssigned(entries));
-
-    public override Task<int> SaveChangesAsync(IList<IUpdateEntry> entries, CancellationToken cancellationToken = default) =>
-        base.SaveChangesAsync(MarkForeignKeysAsAssigned(entries), cancellationToken);
-
-    private IList<IUpdateEntry> MarkForeignKeysAsAssigned(IList<IUpdateEntry> entries)
+    public override int SaveChanges(IList<IUpdateEntry> entries)
     {
-        if (RelationalDependencies.BatchExecutor is not ReplicatedBatchExecutor { SendsOneEntry: true }) return entries;
+        MarkForeignKeysAsAssignedAsync(entries, blocks: true, CancellationToken.None).GetAwaiter().GetResult();
+        return base.SaveChanges(entries);
+    }
+
+    public override async Task<int> SaveChangesAsync(IList<IUpdateEntry> entries, CancellationToken cancellationToken = default)
+    {
+        await MarkForeignKeysAsAssignedAsync(entries, blocks: false, cancellationToken).ConfigureAwait(false);
+        return await base.SaveChangesAsync(entries, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task MarkForeignKeysAsAssignedAsync(IList<IUpdateEntry> entries, bool blocks, CancellationToken cancellationToken)
+    {
+        if (RelationalDependencies.BatchExecutor is not ReplicatedBatchExecutor executor) return;
+        if (!await executor.SendsOneEntryAsync(blocks, cancellationToken).ConfigureAwait(false)) return;
         foreach (IUpdateEntry entry in entries)
         {
             // An entity can share a row only if its primary key references the owner.
@@ -30,7 +38,5 @@ internal sealed class SharedRowDatabase(DatabaseDependencies dependencies, Relat
                     entry.ToEntityEntry().Property(property).IsTemporary = false;
             }
         }
-
-        return entries;
     }
 }
