@@ -35,6 +35,18 @@ public sealed class ProviderTransactionTests
     }
 
     [Fact]
+    public async Task The_rows_that_OR_FAIL_leaves_cannot_put_the_current_time_into_an_index()
+    {
+        await using ProviderCluster cluster = await StartAsync(Schema + "CREATE INDEX by_day ON t (date(v))");
+        DEngineConnection db = cluster.Open();
+        using DEngineTransaction transaction = db.BeginTransaction();
+        Assert.StartsWith("error 23/23", Describe(db, "INSERT OR FAIL INTO t VALUES (1, 'now'), (1, 'x')"), StringComparison.Ordinal);
+        Assert.StartsWith("error 19/", Describe(db, "INSERT OR FAIL INTO t VALUES (2, date('now')), (2, 'x')"), StringComparison.Ordinal);
+        transaction.Commit();
+        Assert.Equal("2", db.ExecuteScalar<string>(Rows));
+    }
+
+    [Fact]
     public async Task Savepoints_undo_a_part_and_a_deferred_key_leaves_the_transaction_open()
     {
         await using ProviderCluster cluster = await StartAsync(Schema);

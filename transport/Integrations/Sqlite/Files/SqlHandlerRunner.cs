@@ -109,6 +109,7 @@ internal sealed class SqlHandlerRunner : IDisposable
 
         ChangeCounters.Reset(_connection, _own);
         _functions.Enter(inputs, isQuery: false);
+        _runner.SurvivesViolations = true;
         _runner.Run(sql, values, rows, scope);
     }
 

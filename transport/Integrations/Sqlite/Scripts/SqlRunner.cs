@@ -19,8 +19,11 @@ internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, 
     /// <summary>Gets whether ANALYZE has run since <see cref="Begin"/>, even if it has failed.</summary>
     public bool HasAnalyzed { get; private set; }
 
+    /// <summary>Gets or sets whether the command continues after a violated constraint, so that the rows which OR FAIL leaves must follow the rules.</summary>
+    public bool SurvivesViolations { get; set; }
+
     /// <summary>Called at the start of each command and migration.</summary>
-    public void Begin() => HasAnalyzed = _isInScriptTransaction = false;
+    public void Begin() => HasAnalyzed = SurvivesViolations = _isInScriptTransaction = false;
 
     public int Run(string sql, object?[] arguments, RowHandler? rows, SqlScope scope)
     {
@@ -119,7 +122,15 @@ internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, 
         }
         catch (SqliteException failure)
         {
-            if (rules.Translate(failure) is { } translated) throw translated;
+            SqliteException? translated = rules.Translate(failure);
+            if (SurvivesViolations && (translated ?? failure).SqliteErrorCode == raw.SQLITE_CONSTRAINT)
+            {
+                rules.Enter(SqlScope.Package);
+                timeGuard.VerifyWrittenRows();
+                if (scope == SqlScope.Migration) RowidLimit.VerifyCounters(own);
+            }
+
+            if (translated is not null) throw translated;
             throw;
         }
         finally
