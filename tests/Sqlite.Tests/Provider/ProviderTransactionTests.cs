@@ -47,6 +47,18 @@ public sealed class ProviderTransactionTests
     }
 
     [Fact]
+    public async Task A_command_that_has_committed_a_part_does_not_claim_that_a_retry_is_safe()
+    {
+        await using ProviderCluster cluster = await StartAsync(Schema);
+        DEngineConnection db = cluster.Open(), other = cluster.Open();
+        db.Execute("BEGIN; INSERT INTO t VALUES (1, 0)");
+        ValueTask<DbTransaction> next = other.BeginTransactionAsync();
+        Assert.Throws<UnknownOutcomeException>(() => db.Execute("COMMIT; BEGIN; INSERT INTO t VALUES (2, 0); COMMIT", commandTimeout: 1));
+        await (await next).RollbackAsync();
+        Assert.Equal("1", db.ExecuteScalar<string>(Rows));
+    }
+
+    [Fact]
     public async Task Savepoints_undo_a_part_and_a_deferred_key_leaves_the_transaction_open()
     {
         await using ProviderCluster cluster = await StartAsync(Schema);

@@ -16,6 +16,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
     private readonly List<StatementResult> _results = [];
     private readonly Func<string, object?> _findValue = StatementListBuilder.ValuesOf(command.Parameters);
     private readonly TimeSpan _timeout = DEngineConnection.ToTimeout(command.CommandTimeout);
+    private bool _hasCommitted;
 
     public async Task<List<StatementResult>> RunAsync(List<TextStatement> statements)
     {
@@ -27,6 +28,23 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
             return _results;
         }
 
+        try
+        {
+            await RunInPartsAsync(statements).ConfigureAwait(false);
+            return _results;
+        }
+        catch (Exception failure)
+            when (_hasCommitted && failure is SqliteException { SqliteErrorCode: raw.SQLITE_BUSY } or (DEngineException and not UnknownOutcomeException))
+        {
+            // These errors promise that nothing was written.
+            throw new UnknownOutcomeException(
+                "The command has committed some of its statements, and could not run the rest. Send each transaction as a command of its own, so that it can "
+                + "be retried. The inner exception describes only the rest.", failure);
+        }
+    }
+
+    private async Task RunInPartsAsync(List<TextStatement> statements)
+    {
         for (int i = 0; i < statements.Count;)
         {
             if (statements[i].ControlsTransaction)
@@ -42,11 +60,10 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
             {
                 List<TextStatement> outside = [.. statements.Skip(i).TakeWhile(static statement => !statement.ControlsTransaction)];
                 await RunAtomicallyAsync(outside).ConfigureAwait(false);
+                _hasCommitted |= outside.Exists(static statement => statement.Role == StatementRole.Write);
                 i += outside.Count;
             }
         }
-
-        return _results;
     }
 
     private async Task ControlTransactionAsync(TextStatement statement)
@@ -75,6 +92,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
             case StatementRole.Commit:
             case StatementRole.Release when transaction.IsBegunBy(statement.Name):
                 await transaction.CommitAsync(blocks, cancellationToken).ConfigureAwait(false);
+                _hasCommitted = true;
                 break;
             case StatementRole.Rollback:
                 transaction.RollBackBySql();
