@@ -157,7 +157,7 @@ public sealed class WriteLockTests
     }
 
     [Fact]
-    public async Task A_slow_statement_whose_changes_exceed_the_cache_finishes()
+    public async Task A_slow_statement_whose_changes_exceed_the_cache_finishes_and_a_rollback_frees_their_space()
     {
         await using EmbeddedTestCluster cluster = await StartAsync(1);
         IReplicated<AnySql> database = At(cluster, 1);
@@ -166,6 +166,8 @@ public sealed class WriteLockTests
         using var limit = new CancellationTokenSource(Waiting.Limit);
         transaction.Execute("INSERT INTO notes (text) VALUES (zeroblob(40000000))", [], new(), limit.Token);
         Assert.Equal(5_000_000L, transaction.Execute(Endless.Replace("FROM n)", "FROM n LIMIT 5000000)"), [], new(), limit.Token).Rows[0][0]);
+        transaction.RollBack();
+        Assert.InRange(Volumes.FileBytes(database.Local.Files.Existing!.Directory.WalPath), 0, 1 << 20);
     }
 
     private static Task<EmbeddedTestCluster> StartAsync(int nodes) => SteadyCluster.StartAsync(nodes, AnySql.Services(() => new AnySql(Schema)));

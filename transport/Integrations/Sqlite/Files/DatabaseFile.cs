@@ -25,7 +25,7 @@ internal sealed class DatabaseFile : IDisposable
     {
         (Directory, _warnings, Pool) = (directory, warnings, new ConnectionPool(directory));
         if (!File.Exists(directory.DatabasePath)) throw new StorageDamagedException($"The database {directory.DatabasePath} is missing.");
-        Trial = new TrialConnection(directory, settings, writeLock);
+        Trial = new TrialConnection(directory, settings, writeLock, isDiskLow: () => Writer!.Space.IsReserveReached());
         _truncator = new WalTruncator(directory, Readers, Trial, settings.MaxWalBytes, Fail, warnings);
         Writer = new WriteConnection(directory, settings, _truncator, failedAttempt, jsonIndexRepair, Trial, writeLock);
         foreach (string index in Writer.JsonIndexNames)

@@ -192,7 +192,7 @@ internal sealed class SqlHandlerRunner : IDisposable
         return failure;
     }
 
-    /// <summary>Called after a trial has rolled back SQLite's transaction, in which no command has changed the schema.</summary>
+    /// <summary>Called after a trial has rolled back SQLite's transaction. If it has changed the schema, the connection must be closed.</summary>
     public void OnRolledBack() => _isFullTextStateLoaded = false;
 
     public void Dispose()

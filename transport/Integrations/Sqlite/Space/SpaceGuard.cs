@@ -43,6 +43,22 @@ internal sealed class SpaceGuard(SqliteConnection connection, DatabaseDirectory 
     /// <summary>Gets whether truncating the WAL would add much to the free space.</summary>
     public bool IsWalLarge => Volumes.FileBytes(directory.WalPath) > _availableBytes / 4;
 
+    /// <summary>
+    /// Releases the space of a transaction that was rolled back or killed. SQLite itself does that only after a checkpoint, which may need that very space.
+    /// Call it outside a transaction. SQLite takes no locks on the WAL file, and nothing reads beyond the last commit.
+    /// </summary>
+    public static void TrimWal(SqliteConnection connection, DatabaseDirectory directory)
+    {
+        const int CheckpointNoop = -1, HeaderBytes = 32, FrameBytes = 24 + WriteConnection.PageBytes;
+        int result = raw.sqlite3_wal_checkpoint_v2(connection.Handle, "main", CheckpointNoop, out int frames, out _);
+        long committed = HeaderBytes + ((long)frames * FrameBytes);
+        if (result == raw.SQLITE_OK && frames >= 0 && Volumes.FileBytes(directory.WalPath) > committed)
+        {
+            using SafeFileHandle wal = File.OpenHandle(directory.WalPath, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+            RandomAccess.SetLength(wal, committed);
+        }
+    }
+
     /// <summary>Records the size of the database. Call it outside a transaction.</summary>
     public void OnCommitted(long databaseBytes) => Volatile.Write(ref _committedBytes, _checkedBytes = databaseBytes);
 
@@ -84,25 +100,17 @@ internal sealed class SpaceGuard(SqliteConnection connection, DatabaseDirectory 
     public int PlanShrink(long freePageBytes) => freePageBytes < Math.Max(MinShrinkBytes, _availableBytes / ShrinkDivisor) ? 0
         : (int)(Math.Clamp((_availableBytes - (2 * CommitBytes)) / 4, 0, MaxShrinkStepBytes) / WriteConnection.PageBytes);
 
-    /// <summary>
-    /// Releases the space of a transaction that was rolled back or killed. SQLite itself does that only after a checkpoint, which may need that very space.
-    /// Call it outside a transaction. SQLite takes no locks on the WAL file, and nothing reads beyond the last commit.
-    /// </summary>
+    /// <inheritdoc cref="TrimWal(SqliteConnection, DatabaseDirectory)"/>
     public void TrimWal()
     {
-        const int CheckpointNoop = -1, HeaderBytes = 32, FrameBytes = 24 + WriteConnection.PageBytes;
-        int result = raw.sqlite3_wal_checkpoint_v2(connection.Handle, "main", CheckpointNoop, out int frames, out _);
-        long committed = HeaderBytes + ((long)frames * FrameBytes);
-        if (result == raw.SQLITE_OK && frames >= 0 && Volumes.FileBytes(directory.WalPath) > committed)
-        {
-            using SafeFileHandle wal = File.OpenHandle(directory.WalPath, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
-            RandomAccess.SetLength(wal, committed);
-        }
-
+        TrimWal(connection, directory);
         Measure();
     }
 
-    /// <summary>Returns whether a write has failed for this volume, and not for SQLite's temporary directory. Call it before <see cref="TrimWal"/>.</summary>
+    /// <summary>Returns whether a trial must stop writing to the WAL, to keep the reserve free. Can be called from any thread.</summary>
+    public bool IsReserveReached() => Volumes.FreeBytes(directory.Path) - PendingBytes < 2 * ReserveBytes;
+
+    /// <summary>Returns whether a write has failed for this volume, and not for SQLite's temporary directory. Call it before <see cref="TrimWal()"/>.</summary>
     public bool IsCauseOf(SqliteException failure) => failure is NoSpaceException || Volumes.FreeBytes(directory.Path) < CommitBytes;
 
     private long PendingFor(long databaseBytes) => Math.Max(0, databaseBytes - Volumes.FileBytes(directory.DatabasePath));

@@ -86,7 +86,11 @@ internal sealed class OpenTransaction
     }
 
     /// <summary>Rolls the transaction back, unless it has ended or is committing.</summary>
-    public void RollBack() => _lock.Leave(_pending);
+    public void RollBack()
+    {
+        _file.Trial.OnRolledBack(_pending);
+        _lock.Leave(_pending);
+    }
 
     private void Guard(Action<TrialConnection> work) => Guard(trial =>
     {

@@ -9,14 +9,19 @@ namespace DEngine.Sqlite;
 /// Shares a database file between its replica and the trial, in which the open transaction runs on the caller's thread. The replica has priority: it
 /// interrupts and discards the trial whenever it must write, and the next statement rebuilds the trial from the logged writes. Thread-safe.
 /// </summary>
-internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSettings settings, DatabaseLock writeLock) : IDisposable
+internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSettings settings, DatabaseLock writeLock, Func<bool> isDiskLow) : IDisposable
 {
+    private const int PagesBetweenSpaceChecks = 256;
+
     private readonly object _gate = new();
     private TrialState? _state;
 
     /// <summary>The number of threads that use or wait for SQLite's write lock, apart from the trial.</summary>
     private int _preemptions;
-    private bool _isInterruptible, _isDisposed;
+
+    /// <summary>The <see cref="TrialState.SpilledPages"/> at the last check of the free space.</summary>
+    private int _checkedPages;
+    private bool _isInterruptible, _isOutOfSpace, _isDisposed;
     private CancellationToken _cancellation;
 
     /// <summary>When the running write has started, and how long it may take. It is null while anything else runs.</summary>
@@ -83,6 +88,20 @@ internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSetti
         }, cancellationToken);
     }
 
+    /// <summary>Frees the disk space of a large transaction that was rolled back. If the trial is in use, that happens when the replica next writes.</summary>
+    public void OnRolledBack(PendingTransaction transaction)
+    {
+        if (!Monitor.TryEnter(_gate)) return;
+        try
+        {
+            if (_state?.Open == transaction && _state.SpilledPages > 0) Discard();
+        }
+        finally
+        {
+            Monitor.Exit(_gate);
+        }
+    }
+
     public void Dispose()
     {
         Preempt();
@@ -95,6 +114,7 @@ internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSetti
         (PendingTransaction transaction, long start, var rows) = (state.Open!, Stopwatch.GetTimestamp(), new RowBuffer());
         _timing = (start, WriteTimeLimit - transaction.WriteTime);
         WriteResult result = state.Write(sql, values, inputs, rows);
+        if (IsOutOfSpace()) throw TransactionErrors.OutOfSpace();
         if (IsLate) throw TransactionErrors.TooSlow(WriteTimeLimit);
         if (!transaction.TryAdd(result.Statement, Stopwatch.GetElapsedTime(start), writeLock.TransactionBytesMax))
             throw TransactionErrors.TooLarge(transaction.Via.LockSettings.CommandBytesMax);
@@ -130,11 +150,12 @@ internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSetti
                     bool isLate = IsLate;
                     if (!hasEntered || _timing is not null || !SqliteErrors.IsSameOnEveryNode(failure)) Discard();
                     if (failure is not SqliteException { SqliteErrorCode: raw.SQLITE_INTERRUPT }) throw;
+                    if (_isOutOfSpace) throw TransactionErrors.OutOfSpace();
                     if (isLate) throw TransactionErrors.TooSlow(WriteTimeLimit);
                 }
                 finally
                 {
-                    (_isInterruptible, _timing, _cancellation) = (false, null, default);
+                    (_isInterruptible, _isOutOfSpace, _timing, _cancellation) = (false, false, null, default);
                 }
             }
         }
@@ -144,7 +165,7 @@ internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSetti
     {
         List<PendingTransaction>? committing = _state?.Open == transaction ? null : writeLock.FindPredecessors(transaction);
         if (committing is not null && _state?.CanContinueWith(committing) == false) Discard();
-        TrialState state = _state ??= new TrialState(directory.DatabasePath, settings, IsInterrupted);
+        TrialState state = _state ??= new TrialState(directory, settings, IsInterrupted);
         (_isInterruptible, _cancellation) = (true, cancellationToken);
         return committing is null || state.TryEnter(transaction, committing) ? state : throw TransactionErrors.NotRepeatable();
     }
@@ -171,7 +192,15 @@ internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSetti
         }
     }
 
-    private bool IsInterrupted() => _isInterruptible && (Volatile.Read(ref _preemptions) > 0 || _cancellation.IsCancellationRequested || IsLate);
+    private bool IsInterrupted() =>
+        _isInterruptible && (Volatile.Read(ref _preemptions) > 0 || _cancellation.IsCancellationRequested || IsLate || IsOutOfSpace());
+
+    /// <summary>The cluster checks its disks only at the commit, so a large trial has to stop itself before it takes the space of the node's log.</summary>
+    private bool IsOutOfSpace()
+    {
+        if (_state!.SpilledPages is var pages && pages - _checkedPages >= PagesBetweenSpaceChecks) (_checkedPages, _isOutOfSpace) = (pages, isDiskLow());
+        return _isOutOfSpace;
+    }
 
     private void Discard()
     {
@@ -182,6 +211,6 @@ internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSetti
     private void Close()
     {
         _state?.Dispose();
-        _state = null;
+        (_state, _checkedPages) = (null, 0);
     }
 }

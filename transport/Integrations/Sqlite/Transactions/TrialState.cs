@@ -13,10 +13,14 @@ internal sealed class TrialState : IDisposable
 {
     private const int MaxCachedQueries = 256, MaxCachedQueryLength = 8192;
 
+    /// <summary>SQLITE_DBSTATUS_CACHE_SPILL, which SQLitePCLRaw does not define.</summary>
+    private const int CacheSpillStatus = 12;
+
     /// <summary>A trial has no log entry. Its statements get the date and the random numbers from their inputs.</summary>
     private static readonly ApplyContext Context = new(Index: 0) { Level = FeatureLevel.Seventh };
 
     private readonly Dictionary<string, sqlite3_stmt> _queries = new(StringComparer.Ordinal);
+    private readonly DatabaseDirectory _directory;
     private readonly SqliteConnection _connection;
     private readonly OwnStatements _own;
     private readonly SqlHandlerRunner _handlers;
@@ -28,12 +32,13 @@ internal sealed class TrialState : IDisposable
     /// <summary>How many savepoints of the open transaction exist in SQLite. Each is created before the first write that follows it.</summary>
     private int _savepoints;
 
-    /// <param name="path">The database.</param>
+    /// <param name="directory">The directory of the database.</param>
     /// <param name="settings">The application's settings.</param>
     /// <param name="isInterrupted">Returns whether the running statement must stop.</param>
-    public TrialState(string path, DatabaseSettings settings, Func<bool> isInterrupted)
+    public TrialState(DatabaseDirectory directory, DatabaseSettings settings, Func<bool> isInterrupted)
     {
-        _connection = Connections.Open(path, SqliteOpenMode.ReadWrite);
+        _directory = directory;
+        _connection = Connections.Open(directory.DatabasePath, SqliteOpenMode.ReadWrite);
         _own = new OwnStatements(_connection);
         _handlers = new SqlHandlerRunner(_connection, _own, settings, isInterrupted);
         _runner = new TransactionRunner(_connection, _handlers);
@@ -54,6 +59,9 @@ internal sealed class TrialState : IDisposable
 
     /// <summary>Gets whether a statement has changed the schema or the statistics, so that a rollback would leave the caches wrong.</summary>
     public bool HasChangedSchema => _handlers.SchemaChanges > 0;
+
+    /// <summary>Gets how many changed pages have not fit in the cache, and have been written to the write-ahead log.</summary>
+    public int SpilledPages => raw.sqlite3_db_status(_connection.Handle, CacheSpillStatus, out int pages, out _, 0) == raw.SQLITE_OK ? pages : 0;
 
     /// <summary>Returns whether <see cref="TryEnter"/> can continue from the connection's changes.</summary>
     public bool CanContinueWith(List<PendingTransaction> committing) =>
@@ -120,10 +128,20 @@ internal sealed class TrialState : IDisposable
     public bool TryRollBack()
     {
         (Open, _completed) = (null, null);
-        if (HasChangedSchema) return false;
         if (_handlers.IsInTransaction) raw.sqlite3_exec(_connection.Handle, "ROLLBACK");
         _handlers.OnRolledBack();
-        return !_handlers.IsInTransaction;
+        if (_handlers.IsInTransaction) return false;
+        if (SpilledPages == 0) return !HasChangedSchema;
+        try
+        {
+            SpaceGuard.TrimWal(_connection, _directory);
+        }
+        catch (IOException)
+        {
+            // The replica's own writes report a disk that fails.
+        }
+
+        return false;
     }
 
     public void Dispose()
