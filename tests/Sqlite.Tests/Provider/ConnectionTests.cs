@@ -165,10 +165,10 @@ public sealed class ConnectionTests
         AssertRejected();
         using DEngineTransaction transaction = db.BeginTransaction();
         AssertRejected();
-        Assert.Equal("[like] 1 [user_version] 1", Describe(db, "SELECT 'a' LIKE 'A' AS [like]; PRAGMA user_version"));
+        Assert.Equal("[like] 1", Describe(db, "SELECT 'a' LIKE 'A' AS [like]"));
 
         void AssertRejected() => Assert.All(
-            ["case_sensitive_like = ON", "main.user_version = 5", "recursive_triggers = ON", "cache_size = 1 DELETE FROM tags"],
+            ["case_sensitive_like = ON", "main.user_version = 5", "user_version", "recursive_triggers = ON", "cache_size = 1 DELETE FROM tags"],
             pragma => Assert.StartsWith($"error 23/23 PRAGMA {pragma.Split(' ')[0].Split('.')[^1]} is not allowed", Describe(db, $"PRAGMA {pragma}")));
     }
 

@@ -102,6 +102,10 @@ internal static class TextParser
         tokens.SkipMainSchema();
         if (tokens is not [var pragma, .. var rest] || !TryReadArgument(rest, out string? argument))
             throw StatementClassifier.RejectPragma(tokens);
+
+        // It is 1 in a new database, so an application that only reads it would skip its first migration.
+        if (pragma.IsName("user_version"))
+            throw WriteRules.Reject("PRAGMA user_version is not allowed, because DEngine uses it. Keep the version of your schema in a table.");
         bool? turnsOn = argument is null ? null : argument.ToUpperInvariant() is "1" or "ON" or "TRUE" or "YES";
         if (turnsOn == true && pragma.IsName("defer_foreign_keys"))
         {
@@ -111,7 +115,7 @@ internal static class TextParser
         }
 
         StatementRole role = turnsOn is { } isOn && pragma.IsName("foreign_keys") ? isOn ? StatementRole.ForeignKeysOn : StatementRole.ForeignKeysOff
-            : ReadConnection.AllowsPragma(pragma.Value) && (argument is null || !pragma.IsName("user_version", "page_size")) ? StatementRole.Inspection
+            : ReadConnection.AllowsPragma(pragma.Value) && (argument is null || !pragma.IsName("page_size")) ? StatementRole.Inspection
             : IgnoredPragmas.Contains(pragma.Value) ? StatementRole.IgnoredPragma
             : throw StatementClassifier.RejectPragma(tokens);
         return new(role, sql) { Name = pragma.Value, Argument = argument };
