@@ -2,6 +2,7 @@ using System.Data.Common;
 using DEngine;
 using DEngine.EntityFrameworkCore;
 using DEngine.Protocol.Messages;
+using DEngine.Sqlite;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -53,7 +54,7 @@ public static class DEngineDbContextExtensions
         IServiceProvider services = options.Options.FindExtension<CoreOptionsExtension>()?.ApplicationServiceProvider ?? throw new InvalidOperationException(
             $"UseDEngine cannot find the database \"{name}\", because these options do not belong to a service provider. Call it inside AddDbContext, or pass "
             + "the DbDataSource that AddDEngineDatabase registers instead of its name.");
-        DEngineDataSource source = services.GetKeyedService<DEngineDataSource>(name) ?? throw new InvalidOperationException(
+        DEngineDataSource source = services.GetKeyedService<DatabaseClient>(name)?.For(services).Source ?? throw new InvalidOperationException(
             $"The replicated database \"{name}\" is not registered. Call AddDEngineDatabase(\"{name}\") on the services.");
         if (options.Options.ContextType != typeof(DbContext)) RegisteredContexts.Add(options.Options.ContextType, name);
         return options.UseDEngine(source, configureSqlite);

@@ -49,7 +49,7 @@ public static class DEngineSqliteServiceExtensions
 
         bool Has<TService>() => services.Any(service => service.ServiceType == typeof(TService) && name.Equals(service.ServiceKey));
 
-        DEngineDataSource CreateSource(IServiceProvider provider, object? _) => new(provider.GetRequiredKeyedService<DatabaseClient>(name).For(provider));
+        DEngineDataSource CreateSource(IServiceProvider provider, object? _) => provider.GetRequiredKeyedService<DatabaseClient>(name).For(provider).Source;
     }
 
     /// <summary>

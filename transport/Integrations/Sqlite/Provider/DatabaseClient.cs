@@ -22,6 +22,9 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
 
     public string Name => name;
 
+    /// <summary>Gets the data source. There is only one, because a container keeps each disposable service that it has created until its scope ends.</summary>
+    public DEngineDataSource Source => field ??= new(this);
+
     /// <summary>Gets whether the node is a temporary one for tests. This does not start it.</summary>
     public bool IsTemporary => services.GetService<IOptions<DEngineOptions>>()?.Value.Temporary == true;
 
@@ -39,8 +42,8 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
     }
 
     /// <summary>Returns a client for the service that a provider is constructing, with that service's fence. It can outlive the provider's scope.</summary>
-    public DatabaseClient For(IServiceProvider provider) => provider.GetService<IServiceProviderIsService>()?.IsService(typeof(EmbeddedEngine)) == false
-        ? this
+    public DatabaseClient For(IServiceProvider provider) =>
+        provider == services || provider.GetService<IServiceProviderIsService>()?.IsService(typeof(EmbeddedEngine)) == false ? this
         : new(services, name, provider.GetRequiredKeyedService<IReplicated<EntityFrameworkDatabase>>(name));
 
     public ValueTask<QueryConnection> OpenAsync(ReadConsistency consistency, bool blocks, CancellationToken cancellationToken) =>
