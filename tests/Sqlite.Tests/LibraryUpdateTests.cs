@@ -227,7 +227,8 @@ public sealed class LibraryUpdateTests : IDisposable
             : base(schema)
         {
             Files.Settings.Library = library;
-            Files.Settings.AddFunctions = connection => connection.CreateFunction("library", () => Fails ? throw new SqliteException("", 10) : library);
+            Files.Settings.AddFunctions = (connection, _) =>
+                connection.CreateFunction("library", () => Fails ? throw new SqliteException("", 10) : library);
         }
 
         public bool Fails { get; set; }

@@ -59,6 +59,18 @@ public sealed class ProviderTransactionTests
     }
 
     [Fact]
+    public async Task A_query_in_a_transaction_can_use_functions_that_a_write_cannot()
+    {
+        const string Query = "SELECT sqlite_version(), 'ab' REGEXP 'a(?=b)'";
+        await using ProviderCluster cluster = await StartAsync(Schema);
+        DEngineConnection db = cluster.Open();
+        string outside = Describe(db, Query);
+        using DEngineTransaction transaction = db.BeginTransaction();
+        Assert.Equal(outside, Describe(db, Query));
+        Assert.StartsWith("error 23/23", Describe(db, "INSERT INTO t (v) SELECT sqlite_version()"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Savepoints_undo_a_part_and_a_deferred_key_leaves_the_transaction_open()
     {
         await using ProviderCluster cluster = await StartAsync(Schema);

@@ -14,6 +14,9 @@ internal sealed class DatabaseSettings
     /// <summary>Gets or sets the identity of the SQLite library. Only a test sets it, because a process can load only one.</summary>
     public string Library { get; set; } = SqliteLibrary.Identity;
 
-    /// <summary>Gets or sets what registers further SQL functions for commands. The schema cannot use them, because a restore does not have them.</summary>
-    public Action<SqliteConnection>? AddFunctions { get; set; }
+    /// <summary>
+    /// Gets or sets what registers further SQL functions for commands. Its second argument returns whether the running statement is a query in a transaction.
+    /// The schema cannot use the functions, because a restore does not have them.
+    /// </summary>
+    public Action<SqliteConnection, Func<bool>>? AddFunctions { get; set; }
 }

@@ -21,7 +21,7 @@ internal sealed class SqlHandlerRunner : IDisposable
     private readonly DeferredKeys _deferredKeys;
     private readonly SqlRunner _runner;
     private readonly LegacySqlRunner _legacyRunner;
-    private readonly Action<SqliteConnection>? _addFunctions;
+    private readonly Action<SqliteConnection, Func<bool>>? _addFunctions;
     private RuleSet _recordedRules;
     private List<(string Name, string Sql)>? _fullTextTables;
     private List<SchemaObject>? _schemaBefore;
@@ -56,7 +56,7 @@ internal sealed class SqlHandlerRunner : IDisposable
         _connection.Configure(raw.SQLITE_DBCONFIG_DEFENSIVE, true);
         raw.sqlite3_limit(_connection.Handle, raw.SQLITE_LIMIT_LENGTH, WriteConnection.MaxValueBytes);
         _functions.Register(_connection);
-        _addFunctions?.Invoke(_connection);
+        _addFunctions?.Invoke(_connection, () => _functions.IsQuery);
         _rules.Register(_connection);
         _timeLimit.Register(_connection);
         RowidLimit.AddTriggers(_connection);

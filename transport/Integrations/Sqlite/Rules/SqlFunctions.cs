@@ -30,6 +30,9 @@ internal sealed class SqlFunctions(CurrentTimeGuard timeGuard) : IDisposable
     /// <summary>Gets those of the running statement's inputs that it has used.</summary>
     public StatementInputs UsedInputs { get; private set; }
 
+    /// <summary>Gets whether the running statement is a query in a transaction, whose result may depend on the node.</summary>
+    public bool IsQuery { get; private set; }
+
     /// <summary>Returns why a function cannot be called, or null if it can.</summary>
     public static string? FindViolation(string name, int arguments) =>
         Array.Find(Rejected, function => function.Name == name && function.Arguments == arguments).Advice is { } advice
@@ -43,13 +46,21 @@ internal sealed class SqlFunctions(CurrentTimeGuard timeGuard) : IDisposable
     public void Enter(StatementInputs inputs, bool isQuery)
     {
         (_context, _isSeeded, _inputs, UsedInputs) = (_context with { DateMs = inputs.DateMs }, false, inputs, default);
-        _dates.AllowsTimeZone = isQuery;
+        IsQuery = _dates.AllowsTimeZone = isQuery;
     }
 
     public void Register(SqliteConnection connection)
     {
         foreach ((string name, int arguments, _) in Rejected)
-            Add(connection, name, arguments, (_, _) => throw WriteRules.Reject(FindViolation(name, arguments)!));
+        {
+            Add(connection, name, arguments, (result, _) => raw.sqlite3_result_text(result, (name, IsQuery) switch
+            {
+                ("sqlite_version", true) => raw.sqlite3_libversion(),
+                ("sqlite_source_id", true) => raw.sqlite3_sourceid(),
+                _ => throw WriteRules.Reject(FindViolation(name, arguments)!),
+            }));
+        }
+
         Add(connection, "last_insert_rowid", 0, (result, _) => ReturnCounter(result, "last_insert_rowid", ReadLastRowid(connection)));
         Add(connection, "changes", 0, (result, _) => ReturnCounter(result, "changes", ReadChanges(connection)));
         Add(connection, RowidLimit.Function, 0, (_, _) => throw WriteRules.Reject(RowidLimit.Message));

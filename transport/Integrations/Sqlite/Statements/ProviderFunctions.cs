@@ -13,11 +13,15 @@ internal static class ProviderFunctions
 {
     private const string Collation = "EF_DECIMAL";
 
+    /// <summary>The event loop may be waiting for a query in a transaction, and cannot interrupt a match.</summary>
+    private static readonly TimeSpan TrialMatchTimeout = TimeSpan.FromSeconds(1);
+
     /// <summary>Returns false if the SQL itself names none of the functions, which saves a query the cost of registering them.</summary>
     public static bool MayBeUsedBy(string sql) => sql.Contains("ef_", StringComparison.OrdinalIgnoreCase)
         || sql.Contains("regexp", StringComparison.OrdinalIgnoreCase);
 
-    public static void RegisterForCommands(SqliteConnection connection) => Register(connection, IsMatchInCommand);
+    public static void RegisterForCommands(SqliteConnection connection, Func<bool> isQuery) =>
+        Register(connection, (text, pattern) => isQuery() ? Regex.IsMatch(text, pattern, RegexOptions.None, TrialMatchTimeout) : IsMatchInCommand(text, pattern));
 
     public static void RegisterForQueries(SqliteConnection connection) => Register(connection, Regex.IsMatch);
 
