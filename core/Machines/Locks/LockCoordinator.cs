@@ -25,6 +25,9 @@ internal sealed class LockCoordinator(LockOwner self, LockOptions options, ILock
     /// <summary>When this process last sent a renewal, release or expiration for the current turn, or null if it has sent none.</summary>
     private TimeSpan? _sentAt;
 
+    /// <summary>Until this time, a transaction starts only when the previous one has its outcome.</summary>
+    private TimeSpan _separatesUntil;
+
     /// <summary>Whether this process has sent an entry that ends its current turn.</summary>
     private bool _isReleased;
     private bool _isStopped;
@@ -127,6 +130,9 @@ internal sealed class LockCoordinator(LockOwner self, LockOptions options, ILock
     {
         if (request == _turn?.InFlight)
         {
+            // A full disk keeps rejecting inserts, which must not take the deletions with them that would free space.
+            if (!mayBeApplied) _separatesUntil = now + options.CommitTimeout;
+
             // The release that follows makes the log decide an unknown outcome.
             _turn.Abandon(mayBeApplied ? null : LockOutcome.Rejected, cause);
         }
@@ -179,13 +185,14 @@ internal sealed class LockCoordinator(LockOwner self, LockOptions options, ILock
     private void RunTurn(ExclusiveTurn turn, TimeSpan now)
     {
         TimeSpan askedAt = Lock.Holder!.Value.AskedAt;
+        bool mayStart = !_isReleased && (now >= _separatesUntil || turn.Committing.Count == 0);
         bool isWanted = Lock.Places.Length > 1 || _writes.Count > 0;
         if (turn.Open is { IsRunningStatement: false } open && (isWanted || _transactions.Count > 0) && now - open.Since >= options.IdleLimit)
             turn.EndOpen(LockOutcome.Idle);
 
         // Others wait a whole lease after a renewal, so the turn was still valid when this transaction was requested. Even if it never commits, it then reads
         // nothing stale.
-        if (!_isReleased && _transactions.First?.Since <= askedAt + (options.Lease / 2) && turn.CanStart(isWanted, now))
+        if (mayStart && _transactions.First?.Since <= askedAt + (options.Lease / 2) && turn.CanStart(isWanted, now))
             turn.Start(_transactions.TakeFirst(), now);
 
         bool isEnding = turn.IsEnding(isWanted, hasWaiters: _transactions.Count > 0, now);
