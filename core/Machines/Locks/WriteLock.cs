@@ -31,9 +31,6 @@ internal sealed record WriteLock
     /// <summary>The index of the last entry that has started the holder's lease.</summary>
     public long RenewedIndex { get; private init; }
 
-    /// <summary>The cluster time at which the current turn has begun. It is only shown to operators.</summary>
-    public TimeSpan GrantedAt { get; private init; }
-
     public LockPlace? Holder => Places is [var first, ..] ? first : null;
 
     /// <summary>Whether a command other than a commit is accepted.</summary>
@@ -51,7 +48,6 @@ internal sealed record WriteLock
         Turn = reader.ReadInt64(),
         Sequence = reader.ReadInt32(),
         RenewedIndex = reader.ReadInt64(),
-        GrantedAt = new TimeSpan(reader.ReadInt64()),
         Term = reader.ReadInt64(),
         History = reader.ReadUInt64(),
     };
@@ -67,7 +63,6 @@ internal sealed record WriteLock
         writer.Write(Turn);
         writer.Write(Sequence);
         writer.Write(RenewedIndex);
-        writer.Write(GrantedAt.Ticks);
         writer.Write(Term);
         writer.Write(History);
     }
@@ -113,7 +108,7 @@ internal sealed record WriteLock
     private bool IsHeldBy(LockRequest request) => Holder?.Owner == request.Sender && request.Turn == Turn;
 
     private WriteLock BeginTurn(ImmutableArray<LockPlace> places, in ApplyContext context) =>
-        this with { Places = places, Turn = context.Index, Sequence = 0, RenewedIndex = context.Index, Term = context.Term, GrantedAt = context.Time };
+        this with { Places = places, Turn = context.Index, Sequence = 0, RenewedIndex = context.Index, Term = context.Term };
 
     private WriteLock Renew(TimeSpan askedAt, in ApplyContext context) =>
         this with { Places = Refresh(0, askedAt), RenewedIndex = context.Index, Term = context.Term };
