@@ -179,7 +179,7 @@ internal sealed class DatabaseLock : ILockPort
         byte[]? commit = !request.IsCommit ? null
             : CommitCommand.Write(request, Array.TrueForAll(group, static one => one.OnlyDeletes), group.Select(static one => one.ToJson()));
         (group is [var first, ..] ? first.Via : _sender!).Send(request, commit, failure =>
-            Change((coordinator, now) => coordinator.OnSendFailed(request, failure, mayBeApplied: failure is UnknownOutcomeException, now)));
+            Change((coordinator, now) => coordinator.OnSendFailed(request, failure, failure is UnknownOutcomeException or not DEngineException, now)));
     });
 
     void ILockPort.OnStarted(LockUser user) => (_output ??= []).Add(() => ((LockWaiter)user).Started.TrySetResult());
