@@ -72,8 +72,8 @@ public sealed partial class RaftNode
         _election.OnTimeout(Now, RandomElectionTimeout());
 
         // A node that campaigns forgets its silent leader in StartPreVote.
-        bool neverCampaigns = IsWitness || Membership.WasRemoved(Id) || !Counts || IsReplaced;
-        if (neverCampaigns && !Leader.IsNone) BecomeFollower(Term, NodeId.None);
+        bool cannotCampaign = IsWitness || Membership.WasRemoved(Id) || !Counts || IsReplaced || Log.Last < RequiredLast;
+        if (cannotCampaign && !Leader.IsNone) BecomeFollower(Term, NodeId.None);
         if (_election.IsBound(Now)) return;
 
         // A recovering member asks for the others' logs even if it cannot campaign, because an operator's accept-loss command relies on their responses (Y3).

@@ -69,6 +69,9 @@ internal sealed class RecoveryState
         Invariant.Holds(IsRecovering && Reason != RecoveryReason.Superseded, "only a recovering node that is not a stale copy accepts a loss (Y3)", Reason, Id);
         IsLossAccepted = true;
         IsLossAcceptedByOperator |= isByOperator;
+
+        // The acceptance supersedes the earlier reports. If the node has to wait again, it must say so again.
+        _reportedStages = 0;
     }
 
     /// <summary>

@@ -226,6 +226,7 @@ internal sealed class LossProperty
         else if (_acceptance is null)
         {
             Report((_acceptance = RecoveryStage.LossAccepted).Value);
+            _reported.Clear();
         }
     }
 

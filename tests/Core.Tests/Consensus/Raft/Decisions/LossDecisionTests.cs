@@ -109,6 +109,16 @@ public sealed class LossDecisionTests
         Assert.Equal(isRequested ? [] : [new RecoveryEvent(RecoveryStage.HeldByLearner, Lost.Recovery, At(2, 3), At(2, 9))], node.Events);
     }
 
+    [Fact]
+    public void A_learner_that_holds_more_is_reported_again_after_the_loss_was_accepted()
+    {
+        ScriptedRaft node = Start(Lost with { Members = "1 2 3 (4)" });
+        RecoveryNotice response = Ask(node);
+        Assert.Equal([RecoveryStage.HeldByLearner], node.From(2, response).From(3, response).From(4, response with { Last = At(2, 9) }).Stages);
+        Assert.Equal([RecoveryStage.LossAccepted], node.From(2, response with { Last = At(2, 9) }).Stages);
+        Assert.Equal([RecoveryStage.HeldByLearner], node.From(4, response with { Last = At(3, 10) }).Stages);
+    }
+
     [Theory]
     [InlineData(RecoveryReason.None)]
     [InlineData(RecoveryReason.Superseded)]
