@@ -32,7 +32,8 @@ internal sealed class CatalogModel
             Purchase purchase => Purchase(purchase, CallText.Read(applied.Command), applied.Context, step.Failure is not null),
             _ => Lend((Lend)step.Command!, applied.Context),
         };
-        Compare("reply", ExactDescription.Of(step.Failure ?? step.Reply), ExactDescription.Of(expected));
+        FeatureLevel level = applied.Context.Level;
+        Compare("reply", ExactDescription.OfReply(step.Failure ?? step.Reply, level), ExactDescription.OfReply(expected, level));
         CatalogState state = ((ICatalogService)applied.State).Contents;
         Compare("shelves", ExactDescription.Of(state.Shelves), DescribeShelves());
         Compare("other members", ExactDescription.Of(new object?[] { state.Commands, state.Loan }), ExactDescription.Of(new object?[] { _commands, _loan }));

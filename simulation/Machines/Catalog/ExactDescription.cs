@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text;
+using DEngine.Protocol.Identity;
 
 namespace DEngine.Simulation.Machines.Catalog;
 
@@ -16,7 +17,13 @@ internal static class ExactDescription
 {
     private static readonly ConditionalWeakTable<Type, PropertyInfo[]> Properties = [];
 
-    public static string Of(object? value) => Append(new StringBuilder(), value).ToString();
+    public static string Of(object? value) => Append(new StringBuilder(), value, FeatureLevel.Newest).ToString();
+
+    /// <summary>
+    /// Describes a reply as precisely as its entry's feature level promises. Below level 0.5, a Native AOT application omits an optional struct that merely
+    /// equals its default, because release 0.4 does.
+    /// </summary>
+    public static string OfReply(object? reply, FeatureLevel level) => Append(new StringBuilder(), reply, level).ToString();
 
     /// <summary>Returns the FNV-1a hash of a description.</summary>
     public static ulong HashOf(string description)
@@ -26,8 +33,9 @@ internal static class ExactDescription
         return hash;
     }
 
-    private static StringBuilder Append(StringBuilder text, object? value)
+    private static StringBuilder Append(StringBuilder text, object? value, FeatureLevel level)
     {
+        if (level < FeatureLevel.Fifth && value is Exhibit.Measures measures && measures.Size == default) value = measures with { Size = default };
         switch (value)
         {
             case null:
@@ -41,15 +49,15 @@ internal static class ExactDescription
             case IFormattable or bool:
                 return text.Append(CultureInfo.InvariantCulture, $"{value}");
             case ITuple tuple:
-                return Append(text, Enumerable.Range(0, tuple.Length).Select(i => tuple[i]));
+                return Append(text, Enumerable.Range(0, tuple.Length).Select(i => tuple[i]), level);
             case IEnumerable items:
                 text.Append('[');
-                foreach (object? item in items) Append(text, item).Append(',');
+                foreach (object? item in items) Append(text, item, level).Append(',');
                 return text.Append(']');
         }
 
         text.Append(value.GetType().Name).Append('(');
-        foreach (PropertyInfo property in Properties.GetValue(value.GetType(), PropertiesOf)) Append(text, property.GetValue(value)).Append(',');
+        foreach (PropertyInfo property in Properties.GetValue(value.GetType(), PropertiesOf)) Append(text, property.GetValue(value), level).Append(',');
         return text.Append(')');
     }
 

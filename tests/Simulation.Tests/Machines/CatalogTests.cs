@@ -50,6 +50,22 @@ public sealed class CatalogTests
         Assert.Contains("the shelves must be", violation.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_struct_that_only_equals_its_default_must_survive_a_reply_from_level_0_5(bool isNewest)
+    {
+        int seed = Enumerable.Range(0, 10_000)
+            .First(seed => Appraisal.Of(seed).Measures[0].Size is { Width: 0, Height: 0 } size && double.IsNegative(size.Height));
+        Appraisal values = Appraisal.Of(seed), rounded = values with { Measures = [values.Measures[0] with { Size = default }] };
+        FeatureLevel level = isNewest ? FeatureLevel.Newest : FeatureLevel.Fourth;
+        ReferenceReplica replica = ReplicaOf(CatalogService.Create(CatalogBuild.Current, new MachineForms { IsNativeAot = true }));
+
+        Apply(replica, CatalogService.Codec.Encode(new Appraise(seed, values)), level);
+        Exception? violation = Record.Exception(() => Apply(replica, CatalogService.Codec.Encode(new Appraise(seed, rounded)), level));
+        Assert.Equal(isNewest, violation is ViolationException);
+    }
+
     [Fact]
     public void Only_a_provisional_replica_may_serve_the_results_of_a_faulty_build()
     {
@@ -70,9 +86,9 @@ public sealed class CatalogTests
     private static ReferenceReplica ReplicaOf(IStateMachine service) =>
         new(service, CatalogService.Plain.CreateModel(), new EventKeyChecker(), new ExternalSystem(CatalogService.Plain));
 
-    private static void Apply(ReferenceReplica replica, byte[] command)
+    private static void Apply(ReferenceReplica replica, byte[] command, FeatureLevel? level = null)
     {
-        var context = new ApplyContext { Index = replica.LastIndex + 1, Term = 1, Version = 2, Level = FeatureLevel.Newest };
+        var context = new ApplyContext { Index = replica.LastIndex + 1, Term = 1, Version = 2, Level = level ?? FeatureLevel.Newest };
         ServiceCommand.Call call = CallText.Numbered(CallText.Read(command), (ulong)context.Index);
         Assert.True(replica.ApplyStep(new MachineStep(StepKind.Service, context, call.EncodeBody())));
     }
