@@ -39,7 +39,10 @@ internal readonly record struct MachineForms
     /// <summary>Whether the initial state has no pieces at all. Some commands return a <see cref="Ledger"/> to that state.</summary>
     public bool HasEmptyState { get; init; }
 
-    /// <summary>Whether a <see cref="Ledger"/> also gives empty replies, and replies of the maximum length.</summary>
+    /// <summary>
+    /// Whether a <see cref="Ledger"/> also gives empty replies, and replies of the maximum length. Sessions keep replies in every snapshot, and a small disk is
+    /// not sized for those.
+    /// </summary>
     public bool VariesReplyLength { get; init; }
 
     /// <summary>Whether a <see cref="Ledger"/> keeps no running digest.</summary>
@@ -65,10 +68,11 @@ internal readonly record struct MachineForms
     /// <summary>Whether the two releases of a <see cref="Meter"/> announce their builds, so that each must confirm the commands of the other.</summary>
     public bool AnnouncesBuilds { get; init; }
 
-    /// <param name="plan">The plan of the run.</param>
+    /// <param name="run">The plan of the run.</param>
     /// <param name="isDurable">Whether the state machine is durable, which requires a version.</param>
-    public static MachineForms Of(ApplicationPlan plan, bool isDurable = false)
+    public static MachineForms Of(RunPlan run, bool isDurable = false)
     {
+        ApplicationPlan plan = run.Application;
         if (plan.FormsSeed == 0) return new MachineForms { PaddingBytes = plan.PaddingBytes, HasOptionalMembers = isDurable };
         var random = new DeterministicRandom((ulong)plan.FormsSeed);
         return new MachineForms
@@ -78,7 +82,7 @@ internal readonly record struct MachineForms
             EndsWithLastPiece = random.Chance(0.5),
             HasEmptyPieces = random.Chance(0.3),
             HasEmptyState = random.Chance(0.5),
-            VariesReplyLength = random.Chance(0.5),
+            VariesReplyLength = random.Chance(0.5) && run.Disk.CapacityBytes == long.MaxValue,
             OmitsDigest = random.Chance(0.4),
             HasOptionalMembers = random.Chance(0.4) || isDurable,
             Style = (WriteStyle)random.Next(3),

@@ -122,11 +122,11 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
         if (plan.Machine is not { } own) return null;
         ApplicationPlan application = plan.Application;
         bool isSecondDurable = application.SecondMachine == SecondMachine.Durable;
-        return new StateMachineChecker(own, branches, plan.Node.Limits, MachineForms.Of(application, application.DurableFrom > 0))
+        return new StateMachineChecker(own, branches, plan.Node.Limits, MachineForms.Of(plan, application.DurableFrom > 0))
         {
             DurableFrom = application.DurableFrom,
             Second = application.SecondMachine == SecondMachine.No || own.IsService ? null
-                : new StateMachineChecker(Ledger.Own, branches, plan.Node.Limits, MachineForms.Of(application, isSecondDurable))
+                : new StateMachineChecker(Ledger.Own, branches, plan.Node.Limits, MachineForms.Of(plan, isSecondDurable))
                 {
                     Name = MachineDefinition.PartnerName,
                     DurableFrom = isSecondDurable ? 1 : 0,

@@ -16,7 +16,7 @@ public sealed class MachineFormsTests
         MachineForms[] generated =
         [
             .. Enumerable.Range(1, 360).Select(seed => RunPlan.Draw((ulong)seed)).Where(plan => plan.Machine == Ledger.Own)
-                .Select(plan => MachineForms.Of(plan.Application)),
+                .Select(plan => MachineForms.Of(plan)),
         ];
         Func<MachineForms, bool>[] choices =
         [
