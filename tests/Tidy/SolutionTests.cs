@@ -12,7 +12,8 @@ public sealed partial class SolutionTests
             from project in Repository.Files("*.csproj")
             where !solution.Contains($"\"{project}\"", StringComparison.Ordinal)
             select new Finding(project, "is not in DEngine.sln; dotnet sln add"),
-            "Building the solution must build every project.");
+            "Building the solution must build every project.",
+            new Excepted("tests/EntityFrameworkCore.Specification/DEngine.EntityFrameworkCore.Specification.csproj", "only the release check builds it"));
     }
 
     [Fact]
