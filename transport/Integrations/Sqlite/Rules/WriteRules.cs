@@ -84,7 +84,8 @@ internal sealed class WriteRules(CurrentTimeGuard timeGuard)
     private int Authorize(object state, int action, utf8z first, utf8z second, utf8z database, utf8z trigger)
     {
         if (_scope == SqlScope.Package) return raw.SQLITE_OK;
-        if (_scope == SqlScope.Query) return action != raw.SQLITE_PRAGMA || ReadConnection.AllowsPragma(first.utf8_to_string()) ? raw.SQLITE_OK : raw.SQLITE_DENY;
+        if (_scope == SqlScope.Query)
+            return action != raw.SQLITE_PRAGMA || ReadConnection.AllowsPragma(first.utf8_to_string()) ? raw.SQLITE_OK : raw.SQLITE_DENY;
         string? name = first.utf8_to_string(), detail = second.utf8_to_string();
         if (_scope == SqlScope.Migration && action is raw.SQLITE_CREATE_TABLE or raw.SQLITE_ALTER_TABLE or raw.SQLITE_DROP_TEMP_TRIGGER)
             _needsTriggers = true;

@@ -20,8 +20,8 @@ internal static class ProviderFunctions
     public static bool MayBeUsedBy(string sql) => sql.Contains("ef_", StringComparison.OrdinalIgnoreCase)
         || sql.Contains("regexp", StringComparison.OrdinalIgnoreCase);
 
-    public static void RegisterForCommands(SqliteConnection connection, Func<bool> isQuery) =>
-        Register(connection, (text, pattern) => isQuery() ? Regex.IsMatch(text, pattern, RegexOptions.None, TrialMatchTimeout) : IsMatchInCommand(text, pattern));
+    public static void RegisterForCommands(SqliteConnection connection, Func<bool> isQuery) => Register(
+        connection, (text, pattern) => isQuery() ? Regex.IsMatch(text, pattern, RegexOptions.None, TrialMatchTimeout) : IsMatchInCommand(text, pattern));
 
     public static void RegisterForQueries(SqliteConnection connection) => Register(connection, Regex.IsMatch);
 

@@ -34,7 +34,8 @@ internal static class TransactionErrors
         "The transaction was rolled back, because this node has lost the write lock, or an earlier transaction whose changes it could read has failed. The "
         + $"node may have been paused or cut off. {SafeToRetry}");
 
-    public static SqliteException NotRepeatable() => Busy($"The transaction was rolled back, because a write had another result when it ran again. {SafeToRetry}");
+    public static SqliteException NotRepeatable() =>
+        Busy($"The transaction was rolled back, because a write had another result when it ran again. {SafeToRetry}");
 
     public static InvalidRequestException NeedsUpgrade() => new(
         "Transactions, and writes that return rows, require feature level 0.9 (the cluster's data format version). Update every node, then run "

@@ -12,7 +12,7 @@ namespace DEngine.Sqlite;
 /// <param name="Changes">The number of changed rows, or null if the statement is not an INSERT, UPDATE or DELETE.</param>
 /// <param name="LastRowid">The rowid of the last inserted row, or 0 if there is none.</param>
 /// <param name="Violation">The constraint that the write has violated, or null if it has succeeded.</param>
-internal readonly record struct WriteResult(LoggedStatement Statement, int? Changes, long LastRowid, SqliteException? Violation);
+internal readonly record struct StatementOutcome(LoggedStatement Statement, int? Changes, long LastRowid, SqliteException? Violation);
 
 /// <summary>
 /// Runs the writes of one transaction after another, in the same way in a trial and on a replica. Its behavior is replicated, so any change to it needs a new
@@ -34,7 +34,7 @@ internal sealed class TransactionRunner(SqliteConnection connection, SqlHandlerR
     /// <param name="values">The values of its parameters.</param>
     /// <param name="inputs">Its other inputs.</param>
     /// <param name="rows">Receives the rows of RETURNING, or is null if only their hash is needed.</param>
-    public WriteResult Run(string sql, object?[] values, StatementInputs inputs, RowBuffer? rows)
+    public StatementOutcome Run(string sql, object?[] values, StatementInputs inputs, RowBuffer? rows)
     {
         SqlToken first = SqlTokenizer.Read(sql).FirstOrDefault();
         bool changesSchema = first.IsName("CREATE", "ALTER", "DROP", "REINDEX");
@@ -59,7 +59,7 @@ internal sealed class TransactionRunner(SqliteConnection connection, SqlHandlerR
         bool hasCounters = !changesSchema && !first.Is("ANALYZE");
         (int changes, long rowid) = hasCounters ? (raw.sqlite3_changes(connection.Handle), raw.sqlite3_last_insert_rowid(connection.Handle)) : (0, 0);
         int hash = _rows.Complete(changes, rowid, violation?.SqliteExtendedErrorCode ?? 0);
-        return new WriteResult(new LoggedStatement(sql, values, handlers.UsedInputs, hash), hasCounters ? changes : null, rowid, violation);
+        return new StatementOutcome(new LoggedStatement(sql, values, handlers.UsedInputs, hash), hasCounters ? changes : null, rowid, violation);
     }
 
     /// <summary>Runs a logged write again, and returns whether its result is the same.</summary>

@@ -113,7 +113,7 @@ internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSetti
     {
         (PendingTransaction transaction, long start, var rows) = (state.Open!, Stopwatch.GetTimestamp(), new RowBuffer());
         _timing = (start, WriteTimeLimit - transaction.WriteTime);
-        WriteResult result = state.Write(sql, values, inputs, rows);
+        StatementOutcome result = state.Write(sql, values, inputs, rows);
         if (IsOutOfSpace()) throw TransactionErrors.OutOfSpace();
         if (IsLate) throw TransactionErrors.TooSlow(WriteTimeLimit);
         if (!transaction.TryAdd(result.Statement, Stopwatch.GetElapsedTime(start), writeLock.TransactionBytesMax))

@@ -95,7 +95,7 @@ internal sealed class TrialState : IDisposable
     }
 
     /// <inheritdoc cref="TransactionRunner.Run"/>
-    public WriteResult Write(string sql, object?[] values, StatementInputs inputs, RowBuffer rows)
+    public StatementOutcome Write(string sql, object?[] values, StatementInputs inputs, RowBuffer rows)
     {
         CreateSavepoints(Open!.Count);
         return _runner.Run(sql, values, inputs, rows);
