@@ -19,7 +19,7 @@ public sealed class LockInspectionTests
         Assert.Contains("write lock: free", await ShowAsync(admin, 1), StringComparison.Ordinal);
 
         OpenTransaction open = await BeginAsync(cluster, 2);
-        Run(open, "INSERT INTO t VALUES ('literal' || ?1)", "secret");
+        Run(open, "INSERT INTO t\nVALUES ('literal' || ?1)", "secret");
         await admin.UntilMetricAsync(3, """^dengine_database_lock_holder\{machine="db".*\} 2$""");
         Task[] writes = [.. Enumerable.Range(0, 2).Select(_ => At(cluster, 3).SendAsync(new Sql("DELETE FROM t")).AsTask())];
         await admin.UntilMetricAsync(3, """^dengine_database_lock_waiters\{machine="db".*\} 2$""");

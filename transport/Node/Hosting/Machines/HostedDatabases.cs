@@ -35,7 +35,7 @@ internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases
         foreach (NodeId node in status.Queue) json.WriteNumberValue(node.Value);
         json.WriteEndArray();
         json.WriteNumber("waiters"u8, status.Waiters);
-        if (withSql && status.Origin is { } origin) json.WriteString("open_transaction"u8, $"began {origin}");
+        if (withSql && status.Origin is { } origin) json.WriteString("open_transaction"u8, $"began {origin.ReplaceLineEndings(" ")}");
         json.WriteEndObject();
     }
 
