@@ -60,6 +60,7 @@ public sealed class RollingApplicationUpdateTests : IDisposable
         await RestartAsync(1, isReleased: false, version: 1);
         await AssertReleasedResultsAsync("current leader", leader: 1, senders: [1, 2]);
         await AssertReleasedResultsAsync("released leader", leader: 2, senders: [1, 2]);
+        await AssertTransactionNeedsUpgradeAsync(node: 1);
 
         // The current code loads a snapshot of the release.
         await RestartAsync(3, isReleased: false, version: 2, copiesFrom: 2);
@@ -81,11 +82,16 @@ public sealed class RollingApplicationUpdateTests : IDisposable
     {
         await RestartAsync(1, isReleased: false, version: 2);
         await RestartAsync(2, isReleased: false, version: 2);
+        await AssertTransactionNeedsUpgradeAsync(node: 2);
         await _app.AdministerAsync(3, "upgrade", $"{FeatureLevel.Newest}");
+        foreach (int node in MixedApplication.Nodes) _acknowledged.Enqueue(await _app.GetLinesAsync(node, "ledger/transact/upgraded"));
         await _app.UntilAsync(1, "ledger/migrate/AddRegion");
         await AssertReleasedResultsAsync("upgraded", leader: 1, senders: [2]);
         await RestartAsync(3, isReleased: false, version: 2);
     }
+
+    private async Task AssertTransactionNeedsUpgradeAsync(int node) =>
+        Assert.Contains("`dengine upgrade`", Assert.Single(await _app.GetLinesAsync(node, "ledger/transact/early")), StringComparison.Ordinal);
 
     private async Task AssertReleasedResultsAsync(string round, int leader, int[] senders)
     {

@@ -19,6 +19,7 @@ app.MapPost("/notebook/raise", (EmbeddedEngine engine) => engine.RaiseVersionAsy
 app.MapPost("/notebook/migrate", (EmbeddedEngine engine) => new Workload(engine).MigrateAsync());
 app.MapPost("/ledger/write/{round}", (Ledger db, string round) => LedgerWorkload.WriteAsync(db, round));
 app.MapPost("/ledger/migrate/{target}", (Ledger db, string target) => db.Database.MigrateAsync(target));
+app.MapPost("/ledger/transact/{name}", TransactAsync);
 app.MapPost("/add/{number}", AddAsync);
 app.MapPost("/state", DescribeAsync);
 app.MapPost("/settled", IsSettledAsync);
@@ -42,6 +43,23 @@ static async Task<string[]> AddAsync(EmbeddedEngine engine, Ledger db, int numbe
         $"loan {position} of book {number}", $"reminder for book {number}", LedgerWorkload.Describe(customer),
         .. customer.Invoices.Select(LedgerWorkload.Describe),
     ];
+}
+
+// Adds a customer in an explicit transaction. Returns the lines that the state must have from then on, or the reason for a rejection.
+static async Task<string[]> TransactAsync(Ledger db, string name)
+{
+    try
+    {
+        await using var transaction = await db.Database.BeginTransactionAsync();
+        Customer customer = db.Add(LedgerWorkload.NewCustomer($"{name} {await db.Customers.CountAsync()}")).Entity;
+        await db.SaveChangesAsync();
+        await transaction.CommitAsync();
+        return [LedgerWorkload.Describe(customer), .. customer.Invoices.Select(LedgerWorkload.Describe)];
+    }
+    catch (InvalidRequestException rejection)
+    {
+        return [rejection.Message];
+    }
 }
 
 static async Task<List<string>> DescribeAsync(EmbeddedEngine engine, Ledger db)
