@@ -11,6 +11,8 @@ internal class Bank(DbContextOptions options) : DbContext(options)
     {
         modelBuilder.Entity<Account>();
         modelBuilder.Entity<Scan>();
+        modelBuilder.Entity<Wallet>();
+        modelBuilder.Entity<Payment>();
     }
 }
 
@@ -51,14 +53,37 @@ internal sealed class Scan
     public required byte[] Bytes { get; set; }
 }
 
+internal sealed class Wallet
+{
+    public int Id { get; set; }
+
+    public int Balance { get; set; }
+}
+
+internal sealed class Payment
+{
+    public int Id { get; set; }
+
+    public int Number { get; set; }
+
+    public required string Note { get; set; }
+
+    public int Payer { get; set; }
+
+    public int Payee { get; set; }
+}
+
 [DbContext(typeof(Bank))]
 [Migration("1_Create")]
 internal sealed class CreateBank : Migration
 {
-    protected override void Up(MigrationBuilder migrationBuilder) => migrationBuilder.Sql("""
+    protected override void Up(MigrationBuilder migrationBuilder) => migrationBuilder.Sql($"""
         CREATE TABLE Account (Id INTEGER PRIMARY KEY, Balance TEXT NOT NULL, Version INTEGER NOT NULL);
         CREATE TABLE Entry (Id INTEGER PRIMARY KEY, AccountId INTEGER REFERENCES Account (Id), Note TEXT NOT NULL, Amount TEXT NOT NULL);
         CREATE TABLE Scan (Id INTEGER PRIMARY KEY, Bytes BLOB NOT NULL);
+        CREATE TABLE Payment (Id INTEGER PRIMARY KEY, Number INTEGER NOT NULL, Note TEXT NOT NULL, Payer INTEGER NOT NULL, Payee INTEGER NOT NULL);
+        CREATE TABLE Wallet (Id INTEGER PRIMARY KEY, Balance INTEGER NOT NULL);
+        INSERT INTO Wallet (Balance) VALUES {string.Join(", ", Enumerable.Repeat($"({Teller.InitialBalance})", BankApplication.Accounts))};
         """);
 }
 

@@ -13,7 +13,7 @@ namespace DEngine.EntityFrameworkCore.Tests.Processes;
 /// </summary>
 internal static class BankApplication
 {
-    public const int Accounts = 5, Total = 5000;
+    public const int Accounts = 5, Total = 5000, Threads = 200;
 
     public static async Task Main(string[] args)
     {
@@ -43,14 +43,42 @@ internal static class BankApplication
             migrations = await db.Database.GetAppliedMigrationsAsync(),
         });
         app.MapGet("/leader", (EmbeddedEngine engine) => engine.WaitReadyAsync());
-        app.MapPost("/threads", SaveFromManyThreadsAsync);
+        app.MapPost("/threads", async (IServiceScopeFactory scopes) => new { saved = await RunOnWholePoolAsync(scopes, times: 10, SaveScan) });
+        app.MapTeller();
         await app.RunAsync();
+    }
+
+    /// <summary>Runs synchronous work on every thread of the pool, which cannot grow, and returns the sum of its results.</summary>
+    public static async Task<int> RunOnWholePoolAsync(IServiceScopeFactory scopes, int times, Func<Bank, int> work)
+    {
+        ThreadPool.SetMinThreads(Threads, Threads);
+        ThreadPool.SetMaxThreads(Threads, Threads);
+        using var allRunning = new Barrier(Threads);
+        int[] results = await Task.WhenAll(Enumerable.Range(0, Threads).Select(_ => Task.Run(() =>
+        {
+            allRunning.SignalAndWait();
+            try
+            {
+                return Enumerable.Range(0, times).Sum(_ => RunOnce());
+            }
+            finally
+            {
+                allRunning.SignalAndWait();
+            }
+        })));
+        return results.Sum();
+
+        int RunOnce()
+        {
+            using IServiceScope scope = scopes.CreateScope();
+            return work(scope.ServiceProvider.GetRequiredService<Bank>());
+        }
     }
 
     private static void AddBank<TBank>(IServiceCollection services)
         where TBank : Bank
     {
-        services.AddDEngineDbContext<TBank>("bank", options => options.UseAsyncSeeding(async (db, _, cancellationToken) =>
+        services.AddDEngineDatabase("bank").AddDbContext<TBank>(options => options.UseDEngine("bank").UseAsyncSeeding(async (db, _, cancellationToken) =>
         {
             if (await db.Set<Account>().AnyAsync(cancellationToken)) return;
             db.AddRange(Enumerable.Range(0, Accounts).Select(_ => new Account { Balance = Total / Accounts }));
@@ -79,38 +107,18 @@ internal static class BankApplication
         }
     }
 
-    /// <summary>
-    /// The callers occupy every thread of the pool, which cannot grow. They write enough for SQLite's write-ahead log to be truncated.
-    /// </summary>
-    private static async Task<object> SaveFromManyThreadsAsync(IServiceScopeFactory scopes)
+    /// <summary>All threads together write enough for SQLite's write-ahead log to be truncated.</summary>
+    private static int SaveScan(Bank db)
     {
-        const int Threads = 200;
-        ThreadPool.SetMinThreads(Threads, Threads);
-        ThreadPool.SetMaxThreads(Threads, Threads);
-        using var allRunning = new Barrier(Threads);
-        int[] saved = await Task.WhenAll(Enumerable.Range(0, Threads).Select(_ => Task.Run(() =>
+        db.Add(new Scan { Id = Random.Shared.Next(4) == 0 ? db.Set<Scan>().Max(s => (int?)s.Id) ?? 0 : 0, Bytes = new byte[12_000] });
+        try
         {
-            allRunning.SignalAndWait();
-            int rows = Enumerable.Range(0, 10).Sum(_ => Save());
-            allRunning.SignalAndWait();
-            return rows;
-        })));
-        return new { saved = saved.Sum() };
-
-        int Save()
+            return db.SaveChanges();
+        }
+        catch (DbUpdateException)
         {
-            using IServiceScope scope = scopes.CreateScope();
-            Bank db = scope.ServiceProvider.GetRequiredService<Bank>();
-            db.Add(new Scan { Id = Random.Shared.Next(4) == 0 ? db.Set<Scan>().Max(s => (int?)s.Id) ?? 0 : 0, Bytes = new byte[12_000] });
-            try
-            {
-                return db.SaveChanges();
-            }
-            catch (DbUpdateException)
-            {
-                // A duplicate key takes the path that looks up SQLite's message.
-                return 1;
-            }
+            // A duplicate key takes the path that looks up SQLite's message.
+            return 1;
         }
     }
 }

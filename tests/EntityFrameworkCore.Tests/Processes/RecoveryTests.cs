@@ -5,6 +5,7 @@ using static DEngine.Tests.Shared.ApplicationProcesses;
 namespace DEngine.EntityFrameworkCore.Tests.Processes;
 
 /// <summary>On real processes, transfers keep their total through each failure, and every acknowledged one is applied once.</summary>
+[Collection(nameof(BankApplication))]
 public sealed class RecoveryTests : IDisposable
 {
     private readonly BankProcesses _bank = new();
