@@ -163,13 +163,18 @@ internal sealed class LockCoordinator(LockOwner self, LockOptions options, ILock
         if (_turn?.InFlight is { } commit && now - commit.SentAt >= options.CommitTimeout) _turn.Abandon(LockOutcome.Unknown);
         if (_turn is { IsAbandoned: false }) RunTurn(_turn, now);
         else if (IsHolder) ReleaseIfDone(now);
-        else if (Lock.Holder is not null && now - _renewalSeenAt >= options.Lease && IsDue(_sentAt, now)) Send(LockAction.Expire, now);
+        else if (Lock.Holder is not null && now - _renewalSeenAt >= options.Lease && IsEndDue(now)) Send(LockAction.Expire, now);
         if (TakeWants(now) is not LockWants.None and var wants) port.Send(new LockRequest(LockAction.Acquire, self, now) { Wants = wants }, []);
     }
 
     private WaitingUsers QueueOf(bool isExclusive) => isExclusive ? _transactions : _writes;
 
     private bool IsDue(TimeSpan? sentAt, TimeSpan now) => sentAt is null || now - sentAt >= options.ResendInterval;
+
+    /// <summary>
+    /// Returns whether to send a release or an expiration. Unless a local user waits, the pauses double, so that a replica that is stuck does not fill the log.
+    /// </summary>
+    private bool IsEndDue(TimeSpan now) => _sentAt is not { } sentAt || (IsDue(sentAt, now) && (WaitingCount > 0 || now - sentAt >= sentAt - _renewalSeenAt));
 
     private void StartWrites(TimeSpan now)
     {
@@ -216,7 +221,7 @@ internal sealed class LockCoordinator(LockOwner self, LockOptions options, ILock
     /// <summary>Ends this process's turn. A shared turn lasts until the writes that have waited for it are done, but not for long.</summary>
     private void ReleaseIfDone(TimeSpan now)
     {
-        if (_isReleased ? !IsDue(_sentAt, now) : Lock.AdmitsWrites && _openWrites > 0 && !IsDue(_turnSeenAt, now)) return;
+        if (_isReleased ? !IsEndDue(now) : Lock.AdmitsWrites && _openWrites > 0 && !IsDue(_turnSeenAt, now)) return;
         Release(new LockRequest(LockAction.Release, self, now) { Turn = Lock.Turn }, count: 0);
     }
 
