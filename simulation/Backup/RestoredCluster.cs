@@ -53,7 +53,7 @@ internal sealed class RestoredCluster
         _id = BackupFileChecker.Verify(backup, ref _random);
         LevelChecker.CheckBackup(backup.Bytes, backup.Entries[^1]);
         _plan = PlainPlan.CreateOtherCluster(old, _random.NextUInt64()) with { Machine = old.Machine, TreeFill = old.TreeFill };
-        _plan = _plan with { Application = old.Application with { SlowCallMax = TimeSpan.Zero } };
+        _plan = _plan with { Application = old.Application with { SlowCallMax = TimeSpan.Zero, DatabaseCallers = 0 } };
         SnapshotPolicy quick = old.Node.Snapshots with { ChunkBytes = 32 << 10, WindowBytes = 64 << 10, BytesPerSecondMax = 0 };
 
         // These nodes have no pages. If the old cluster had pages, its memory budget did not count the values, so they would not fit in that budget here.

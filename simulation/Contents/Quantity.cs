@@ -328,6 +328,24 @@ internal enum Quantity : byte
     /// <summary>Passes before which a caller canceled an operation that the node had not finished.</summary>
     CanceledOperations,
 
+    /// <summary>Database transactions whose callers were told that they have committed.</summary>
+    CommittedTransactions,
+
+    /// <summary>Entries that carry more than one database transaction.</summary>
+    SharedCommits,
+
+    /// <summary>Requests to end the turn of a silent holder of the write lock.</summary>
+    LockExpirations,
+
+    /// <summary>Database transactions that were rolled back because they were idle while others waited.</summary>
+    IdleTransactions,
+
+    /// <summary>Times that a write outside a transaction has waited for the write lock.</summary>
+    BlockedWrites,
+
+    /// <summary>Rounds in which all callers have competed for the write lock in an undisturbed cluster, so that none was allowed to fail.</summary>
+    CalmLockRounds,
+
     /// <summary>The most commands that a leader had not applied, in a run whose commands suddenly become slow.</summary>
     CommandBacklog,
 

@@ -39,7 +39,7 @@ internal abstract class CustomMachine(MachineForms forms, CustomState initial, i
 
     public abstract void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply);
 
-    public void Publish(long appliedIndex) => Published = _applied;
+    public virtual void Publish(long appliedIndex) => Published = _applied;
 
     public virtual IStateCapture Capture() => Capture(fails: false);
 

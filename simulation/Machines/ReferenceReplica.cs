@@ -8,6 +8,7 @@ using DEngine.Protocol.Services;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Machines.Transactions;
 using DEngine.Simulation.Scenarios.Language;
 
 namespace DEngine.Simulation.Machines;
@@ -78,7 +79,7 @@ internal sealed class ReferenceReplica(
     public bool ApplyStep(in MachineStep step)
     {
         if (step.IsBatch) return ApplyBatch(step);
-        if (machine is Meter && step.Kind == StepKind.Command && Meter.IsPoison(step.Context, step.Bytes.Span)) return false;
+        if (machine is Meter or RowDatabase && step.Kind == StepKind.Command && Meter.IsPoison(step.Context, step.Bytes.Span)) return false;
         ServiceCommand? entry = step.Kind == StepKind.Service ? ServiceCommand.TryRead(step.Bytes) : null;
         if (entry is ServiceCommand.Call && StepOfCall(step.Bytes.Span) is { } first)
             throw new ViolationException($"XO entry {step.Index} applies the call of entry {first.Context.Index} a second time");

@@ -1,6 +1,7 @@
 using System.Buffers;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Primitives;
@@ -75,6 +76,8 @@ internal sealed class WatchedReplica : IStateMachineObserver
         if (step.IsBatch) Count?.Invoke(Quantity.CommandBatches);
         if (kind == StepKind.Command || step.IsBatch)
             _machineChecker.Proposals.OnApplied(new LogPosition(context.Term, context.Index), command, kept.WrittenSpan);
+        if (Replica.Record.Lock is not null && NamedStateMachine.TryReadReply(kept.WrittenMemory, out ReadOnlyMemory<byte> given)
+            && given.Span.StartsWith(CommitCommand.BusyReply)) return;
         Check(step, kept.WrittenMemory, isFromReceipt);
         if (!Replica.IsRunning || isFromReceipt) return;
         Applied?.Invoke(step);

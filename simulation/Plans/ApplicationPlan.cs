@@ -31,6 +31,9 @@ internal readonly record struct ApplicationPlan(TimeSpan SlowCallMax, bool Hosts
     /// <summary>Whether a second custom state machine gets a share of the commands. A run with a service has none.</summary>
     public SecondMachine SecondMachine { get; init; }
 
+    /// <summary>How many threads on each node run transactions, if the state machine is a <see cref="Machines.Transactions.RowDatabase"/>.</summary>
+    public int DatabaseCallers { get; init; }
+
     public bool HasDurableMachine => DurableFrom > 0 || SecondMachine == SecondMachine.Durable;
 }
 

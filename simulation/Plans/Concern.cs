@@ -269,4 +269,7 @@ internal enum Concern
 
     /// <summary>Which runs may exceed the fault model, and which are exercised after they have settled.</summary>
     Ending = 5500,
+
+    /// <summary>Which runs have a database, the limits of its write lock, and what its callers do (keyed by node and application).</summary>
+    Transactions = 5600,
 }

@@ -150,7 +150,7 @@ public sealed record RunPlan
     /// <summary>Generates the plan for a seed.</summary>
     public static RunPlan Draw(ulong seed) =>
         LastingFaultGenerator.Generate(seed)
-        ?? EndingGenerator.Generate(ApplicationGenerator.GenerateHost(InputGenerator.Generate(BatchGenerator.Generate(CatalogGenerator.Generate(
-            DurabilityGenerator.Generate(ApplicationGenerator.Generate(
-                ProfileGenerator.Aim(ProfileGenerator.Stress(ArchiveGenerator.Generate(Swarm.Generate(seed, Profile.Generate(seed))))))))))));
+        ?? DatabaseGenerator.Generate(EndingGenerator.Generate(ApplicationGenerator.GenerateHost(InputGenerator.Generate(BatchGenerator.Generate(
+            CatalogGenerator.Generate(DurabilityGenerator.Generate(ApplicationGenerator.Generate(
+                ProfileGenerator.Aim(ProfileGenerator.Stress(ArchiveGenerator.Generate(Swarm.Generate(seed, Profile.Generate(seed)))))))))))));
 }

@@ -53,6 +53,7 @@ internal static class FailureReport
         if (plan.Workload.Native.Share > 0) yield return "native clients";
         if (plan.Views.Readers > 0) yield return "slow readers";
         if (plan.Machine is { } machine) yield return machine.IsService ? "service" : "state machine";
+        if (plan.Application.DatabaseCallers > 0) yield return "database transactions";
         if (plan.Application.FormsSeed > 0) yield return "varied state machine forms";
         if (plan.Application.SlowCallMax > TimeSpan.Zero) yield return "slow application code";
         if (plan.Application.HostsFollowTenure) yield return "host tenures";

@@ -9,6 +9,7 @@ using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.LastingFaults;
 using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Machines.Transactions;
 using DEngine.Simulation.Operators;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Workload;
@@ -73,6 +74,7 @@ internal static class Phases
         var deadline = new RecoveryDeadline(world, plan);
         deadline.Await(() => Settlement.FindUnserved(world));
         ServiceLivenessChecker.FinishWork(world, deadline);
+        if (world.Transactions is { } transactions) new TransactionLivenessChecker(world, transactions, deadline).Run();
         StoreMaintenanceChecker.ExpireLeases(world, plan, deadline);
         deadline.Await(() => Settlement.FindPending(world, plan));
         DigestComparisonChecker.Compare(world, deadline);
@@ -108,6 +110,7 @@ internal static class Phases
     {
         CompareDigests(world);
         world.Machine?.CheckContexts();
+        _ = world.Transactions?.Outcomes.Update();
         ArchiveRestoreChecker.Of(world, plan)?.CheckAll();
         world.Restores.CheckAll();
         StuckException.ThrowIfAny(CheckHistory(world));

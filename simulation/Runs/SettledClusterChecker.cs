@@ -46,7 +46,7 @@ internal static class SettledClusterChecker
         return added > OwnEntriesMax ? $"REST the log of a settled cluster has grown by {added} entries in {Timeouts} election timeouts" : "";
     }
 
-    private static bool IsServing(SimulatedWorld world, SimulatedNode node, SimulatedNode leader) =>
+    public static bool IsServing(SimulatedWorld world, SimulatedNode node, SimulatedNode leader) =>
         world.TakesPart(node) && node is { Node: not null, IsWitness: false, HasLostValue: false }
         && !world.Network.IsCut(leader.Position, node.Position) && !world.Network.IsCut(node.Position, leader.Position);
 }

@@ -168,6 +168,9 @@ internal sealed partial class SimulatedWorld
             case EventKind.ArchiveResponds:
                 node.OnArchiveResponse(Archive!.Take(happened.Number));
                 break;
+            case EventKind.ApplicationWakes:
+                Transactions!.OnWake(happened.Number);
+                break;
             case EventKind.Wake:
                 node.OnWake();
                 break;

@@ -11,6 +11,7 @@ using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.LastingFaults;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Transactions;
 using DEngine.Simulation.Nemesis;
 using DEngine.Simulation.Operators;
 using DEngine.Simulation.Plans;
@@ -66,6 +67,7 @@ internal sealed partial class SimulatedWorld
         Histories = new BranchHistories(History, Branches);
         Commands = new CommandOutcomeChecker(Branches);
         Machine = StateMachineChecker.Of(plan, Branches);
+        Transactions = TransactionWorkload.Of(this, plan);
         (Backups, Restores) = (new BackupCollection(this, plan), new RestoreChecker(this, plan));
         Archive = plan.Archive.IsOn ? new SimulatedArchive(this, plan) : null;
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
@@ -159,6 +161,9 @@ internal sealed partial class SimulatedWorld
     public RecoveryChecker Recoveries { get; }
 
     public StateMachineChecker? Machine { get; }
+
+    /// <summary>The applications that run transactions, or null if the run has none.</summary>
+    public TransactionWorkload? Transactions { get; }
 
     /// <summary>The archive, or null if the run has none.</summary>
     public SimulatedArchive? Archive { get; }

@@ -91,6 +91,9 @@ internal enum EventKind : byte
     /// <summary><c>Node</c> receives the result of archive job <c>Number</c>.</summary>
     ArchiveResponds,
 
+    /// <summary>The application in the process of <c>Node</c> performs action <c>Number</c>.</summary>
+    ApplicationWakes,
+
     /// <summary>A decision that selects the next fault.</summary>
     Fault,
 

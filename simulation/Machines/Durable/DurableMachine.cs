@@ -3,6 +3,7 @@ using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
+using DEngine.Core.StateMachine.Locks;
 using DEngine.Protocol.Primitives;
 using DEngine.Storage.Disk;
 
@@ -16,7 +17,7 @@ namespace DEngine.Simulation.Machines.Durable;
 /// <param name="inner">An empty state machine that declares a version.</param>
 /// <param name="disk">The node's disk for durable state machines.</param>
 /// <param name="firstDurableVersion">See <see cref="IDurableStateMachine.FirstDurableVersion"/>.</param>
-internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDurableVersion) : IDurableStateMachine
+internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDurableVersion) : IDurableStateMachine, IWriteLockObserver
 {
     /// <summary>The prefix of the message of every injected failure.</summary>
     public const string Injected = "Injected failure:";
@@ -101,6 +102,10 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
     public bool Shrinks(ReadOnlySpan<byte> command) => _code.Shrinks(command);
 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _code.Apply(context, command, reply);
+
+    public void OnVersionRaised(int previousVersion, in ApplyContext context) => _code.OnVersionRaised(previousVersion, context);
+
+    public void OnLockPublished(LockView view) => (inner as IWriteLockObserver)?.OnLockPublished(view);
 
     public ulong ComputeDigest() => _code.ComputeDigest();
 

@@ -45,7 +45,7 @@ internal static class ProfileGenerator
     /// Makes faults rarer and shorter, and the network and disks faster. A cluster that is down most of the time never reaches a page cleaning, an expired
     /// backup or a repeated timer.
     /// </summary>
-    private static RunPlan WithProgress(RunPlan plan, ref DeterministicRandom random)
+    public static RunPlan WithProgress(RunPlan plan, ref DeterministicRandom random)
     {
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMin;
         return plan with

@@ -13,6 +13,7 @@ using DEngine.Simulation.Machines;
 using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Machines.Transactions;
 using DEngine.Simulation.Plans;
 using DEngine.Storage.Wal;
 
@@ -52,6 +53,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("machine-batches", p => p.Application.BatchPercent, (p, n) => p with { Application = p.Application with { BatchPercent = n } }, 0, 100),
         new("second-machine", p => p.Application.SecondMachine switch { SecondMachine.No => "no", SecondMachine.Yes => "yes", _ => "durable" },
             (p, w) => p with { Application = p.Application with { SecondMachine = ReadSecondMachine(w) } }),
+        Count("database-callers", p => p.Application.DatabaseCallers, (p, n) => p with { Application = p.Application with { DatabaseCallers = n } }, 0, 16),
         Count("host-calls", p => p.Application.HostCallPercent, (p, n) => p with { Application = p.Application with { HostCallPercent = n } }, 0, 100),
         Time("slow-code", p => p.Application.SlowCallMax, (p, t) => p with { Application = p.Application with { SlowCallMax = t } }),
         new("host-tenures", p => p.Application.HostsFollowTenure ? "yes" : "no",
@@ -297,6 +299,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     private static string WordOf(MachineDefinition? own) => own is null ? "no" : own == Warehouse.Own ? "json" : own == Ledger.Own ? "yes"
         : own == Meter.Releases ? "releases" : own == Meter.Faults ? "faults"
+        : own == RowDatabase.Plain ? "database" : own == RowDatabase.Faults ? "database-faults"
         : own == CatalogService.Plain ? "catalog" : own == CatalogService.Builds ? "catalog-builds"
         : own == AlarmService.Plain ? "service" : own == AlarmService.Faults ? "service-faults" : own == RelayService.Pair ? "two-services" : "application";
 
@@ -311,6 +314,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
 
     private static MachineDefinition? ReadMachine(MachineDefinition? given, Words words) =>
         words.Skip("json") ? Warehouse.Own : words.Skip("releases") ? Meter.Releases
+        : words.Skip("database") ? RowDatabase.Plain : words.Skip("database-faults") ? RowDatabase.Faults
         : words.Skip("catalog") ? CatalogService.Plain : words.Skip("catalog-builds") ? CatalogService.Builds
         : words.Skip("service") ? AlarmService.Plain : words.Skip("service-faults") ? AlarmService.Faults : words.Skip("two-services") ? RelayService.Pair
         : words.Skip("faults") ? Meter.Faults : words.Skip("application") ? given ?? ApplicationMachine.Missing : YesNo(words) ? given ?? Ledger.Own : null;

@@ -17,6 +17,7 @@ using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Durable;
 using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Machines.Transactions;
 using DEngine.Simulation.Operators;
 using DEngine.Simulation.Plans;
 
@@ -140,6 +141,7 @@ internal sealed partial class SimulatedNode
         {
             (own as Meter)?.Arm(ref random, allDiffer: _streams.Of(Concern.Releases, -2).Chance(0.6));
             (own as AlarmService)?.Arm(ref random);
+            (own as RowDatabase)?.Arm(ref random);
         }
 
         durability?.OnStarting();

@@ -289,6 +289,7 @@ internal sealed partial class SimulatedNode
             Node, _plan.OptionsOf(Position).Raft, _world.Addresses.RoutesOf(Position), Now, () => _tenure is { HasStopped: false });
         _operations = new HostOperations(Node, () => Now);
         BeginPasses();
+        _world.Transactions?.Start(this);
         _hasRun = true;
         _snapshots.Start(new SnapshotWork(files, _plan.Disk.SnapshotsRetained, Node.BeginRestore, _plan.Disk.Scrub, _world.Queue.Now));
         Home.Checker.Check(Position, Node);
