@@ -146,7 +146,7 @@ public sealed class WriteLockTests
         await Waiting.UntilAsync(async () =>
         {
             Run(open, "REPLACE INTO notes (id, text) VALUES (1, printf('%.*c', 2000000, char(65 + (SELECT value % 20 FROM counter))))");
-            (ValueTask<OpenTransaction> next, ValueTask commit) = (BeginAsync(database), open.CommitAsync(blocks: false, default));
+            (Task<OpenTransaction> next, Task commit) = (BeginAsync(database).AsTask(), open.CommitAsync(blocks: false, default).AsTask());
             open = await next;
             await commit;
             Run(open, "UPDATE counter SET value = value + 1");

@@ -88,7 +88,9 @@ internal sealed class DataSourceConnection(RelationalConnectionDependencies depe
         TakeIgnoredTransaction() ?? base.BeginTransaction(isolationLevel);
 
     public override Task<IDbContextTransaction> BeginTransactionAsync(IsolationLevel isolationLevel, CancellationToken cancellationToken = default) =>
-        TakeIgnoredTransaction() is { } ignored ? Task.FromResult(ignored) : base.BeginTransactionAsync(isolationLevel, cancellationToken);
+        TakeIgnoredTransaction() is { } ignored
+            ? Task.FromResult<IDbContextTransaction>(ignored)
+            : base.BeginTransactionAsync(isolationLevel, cancellationToken);
 
     public override IRelationalCommand RentCommand()
     {
@@ -131,7 +133,7 @@ internal sealed class DataSourceConnection(RelationalConnectionDependencies depe
     /// <summary>Every operation opens the connection first, so the EF Core tools never get to start the node.</summary>
     private void EnsureUsable() => _ = EF.IsDesignTime ? throw new InvalidOperationException(NotForTools) : Replicated;
 
-    private IDbContextTransaction? TakeIgnoredTransaction()
+    private IgnoredTransaction? TakeIgnoredTransaction()
     {
         if (!IgnoresNextTransaction) return null;
         IgnoresNextTransaction = false;

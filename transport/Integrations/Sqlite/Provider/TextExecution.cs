@@ -1,6 +1,5 @@
 using System.Data;
 using System.Diagnostics;
-using DEngine.Protocol.Messages;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using DEngine.Core.StateMachine.Locks;
-using DEngine.Protocol.Messages;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
