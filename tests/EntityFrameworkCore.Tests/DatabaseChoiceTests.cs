@@ -28,6 +28,7 @@ public sealed class DatabaseChoiceTests
 
         Scaffolded other = app.Open<Scaffolded>();
         Rejects("SetConnectionString", () => other.Database.SetConnectionString(Memory));
+        Assert.Throws<ArgumentException>(() => new SqliteConnection(other.Database.GetConnectionString()));
         using var connection = new SqliteConnection(Memory);
         Rejects("SetDbConnection", () => other.Database.SetDbConnection(connection));
         Assert.Equal(0, await other.Set<Row>().CountAsync());

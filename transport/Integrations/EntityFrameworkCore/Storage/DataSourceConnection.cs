@@ -44,10 +44,10 @@ internal sealed class DataSourceConnection(RelationalConnectionDependencies depe
 
     public override string? ConnectionString
     {
-        get => base.ConnectionString;
+        get => options.Source.ConnectionString;
         set
         {
-            if (!string.IsNullOrEmpty(value))
+            if (!string.IsNullOrEmpty(value) && value != ConnectionString)
                 throw DatabaseChoice.Conflict(options.Source.Client.Name, "a connection string", "Do not call SetConnectionString.");
         }
     }

@@ -26,14 +26,14 @@ public sealed class DEngineConnection : DbConnection
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Gets an empty string, because the data source chooses the database. Setting any other value throws.</summary>
+    /// <summary>Gets the connection string of the data source, which chooses the database. Setting another one throws.</summary>
     [AllowNull]
     public override string ConnectionString
     {
-        get => "";
+        get => Source.ConnectionString;
         set
         {
-            if (!string.IsNullOrEmpty(value)) throw OtherDatabase("have a connection string");
+            if (!string.IsNullOrEmpty(value) && value != ConnectionString) throw OtherDatabase("have a connection string");
         }
     }
 

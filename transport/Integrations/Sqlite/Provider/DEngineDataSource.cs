@@ -11,8 +11,10 @@ public sealed class DEngineDataSource : DbDataSource
 {
     internal DEngineDataSource(DatabaseClient client) => Client = client;
 
-    /// <summary>Gets an empty string, because the registration chooses the database.</summary>
-    public override string ConnectionString => "";
+    /// <summary>
+    /// Gets a string that names the database, and that no provider can open. Given an empty string, Microsoft.Data.Sqlite would open a temporary database.
+    /// </summary>
+    public override string ConnectionString => $"DEngine Database={Client.Name}";
 
     internal DatabaseClient Client { get; }
 
