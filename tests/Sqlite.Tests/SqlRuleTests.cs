@@ -81,8 +81,10 @@ public sealed class SqlRuleTests
     public void A_column_can_be_named_rollback_after_the_upgrade()
     {
         const string Use = "INSERT INTO deployments (id, rollback) VALUES (0, 1) RETURNING id OR rollback";
-        using var replica = new Replica(
-            "CREATE TABLE deployments (id, [rollback])", "CREATE INDEX by_rollback ON deployments (rollback)") { Level = FeatureLevel.Sixth };
+        using var replica = new Replica("CREATE TABLE deployments (id, [rollback])", "CREATE INDEX by_rollback ON deployments (rollback)")
+        {
+            Level = FeatureLevel.Sixth,
+        };
         Assert.Equal(NotReplicable, replica.Reject(Use).SqliteErrorCode);
         Assert.Contains("dengine upgrade", replica.TryMigrate()?.Message, StringComparison.Ordinal);
         replica.Level = FeatureLevel.Seventh;
