@@ -12,8 +12,7 @@ internal sealed class SimulatedHeap(SimulatedWorld world, RunPlan plan, int posi
     private readonly long _heapBytes = plan.Workload.Inputs.HeapBytes;
     private bool _isFull;
 
-    /// <summary>A node with a permanent fault may be unable to report that its heap has space again, and would block the others until it is stopped.</summary>
-    private bool MayBeFull => !world.IsSettled && world.Nodes[position].Aftermath == Aftermath.Whole && plan.Aftermath.All(left => left == Aftermath.Whole);
+    private bool MayBeFull => !world.IsSettled && world.Nodes[position].Aftermath == Aftermath.Whole;
 
     public void BeforePass(MachineManager machines)
     {

@@ -39,8 +39,7 @@ public sealed class TransactionTests
     [Fact]
     public void The_scenario_of_a_seed_with_transactions_replays_the_same_run()
     {
-        RunPlan plan = Enumerable.Range(1, 100).Select(seed => RunPlan.Draw((ulong)seed))
-            .First(drawn => drawn is { Application.DatabaseCallers: > 0, Workload.Inputs.HeapBytes: 0 });
+        RunPlan plan = Enumerable.Range(1, 100).Select(seed => RunPlan.Draw((ulong)seed)).First(drawn => drawn.Application.DatabaseCallers > 0);
         var recording = new RunScript();
         RunResult generated = Simulator.Run(plan, new RunOptions { Recording = recording });
 
