@@ -1,31 +1,52 @@
-using Microsoft.Data.Sqlite;
-
 namespace DEngine.Sqlite;
 
-/// <summary>The prepared statements of the <see cref="LegacySqlRunner"/>, by their SQL.</summary>
-internal sealed class StatementCache(SqliteConnection connection)
+/// <summary>
+/// Keeps a connection's prepared statements by their SQL, within a limit in bytes. A statement leaves the cache while it runs, and is measured when it
+/// returns, because running it can change its size. Not thread-safe.
+/// </summary>
+/// <typeparam name="T">The prepared form of one text.</typeparam>
+/// <param name="measure">Returns the bytes that SQLite holds for an item.</param>
+internal sealed class StatementCache<T>(Func<T, long> measure)
+    where T : class, IDisposable
 {
-    /// <summary>Bounds the memory of a handler that builds a different SQL string for each command.</summary>
-    private const int Capacity = 256;
+    private const int MaxBytes = 8 << 20, MaxItemBytes = 256 << 10;
 
-    private readonly Dictionary<string, SqliteCommand> _commands = new(StringComparer.Ordinal);
+    /// <summary>Limits the number of items too, because Microsoft.Data.Sqlite searches all commands of a connection to dispose of one.</summary>
+    private const int MinItemBytes = 16 << 10;
 
-    public SqliteCommand Get(string sql)
+    /// <summary>An item has its text in UTF-16 up to three times: as the key, split into statements, and with renumbered parameters.</summary>
+    private const int BytesPerCharacter = 3 * sizeof(char);
+
+    private readonly Dictionary<string, (T Item, long Bytes)> _items = new(StringComparer.Ordinal);
+    private long _bytes;
+
+    /// <summary>Removes an item, or returns null if there is none. The caller must dispose of it, or pass it to <see cref="Return"/>.</summary>
+    public T? Take(string sql)
     {
-        if (_commands.TryGetValue(sql, out SqliteCommand? command)) return command;
-        SqlText.VerifyLegacy(sql);
-        if (_commands.Count == Capacity) Clear();
-        return _commands[sql] = new SqliteCommand(sql, connection);
+        if (!_items.Remove(sql, out (T Item, long Bytes) entry)) return null;
+        _bytes -= entry.Bytes;
+        return entry.Item;
     }
 
-    public void Remove(string sql)
+    /// <summary>Keeps an item for the next execution, or disposes of it if it is large.</summary>
+    public void Return(string sql, T item)
     {
-        if (_commands.Remove(sql, out SqliteCommand? command)) command.Dispose();
+        long bytes = Math.Max(MinItemBytes, ((long)sql.Length * BytesPerCharacter) + measure(item));
+        if (bytes > MaxItemBytes)
+        {
+            item.Dispose();
+            return;
+        }
+
+        if (_bytes + bytes > MaxBytes) Clear();
+        _items.Add(sql, (item, bytes));
+        _bytes += bytes;
     }
 
     public void Clear()
     {
-        foreach (SqliteCommand command in _commands.Values) command.Dispose();
-        _commands.Clear();
+        foreach ((T item, _) in _items.Values) item.Dispose();
+        _items.Clear();
+        _bytes = 0;
     }
 }

@@ -8,7 +8,7 @@ namespace DEngine.Sqlite;
 /// </summary>
 internal sealed class LegacySqlRunner(SqliteConnection connection, OwnStatements own, WriteRules rules) : ISqlRunner
 {
-    private readonly StatementCache _statements = new(connection);
+    private readonly StatementCache<SqliteCommand> _statements = new(StatementMemory.Of);
 
     public int Run(string sql, object?[] arguments, RowHandler? rows, SqlScope scope)
     {
@@ -47,14 +47,18 @@ internal sealed class LegacySqlRunner(SqliteConnection connection, OwnStatements
     private int RunUnderRules(string sql, object?[] arguments, RowHandler? rows, SqlScope scope)
     {
         rules.Enter(scope);
+        SqliteCommand? command = _statements.Take(sql);
         try
         {
-            int changes = ReadAll(_statements.Get(sql), arguments, rows);
-            return rules.Violation is null ? changes : throw WriteRules.Reject(rules.Violation);
+            if (command is null) SqlText.VerifyLegacy(sql);
+            int changes = ReadAll(command ??= new SqliteCommand(sql, connection), arguments, rows);
+            if (rules.Violation is not null) throw WriteRules.Reject(rules.Violation);
+            _statements.Return(sql, command);
+            return changes;
         }
         catch (Exception failure)
         {
-            _statements.Remove(sql);
+            command?.Dispose();
             if (failure is SqliteException error && rules.Translate(error) is { } translated) throw translated;
             if (failure is SqliteException { SqliteErrorCode: raw.SQLITE_ERROR } && failure.Message.Contains("near \"@", StringComparison.Ordinal))
                 throw new SqliteException(failure.Message + RuleSet.AfterUpgrade("IN @ids works"), raw.SQLITE_ERROR, raw.SQLITE_ERROR);

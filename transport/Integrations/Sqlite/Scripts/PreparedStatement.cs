@@ -64,6 +64,9 @@ internal sealed class PreparedStatement : IDisposable
         if (!values.IsEmpty) _connection.Check(raw.sqlite3_clear_bindings(_statement));
     }
 
+    /// <summary>Returns the bytes that SQLite holds for it.</summary>
+    public long Measure() => StatementMemory.Of(_statement) + (_command is null ? 0 : StatementMemory.Of(_command));
+
     public void Dispose()
     {
         _statement.Dispose();
@@ -105,7 +108,9 @@ internal sealed class PreparedStatement : IDisposable
                 $"{failure.Message} Convert the value to text or a number. If it holds the values of several parameters, name the parameters. "
                 + NamedValues.ListAdvice, failure);
         }
-
-        for (int i = 0; i < values.Length; i++) parameters[i].Value = null;
+        finally
+        {
+            for (int i = 0; i < values.Length; i++) parameters[i].Value = null;
+        }
     }
 }

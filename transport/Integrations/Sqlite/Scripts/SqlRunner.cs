@@ -6,13 +6,7 @@ namespace DEngine.Sqlite;
 /// <summary>Runs the application's SQL under the current rules, one statement at a time, and caches the prepared statements.</summary>
 internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, WriteRules rules, CurrentTimeGuard timeGuard, TimeLimit timeLimit) : ISqlRunner
 {
-    /// <summary>Bounds the memory of a handler that builds a different SQL string for each command.</summary>
-    private const int MaxCachedScripts = 256;
-
-    /// <summary>A longer script, such as a dump, is not cached, and frees each statement when it has run.</summary>
-    private const int MaxCachedStatements = 32;
-
-    private readonly Dictionary<string, SqlScript> _scripts = new(StringComparer.Ordinal);
+    private readonly StatementCache<SqlScript> _scripts = new(static script => script.Measure());
     private readonly ParameterValues _values = new();
     private bool _isInScriptTransaction;
 
@@ -27,13 +21,32 @@ internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, 
 
     public int Run(string sql, object?[] arguments, RowHandler? rows, SqlScope scope)
     {
-        bool isCached = _scripts.TryGetValue(sql, out SqlScript? script);
-        if (script is null)
+        SqlScript script = _scripts.Take(sql) ?? new SqlScript(sql, scope, rules.ActiveRules);
+        try
         {
-            script = new SqlScript(sql, scope, rules.ActiveRules);
-            isCached = TryCache(sql, script);
+            return RunScript(script, arguments, rows, scope);
         }
+        finally
+        {
+            if (script.IsReusable) _scripts.Return(sql, script);
+        }
+    }
 
+    /// <summary>Rejects a script that was cut off, which plain SQLite would not commit either.</summary>
+    public void VerifyCommitted()
+    {
+        if (_isInScriptTransaction) throw WriteRules.Reject("The migration has a BEGIN without a COMMIT. Check that the script is complete.");
+    }
+
+    /// <summary>Frees the prepared statements. Call it when the scope or the schema changes, because SQLite authorizes them only once.</summary>
+    public void ClearCache()
+    {
+        _scripts.Clear();
+        timeGuard.ForgetSchema();
+    }
+
+    private int RunScript(SqlScript script, object?[] arguments, RowHandler? rows, SqlScope scope)
+    {
         object? namedValues = script.MatchArguments(arguments);
         int changes = 0;
         for (int i = 0; i < script.Statements.Count; i++)
@@ -48,33 +61,11 @@ internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, 
             finally
             {
                 _values.Clear();
-                if (!isCached) statement.Release();
+                if (!script.IsReusable) statement.Release();
             }
         }
 
         return changes;
-    }
-
-    /// <summary>Rejects a script that was cut off, which plain SQLite would not commit either.</summary>
-    public void VerifyCommitted()
-    {
-        if (_isInScriptTransaction) throw WriteRules.Reject("The migration has a BEGIN without a COMMIT. Check that the script is complete.");
-    }
-
-    /// <summary>Frees the prepared statements. Call it when the scope or the schema changes, because SQLite authorizes them only once.</summary>
-    public void ClearCache()
-    {
-        foreach (ScriptStatement statement in _scripts.Values.SelectMany(static script => script.Statements)) statement.Release();
-        _scripts.Clear();
-        timeGuard.ForgetSchema();
-    }
-
-    private bool TryCache(string sql, SqlScript script)
-    {
-        if (script.Statements.Count > MaxCachedStatements || script.Statements.Any(static statement => statement.Kind != StatementKind.Data)) return false;
-        if (_scripts.Count == MaxCachedScripts) ClearCache();
-        _scripts.Add(sql, script);
-        return true;
     }
 
     private int RunStatement(ScriptStatement statement, RowHandler? rows, SqlScope scope)

@@ -4,8 +4,10 @@ using Microsoft.Data.Sqlite;
 namespace DEngine.Sqlite;
 
 /// <summary>The SQL of one call of a <see cref="DatabaseWriter"/>: its statements, and the arguments that they need.</summary>
-internal sealed class SqlScript
+internal sealed class SqlScript : IDisposable
 {
+    private const int MaxReusableStatements = 32;
+
     private readonly List<ScriptStatement> _statements = [];
 
     /// <summary>The highest position that is written as <c>IN (?1)</c>.</summary>
@@ -26,9 +28,13 @@ internal sealed class SqlScript
 
         if (_positions > 0 && _firstName is not null)
             throw new InvalidOperationException($"The SQL mixes positional parameters with the named parameter {_firstName}. Use one kind in each call.");
+        IsReusable = _statements.Count <= MaxReusableStatements && _statements.TrueForAll(static statement => statement.Kind == StatementKind.Data);
     }
 
     public IReadOnlyList<ScriptStatement> Statements => _statements;
+
+    /// <summary>Gets whether the statements stay prepared. A long script, such as a dump, frees each one when it has run.</summary>
+    public bool IsReusable { get; }
 
     /// <summary>Checks that the arguments fit the parameters.</summary>
     /// <returns>The source of the named values, or null if the SQL has no named parameters.</returns>
@@ -53,6 +59,16 @@ internal sealed class SqlScript
                 + NamedValues.ListAdvice);
         return null;
     }
+
+    /// <inheritdoc cref="PreparedStatement.Measure"/>
+    public long Measure()
+    {
+        long bytes = 0;
+        foreach (ScriptStatement statement in _statements) bytes += statement.Prepared?.Measure() ?? 0;
+        return bytes;
+    }
+
+    public void Dispose() => _statements.ForEach(static statement => statement.Release());
 
     private ParameterUse[] ReadParameters(List<SqlToken> tokens)
     {

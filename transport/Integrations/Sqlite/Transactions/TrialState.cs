@@ -11,15 +11,13 @@ namespace DEngine.Sqlite;
 /// </summary>
 internal sealed class TrialState : IDisposable
 {
-    private const int MaxCachedQueries = 256, MaxCachedQueryLength = 8192;
-
     /// <summary>SQLITE_DBSTATUS_CACHE_SPILL, which SQLitePCLRaw does not define.</summary>
     private const int CacheSpillStatus = 12;
 
     /// <summary>A trial has no log entry. Its statements get the date and the random numbers from their inputs.</summary>
     private static readonly ApplyContext Context = new(Index: 0) { Level = FeatureLevel.Seventh };
 
-    private readonly Dictionary<string, sqlite3_stmt> _queries = new(StringComparer.Ordinal);
+    private readonly StatementCache<sqlite3_stmt> _queries = new(StatementMemory.Of);
     private readonly DatabaseDirectory _directory;
     private readonly SqliteConnection _connection;
     private readonly OwnStatements _own;
@@ -86,11 +84,15 @@ internal sealed class TrialState : IDisposable
         SqlToken first = SqlTokenizer.Read(sql).FirstOrDefault();
         return !first.IsName("SELECT", "VALUES", "WITH", "PRAGMA", "EXPLAIN") ? null : _handlers.RunQuery(inputs, () =>
         {
-            bool isCached = _queries.TryGetValue(sql, out sqlite3_stmt? query);
-            query ??= _connection.Prepare(sql);
-            isCached = isCached || (sql.Length <= MaxCachedQueryLength && _queries.Count < MaxCachedQueries && _queries.TryAdd(sql, query));
-            using sqlite3_stmt? owned = isCached ? null : query;
-            return raw.sqlite3_stmt_readonly(query) == 0 ? null : Read(query, values);
+            sqlite3_stmt query = _queries.Take(sql) ?? _connection.Prepare(sql);
+            try
+            {
+                return raw.sqlite3_stmt_readonly(query) == 0 ? null : Read(query, values);
+            }
+            finally
+            {
+                _queries.Return(sql, query);
+            }
         });
     }
 
@@ -146,7 +148,7 @@ internal sealed class TrialState : IDisposable
 
     public void Dispose()
     {
-        foreach (sqlite3_stmt query in _queries.Values) query.Dispose();
+        _queries.Clear();
         _own.Dispose();
         _handlers.Dispose();
         _connection.Dispose();
