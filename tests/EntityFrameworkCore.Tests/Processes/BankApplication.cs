@@ -44,6 +44,7 @@ internal static class BankApplication
         });
         app.MapGet("/leader", (EmbeddedEngine engine) => engine.WaitReadyAsync());
         app.MapPost("/threads", async (IServiceScopeFactory scopes) => new { saved = await RunOnWholePoolAsync(scopes, times: 10, SaveScan) });
+        app.MapPost("/burst/{count}", Burst.RunAsync);
         app.MapTeller();
         await app.RunAsync();
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using DEngine.Server.Tests.Processes;
 using static DEngine.Tests.Shared.ApplicationProcesses;
 
@@ -57,6 +58,22 @@ public sealed class RecoveryTests : IDisposable
         Assert.Equal(term, await TermAsync());
 
         async Task<long> TermAsync() => (await _bank.RequestAsync(HttpMethod.Get, leader, "leader")).GetProperty("term").GetInt64();
+    }
+
+    [Fact]
+    public async Task More_callers_than_fit_in_the_heap_either_save_or_are_rejected_as_overloaded()
+    {
+        const int Callers = 6000;
+        _bank.Founder = 1;
+        _bank.Start(1, program: null, "env", $"DOTNET_GCHeapHardLimit={128 << 20:x}", "Logging__LogLevel__Microsoft.EntityFrameworkCore=None");
+        await _bank.TransferAsync(1, at: 1);
+        using HttpResponseMessage response = await _bank.TryRequestAsync(HttpMethod.Post, 1, $"burst/{Callers}");
+        Assert.True(response.IsSuccessStatusCode, _bank[1].Output);
+        BurstOutcome outcome = JsonSerializer.Deserialize<BurstOutcome>(await response.Content.ReadAsStringAsync(), JsonSerializerOptions.Web)!;
+        Assert.InRange(outcome.Waited, BankApplication.Threads, Callers - 1);
+        Assert.InRange(outcome.Saved, 1, outcome.Waited);
+        Assert.Equal(outcome.Saved + 1, outcome.Rows);
+        await _bank.TransferAsync(1, at: 1);
     }
 
     [Fact]

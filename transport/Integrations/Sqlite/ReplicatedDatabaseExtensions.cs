@@ -26,7 +26,9 @@ public static class ReplicatedDatabaseExtensions
         ArgumentNullException.ThrowIfNull(database);
         ArgumentNullException.ThrowIfNull(command);
         CommandTable commands = database.Local.Commands;
-        ReadOnlyMemory<byte> result = await database.ProposeCheckedAsync(commands.Write(command), blocks: false, cancellationToken).ConfigureAwait(false);
+        byte[] bytes = commands.Write(command);
+        using CallerQueue.Admission admission = database.Local.Files.Callers.Writes.Enter(CallerQueue.TypedBytes + CallerQueue.BytesOf(bytes));
+        ReadOnlyMemory<byte> result = await database.ProposeCheckedAsync(bytes, blocks: false, cancellationToken).ConfigureAwait(false);
         return commands.ReadReply<TReply>(result.Span);
     }
 
@@ -37,7 +39,7 @@ public static class ReplicatedDatabaseExtensions
     /// <param name="cancellationToken">Cancels the wait, and interrupts the SQL.</param>
     /// <exception cref="ArgumentException">The query returns a <see cref="ValueTask"/> or a nested task instead of awaiting it.</exception>
     /// <exception cref="SqliteException">A statement failed, or tried to write.</exception>
-    /// <exception cref="OverloadedException">The query was aborted, because it kept SQLite's write-ahead log from being truncated.</exception>
+    /// <exception cref="OverloadedException">Too many queries are waiting, or this one kept SQLite's write-ahead log from being truncated.</exception>
     /// <exception cref="StateMachineHaltedException">The replica on this node has halted, or the query found its database corrupted.</exception>
     public static ValueTask<TResult> QueryAsync<TResult>(
         this IReplicated<ReplicatedDatabase> database, Func<SqliteConnection, TResult> query, ReadConsistency? consistency = null,

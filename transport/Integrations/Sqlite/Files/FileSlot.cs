@@ -22,6 +22,8 @@ internal sealed class FileSlot : IDisposable
     /// <summary>Limits the number of threads and connections that queries use.</summary>
     public SemaphoreSlim QueryLimit { get; } = new(MaxConcurrentQueries);
 
+    public WaitingCallers Callers { get; } = new();
+
     public bool IsDisposed => _isDisposed;
 
     /// <summary>Gets the file, or null if the state machine still has its initial state, which needs none. Can be read from any thread.</summary>

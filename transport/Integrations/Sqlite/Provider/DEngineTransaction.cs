@@ -92,7 +92,7 @@ public sealed class DEngineTransaction : DbTransaction
         connection.ExpectsRollback = false;
         return connection.Transaction = isolationLevel == IsolationLevel.Snapshot
             ? new(connection, writer: null, await session.BeginReadAsync(blocks, cancellationToken).ConfigureAwait(false))
-            : new(connection, await OpenTransaction.BeginAsync(session.Client.Database, timeout, blocks, cancellationToken).ConfigureAwait(false), null);
+            : new(connection, await session.Client.BeginAsync(timeout, blocks, cancellationToken).ConfigureAwait(false), snapshot: null);
     }
 
     /// <summary>
@@ -102,7 +102,7 @@ public sealed class DEngineTransaction : DbTransaction
     {
         VerifyActive();
         cancellationToken.ThrowIfCancellationRequested();
-        if (Writer is not null) await Writer.CommitAsync(blocks, cancellationToken).ConfigureAwait(false);
+        if (Writer is not null) await _connection!.Session.Client.CommitAsync(Writer, blocks, cancellationToken).ConfigureAwait(false);
         End();
     }
 

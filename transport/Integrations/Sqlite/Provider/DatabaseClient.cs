@@ -41,13 +41,32 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
         }
     }
 
+    private WaitingCallers Callers => Database.Local.Files.Callers;
+
     /// <summary>Returns a client for the service that a provider is constructing, with that service's fence. It can outlive the provider's scope.</summary>
     public DatabaseClient For(IServiceProvider provider) =>
         provider == services || provider.GetService<IServiceProviderIsService>()?.IsService(typeof(EmbeddedEngine)) == false ? this
         : new(services, name, provider.GetRequiredKeyedService<IReplicated<EntityFrameworkDatabase>>(name));
 
-    public ValueTask<QueryConnection> OpenAsync(ReadConsistency consistency, bool blocks, CancellationToken cancellationToken) =>
-        QueryRunner.OpenAsync(Database, consistency, blocks, cancellationToken);
+    public async ValueTask<QueryConnection> OpenAsync(ReadConsistency consistency, bool blocks, CancellationToken cancellationToken)
+    {
+        using CallerQueue.Admission admission = Callers.Queries(consistency).Enter(CallerQueue.ConnectionBytes);
+        return await QueryRunner.OpenAsync(Database, consistency, blocks, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc cref="OpenTransaction.BeginAsync"/>
+    public async ValueTask<OpenTransaction> BeginAsync(TimeSpan timeout, bool blocks, CancellationToken cancellationToken)
+    {
+        using CallerQueue.Admission admission = Callers.Writes.Enter(CallerQueue.ConnectionBytes);
+        return await OpenTransaction.BeginAsync(Database, timeout, blocks, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Commits a transaction. Any number of commits can wait for the cluster, so they count as waiting writes, but are never rejected.</summary>
+    public async ValueTask CommitAsync(OpenTransaction transaction, bool blocks, CancellationToken cancellationToken)
+    {
+        using CallerQueue.Admission admission = Callers.Writes.EnterAlways(CallerQueue.ConnectionBytes);
+        await transaction.CommitAsync(blocks, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Runs the statements on every node, and returns the series of the reply.</summary>
     /// <exception cref="SqliteException">A statement failed, whose step may be in the exception's data, or the command is too large.</exception>
@@ -57,6 +76,7 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
         try
         {
             byte[] command = StatementCommandType.Write(list);
+            using CallerQueue.Admission admission = Callers.Writes.Enter(CallerQueue.ConnectionBytes + CallerQueue.BytesOf(command));
             return SeriesJson.Read((await Database.ProposeCheckedAsync(command, blocks, cancellationToken, lockTimeout).ConfigureAwait(false)).Span);
         }
         catch (SqlCommandException failure)

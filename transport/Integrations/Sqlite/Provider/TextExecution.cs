@@ -178,12 +178,11 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         long start = Stopwatch.GetTimestamp();
         for (TimeSpan? timeout = _timeout; ;)
         {
-            OpenTransaction writer =
-                await OpenTransaction.BeginAsync(connection.Source.Client.Database, timeout.Value, blocks, cancellationToken).ConfigureAwait(false);
+            OpenTransaction writer = await connection.Session.Client.BeginAsync(timeout.Value, blocks, cancellationToken).ConfigureAwait(false);
             try
             {
                 foreach (TextStatement statement in statements) Run(statement, writer, snapshot: null);
-                await writer.CommitAsync(blocks, cancellationToken).ConfigureAwait(false);
+                await connection.Session.Client.CommitAsync(writer, blocks, cancellationToken).ConfigureAwait(false);
                 return;
             }
             catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_BUSY)

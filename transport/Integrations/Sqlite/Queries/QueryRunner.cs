@@ -18,6 +18,7 @@ internal static class QueryRunner
         IReplicated<ReplicatedDatabase> database, TQuery query, Func<TQuery, SqliteConnection, ValueTask<TResult>> run, ReadConsistency? consistency,
         CancellationToken cancellationToken)
     {
+        using CallerQueue.Admission admission = database.Local.Files.Callers.Queries(consistency).Enter(CallerQueue.TypedBytes);
         var slot = new QuerySlot(database.Local.Files.QueryLimit);
         QueryConnection? connection = null;
         try
