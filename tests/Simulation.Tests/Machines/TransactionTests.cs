@@ -88,7 +88,8 @@ public sealed class TransactionTests
 
         // The isolated node is told that it holds the lock, although its replica lacks that write.
         var acquire = new LockRequest(LockAction.Acquire, isolated.Owner, isolated.Node.Now) { Wants = LockWants.Transactions };
-        isolated.Callers[0].Assign(CallerIntent.RollBack);
+        TransactionCaller reader = isolated.Callers[0];
+        reader.Assign(CallerIntent.RollBack);
         stage.World.RunFor(Ms(1));
         isolated.OnView(isolated.Coordinator.View with { Lock = WriteLock.Free.Apply(acquire, default(ApplyContext) with { Index = long.MaxValue }) });
         AssertViolation("TXN", "does not see it", () => stage.World.RunFor(Ms(100)));
