@@ -11,7 +11,7 @@ internal sealed partial class DatabaseHostedService(string name, IReplicated<Rep
     public Task StartAsync(CancellationToken cancellationToken)
     {
         using SqliteConnection probe = Connections.Open("", SqliteOpenMode.ReadWriteCreate);
-        VerifyTemporaryDirectory(probe);
+        if (!TemporaryFileVfs.IsSupported) VerifyTemporaryDirectory(probe);
         LogVersion(logger, name, SqliteLibrary.Identity);
 
         // The event loop raises the event, and must not wait for a logger or fail with it.
@@ -23,7 +23,7 @@ internal sealed partial class DatabaseHostedService(string name, IReplicated<Rep
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Without a temporary directory, the first large command would halt every replica.</summary>
+    /// <summary>Another build of SQLite uses the temporary directory. Without one, the first large command would halt every replica.</summary>
     /// <param name="probe">A temporary database, for which SQLite creates a file once it outgrows its cache.</param>
     private static void VerifyTemporaryDirectory(SqliteConnection probe)
     {

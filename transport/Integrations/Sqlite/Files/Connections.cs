@@ -9,10 +9,26 @@ internal static class Connections
     /// <summary>Makes checkpoints survive a power loss. Commits are not flushed; see <see cref="DatabaseFile.Sync"/>.</summary>
     public const string DurabilityPragmas = "PRAGMA synchronous = NORMAL; PRAGMA fullfsync = ON; PRAGMA checkpoint_fullfsync = ON";
 
-    public static SqliteConnection Open(string path, SqliteOpenMode mode)
+    /// <param name="path">The path of the database.</param>
+    /// <param name="mode">How to open it.</param>
+    /// <param name="temporaryFiles">The rules for the connection's temporary files. By default, they leave the space that the replica's writes need.</param>
+    public static SqliteConnection Open(string path, SqliteOpenMode mode, TemporaryFiles? temporaryFiles = null)
     {
-        var connection = new SqliteConnection(ConnectionString(path, mode));
-        connection.Open();
+        var connection = new SqliteConnection();
+        TemporaryFileVfs? vfs = mode == SqliteOpenMode.Memory || path.Length == 0 ? null
+            : TemporaryFileVfs.TryRent(temporaryFiles ?? new TemporaryFiles(path, () => SpaceGuard.HasSpaceOutsideWriter(path)));
+        try
+        {
+            connection.ConnectionString = ConnectionString(path, mode, vfs?.Name);
+            connection.Open();
+        }
+        catch
+        {
+            vfs?.Return();
+            throw;
+        }
+
+        connection.StateChange += (_, _) => Interlocked.Exchange(ref vfs, null)?.Return();
 
         // Otherwise, closing the last connection would copy the whole write-ahead log, on the event loop.
         connection.Configure(raw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, true);
@@ -20,8 +36,8 @@ internal static class Connections
     }
 
     /// <summary>The provider's pool would keep files open after they have been replaced. Queries use a <see cref="ConnectionPool"/>.</summary>
-    public static string ConnectionString(string path, SqliteOpenMode mode) =>
-        new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false }.ToString();
+    public static string ConnectionString(string path, SqliteOpenMode mode, string? vfs = null) =>
+        new SqliteConnectionStringBuilder { DataSource = path, Mode = mode, Pooling = false, Vfs = vfs }.ToString();
 
     /// <summary>Quotes an identifier.</summary>
     public static string Quote(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";

@@ -38,7 +38,8 @@ internal static class LibraryChange
 
     private static void RebuildIndexes(DatabaseDirectory directory)
     {
-        using SqliteConnection connection = Connections.Open(directory.DatabasePath, SqliteOpenMode.ReadWrite);
+        string path = directory.DatabasePath;
+        using SqliteConnection connection = Connections.Open(path, SqliteOpenMode.ReadWrite, TemporaryFiles.WithoutReserve(path));
         connection.Run($"{Connections.DurabilityPragmas}; PRAGMA synchronous = FULL; PRAGMA writable_schema = ON; BEGIN IMMEDIATE");
         foreach (TableLayout table in TableLayout.ReadAll(connection).Where(table => HasComputedIndex(connection, table)))
             IndexBuilder.Rebuild(connection, table);

@@ -30,6 +30,10 @@ internal static class SqliteErrors
     public static DiskFullException TemporaryDirectoryFull(SqliteException failure) => new(
         $"SQLite's temporary directory {Volumes.TemporaryDirectory} is full. Free some space there, or set SQLITE_TMPDIR to a larger volume.", failure);
 
+    public static SqliteException QueryOutOfSpace() => new(
+        "SQLite Error 13: 'database or disk is full'. The query's temporary files do not fit. Free some space on the disk that holds the database, or in "
+        + $"SQLite's temporary directory {Volumes.TemporaryDirectory}, which is used when that disk is nearly full.", raw.SQLITE_FULL);
+
     /// <summary>Returns the exception as applications know it from Microsoft.Data.Sqlite, which does not enable extended result codes.</summary>
     public static SqliteException WithPrimaryCode(SqliteException failure) => new(
         failure.Message.Replace($"Error {failure.SqliteErrorCode}:", $"Error {PrimaryCode(failure)}:", StringComparison.Ordinal),

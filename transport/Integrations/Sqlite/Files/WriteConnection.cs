@@ -33,7 +33,7 @@ internal sealed class WriteConnection : IDisposable
     private readonly TransactionRunner _transactions;
     private readonly TrialConnection _trial;
     private readonly DatabaseLock _lock;
-    private bool _isInTransaction, _checksEachCommand;
+    private bool _isInTransaction, _checksEachCommand, _mayUseReserve;
 
     /// <summary>The value of <see cref="SqlHandlerRunner.SchemaChanges"/> when SQLite's transaction began.</summary>
     private int _schemaChangesBefore;
@@ -46,9 +46,10 @@ internal sealed class WriteConnection : IDisposable
         (_trial, _lock) = (trial, writeLock);
         (_directory, _truncator, _failedAttempt, _jsonIndexRepair) = (directory, truncator, failedAttempt, jsonIndexRepair);
         string path = directory.DatabasePath;
+        var temporaryFiles = new TemporaryFiles(path, () => Space!.HasTemporarySpace(_mayUseReserve));
         try
         {
-            _connection = Connections.Open(path, SqliteOpenMode.ReadWrite);
+            _connection = Connections.Open(path, SqliteOpenMode.ReadWrite, temporaryFiles);
         }
         catch (SqliteException failure)
         {
@@ -58,7 +59,7 @@ internal sealed class WriteConnection : IDisposable
         _own = new OwnStatements(_connection);
         _handlers = new SqlHandlerRunner(_connection, _own, settings);
         _transactions = new TransactionRunner(_connection, _handlers);
-        Space = new SpaceGuard(_connection, directory);
+        Space = new SpaceGuard(_connection, directory, temporaryFiles);
         try
         {
             _connection.Run($"{Connections.DurabilityPragmas}; PRAGMA wal_autocheckpoint = 0; PRAGMA foreign_keys = ON");
@@ -129,7 +130,7 @@ internal sealed class WriteConnection : IDisposable
     {
         try
         {
-            BeginCommand(context.Index);
+            BeginCommand(context.Index, shrinks);
             (int kept, int schemaChanges) = (0, _handlers.SchemaChanges);
             while (kept < transactions.Count && (transactions[kept] is [] || _transactions.TryApply(context, transactions[kept]) is null)) kept++;
             if (_handlers.SchemaChanges != schemaChanges) JsonIndexNames = JsonIndexes.Find(_connection);
@@ -193,7 +194,7 @@ internal sealed class WriteConnection : IDisposable
     {
         try
         {
-            BeginCommand(context.Index);
+            BeginCommand(context.Index, shrinks);
             Exception? failure = newVersion is { } version ? _handlers.TryMigrate(context, version, handler) : _handlers.TryRun(context, handler);
             if (_checksEachCommand) Space.VerifyCommand(CurrentBytes, mayUseReserve: shrinks);
             return failure;
@@ -220,11 +221,11 @@ internal sealed class WriteConnection : IDisposable
         return true;
     });
 
-    private void BeginCommand(long index)
+    private void BeginCommand(long index, bool shrinks)
     {
         _failedAttempt.ThrowIfUnchanged(index);
         Begin();
-        _lastIndex = index;
+        (_lastIndex, _mayUseReserve) = (index, shrinks);
     }
 
     private void Begin()

@@ -97,8 +97,8 @@ internal static class QueryRunner
         if (failure.SqliteErrorCode > byte.MaxValue)
             return ExceptionDispatchInfo.SetRemoteStackTrace(SqliteErrors.WithPrimaryCode(failure), failure.StackTrace ?? "");
 
-        // A query writes only temporary files, for sorts and recursions. SQLite's message would blame the database's disk.
-        return failure.SqliteErrorCode == raw.SQLITE_FULL ? new SqliteException(SqliteErrors.TemporaryDirectoryFull(failure).Message, raw.SQLITE_FULL) : null;
+        // A query writes only temporary files, for sorts and recursions.
+        return failure.SqliteErrorCode == raw.SQLITE_FULL ? SqliteErrors.QueryOutOfSpace() : null;
     }
 
     /// <summary>

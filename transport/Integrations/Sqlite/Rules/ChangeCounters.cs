@@ -1,4 +1,4 @@
-using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -6,16 +6,12 @@ using SQLitePCL;
 namespace DEngine.Sqlite;
 
 /// <summary>Resets last_insert_rowid() and changes(), so that each command finds them as on a new connection.</summary>
-internal static class ChangeCounters
+internal static partial class ChangeCounters
 {
-    private const string Library = "e_sqlite3";
-
-    private static readonly bool IsBundledLibrary = raw.GetNativeLibraryName() == Library;
-
     public static void Reset(SqliteConnection connection, OwnStatements own)
     {
         const string Table = WriteConnection.ReceiptTable;
-        if (IsBundledLibrary)
+        if (SqliteLibrary.IsBundled)
         {
             SetLastInsertRowid(connection.Handle!.DangerousGetHandle(), 0);
         }
@@ -31,7 +27,7 @@ internal static class ChangeCounters
     }
 
     /// <summary>SQLitePCLRaw does not expose this function.</summary>
-    [DllImport(Library, EntryPoint = "sqlite3_set_last_insert_rowid", ExactSpelling = true, CallingConvention = CallingConvention.Cdecl)]
-    [SuppressMessage("Interoperability", "SYSLIB1054", Justification = "The arguments need no marshalling, and LibraryImport would require unsafe code.")]
-    private static extern void SetLastInsertRowid(nint connection, long rowid);
+    [LibraryImport(SqliteLibrary.BundledName, EntryPoint = "sqlite3_set_last_insert_rowid")]
+    [UnmanagedCallConv(CallConvs = [typeof(CallConvCdecl)])]
+    private static partial void SetLastInsertRowid(nint connection, long rowid);
 }

@@ -49,7 +49,7 @@ internal sealed class DatabaseSnapshotReader(DatabaseDirectory directory) : ISta
                 if (!piece.StartsWith(DatabaseSnapshotFormat.Header))
                     throw new InvalidDataException("The snapshot was not written by this version of DEngine.Sqlite. Run the program that wrote it.");
                 piece = piece[DatabaseSnapshotFormat.Header.Length..];
-                _connection = Connections.Open(directory.DatabasePath, SqliteOpenMode.ReadWriteCreate);
+                _connection = Connections.Open(directory.DatabasePath, SqliteOpenMode.ReadWriteCreate, TemporaryFiles.WithoutReserve(directory.DatabasePath));
                 _connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_TRIGGER, false);
                 _connection.Run(Setup);
             }

@@ -11,12 +11,12 @@ namespace DEngine.Sqlite;
 /// A commit writes new pages only to the write-ahead log (WAL), and the database file grows later, at a checkpoint. The invariant is that
 /// <see cref="PendingBytes"/> never exceeds the free space, so the checkpoint always fits, and then releases the WAL's space.
 /// </remarks>
-internal sealed class SpaceGuard(SqliteConnection connection, DatabaseDirectory directory)
+internal sealed class SpaceGuard(SqliteConnection connection, DatabaseDirectory directory, TemporaryFiles temporaryFiles)
 {
-    private const int UsualCacheKiB = 16 << 10, SmallCacheKiB = 512;
-
     /// <summary>Below this much free space, each command is checked on its own.</summary>
-    private const long LowBytes = 64 << 20;
+    public const long LowBytes = 64 << 20;
+
+    private const int UsualCacheKiB = 16 << 10, SmallCacheKiB = 512;
 
     /// <summary>The space that a commit needs, for the pages in the small cache and for the engine's record of what was applied.</summary>
     private const long CommitBytes = 1 << 20;
@@ -58,6 +58,17 @@ internal sealed class SpaceGuard(SqliteConnection connection, DatabaseDirectory 
             RandomAccess.SetLength(wal, committed);
         }
     }
+
+    /// <summary>
+    /// Returns whether the temporary files of a query or a trial may grow. The size of the WAL is an upper bound for <see cref="PendingBytes"/>. Can be called
+    /// from any thread.
+    /// </summary>
+    public static bool HasSpaceOutsideWriter(string databasePath) =>
+        Volumes.FreeBytes(Path.GetDirectoryName(Path.GetFullPath(databasePath))!) - Volumes.FileBytes(databasePath + "-wal") >= 2 * ReserveBytes;
+
+    /// <summary>Returns whether the temporary files of the running command may grow.</summary>
+    /// <param name="mayUseReserve">The command is declared to shrink the database.</param>
+    public bool HasTemporarySpace(bool mayUseReserve) => Volumes.FreeBytes(directory.Path) - PendingBytes >= (mayUseReserve ? CommitBytes : ReserveBytes);
 
     /// <summary>Records the size of the database. Call it outside a transaction.</summary>
     public void OnCommitted(long databaseBytes) => Volatile.Write(ref _committedBytes, _checkedBytes = databaseBytes);
@@ -111,7 +122,8 @@ internal sealed class SpaceGuard(SqliteConnection connection, DatabaseDirectory 
     public bool IsReserveReached() => Volumes.FreeBytes(directory.Path) - PendingBytes < 2 * ReserveBytes;
 
     /// <summary>Returns whether a write has failed for this volume, and not for SQLite's temporary directory. Call it before <see cref="TrimWal()"/>.</summary>
-    public bool IsCauseOf(SqliteException failure) => failure is NoSpaceException || Volumes.FreeBytes(directory.Path) < CommitBytes;
+    public bool IsCauseOf(SqliteException failure) =>
+        failure is NoSpaceException || temporaryFiles.IsOnDataVolume || Volumes.FreeBytes(directory.Path) < CommitBytes;
 
     private long PendingFor(long databaseBytes) => Math.Max(0, databaseBytes - Volumes.FileBytes(directory.DatabasePath));
 

@@ -71,7 +71,7 @@ internal sealed class ImportedFile(ImportTarget target, string scratch, ImportPr
             if (TableLayout.ReadNames(connection).Count + problems.Count == 0)
                 return ["The database has no tables. If you have copied it, also copy its -wal file."];
             problems.AddRange(SchemaRules.FindProblems(connection));
-            problems.AddRange(new SchemaMatch(target, connection).FindProblems(warning => progress.Warn(Describe(warning))));
+            problems.AddRange(new SchemaMatch(target, connection, _copy.Path).FindProblems(warning => progress.Warn(Describe(warning))));
             var rows = new RowCheck(connection, progress);
             problems.AddRange(rows.FindProblems());
             Rows = rows.Count;

@@ -9,7 +9,10 @@ namespace DEngine.Sqlite;
 /// Compares an imported file with the schema that the application's migrations create, because those migrations never run on it. Only names are compared, since
 /// the same schema can be written in many ways. The file may have further objects.
 /// </summary>
-internal sealed class SchemaMatch(ImportTarget target, SqliteConnection file)
+/// <param name="target">The file and its database.</param>
+/// <param name="file">A connection to the file's copy.</param>
+/// <param name="scratch">The directory in which to create the databases for the comparison.</param>
+internal sealed class SchemaMatch(ImportTarget target, SqliteConnection file, string scratch)
 {
     private const string VersionOption = $"{nameof(SqliteImportSource)}.{nameof(SqliteImportSource.Version)}";
 
@@ -94,7 +97,8 @@ internal sealed class SchemaMatch(ImportTarget target, SqliteConnection file)
     private List<Part>? Migrate(int version, out Exception? failure)
     {
         using ReplicatedDatabase database = target.Create();
-        DatabaseFile empty = database.Files.Current;
+        var directory = new DatabaseDirectory(Directory.CreateDirectory(Path.Combine(scratch, Path.GetRandomFileName())).FullName, isScratch: true);
+        DatabaseFile empty = database.Files.SwitchTo(DatabaseSnapshotReader.CreateEmpty(directory));
         var context = new ApplyContext(Index: 1)
         {
             Level = FeatureLevel.Newest,
