@@ -75,6 +75,9 @@ internal sealed class ProviderCluster(EmbeddedTestCluster nodes) : IAsyncDisposa
         return connection;
     }
 
+    public async Task<string> DirectoryAsync() =>
+        Path.GetDirectoryName(await nodes[1].StateMachine<EntityFrameworkDatabase>(Name).QueryAsync(static db => db.DataSource))!;
+
     public ValueTask DisposeAsync()
     {
         _connections.ForEach(connection => connection.Dispose());

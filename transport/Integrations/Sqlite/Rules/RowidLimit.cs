@@ -47,6 +47,27 @@ internal static class RowidLimit
         }
     }
 
+    /// <summary>
+    /// Drops the trigger of an empty table that a statement fills with a plain INSERT ... SELECT, as the rebuild of a table does. With a trigger, SQLite would
+    /// first copy all rows to a temporary file.
+    /// </summary>
+    /// <remarks>
+    /// Without a conflict clause or another trigger, no row is skipped, so <see cref="WriteRules"/> sees every rowid that advances the counter. The statement
+    /// can also violate the primary key, so SQLite keeps a statement journal, and an exhausted counter does not roll back the whole transaction.
+    /// </remarks>
+    /// <returns>True if <see cref="AddTriggers"/> must follow the statement.</returns>
+    public static bool TryDropTriggerForCopy(SqliteConnection connection, string sql)
+    {
+        if (FindCopyTarget(sql) is not { } table) return false;
+        const string Sql = "SELECT name FROM temp.sqlite_schema WHERE type = 'trigger' AND tbl_name = ?1 COLLATE NOCASE";
+        if (connection.Select(Sql, static row => row.GetString(0), table) is not [var trigger]
+            || connection.SelectNumber($"SELECT EXISTS (SELECT 1 FROM main.{Connections.Quote(table)})") != 0
+            || SchemaObject.ReadAll(connection, table).Exists(static item => item.Type == "trigger" || HasConflictClause(item.Sql)))
+            return false;
+        connection.Run($"DROP TRIGGER temp.{Connections.Quote(trigger)}");
+        return true;
+    }
+
     /// <summary>Gives a connection that has run a migration the same triggers as a new one. A new column may have hidden the name of the rowid.</summary>
     public static void RenewTriggers(SqliteConnection connection)
     {
@@ -54,4 +75,15 @@ internal static class RowidLimit
             connection.Run($"DROP TRIGGER temp.{Connections.Quote(trigger)}");
         AddTriggers(connection);
     }
+
+    private static string? FindCopyTarget(string sql)
+    {
+        if (!sql.Contains("SELECT", StringComparison.OrdinalIgnoreCase)) return null;
+        ReadOnlySpan<SqlToken> tokens = [.. SqlTokenizer.Read(sql).Take(5)];
+        if (!tokens.Skip("INSERT", "INTO") || HasConflictClause(sql)) return null;
+        tokens.SkipMainSchema();
+        return tokens is [var table, ..] ? table.Value : null;
+    }
+
+    private static bool HasConflictClause(string sql) => SqlTokenizer.Read(sql).Any(static token => token.Is("CONFLICT"));
 }

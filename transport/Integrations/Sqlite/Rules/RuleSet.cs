@@ -58,6 +58,12 @@ internal readonly record struct RuleSet(FeatureLevel Level)
     public bool AcceptsRollbackAsName => Level >= FeatureLevel.Seventh;
 
     /// <summary>
+    /// Gets whether a migration fills an empty table without its <see cref="RowidLimit"/> trigger. That can change the order in which SQLite evaluates
+    /// expressions, and which of two errors it reports.
+    /// </summary>
+    public bool CopiesWithoutTrigger => Level >= FeatureLevel.Seventh;
+
+    /// <summary>
     /// Gets whether the caller may have received a successful reply to a command that fails with <see cref="DeferredKeys.NegativeCountException"/>. The command
     /// is rolled back at every level, because release 0.8.0 cannot commit it either.
     /// </summary>

@@ -9,16 +9,17 @@ namespace DEngine.Sqlite;
 /// </summary>
 internal sealed class ScriptStatement
 {
-    private readonly string _sql;
     private readonly ParameterUse[] _uses;
 
     public ScriptStatement(StatementKind kind, string sql, ParameterUse[] uses)
     {
-        (Kind, _sql, _uses) = (kind, sql, uses);
+        (Kind, Sql, _uses) = (kind, sql, uses);
         Parameters = uses.Length == 0 ? [] : [.. uses.Select(static use => use.Parameter).Distinct().OrderBy(static parameter => parameter.Position)];
     }
 
     public StatementKind Kind { get; }
+
+    public string Sql { get; }
 
     /// <summary>Gets the distinct parameters, in the order in which their values are bound.</summary>
     public Parameter[] Parameters { get; }
@@ -30,7 +31,7 @@ internal sealed class ScriptStatement
     /// <param name="listLengths">The number of values of each parameter that is a list.</param>
     public string Render(ReadOnlySpan<int> listLengths)
     {
-        if (_uses.Length == 0) return Kind is StatementKind.Schema or StatementKind.Recompute ? SqlText.QuoteAmbiguousName(_sql) : _sql;
+        if (_uses.Length == 0) return Kind is StatementKind.Schema or StatementKind.Recompute ? SqlText.QuoteAmbiguousName(Sql) : Sql;
         Dictionary<Parameter, string> replacements = [];
         int next = 1, list = 0;
         foreach (Parameter parameter in Parameters)
@@ -45,11 +46,11 @@ internal sealed class ScriptStatement
         int position = 0;
         foreach ((Parameter parameter, int start, int end) in _uses)
         {
-            sql.Append(_sql, position, start - position).Append(replacements[parameter]);
+            sql.Append(Sql, position, start - position).Append(replacements[parameter]);
             position = end;
         }
 
-        return sql.Append(_sql, position, _sql.Length - position).ToString();
+        return sql.Append(Sql, position, Sql.Length - position).ToString();
     }
 
     /// <summary>Frees the prepared form. The next execution prepares the statement again.</summary>

@@ -90,9 +90,27 @@ internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, 
                 if (rules.TakeNeedForTriggers()) RowidLimit.AddTriggers(connection);
                 return 0;
             default:
-                PreparedStatement prepared = RunUnderRules(statement, rows, scope);
+                bool isCopy = scope == SqlScope.Migration && rules.ActiveRules.CopiesWithoutTrigger
+                    && RowidLimit.TryDropTriggerForCopy(connection, statement.Sql);
+                PreparedStatement prepared = isCopy ? RunCopy(statement, rows) : RunUnderRules(statement, rows, scope);
                 if (scope == SqlScope.Migration && prepared.WrittenTables.Contains("sqlite_sequence")) RowidLimit.VerifyCounters(own);
                 return prepared.IsReadOnly ? 0 : raw.sqlite3_changes(connection.Handle);
+        }
+    }
+
+    /// <summary>Runs a statement whose table has lost its trigger. After any failure but a violated constraint, a rollback restores the trigger.</summary>
+    private PreparedStatement RunCopy(ScriptStatement statement, RowHandler? rows)
+    {
+        try
+        {
+            PreparedStatement prepared = RunUnderRules(statement, rows, SqlScope.Migration);
+            RowidLimit.AddTriggers(connection);
+            return prepared;
+        }
+        catch (SqliteException failure) when (SurvivesViolations && failure.SqliteErrorCode == raw.SQLITE_CONSTRAINT)
+        {
+            RowidLimit.AddTriggers(connection);
+            throw;
         }
     }
 
