@@ -50,6 +50,8 @@ switch (args)
         return await ClusterBenchCommand.UntilInterruptedAsync(stop => ServicesCommand.RunAsync(release.FirstOrDefault(), stop));
     case ["sqlite", string executable, string released, string megabytes] when ushort.TryParse(megabytes, out ushort size) && size > 0:
         return await ClusterBenchCommand.UntilInterruptedAsync(stop => SqliteRun.RunAsync(executable, released, size, stop));
+    case ["restore"]:
+        return RestoreCommand.Run();
     case ["calls"]:
         return await ClusterBenchCommand.UntilInterruptedAsync(ServicesCommand.RunCallsAsync);
     case ["archive", string executable, .. string[] options]:
@@ -97,6 +99,7 @@ switch (args)
                                           and a JsonStateMachine compared with the release's
             sqlite EXAMPLE RELEASED_EXAMPLE MEGABYTES
                                           examples/sqlite compared with a release's, in heaps of 512 MiB: bytes written, restart, insert rate, CPU and catch-up
+            restore                       CPU time to load a database of 1,000,000 indexed rows, relative to 100,000; fails above 15
             archive EXECUTABLE [--release DIRECTORY] [--hours N] [--days N]
                                           a restore of 24 hours of one put per second from a distant S3, compared with a release; listings after 7 days
             tenants EXECUTABLE [CONNECTIONS]

@@ -2,6 +2,7 @@ using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Primitives;
 using DEngine.Testing;
+using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite.Tests;
 
@@ -89,6 +90,38 @@ public sealed class SnapshotTests : IDisposable
         Assert.Equal(expected, restored.Run(probe));
         Assert.Equal(original.Digest(), restored.Digest());
         Assert.All(original.Snapshot(), piece => Assert.InRange(piece.Length, 1, 128 << 10));
+    }
+
+    /// <summary>Indexes that are filled row by row have partly empty pages, so the size also shows that they were sorted, as the original ones were.</summary>
+    [Theory]
+    [InlineData("(id INTEGER PRIMARY KEY AUTOINCREMENT, a TEXT, b REAL)", "CREATE INDEX z ON t (a); CREATE UNIQUE INDEX y ON t (b, a DESC)")]
+    [InlineData("(id INTEGER PRIMARY KEY DESC, a UNIQUE COLLATE NOCASE, b NUMERIC)", "CREATE UNIQUE INDEX z ON t (lower(a)) WHERE t.id % 2")]
+    [InlineData("(id ANY, a TEXT PRIMARY KEY, b REAL, c TEXT AS (a || b)) STRICT", "CREATE INDEX z ON t (c)")]
+    [InlineData("(id, a, b DOUBLE, c AS (id * 2) STORED, PRIMARY KEY (id, b DESC), UNIQUE (a)) WITHOUT ROWID", "CREATE INDEX z ON t (c, a)")]
+    public void A_large_table_is_restored_with_compact_indexes_in_their_original_order(string table, string indexes)
+    {
+        const string Schema = "SELECT group_concat(name || coalesce(sql, '')) FROM sqlite_schema";
+        string migration = $"""
+            CREATE TABLE t {table};
+            WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 30000)
+            INSERT INTO t (id, a, b) SELECT i, printf('key %032x', i * 2654435761 % 4294967296), i % 2 FROM n;
+            {indexes}; CREATE TABLE later (a UNIQUE); INSERT INTO later VALUES (1)
+            """;
+        using Replica original = new(migration), restored = new(migration);
+        original.Run("SELECT 1");
+        restored.RestoreFrom(original);
+        Assert.Equal(original.Digest(), restored.Digest());
+        Assert.Equal("", restored.CheckIntegrity());
+        Assert.True(restored.Reject("INSERT INTO t (id, a, b) SELECT id + 100000, a, b FROM t LIMIT 1").IsConstraintViolation);
+        restored.Publish();
+
+        using SqliteConnection first = Connections.Open(original.Database.Files.Current.Directory.DatabasePath, SqliteOpenMode.ReadWrite);
+        using SqliteConnection second = Connections.Open(restored.Database.Files.Current.Directory.DatabasePath, SqliteOpenMode.ReadOnly);
+        Assert.Equal(AnySql.Read(first, Schema), AnySql.Read(second, Schema));
+        foreach ((string index, _, _) in IndexBuilder.ReadIndexes(first, TableLayout.Read(first, "t"))) first.Run($"REINDEX {index}");
+        Assert.InRange(UsedPages(second), 1, UsedPages(first) * 1.01);
+
+        static double UsedPages(SqliteConnection file) => file.SelectNumber("PRAGMA page_count") - file.SelectNumber("PRAGMA freelist_count");
     }
 
     [Fact]

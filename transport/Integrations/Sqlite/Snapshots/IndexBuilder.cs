@@ -12,14 +12,18 @@ internal static class IndexBuilder
     /// <summary>Applications cannot use the prefix.</summary>
     private const string Twin = "sqlite_dengine_twin";
 
+    /// <summary>Returns the indexes of a table. The primary key of a WITHOUT ROWID table is not among them, because it is the table itself.</summary>
+    public static List<(string Name, bool IsUnique, bool IsPrimaryKey)> ReadIndexes(SqliteConnection connection, TableLayout table) => connection
+        .Pragma("index_list", table.Name, static row => (Name: row.GetString(1), IsUnique: row.GetBoolean(2), IsPrimaryKey: row.GetString(3) == "pk"))
+        .FindAll(index => !index.IsPrimaryKey || table.Rowid is not null);
+
     /// <summary>Requires a connection on which the schema is writable.</summary>
     public static void Rebuild(SqliteConnection connection, TableLayout table)
     {
-        foreach ((string index, bool isUnique, string origin) in connection.Pragma(
-            "index_list", table.Name, static row => (row.GetString(1), row.GetBoolean(2), row.GetString(3))))
+        foreach ((string index, bool isUnique, bool isPrimaryKey) in ReadIndexes(connection, table))
         {
-            // A primary key has only stored values, and in a WITHOUT ROWID table it is the table itself.
-            if (!isUnique || origin == "pk")
+            // A primary key has only stored values.
+            if (!isUnique || isPrimaryKey)
             {
                 connection.Run($"REINDEX main.{Connections.Quote(index)}");
                 continue;

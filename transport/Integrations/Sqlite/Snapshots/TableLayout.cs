@@ -77,6 +77,9 @@ internal sealed record TableLayout(string Name, string? Rowid, List<TableLayout.
         /// <summary>Gets whether an insert converts 1.0 to 1, by SQLite's rules for the affinity of a declared type.</summary>
         public bool PrefersIntegers => Has("INT") || (Type.Length > 0 && !Array.Exists(["CHAR", "CLOB", "TEXT", "BLOB", "REAL", "FLOA", "DOUB"], Has));
 
+        /// <summary>Gets whether the column has the affinity REAL, with which SQLite stores 1.0 as compactly as 1.</summary>
+        public bool PrefersReals => Type.Length > 0 && !PrefersIntegers && !Array.Exists(["CHAR", "CLOB", "TEXT", "BLOB"], Has);
+
         private bool Has(string part) => Type.Contains(part, StringComparison.OrdinalIgnoreCase);
     }
 }

@@ -8,14 +8,18 @@ namespace DEngine.Sqlite;
 /// <remarks>
 /// A plain INSERT cannot do that in three cases. It computes stored generated columns again, and JSON functions can then give another result than they did for
 /// the original statement. For the same reason, it can find that a row violates a constraint. And it converts 1.0 to 1 in a numeric column, where CREATE TABLE
-/// AS can have stored 1.0. Such rows go through an alias: a second entry in the schema, for the same B-tree, whose columns have no types, expressions or
+/// AS can have stored 1.0. Such rows go through an alias: a second entry in the schema, for the same B-tree, whose columns have no conversions, expressions or
 /// constraints. The table's indexes are rebuilt afterward. A snapshot below feature level 0.8 lacks the stored generated columns, so its alias computes them,
-/// and has no constraints either.
+/// and has no constraints either. A large table with indexes uses the alias too, because sorting an index once is much cheaper than inserting its keys in
+/// random order.
 /// </remarks>
 internal sealed partial class TableLoader : IDisposable
 {
     /// <summary>Applications cannot use the prefix.</summary>
     private const string Alias = "sqlite_dengine_alias";
+
+    /// <summary>The indexes of a smaller table fit in the cache. Each alias makes SQLite read the whole schema again, so it does not pay off there.</summary>
+    private const long LargeTableBytes = 1 << 20;
 
     private readonly SqliteConnection _connection;
     private readonly TableLayout _table;
@@ -27,6 +31,7 @@ internal sealed partial class TableLoader : IDisposable
     private readonly bool[] _prefersIntegers;
     private sqlite3_stmt _insert;
     private bool _usesAlias;
+    private long _loadedBytes;
 
     private TableLoader(SqliteConnection connection, TableLayout table, string sql)
     {
@@ -50,11 +55,17 @@ internal sealed partial class TableLoader : IDisposable
     public void Insert(BinaryReader row)
     {
         long start = row.BaseStream.Position;
-        if (TryInsert(row)) return;
-        _insert.Dispose();
-        _insert = PrepareAlias();
-        row.BaseStream.Position = start;
-        Insert(row);
+        if (!TryInsert(row))
+        {
+            SwitchToAlias();
+            row.BaseStream.Position = start;
+            Insert(row);
+            return;
+        }
+
+        bool wasSmall = _loadedBytes < LargeTableBytes;
+        _loadedBytes += row.BaseStream.Position - start;
+        if (wasSmall && _loadedBytes >= LargeTableBytes && !_usesAlias && IndexBuilder.ReadIndexes(_connection, _table).Count > 0) SwitchToAlias();
     }
 
     /// <summary>Called after the last row.</summary>
@@ -93,10 +104,15 @@ internal sealed partial class TableLoader : IDisposable
         }
     }
 
+    private void SwitchToAlias()
+    {
+        _insert.Dispose();
+        _insert = PrepareAlias();
+    }
+
     private sqlite3_stmt PrepareAlias()
     {
-        string columns = string.Join(
-            ", ", _hasAllValues ? _table.SnapshotColumns(withStoredColumns: true).Select(static column => column.QuotedName) : DefineComputingColumns());
+        string columns = string.Join(", ", _hasAllValues ? DefineStoredColumns() : DefineComputingColumns());
         string sql = _table.Rowid is null
             ? $"CREATE TABLE {Alias} ({columns}, PRIMARY KEY ({string.Join(", ", _table.Order)})) WITHOUT ROWID"
             : $"CREATE TABLE {Alias} ({columns})";
@@ -106,6 +122,16 @@ internal sealed partial class TableLoader : IDisposable
             """);
         _usesAlias = true;
         return _connection.Prepare((_table with { Name = Alias }).InsertSql(withStoredColumns: _hasAllValues));
+    }
+
+    /// <summary>Defines the table's stored columns with only the types that save space: an INTEGER PRIMARY KEY is stored only as the rowid.</summary>
+    private IEnumerable<string> DefineStoredColumns()
+    {
+        // Any other primary key of a table with rowids has an index.
+        bool keyIsRowid = _table.Rowid is not null && !IndexBuilder.ReadIndexes(_connection, _table).Exists(static index => index.IsPrimaryKey);
+        List<string?> key = _connection.Pragma("table_info", _table.Name, static row => row.GetBoolean(5) ? row.GetString(1) : null);
+        return _table.SnapshotColumns(withStoredColumns: true).Select(column =>
+            column.QuotedName + (keyIsRowid && key.Contains(column.Name) ? " INTEGER PRIMARY KEY" : column.PrefersReals ? " REAL" : ""));
     }
 
     /// <summary>Defines the table's columns with only what the value of a generated column depends on: types, collations and expressions.</summary>

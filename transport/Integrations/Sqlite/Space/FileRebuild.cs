@@ -42,8 +42,8 @@ internal static class FileRebuild
         $"Deleting rows does not shrink the database {directory.DatabasePath}, because an earlier release has created it. Restart this node while its disk has "
         + $"{Volumes.Format(RequiredBytes(usedBytes))} free, which rebuilds the file. If you cannot enlarge the disk, save a backup elsewhere and restore it.";
 
-    /// <summary>Indexes that are filled in the order of the rows can be larger than the original ones.</summary>
-    private static long RequiredBytes(long usedBytes) => usedBytes + (usedBytes / 4) + (4 << 20);
+    /// <summary>Sorting an index needs its size again, and one index can be half of the database.</summary>
+    private static long RequiredBytes(long usedBytes) => usedBytes + (usedBytes / 2) + (4 << 20);
 
     private static void Delete(DatabaseDirectory staging)
     {
