@@ -1,3 +1,5 @@
+using DEngine.Sqlite.Tests.Provider;
+
 namespace DEngine.Sqlite.Tests;
 
 public sealed class MigrationTests
@@ -102,6 +104,22 @@ public sealed class MigrationTests
     {
         using var replica = new Replica(new Corrected()) { Version = 4 };
         Assert.Equal("replacement;third", replica.Run("SELECT name FROM steps ORDER BY rowid"));
+    }
+
+    [Fact]
+    public void A_new_cluster_that_rejects_a_deployed_migration_names_a_remedy_that_works()
+    {
+        string[] migrations = ["CREATE TABLE t (a, at DEFAULT (datetime('now', 'localtime')))", "ALTER TABLE t DROP COLUMN at"];
+        using Replica rejecting = new(migrations[0]), corrected = new(migrations) { Version = 2 };
+        Assert.Contains("add a later one that removes the unsupported object", rejecting.Reject("SELECT 1").Message, StringComparison.Ordinal);
+        Assert.Equal("1", corrected.Run("INSERT INTO t VALUES (1) RETURNING *"));
+    }
+
+    [Fact]
+    public async Task A_schema_change_that_is_rejected_at_a_connection_names_the_remedy_for_EF_Core()
+    {
+        await using ProviderCluster cluster = await ProviderCluster.StartAsync("CREATE TABLE t (a)");
+        Assert.Contains("correct that migration", ProviderCluster.Describe(cluster.Open(), "CREATE INDEX i ON t (json_array(a))"), StringComparison.Ordinal);
     }
 
     private sealed class Corrected : AnySql

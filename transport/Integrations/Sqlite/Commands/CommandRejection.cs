@@ -33,7 +33,9 @@ internal enum RejectionKind
 internal sealed record CommandRejection(RejectionKind Kind, long Index, string Detail = "")
 {
     private const string MigrationAdvice = " The schema is unchanged. Fix the rows and call MigrateAsync, or add a migration that replaces the failed one.";
-    private const string RejectedMigrationAdvice = " The schema is unchanged. The inner exception says what is not supported.";
+    private const string RejectedMigrationAdvice = " The schema is unchanged. The inner exception says what is not supported. If that "
+        + "migration is already deployed, keep it, and add a later one that removes the unsupported object, or that replaces the migration (AddMigration with "
+        + "replaces). A new cluster runs all migrations together, and checks only their result.";
 
     private static readonly string NotAllowed = raw.SQLITE_AUTH.ToString(CultureInfo.InvariantCulture);
 

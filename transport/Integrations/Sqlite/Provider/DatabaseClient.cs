@@ -81,7 +81,9 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
         }
         catch (SqlCommandException failure)
         {
-            throw new SqliteException((failure.InnerException ?? failure).Message, failure.SqliteErrorCode, failure.SqliteExtendedErrorCode)
+            string advice = list.Kind != ListKind.Schema || failure.SqliteErrorCode != raw.SQLITE_AUTH ? ""
+                : " If this SQL is from an EF Core migration, correct that migration, even if it is deployed. A database that has applied it is not affected.";
+            throw new SqliteException((failure.InnerException ?? failure).Message + advice, failure.SqliteErrorCode, failure.SqliteExtendedErrorCode)
             {
                 Data = { [StatementCommandType.StepKey] = failure.InnerException?.Data[StatementCommandType.StepKey] },
             };
