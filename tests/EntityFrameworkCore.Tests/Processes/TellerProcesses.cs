@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 
 namespace DEngine.EntityFrameworkCore.Tests.Processes;
@@ -35,7 +36,7 @@ internal sealed class TellerProcesses : ApplicationProcesses
             using HttpResponseMessage response = await Http.PostAsync(Web(node, path), content);
             return (response.StatusCode, await response.Content.ReadAsStringAsync());
         }
-        catch (HttpRequestException failure)
+        catch (Exception failure) when (failure is HttpRequestException or SocketException)
         {
             return (null, failure.Message);
         }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using System.Text.Json;
 using DEngine.Server.Tests;
 using DEngine.Server.Tests.Processes;
@@ -136,7 +137,7 @@ internal abstract class ApplicationProcesses(string usualProgram) : IDisposable
                     body = await response.Content.ReadAsStringAsync();
                     return response.IsSuccessStatusCode;
                 }
-                catch (HttpRequestException failure)
+                catch (Exception failure) when (failure is HttpRequestException or SocketException)
                 {
                     body = failure.Message;
                     return false;
