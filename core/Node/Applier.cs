@@ -202,7 +202,7 @@ public sealed class Applier
                 if (MembershipFormat.TryRead(entry.Payload.Span) is not { } membership) return ApplyStatus.Applied;
                 _sessions.OnBranch(membership.History.Branch);
                 if (Level >= FeatureLevel.Seventh) Jumps = Jumps.After(entry.Index, membership.History.Branch);
-                _machines?.OnMembers(membership);
+                _machines?.OnMembers(membership, entry.Index);
                 return ApplyStatus.Applied;
             case EntryKind.Command:
                 _machines?.Payload = entry.Payload;
@@ -278,7 +278,7 @@ public sealed class Applier
         Times.Publish(Date);
         _stateMachine.Restore(restore.State, last.Index);
         OnLevel(restore.Membership?.Level ?? restore.BackupLevel);
-        if (restore.Membership is { } membership) _machines?.OnMembers(membership);
+        if (restore.Membership is { } membership) _machines?.OnMembers(membership, last.Index);
         Applied = last;
         LacksData = restore.LacksData;
         Time = digest.Time;

@@ -199,6 +199,7 @@ public sealed partial class Node
         if (Machines is null) return;
         if (Machines.NextToCatchUp is { } replica) _timer.CatchUp(replica, AppliedIndex);
         Machines.Tick(_applier.AppliedEntry, now);
+        _ownSession.CompleteAccepted(now);
         if (Machines.Set.Replicas.IsEmpty) return;
         bool mayAddData = _condition.MayPropose && !_freeSpace.BlocksGrowth(_pendingWrites.Bytes) && !IsOutgrown;
         _services!.Tick(_applier.Applied, mayAddData, _machineHolder!.SkippedTime is { } skipped ? ServiceTimeAt(now).Add(skipped) : null, now);

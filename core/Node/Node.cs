@@ -138,6 +138,7 @@ public sealed partial class Node
         _machineHolder = start.StateMachine as IMachineSetHolder;
         _machineHolder?.Set.Node = start.Id;
         _machineHolder?.Set.Images = new(start.ImageFiles, _options.Limits);
+        if (ports.Batches is { } batches) _machineHolder?.Set.UseThreads(batches, capturePatience: _options.Raft.HeartbeatInterval / 2);
         _applier = new Applier(start.StateMachine, start.Options.Sessions, start.Options.DigestSpacing);
         if (start.Restore is { } restore) _applier.Restore(restore, start.Snapshot.Last);
         SnapshotPolicy snapshots = _options.Memory?.Heap is null ? _options.Snapshots : _options.Snapshots with
@@ -228,7 +229,7 @@ public sealed partial class Node
         var backlog = new LeaderBacklog(_raft, _applier, _pendingWrites, _options);
         var values = new ValueCheck(_raft, _applier, _condition, _pendingWrites, _storeMaintenance, _pages);
         _rejections = new RejectionCounter(_pendingWrites, ports.Observer, _options.Raft.ElectionTimeoutMin);
-        _ownSession = new OwnSession(_raft, _condition, Access, _timer, ports.Replies, _rejections, Submit, _options, sessionSeed);
+        _ownSession = new OwnSession(_raft, _condition, Access, _timer, ports.Replies, _rejections, Submit, _machineHolder?.Set, _options, sessionSeed);
         _responder = new WriteResponder(_raft, ports.Replies, _sender, _ownSession, _rejections);
         _forwarder = new Forwarder(_raft, _condition, _pendingWrites, _responder, _sender, ports.Network, _options.ForwardTimeout, firstWriteId);
         _proposed = new ProposedWrites(_raft, _condition, Access, _pendingWrites, _responder, copies);
@@ -260,6 +261,7 @@ public sealed partial class Node
             ApplyCommitted(isStarting: true);
         }
 
+        Machines?.OnStartupApplied();
         Authentication.Tick(mayPropose: false, now);
         if (!_condition.MayShow) Gate.Hide();
     }

@@ -4,6 +4,7 @@ using DEngine.Core.Pacing;
 using DEngine.Core.Persistence;
 using DEngine.Core.Reads;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine.Replicas;
 
 namespace DEngine.Core.Nodes;
 
@@ -36,6 +37,9 @@ public readonly record struct NodePorts(
     /// Runs a job on another thread, and then passes it to <see cref="Node.OnChecked"/>. If it is null, the event loop checks all commands itself.
     /// </summary>
     internal Action<CheckJob>? SubmitCheck { get; init; }
+
+    /// <summary>Runs the commands of databases. If it is null, the event loop runs them.</summary>
+    internal IBatchPort? Batches { get; init; }
 
     /// <summary>Monitors the calls to the application's state machines. It requires a <see cref="Clock"/>.</summary>
     internal IMachineCallWatcher? CallWatcher { get; init; }

@@ -43,6 +43,11 @@ internal abstract record MachineControl
         8 => new AcceptEdit(reader.ReadName()),
         9 => new UseBuild(reader.ReadName(), reader.ReadUInt64(), reader.ReadInt64()),
         10 => new UseLock(reader.ReadName(), LockRequest.Read(reader) is { IsCommit: false } request ? request : throw Fields.Unreadable()),
+        11 => new Cancel(reader.ReadName(), reader.ReadInt64()),
+        12 => new CancelVote(reader.ReadName(), new NodeId(reader.ReadUInt32()), reader.ReadInt64(), reader.ReadBoolean()),
+        13 => new ReportBacklog(reader.ReadName(), new NodeId(reader.ReadUInt32()), reader.ReadBoolean()),
+        14 => new GetReply(reader.ReadName(), new LogPosition(reader.ReadInt64(), reader.ReadInt64())),
+        15 => new AllowMigration(reader.ReadName()),
         _ => throw Fields.Unreadable(),
     };
 
@@ -154,6 +159,56 @@ internal abstract record MachineControl
             Begin(writer, 10);
             Request.Write(writer);
         }
+    }
+
+    /// <summary>A request to begin a <see cref="Cancellation"/> of the command at an index. Needs feature level 0.9.</summary>
+    internal sealed record Cancel(string Name, long Index) : OfMachine(Name)
+    {
+        protected override void Write(BinaryWriter writer)
+        {
+            Begin(writer, 11);
+            writer.Write(Index);
+        }
+    }
+
+    /// <summary>Says whether a member has finished or stopped the command of the <see cref="Cancellation"/> with an ID. Needs feature level 0.9.</summary>
+    internal sealed record CancelVote(string Name, NodeId Node, long Id, bool HasFinished) : OfMachine(Name)
+    {
+        protected override void Write(BinaryWriter writer)
+        {
+            Begin(writer, 12);
+            writer.Write(Node.Value);
+            writer.Write(Id);
+            writer.Write(HasFinished);
+        }
+    }
+
+    /// <summary>Reports that a member's backlog of commands is full, or no longer is. Needs feature level 0.9.</summary>
+    internal sealed record ReportBacklog(string Name, NodeId Node, bool IsFull) : OfMachine(Name)
+    {
+        protected override void Write(BinaryWriter writer)
+        {
+            Begin(writer, 13);
+            writer.Write(Node.Value);
+            writer.Write(IsFull);
+        }
+    }
+
+    /// <summary>Asks the leader for the reply that its replica has given to an accepted command. It changes nothing. Needs feature level 0.9.</summary>
+    internal sealed record GetReply(string Name, LogPosition Position) : OfMachine(Name)
+    {
+        protected override void Write(BinaryWriter writer)
+        {
+            Begin(writer, 14);
+            writer.Write(Position.Term);
+            writer.Write(Position.Index);
+        }
+    }
+
+    /// <summary>An admin request to let a skipped migration run again. Needs feature level 0.9.</summary>
+    internal sealed record AllowMigration(string Name) : OfMachine(Name)
+    {
+        protected override void Write(BinaryWriter writer) => Begin(writer, 15);
     }
 }
 

@@ -31,6 +31,9 @@ internal enum HaltKind : byte
 
     /// <summary>A database's command needs another library than this node has (<see cref="LibraryRule"/>). Used from feature level 0.9.</summary>
     Library = 9,
+
+    /// <summary>The replica has stopped a command for a <see cref="Cancellation"/>. Used from feature level 0.9.</summary>
+    Canceled = 10,
 }
 
 /// <summary>Why a replica has halted.</summary>
@@ -142,6 +145,9 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
             "No data is lost. Run the same library on all nodes, by completing the update or undoing it. The node copies the state from a healthy replica. "
             + "If there is none, start this node once with the library that the entry needs. Or accept what this library computes, which can differ from "
             + $"what callers have seen: `dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
+        HaltKind.Canceled =>
+            "The database resumes when every member has stopped the command. If a member is down, or one has restarted or joined since the command was sent, "
+            + $"skip it: `dengine machine skip {name} {Index}` (SkipCommandAsync).",
         _ => throw new InvariantViolationException($"unknown fault {Kind}"),
     };
 

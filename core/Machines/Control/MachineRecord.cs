@@ -25,8 +25,19 @@ internal sealed class MachineRecord
     /// <summary>The indexes of recently skipped commands, which are kept so that a request to skip one can be retried.</summary>
     public SortedSet<long> Skipped { get; } = [];
 
-    /// <summary>The write lock of a database, or null if nothing has asked for it yet. <see cref="MachineRegistry"/> stores it in snapshots.</summary>
+    /// <summary>The write lock of a database, or null if nothing has asked for it yet.</summary>
     public WriteLock? Lock { get; set; }
+
+    /// <summary>The undecided cancellation of a database's command, or null if there is none.</summary>
+    public Cancellation? Cancellation { get; set; }
+
+    /// <summary>The IDs of the members that have reported that their backlog of a database's commands is full.</summary>
+    public SortedSet<uint> FullBacklogs { get; } = [];
+
+    public MigrationRecord Migrations { get; private set; } = new();
+
+    /// <summary>Whether <see cref="WriteDatabasePart"/> has anything to store, which it never has below feature level 0.9.</summary>
+    public bool HasDatabasePart => Lock is not null || Cancellation is not null || FullBacklogs.Count > 0 || !Migrations.IsBlank;
 
     /// <summary>Whether the record has nothing that a snapshot must store (U2).</summary>
     public bool IsBlank => !IsUsed && Halts.Count == 0;
@@ -66,6 +77,24 @@ internal sealed class MachineRecord
             writer.Write(halt.Value.SinceBytes);
         });
         writer.WriteList(Skipped, writer.Write);
+    }
+
+    public void ReadDatabasePart(BinaryReader reader)
+    {
+        Lock = reader.ReadBoolean() ? WriteLock.Read(reader) : null;
+        Cancellation = reader.ReadBoolean() ? Cancellation.Read(reader) : null;
+        FullBacklogs.UnionWith(reader.ReadList(reader.ReadUInt32));
+        Migrations = MigrationRecord.Read(reader);
+    }
+
+    public void WriteDatabasePart(BinaryWriter writer)
+    {
+        writer.Write(Lock is not null);
+        Lock?.Write(writer);
+        writer.Write(Cancellation is not null);
+        Cancellation?.Write(writer);
+        writer.WriteList(FullBacklogs, writer.Write);
+        Migrations.Write(writer);
     }
 
     /// <param name="Fault">The fault that the member has reported.</param>

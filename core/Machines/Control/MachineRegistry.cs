@@ -1,5 +1,7 @@
 using DEngine.Core.Members;
+using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Locks;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -33,7 +35,7 @@ internal sealed class MachineRegistry
         if (reader.BaseStream.Position == reader.BaseStream.Length) return read;
         foreach ((string name, ulong build) in reader.ReadList(() => (reader.ReadName(), reader.ReadUInt64()))) read._buildsInEffect[name] = build;
         if (reader.BaseStream.Position == reader.BaseStream.Length) return read;
-        foreach ((string name, WriteLock held) in reader.ReadList(() => (reader.ReadName(), WriteLock.Read(reader)))) read.RecordOf(name).Lock = held;
+        for (int left = reader.ReadInt32(); left > 0; left--) read.RecordOf(reader.ReadName()).ReadDatabasePart(reader);
         return read;
     }
 
@@ -50,19 +52,19 @@ internal sealed class MachineRegistry
             record.Value.Write(writer);
         });
 
-        // No build is known, and no lock exists, below feature level 0.9.
-        KeyValuePair<string, MachineRecord>[] locked = [.. Records.Where(record => record.Value.Lock is not null)];
-        if (_buildsInEffect.Count == 0 && locked.Length == 0) return;
+        // Both lists are empty below feature level 0.9.
+        KeyValuePair<string, MachineRecord>[] databases = [.. Records.Where(record => record.Value.HasDatabasePart)];
+        if (_buildsInEffect.Count == 0 && databases.Length == 0) return;
         writer.WriteList(_buildsInEffect, build =>
         {
             writer.Write(build.Key);
             writer.Write(build.Value);
         });
-        if (locked.Length == 0) return;
-        writer.WriteList(locked, record =>
+        if (databases.Length == 0) return;
+        writer.WriteList(databases, record =>
         {
             writer.Write(record.Key);
-            record.Value.Lock!.Write(writer);
+            record.Value.WriteDatabasePart(writer);
         });
     }
 
@@ -129,6 +131,7 @@ internal sealed class MachineRegistry
         foreach (MachineRecord record in Records.Values)
         {
             foreach (uint gone in record.Halts.Keys.Where(IsGone).ToArray()) record.Halts.Remove(gone);
+            record.FullBacklogs.RemoveWhere(IsGone);
         }
 
         LibraryRule.Update(this);
@@ -153,15 +156,23 @@ internal sealed class MachineRegistry
         return new MachineStep(StepKind.Begin, context with { Version = oldest.Version }, pieces);
     }
 
-    /// <summary>Passes a command through the state machine's write lock. Returns false if the lock keeps the command from the state machine.</summary>
-    public static bool TryAdmit(MachineRecord record, in ApplyContext context, ReadOnlySpan<byte> command)
+    /// <summary>Passes a command through a database's write lock, and its record of migrations.</summary>
+    /// <returns>The reply to a command that is kept from the state machine, or null if the command is admitted.</returns>
+    public static byte[]? Admit(MachineRecord record, in ApplyContext context, ReadOnlySpan<byte> command)
     {
-        if (record.Lock is null) return true;
-        LockRequest? commit = CommitCommand.FindRequest(command);
-        WriteLock current = record.Lock = record.Lock.At(context);
-        if (!current.Admits(commit)) return false;
-        if (commit is not null) record.Lock = current.Apply(commit, context);
-        return true;
+        if (context.Level < FeatureLevel.Seventh) return null;
+        ulong? migration = DatabaseCommand.HashOfMigration(command, record.Code.Version);
+        if (migration is { } hash && record.Migrations.Bars(hash)) return NamedStateMachine.EngineReply(EngineRejection.Barred, record.Migrations.SkippedIndex);
+        if (record.Lock is not null)
+        {
+            LockRequest? commit = CommitCommand.FindRequest(command);
+            WriteLock current = record.Lock = record.Lock.At(context);
+            if (!current.Admits(commit)) return NamedStateMachine.EngineReply(EngineRejection.Busy, current.Turn);
+            if (commit is not null) record.Lock = current.Apply(commit, context);
+        }
+
+        if (migration is not null) record.Migrations.Add(context.Index, migration.Value, record.Comparison.AgreedIndex);
+        return null;
     }
 
     public static MachineStep OnCommand(MachineRecord record, StepKind kind, in ApplyContext context, ReadOnlyMemory<byte> command)
@@ -225,6 +236,20 @@ internal sealed class MachineRegistry
             case MachineControl.UseLock use when context.Level >= FeatureLevel.Seventh && record.IsUsed:
                 record.Lock = (record.Lock ?? WriteLock.Free).At(context).Apply(use.Request, context);
                 break;
+            case MachineControl.Cancel cancel when context.Level >= FeatureLevel.Seventh && record.IsUsed && !record.Skipped.Contains(cancel.Index):
+                if (cancel.Index <= record.Comparison.AgreedIndex || cancel.Index >= context.Index) rejection = $"Entry {cancel.Index} is not running.";
+                else if (cancel.Index != record.Cancellation?.Index) record.Cancellation = new Cancellation(context.Index, cancel.Index, [.. _members]);
+                break;
+            case MachineControl.CancelVote vote when record.Cancellation is { } pending && pending.Id == vote.Id:
+                record.Cancellation = vote.HasFinished ? null : pending with { Awaited = pending.Awaited.Remove(vote.Node) };
+                if (record.Cancellation is { Awaited: [] }) Skip(record, pending.Index, context, steps);
+                break;
+            case MachineControl.ReportBacklog backlog when context.Level >= FeatureLevel.Seventh && record.IsUsed && _members.Contains(backlog.Node):
+                _ = backlog.IsFull ? record.FullBacklogs.Add(backlog.Node.Value) : record.FullBacklogs.Remove(backlog.Node.Value);
+                break;
+            case MachineControl.AllowMigration:
+                record.Migrations.Allow();
+                break;
             case MachineControl.Raise:
                 return Raise(control.Name, record, context, steps);
 
@@ -234,10 +259,7 @@ internal sealed class MachineRegistry
                 break;
             case MachineControl.Skip skip when !record.Skipped.Contains(skip.Index):
                 rejection = RejectionOf(skip, record, context.Index);
-                if (rejection.Length > 0) break;
-                record.Skipped.RemoveWhere(index => index < record.Comparison.AgreedIndex);
-                record.Skipped.Add(skip.Index);
-                Overrule(record, new MachineStep(StepKind.Skip, context, Subject: skip.Index), steps);
+                if (rejection.Length == 0) Skip(record, skip.Index, context, steps);
                 break;
             case MachineControl.Adopt adopt:
                 rejection = RejectionOf(adopt, record);
@@ -248,8 +270,18 @@ internal sealed class MachineRegistry
         return new ControlReply(record.Code.Version, rejection);
     }
 
+    private static void Skip(MachineRecord record, long index, in ApplyContext context, List<MachineStep> steps)
+    {
+        record.Skipped.RemoveWhere(skipped => skipped < record.Comparison.AgreedIndex);
+        foreach (long skipped in record.Migrations.OnSkipped(index).Prepend(index))
+        {
+            if (record.Skipped.Add(skipped)) Overrule(record, new MachineStep(StepKind.Skip, context, Subject: skipped), steps);
+        }
+    }
+
     private static void Overrule(MachineRecord record, in MachineStep step, List<MachineStep> steps)
     {
+        record.Cancellation = null;
         record.Comparison.Restart();
         Redefine(record, step, steps);
     }
@@ -341,6 +373,10 @@ internal sealed class MachineRegistry
             uint library = LibraryRule.IdOf(record.Code.Library);
             Redefine(record, new MachineStep(StepKind.Version, context with { Version = oldest.Version }, Subject: version + 1L, Shape: library), steps);
 
+            // Only a database has a library.
+            if (library != 0)
+                record.Migrations.Add(context.Index, DatabaseCommand.HashOfMigration(DatabaseCommand.Migrate, oldest.Version)!.Value, record.Comparison.AgreedIndex);
+
             // The application's hook may change the state.
             if (context.Level >= FeatureLevel.Fourth) record.Comparison.OnChanged();
             return new ControlReply(oldest.Version, "");
@@ -358,7 +394,7 @@ internal sealed class MachineRegistry
 
         // If the state cannot be saved, any command up to the fault may have caused that.
         bool mayHaveCausedHalt = record.Halts.Values.Any(halt => halt.Fault.Kind == HaltKind.Save ? skip.Index <= halt.Fault.Index
-            : halt.Fault.Kind == HaltKind.Command && skip.Index == halt.Fault.Index);
+            : halt.Fault.Kind is HaltKind.Command or HaltKind.Canceled && skip.Index == halt.Fault.Index);
         return mayHaveCausedHalt && skip.Index > 0 && skip.Index < index ? ""
             : $"The state machine \"{skip.Name}\" has not failed on entry {skip.Index}, so it is not skipped: {record.Halts.Values.First().Fault.Cause}.";
     }

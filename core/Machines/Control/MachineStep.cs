@@ -1,4 +1,5 @@
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Control;
@@ -55,6 +56,10 @@ internal readonly record struct MachineStep(
     public const int OverheadBytes = 96;
 
     public long Index => Context.Index;
+
+    public LogPosition Position => new(Context.Term, Context.Index);
+
+    public bool IsOperatorDecision => Kind is StepKind.Skip or StepKind.Adopt;
 
     /// <summary>
     /// The build of the application that has executed the step when it was new, or 0 if that is unknown or does not matter. Only an adoption and a step

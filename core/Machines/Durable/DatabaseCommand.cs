@@ -13,7 +13,10 @@ internal static class DatabaseCommand
     /// <summary>The name of the built-in command that runs the pending migrations. No message name can contain its first character.</summary>
     public const string MigrateName = "$migrate";
 
-    private const int ChecksumLength = 8, NameLengthMax = 64;
+    /// <summary>Starts a comment in a migration's SQL that identifies the sender. A GUID of 32 digits follows.</summary>
+    public const string SenderMark = "/* sender ";
+
+    private const int ChecksumLength = 8, NameLengthMax = 64, SenderLength = 32;
 
     public static byte[] Migrate { get; } = Write(MigrateName, "{}"u8);
 
@@ -21,6 +24,17 @@ internal static class DatabaseCommand
     /// Returns whether a command changes the schema, and can therefore take long. The name of such a command starts with <see cref="MigrateName"/>.
     /// </summary>
     public static bool IsMigration(ReadOnlySpan<byte> command) => command.StartsWith(Migrate.AsSpan(0, MigrateName.Length));
+
+    /// <summary>Returns a hash that is the same whichever process has sent a migration, or null if the command is not a migration.</summary>
+    /// <param name="command">Any bytes.</param>
+    /// <param name="version">The cluster's version of the database, which determines what <see cref="Migrate"/> runs.</param>
+    public static ulong? HashOfMigration(ReadOnlySpan<byte> command, int version)
+    {
+        if (!IsMigration(command) || !TryRead(command, out _, out ReadOnlySpan<byte> json)) return null;
+        int sender = json.IndexOf(Encoding.ASCII.GetBytes(SenderMark));
+        if (sender < 0) return XxHash3.HashToUInt64(json, version);
+        return XxHash3.HashToUInt64(json[Math.Min(json.Length, sender + SenderMark.Length + SenderLength)..], (long)XxHash3.HashToUInt64(json[..sender], version));
+    }
 
     /// <summary>Returns whether a command is built in and contains its SQL, so that its effect does not depend on the application's code.</summary>
     public static bool ContainsSql(ReadOnlySpan<byte> command) => command is [(byte)'$', ..] && !command.SequenceEqual(Migrate);

@@ -1,7 +1,9 @@
 using System.Buffers;
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.Persistence;
 using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Durable;
@@ -9,7 +11,8 @@ namespace DEngine.Core.StateMachine.Durable;
 /// <summary>
 /// The engine's side of an <see cref="IDurableStateMachine"/> that keeps its state in a directory. The steps (commands and other work from the log)
 /// between two publishes are a group. The state machine stores each group's changes atomically with a receipt, in which this class records those
-/// steps. Before a directory is used, this class verifies its receipts (U15). Use it only on the event loop.
+/// steps. Before a directory is used, this class verifies its receipts (U15). Use it only on the event loop, or in the batch that owns the state
+/// machine.
 /// </summary>
 /// <param name="machine">The application's state machine.</param>
 /// <param name="directories">Its directories.</param>
@@ -33,6 +36,13 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
 
     /// <summary>The <see cref="ProvisionalIndex"/> in the newest receipt.</summary>
     private long _storedProvisionalIndex;
+    private ulong _recordedReplies;
+
+    /// <summary>The state at each receipt that the running batch has begun to publish, or null if no batch runs. The event loop reads it meanwhile.</summary>
+    private volatile ImmutableStack<(long Receipt, ImageHeader? State)>? _batchReceipts;
+
+    /// <summary>Whether a batch has failed, so that nothing may be published until the state is replaced or reopened.</summary>
+    private bool _hasFailed;
 
     /// <summary>
     /// The newest entry whose effect is provisional, or 0 if there is none. The receipts contain it, because a restart does not execute their steps again, and
@@ -119,7 +129,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         Invariant.Holds(Replay?.Next is null, "a step is applied only when the files have no later one (U15)", step.Index, _newest.Number);
         Invariant.Holds(step.Index >= _recorded.Position.Index, "receipts are in the order of the log (U15)", step.Index, _recorded.Position);
         ReceiptFormat.WriteStep(_receipt, step, replies, reply);
-        _appliedIndex = step.Index;
+        (_appliedIndex, _recordedReplies) = (step.Index, replies);
         _recorded = new AppliedEntry(new LogPosition(step.Context.Term, step.Index), step.Context.Time, step.Context.History);
         if (_receipt.WrittenCount >= ReceiptBytesMax || machine is IDeferredWrites { WantsPublish: true }) PublishReceipt(step.Index);
     }
@@ -158,7 +168,8 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     {
         try
         {
-            if (IsOpen) PublishReceipt(_appliedIndex, checkIndex);
+            if (_hasFailed) Directories.Current!.Corruption = new StorageDamagedException($"The state differs from the majority's at entry {checkIndex}.");
+            else if (IsOpen) PublishReceipt(_appliedIndex, checkIndex);
         }
         catch (Exception failure)
         {
@@ -182,6 +193,18 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
         Invariant.Holds(Replay?.Next is null, "a checkpoint references no step that comes after it (U15)", Replay?.Next?.Index, _newest.Number);
         return new StateReference(Directories.Current!.Id, _newest.Number, _newest.Checksum, bytes);
     }
+
+    /// <summary>Called before the state machine's thread takes over. Returns a reference to the state from which it starts.</summary>
+    public StateReference BeginBatch(long bytes)
+    {
+        _batchReceipts = [];
+        return Reference(bytes);
+    }
+
+    public void EndBatch(bool hasFailed) => (_batchReceipts, _hasFailed) = (null, hasFailed);
+
+    /// <summary>Describes the state at a receipt that the running batch has published, or returns null if that is still the state from which it started.</summary>
+    public ImageHeader? DescribeBatchReceipt(long number) => _batchReceipts!.FirstOrDefault(published => published.Receipt <= number).State;
 
     /// <inheritdoc cref="DirectoryTracker.BeginSync"/>
     public IStateCapture BeginSync()
@@ -217,7 +240,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     private void SwitchTo(StateDirectory directory, long savedReceipt)
     {
         Directories.SwitchTo(directory);
-        (Replay, _newest, _saved, _recorded) = (null, default, (0, savedReceipt), default);
+        (Replay, _newest, _saved, _recorded, _hasFailed) = (null, default, (0, savedReceipt), default, false);
         _receipt.ResetWrittenCount();
     }
 
@@ -225,9 +248,12 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     {
         long number = _newest.Number + 1;
         var footer = new ReceiptFooter(Directories.Current!.Id, number, machine.StateDigest, divergedIndex, _recorded.Time, _recorded.Branch);
-        ulong checksum = ReceiptFormat.WriteFooter(_receipt, footer with { ProvisionalIndex = ProvisionalIndex });
+        long provisionalIndex = ProvisionalIndex;
+        if (_batchReceipts is { } earlier && _receipt.WrittenCount > 0)
+            _batchReceipts = earlier.Push((number, new ImageHeader(_recorded.Position.Index, _recordedReplies, footer.StateDigest)));
+        ulong checksum = ReceiptFormat.WriteFooter(_receipt, footer with { ProvisionalIndex = provisionalIndex });
         machine.Publish(appliedIndex, new StateReceipt(number, _receipt.WrittenMemory, _saved.Older));
-        (_newest, _appliedIndex, _storedProvisionalIndex) = ((number, checksum), appliedIndex, ProvisionalIndex);
+        (_newest, _appliedIndex, _storedProvisionalIndex) = ((number, checksum), appliedIndex, provisionalIndex);
         _receipt.ResetWrittenCount();
     }
 

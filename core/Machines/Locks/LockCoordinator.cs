@@ -31,6 +31,10 @@ internal sealed class LockCoordinator(LockOwner self, LockOptions options, ILock
     /// <summary>Whether this process has sent an entry that ends its current turn.</summary>
     private bool _isReleased;
     private bool _isStopped;
+    private bool _isStalled;
+
+    /// <summary>When the local replica was last known to be busy with a long command.</summary>
+    private TimeSpan _stalledAt = TimeSpan.MinValue;
 
     public LockView View { get; private set; } = new(WriteLock.Free, IsRunning: false, FeatureLevel.None);
 
@@ -121,6 +125,17 @@ internal sealed class LockCoordinator(LockOwner self, LockOptions options, ILock
         Tick(now);
     }
 
+    /// <summary>
+    /// Records whether the local replica is busy with a long command. Its view is then outdated, so this process would notice neither a turn that it gets, nor
+    /// the renewals of another. That command may be its own commit, which has no timeout while it runs.
+    /// </summary>
+    public void OnStalled(bool isStalled, TimeSpan now)
+    {
+        if (isStalled || _isStalled) _stalledAt = _renewalSeenAt = now;
+        _isStalled = isStalled;
+        Tick(now);
+    }
+
     /// <summary>Handles an entry that the cluster has rejected, or whose outcome the node could not learn in time.</summary>
     /// <param name="request">The request that was passed to the port.</param>
     /// <param name="cause">The error for the users that depended on the entry.</param>
@@ -160,12 +175,14 @@ internal sealed class LockCoordinator(LockOwner self, LockOptions options, ILock
         _transactions.EndLate(now);
         _writes.EndLate(now);
         if (Lock.AdmitsWrites) StartWrites(now);
-        if (_turn?.InFlight is { } commit && now - commit.SentAt >= options.CommitTimeout) _turn.Abandon(LockOutcome.Unknown);
+        if (_turn?.InFlight is { } commit && now - options.CommitTimeout >= Later(commit.SentAt, _stalledAt)) _turn.Abandon(LockOutcome.Unknown);
         if (_turn is { IsAbandoned: false }) RunTurn(_turn, now);
         else if (IsHolder) ReleaseIfDone(now);
         else if (Lock.Holder is not null && now - _renewalSeenAt >= options.Lease && IsEndDue(now)) Send(LockAction.Expire, now);
         if (TakeWants(now) is not LockWants.None and var wants) port.Send(new LockRequest(LockAction.Acquire, self, now) { Wants = wants }, []);
     }
+
+    private static TimeSpan Later(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
     private WaitingUsers QueueOf(bool isExclusive) => isExclusive ? _transactions : _writes;
 
@@ -247,7 +264,7 @@ internal sealed class LockCoordinator(LockOwner self, LockOptions options, ILock
     /// <summary>Returns the places that the waiting users lack, and records that they are being requested. A holder requests them with its release.</summary>
     private LockWants TakeWants(TimeSpan now)
     {
-        if (_turn is { IsAbandoned: false } && !_isReleased) return LockWants.None;
+        if (_isStalled || (_turn is { IsAbandoned: false } && !_isReleased)) return LockWants.None;
         return (Lacks(isExclusive: false) ? LockWants.Writes : 0) | (View.IsRunning && Lacks(isExclusive: true) ? LockWants.Transactions : 0);
 
         bool Lacks(bool isExclusive)

@@ -75,6 +75,12 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>The state machine as a user of its write lock, or null if it is none.</summary>
     internal IWriteLockObserver? LockObserver { get; } = machine as IWriteLockObserver;
 
+    /// <summary>The state machine as one that can have its own thread, or null if it cannot.</summary>
+    internal IThreadedStateMachine? Threaded { get; } = machine as IThreadedStateMachine;
+
+    /// <summary>A description of <see cref="Replica.Backlog"/> that is at most one heartbeat interval old. Any thread may read it.</summary>
+    internal BacklogStatus PublishedBacklog { get; set; } = BacklogStatus.Empty;
+
     /// <summary>A copy of <see cref="Replica.Schema"/> that is at most one heartbeat interval old. Any thread may read it.</summary>
     internal SchemaStatus? PublishedSchema { get; set; }
 
@@ -148,16 +154,16 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     /// <summary>Returns the reason why a committed command has no reply yet, or null if it has been applied.</summary>
     internal static string? DeferralOf(ReadOnlySpan<byte> kept) => kept is [Deferred, ..] ? Encoding.UTF8.GetString(kept[1..]) : null;
 
-    internal static void WriteDeferred(IBufferWriter<byte> kept, in MachineStep step, string outage)
+    internal static void WriteDeferred(IBufferWriter<byte> kept, StepKind kind, long index, string outage)
     {
-        byte[] text = Encoding.UTF8.GetBytes($"The command is entry {step.Index} of the log, and takes effect unless it is skipped. {outage}");
-        if (step.Kind == StepKind.Service) ServiceReply.Write(kept, ServiceStatus.Deferred, text);
+        byte[] text = Encoding.UTF8.GetBytes($"The command is entry {index} of the log, and takes effect unless it is skipped. {outage}");
+        if (kind == StepKind.Service) ServiceReply.Write(kept, ServiceStatus.Deferred, text);
         else kept.Write([Deferred, .. text]);
     }
 
-    /// <summary>Writes the reply to a command that the write lock has kept from the state machine, in the form in which a session keeps it.</summary>
-    internal static void WriteBusy(IBufferWriter<byte> kept, long turn) =>
-        kept.Write([Whole, .. CommitCommand.BusyReply, .. Encoding.ASCII.GetBytes(turn.ToString(CultureInfo.InvariantCulture)), (byte)' ']);
+    /// <summary>Returns the reply to a command that has not reached its database, in the form in which a session keeps it.</summary>
+    internal static byte[] EngineReply(EngineRejection rejection, long index) =>
+        [Whole, .. Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"!{(char)rejection} {index} "))];
 
     /// <summary>Writes a reply that a durable state machine's files have recorded, in the form in which a session keeps it.</summary>
     internal static void WriteRecorded(IBufferWriter<byte> kept, in RecordedStep step)
@@ -224,10 +230,11 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
     internal IStateCapture Capture(StateLayout? layout = null)
     {
         using IDisposable? call = _calls?.Enter(nameof(IStateMachine.Capture));
-        IStateCapture state = layout is null ? machine.Capture() : ((IDescribedStateMachine)machine).CaptureAs(layout);
-        var capture = new CheckedCapture(state, Prefix.Length, _calls);
-        return Durable?.Directories.Track(capture) ?? capture;
+        return Track(layout is null ? machine.Capture() : ((IDescribedStateMachine)machine).CaptureAs(layout));
     }
+
+    /// <inheritdoc cref="IThreadedStateMachine.Capture"/>
+    internal IStateCapture CaptureDuringBatch(out long receipt) => Track(Threaded!.Capture(out receipt));
 
     /// <summary>Begins a restore. Thread-safe.</summary>
     internal IStateRestore BeginRestore()
@@ -429,12 +436,20 @@ public sealed class NamedStateMachine(string name, IStateMachine machine, IState
 
     internal void OnOutage(string? reason) => (observer as IOutageObserver)?.OnOutage(reason);
 
+    internal void OnProgress(long acceptedIndex, long finishedIndex) => (observer as IBacklogObserver)?.OnProgress(acceptedIndex, finishedIndex);
+
     /// <summary>A durable state machine gets its first directory with its first command, so that an unused one leaves no trace (U2).</summary>
-    private void MoveIntoDirectory(long appliedIndex)
+    internal void MoveIntoDirectory(long appliedIndex)
     {
         if (Durable is not { IsOpen: false }) return;
         List<byte[]> initial = _initial ?? throw new InvalidOperationException($"The initial state cannot be stored, because {_initialNotKeptReason}.");
         Restore(BuildState(initial), appliedIndex);
+    }
+
+    private IStateCapture Track(IStateCapture state)
+    {
+        var capture = new CheckedCapture(state, Prefix.Length, _calls);
+        return Durable?.Directories.Track(capture) ?? capture;
     }
 
     private IStateRestore BuildState(IReadOnlyList<byte[]> pieces)

@@ -8,6 +8,8 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// </summary>
 internal static class SetPieces
 {
+    private const int StepBytesInPiece = 64 << 10;
+
     /// <summary>The prefix of the piece with the <see cref="MachineRegistry"/>, which precedes all named state machines.</summary>
     public static ReadOnlySpan<byte> Registry => [0xFF, 0xFF, 0xFF, 0xFF, 0, 128];
 
@@ -28,6 +30,17 @@ internal static class SetPieces
         // Releases without durable state machines reject a piece with further bytes, so they cannot mistake it for an empty state.
         header.Files?.Write(writer);
     });
+
+    /// <summary>Returns the pieces that end a part with steps.</summary>
+    public static IEnumerable<byte[]> WriteSteps(MachineStep[] steps)
+    {
+        for (int from = 0, to = 0; from < steps.Length; from = to)
+        {
+            for (int bytes = 0; to < steps.Length && bytes < StepBytesInPiece; to++) bytes += steps[to].Bytes.Length + MachineStep.OverheadBytes;
+            MachineStep[] some = steps[from..to];
+            yield return Fields.Write(Steps, writer => writer.WriteList(some, step => step.Write(writer)));
+        }
+    }
 
     public static (ImageHeader Header, bool HasSteps) ReadHeader(ReadOnlySpan<byte> bytes) => Fields.Read(bytes, reader =>
     {

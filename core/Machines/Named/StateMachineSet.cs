@@ -42,6 +42,9 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     private FeatureLevel _level;
     private long _restoredIndex;
 
+    /// <summary>The entries by which the log had recorded this process's startup, if it has, and the last change of the members.</summary>
+    private (long? Startup, long Members) _disturbances;
+
     /// <param name="store">The store, which receives the commands that have no name, or null if there is no store.</param>
     /// <param name="machines">The named state machines, in any order. Their names must be distinct. The set disposes of them and of the store.</param>
     public StateMachineSet(IStateMachine? store, params IEnumerable<NamedStateMachine> machines)
@@ -77,6 +80,15 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
     /// <summary>The node that the set runs on, or no node if a tool is using the set.</summary>
     internal NodeId Node { get; set; }
+
+    /// <summary>The startup count that this process announces, or null if a tool is using the set.</summary>
+    internal uint? Starts { get; set; }
+
+    /// <summary>How long a capture waits for a batch of a database's commands.</summary>
+    internal TimeSpan CapturePatience { get; private set; }
+
+    /// <summary>A counter that is incremented whenever the outcome of an accepted command may have become known, or this node unable to learn it.</summary>
+    internal int Outcomes { get; set; }
 
     /// <inheritdoc cref="Nodes.Machines.CodeEdits.Directory"/>
     internal string? DevelopmentDirectory { get; private set; }
@@ -163,7 +175,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         foreach (Replica replica in _replicas) replica.Publish(appliedIndex);
         foreach (Replica replica in _replicas)
         {
-            if (replica.IsRunning) replica.Code?.FlushEvents();
+            if (replica is { IsRunning: true, Backlog: not { IsBusy: true } }) replica.Code?.FlushEvents();
             replica.ReportLock();
         }
     }
@@ -180,6 +192,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     {
         using (_store as IDisposable)
         {
+            foreach (Replica replica in _replicas) _ = replica.Backlog?.Clear();
             foreach (NamedStateMachine named in _named) named.DisposeMachine();
         }
     }
@@ -192,8 +205,22 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         if (level >= FeatureLevel.Second) IsIsolating = NeedsAttention = true;
     }
 
-    internal void OnMembers(Membership membership)
+    /// <summary>Gives each <see cref="IThreadedStateMachine"/> that has directories its own thread. Call it before the first command or restore.</summary>
+    internal void UseThreads(IBatchPort port, TimeSpan capturePatience)
     {
+        CapturePatience = capturePatience;
+        foreach (Replica replica in _replicas) replica.UseThread(port);
+    }
+
+    /// <summary>Returns whether the members have not changed, and this process has been running, since before an entry was appended.</summary>
+    internal bool IsUndisturbedSince(long index) => _disturbances.Startup < index && _disturbances.Members < index;
+
+    /// <param name="membership">The members.</param>
+    /// <param name="index">The entry that names them, or the last index of the snapshot that does.</param>
+    internal void OnMembers(Membership membership, long index = 0)
+    {
+        _disturbances.Members = index;
+        NoteStartup(index);
         OnLevel(membership.Level);
         Registry.OnMembers(membership);
         Changes++;
@@ -255,6 +282,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
     private void ApplyCommand(Replica replica, StepKind kind, in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
+        replica.OnEntry();
         if (!replica.Record.IsUsed)
         {
             Changes++;
@@ -264,9 +292,9 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         }
 
         command = command[replica.Prefix.Length..];
-        if (!MachineRegistry.TryAdmit(replica.Record, context, command))
+        if (MachineRegistry.Admit(replica.Record, context, command) is { } rejection)
         {
-            NamedStateMachine.WriteBusy(reply, replica.Record.Lock!.Turn);
+            reply.Write(rejection);
             return;
         }
 
@@ -276,16 +304,24 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
 
     private void ApplyControl(MachineControl control, in ApplyContext context, IBufferWriter<byte> reply)
     {
-        NeedsAttention |= control is not MachineControl.UseLock;
+        NeedsAttention |= control is not (MachineControl.UseLock or MachineControl.GetReply);
         if (control is MachineControl.Announce or MachineControl.Raise or MachineControl.Report or MachineControl.AcceptEdit or MachineControl.UseBuild)
             Changes++;
         if (control is MachineControl.Announce announce) OnAnnounce(announce, context.Index);
         if (control is not MachineControl.OfMachine ofMachine) return;
 
         Replica replica = ReplicaOf(ofMachine.Name);
-        bool wasDisputed = replica.Record.Comparison.DisputedIndex > 0;
+        if (control is MachineControl.GetReply request)
+        {
+            AcceptedReply.WriteOutcome(reply, replica, request.Position);
+            return;
+        }
+
+        (bool wasDisputed, long? cancellation) = (replica.Record.Comparison.DisputedIndex > 0, replica.Record.Cancellation?.Id);
+        replica.OnEntry();
         _steps.Clear();
         reply.Write(Registry.Apply(ofMachine, context, _steps).ToBytes());
+        if (cancellation != replica.Record.Cancellation?.Id) replica.Cancellation.OnChanged();
         if (control is MachineControl.Raise) _ = replica.HaltsForChangedDefault(context.Index);
         foreach (MachineStep step in _steps) replica.Take(replica.WithBuild(step));
         if (wasDisputed == replica.Record.Comparison.DisputedIndex > 0 || !replica.IsRunning) return;
@@ -302,10 +338,16 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         }
 
         Registry.OnAnnounce(announce);
+        NoteStartup(index);
         foreach ((Replica replica, int before) in _replicas.Zip(known))
         {
             if (replica.Record.Code.Defaults.Count > before && !replica.HaltsForChangedDefault(index)) replica.HasUnsavedDefaults = true;
         }
+    }
+
+    private void NoteStartup(long index)
+    {
+        if (Starts is { } starts && Registry.Announcements.GetValueOrDefault(Node.Value)?.Starts == starts) _disturbances.Startup ??= index;
     }
 
     private static InvalidDataException Missing(string what, ReadOnlySpan<byte> bytes) => new(MachineName.Of(bytes) is { } name

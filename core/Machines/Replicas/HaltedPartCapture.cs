@@ -9,8 +9,6 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// </summary>
 internal sealed class HaltedPartCapture : IStateCapture, IReadsAhead
 {
-    private const int StepBytesInPiece = 64 << 10;
-
     private readonly string _name;
     private readonly IEnumerator<byte[]?> _pieces;
     private byte[]? _next;
@@ -97,12 +95,6 @@ internal sealed class HaltedPartCapture : IStateCapture, IReadsAhead
         }
 
         if (!hasBegun) yield return SetPieces.WriteHeader(prefix, header(), hasSteps: true);
-        MachineStep[] steps = [.. laterSteps];
-        for (int from = 0, to = 0; from < steps.Length; from = to)
-        {
-            for (int bytes = 0; to < steps.Length && bytes < StepBytesInPiece; to++) bytes += steps[to].Bytes.Length + MachineStep.OverheadBytes;
-            MachineStep[] some = steps[from..to];
-            yield return Fields.Write(SetPieces.Steps, writer => writer.WriteList(some, step => step.Write(writer)));
-        }
+        foreach (byte[] piece in SetPieces.WriteSteps([.. laterSteps])) yield return piece;
     }
 }

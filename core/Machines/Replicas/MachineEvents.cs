@@ -39,6 +39,10 @@ internal sealed record MachineWarning(string Text) : NodeEvent
     public static MachineWarning OfFailedRepair(string name, string work, Exception failure) =>
         new($"This node could not {work} the state of the state machine \"{name}\" ({MachineFault.Quote(failure)}). The halted replica will retry.");
 
+    public static MachineWarning OfLongCommand(string name, long index, TimeSpan time) => new(
+        $"The write at entry {index} of the database \"{name}\" has been running for {time.TotalSeconds:0} s. The database's other writes and its linearizable "
+        + $"queries wait for it. To stop it: `dengine machine cancel {name} {index}` (CancelCommandAsync).");
+
     public static MachineWarning OfFailedDeletion(string directory, Exception failure) => new(
         $"The directory {directory} could not be deleted ({MachineFault.Quote(failure)}). It is no longer used, but still takes disk space. "
         + "The node keeps trying. Check the directory's permissions, and whether another process has its files open.");

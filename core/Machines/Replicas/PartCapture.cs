@@ -1,13 +1,20 @@
 using System.Buffers;
+using DEngine.Core.StateMachine.Control;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
 /// <summary>
 /// A running replica's part of a snapshot. Any exception from the application's code abandons the snapshot, and is recorded for the event loop.
 /// </summary>
-internal sealed class PartCapture(string name, byte[] prefix, ImageHeader header, IStateCapture state) : IStateCapture
+/// <param name="name">The name of the state machine.</param>
+/// <param name="prefix">The prefix of its pieces.</param>
+/// <param name="header">Describes the state.</param>
+/// <param name="state">The state.</param>
+/// <param name="steps">The steps that a database's thread has not published yet, which follow the state.</param>
+internal sealed class PartCapture(string name, byte[] prefix, ImageHeader header, IStateCapture state, MachineStep[] steps) : IStateCapture
 {
     private readonly ArrayBufferWriter<byte> _piece = new();
+    private readonly IEnumerator<byte[]> _steps = SetPieces.WriteSteps(steps).GetEnumerator();
     private bool _hasBegun;
 
     public ImageHeader Header => header;
@@ -27,19 +34,25 @@ internal sealed class PartCapture(string name, byte[] prefix, ImageHeader header
     {
         if (!_hasBegun)
         {
-            output.Write(SetPieces.WriteHeader(prefix, header, hasSteps: false));
+            output.Write(SetPieces.WriteHeader(prefix, header, hasSteps: steps.Length > 0));
             return _hasBegun = true;
         }
 
         try
         {
             _piece.ResetWrittenCount();
-            IsComplete = !state.WriteNext(_piece);
-            if (IsComplete) return false;
+            IsComplete = IsComplete || !state.WriteNext(_piece);
         }
         catch (Exception failure)
         {
             throw new CaptureFailedException($"The state machine \"{name}\" cannot save its state. {failure.Message}", Failure = failure);
+        }
+
+        if (IsComplete)
+        {
+            if (!_steps.MoveNext()) return false;
+            output.Write(_steps.Current);
+            return true;
         }
 
         Bytes += _piece.WrittenCount;
@@ -49,5 +62,9 @@ internal sealed class PartCapture(string name, byte[] prefix, ImageHeader header
         return true;
     }
 
-    public void Dispose() => Quietly.Dispose(state);
+    public void Dispose()
+    {
+        _steps.Dispose();
+        Quietly.Dispose(state);
+    }
 }

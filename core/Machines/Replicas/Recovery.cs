@@ -53,12 +53,13 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
         replica.Code is { HotReloadProblem: null } code && code.Version >= replica.Record.Code.Version && !HasChangedDefault && !IsBuildDisproved;
 
     /// <inheritdoc cref="Replica.WantsPeerState"/>
-    public bool WantsPeerState => IsIdle && CanRun && (!(_wantsRebuild || TransientFailure is DiskFullException) || IsLastGoodStateLost);
+    public bool WantsPeerState => IsIdle && CanRun && !replica.Cancellation.HasStopped
+        && (!(_wantsRebuild || TransientFailure is DiskFullException) || IsLastGoodStateLost);
 
     /// <inheritdoc cref="Replica.MayRetry"/>
     public bool MayRetry => IsIdle && TransientFailure is not null && !_wantsRebuild;
 
-    public bool HasStepsToTake => CatchUp is { } catchUp && (catchUp.HasNext ? MayTakeNext(catchUp) : replica.IsVerified);
+    public bool HasStepsToTake => CatchUp is { } catchUp && (catchUp.HasNext ? MayTakeNext(catchUp) : replica.IsVerified) && !WaitsForThread(catchUp);
 
     /// <inheritdoc cref="Replica.IndexAwaitingHash"/>
     public long IndexAwaitingHash => CatchUp is { HasNext: true, Next: var next } catchUp && AwaitsHash(next, catchUp) ? next.Index : 0;
@@ -192,7 +193,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
         {
             MachineStep step = catchUp.TakeNext();
             if (NeedsConfirmation(step, catchUp)) replica.SetProvisionalIndex(catchUp.UnconfirmedIndex = step.Index);
-            replica.Execute(step, reply: null);
+            replica.ExecuteInCatchUp(step, catchUp);
         }
         else if (catchUp.AdoptedIndex == 0 && catchUp.Archive.Fault is { } unconfirmed)
         {
@@ -224,9 +225,13 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
         replica.Resume(index);
     }
 
+    /// <summary>Commands may queue behind each other. What any other step does, and whether the catch-up may end, depends on their results.</summary>
+    private bool WaitsForThread(CatchUp catchUp) => replica.Backlog is { IsEmpty: false } backlog
+        && !(catchUp is { HasNext: true, Next.Kind: StepKind.Command } && backlog.Count < 2 * StepBacklog.BatchStepsMax);
+
     /// <summary>An operator's decision cancels the open comparisons, so it waits for those that can confirm the steps before it.</summary>
     private bool MayTakeNext(CatchUp catchUp) => catchUp.Next is var next && !AwaitsHash(next, catchUp)
-        && (next.Kind is not (StepKind.Skip or StepKind.Adopt) || catchUp.UnconfirmedIndex == 0 || replica.IsVerified);
+        && (!next.IsOperatorDecision || catchUp.UnconfirmedIndex == 0 || replica.IsVerified);
 
     /// <summary>An archive gets no further hashes. So its steps are executed unless they would change files, which gives a more specific error.</summary>
     private bool AwaitsHash(in MachineStep step, CatchUp catchUp) => NeedsConfirmation(step, catchUp) && (catchUp.Archive.Has(step.Index)

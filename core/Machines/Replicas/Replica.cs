@@ -5,6 +5,7 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -15,12 +16,16 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// <para>
 /// The replica receives its work from the log as steps, such as commands and digest checks, and keeps them in a journal. It either runs or has a
 /// <see cref="Recovery"/>, which rebuilds it from its <see cref="ReplicaHistory"/> or from a peer's state. The work that needs the application's code
-/// is in <see cref="StepExecutor"/>, <see cref="ReplicaChecks"/> and <see cref="ReplicaCaptures"/>.
+/// is in <see cref="StepExecutor"/>, <see cref="ReplicaChecks"/> and <see cref="ReplicaCaptures"/>. A database executes its steps later, from a
+/// <see cref="StepBacklog"/>.
 /// </para>
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "MachineManager disposes of a job when it has finished.")]
 internal sealed class Replica
 {
+    /// <summary>A capture waits for this many batches, which are enough for the backlog of a database that keeps up with its callers.</summary>
+    private const int CaptureBatchesMax = 4;
+
     private readonly StateMachineSet _set;
 
     // These three are null if this application does not have the state machine's code.
@@ -31,6 +36,10 @@ internal sealed class Replica
     private Recovery? _recovery;
     private bool _hasReportedOutage;
     private LockView? _reportedLock;
+    private WriteLock? _lockBeforeEntry;
+
+    /// <summary>The status of the schema while the backlog has steps.</summary>
+    private SchemaStatus? _schema;
 
     /// <summary>The cached value of <see cref="Builds"/>, and the <see cref="StateMachineSet.Changes"/> for which it is valid.</summary>
     private (int? Changes, (ulong Logged, ulong InEffect) Value) _builds;
@@ -46,6 +55,7 @@ internal sealed class Replica
         (Name, Code, _set) = (name, code, set);
         Prefix = MachineName.ToPrefix(name);
         Record = set.Registry.RecordOf(name);
+        Cancellation = new ReplicaCancellation(this, set);
         if (code is null) return;
         _checks = new ReplicaChecks(this, code, set);
         _executor = new StepExecutor(this, code, _checks, set);
@@ -63,10 +73,15 @@ internal sealed class Replica
 
     public ReplicaHistory History { get; private set; } = new(baseIndex: 0);
 
+    /// <summary>The steps that the state does not contain yet, or null if the state machine has no thread of its own.</summary>
+    public StepBacklog? Backlog { get; private set; }
+
+    public ReplicaCancellation Cancellation { get; }
+
     /// <summary>The hash of all replies so far, which replicas compare.</summary>
     public ulong ReplyHash { get; set; }
 
-    /// <summary>Whether the state is that of the last entry applied.</summary>
+    /// <summary>Whether the state is that of the last entry applied, or will be when its <see cref="Backlog"/> is empty.</summary>
     public bool IsRunning => _recovery is null;
 
     /// <summary>
@@ -195,8 +210,12 @@ internal sealed class Replica
 
     public bool IsOfferWanted { get; private set; }
 
+    /// <summary>The entry as of which the newest offer was captured.</summary>
+    public AppliedEntry OfferedEntry { get; set; }
+
     /// <summary>Whether the state may be sent to a peer. A disputed or provisional state may not.</summary>
-    public bool MayOffer => IsRunning && !IsProvisional && Code is not null && Record is { IsUsed: true, Comparison.DisputedIndex: 0 };
+    public bool MayOffer => IsRunning && !IsProvisional && Code is not null && Record is { IsUsed: true, Comparison.DisputedIndex: 0 }
+        && !Cancellation.IsUndecidedAfterFinishing;
 
     /// <summary>
     /// Whether checkpoints reference the durable state machine's directory instead of containing its state. They do not until the cluster uses a
@@ -211,13 +230,12 @@ internal sealed class Replica
         : null;
 
     /// <summary>The status of the database's schema, or null if the replica is not a database, is not running, or has had no command.</summary>
-    public SchemaStatus? Schema => IsRunning && Record.IsUsed && Code?.Database is { } database
-        ? new(database.SchemaVersion, Record.Code.Version, database.FindMigrationFailure(Record.Code.Version))
-        : null;
+    public SchemaStatus? Schema => !IsRunning || !Record.IsUsed ? null : Backlog is { Count: > 0 } ? _schema : _schema = ReadSchema(Record.Code.Version);
 
     /// <summary>Why the replica serves no reads, or null if it does.</summary>
     public string? Outage => !IsRunning && Fault is not null ? _set.Describe(Name, Fault)
         : !IsRunning ? $"The state machine \"{Name}\" is catching up on node {_set.Node.Value}."
+        : Cancellation.IsUndecidedAfterFinishing ? $"The database \"{Name}\" is waiting for the outcome of a cancellation on node {_set.Node.Value}."
         : !IsDisputed ? null
         : $"The state machine \"{Name}\" has halted: its replicas differ at entry {Record.Comparison.DisputedIndex}, and no majority agrees. "
             + $"{MachineFault.DivergenceAdvice} Start the voters that are down, roll back what was updated, or choose the node whose state is correct: "
@@ -226,11 +244,27 @@ internal sealed class Replica
     private (ulong Logged, ulong InEffect) Builds => (_builds.Changes == _set.Changes ? _builds
         : _builds = (_set.Changes, (_set.Registry.BuildOf(Name, _set.Node), _set.Registry.BuildInEffect(Name)))).Value;
 
-    /// <summary>Adds the next step to the journal, and executes it unless the replica is halted or catching up.</summary>
+    /// <summary>Gives the state machine a thread of its own, if it can use one.</summary>
+    public void UseThread(IBatchPort port)
+    {
+        if (Code is { Threaded: not null, Durable: not null }) Backlog = new StepBacklog(this, Code, _executor!, _set, port);
+    }
+
+    /// <summary>Called before an entry for this state machine changes its <see cref="Record"/>.</summary>
+    public void OnEntry() => _lockBeforeEntry = Record.Lock;
+
+    /// <summary>Adds the next step to the journal, and executes or queues it unless the replica is halted or catching up.</summary>
     /// <param name="step">The step. Its bytes must not change afterwards.</param>
     /// <param name="reply">Receives the reply for the proposer of a command.</param>
     public void Take(in MachineStep step, IBufferWriter<byte>? reply = null)
     {
+        if (reply is not null && HasLateReply(step))
+        {
+            AcceptedReply.Write(reply, this, step.Position);
+            reply = null;
+        }
+
+        if (step.IsOperatorDecision) OnDecision(step);
         if (IsRunning && IsOfAnotherBuild(step))
         {
             _recovery = new Recovery(this, _set);
@@ -244,13 +278,12 @@ internal sealed class Replica
         bool executes = IsRunning || IsReplaying;
         History.Add(executes ? step : step with { Bytes = step.Bytes.ToArray() });
         if (step.Kind is StepKind.Version or StepKind.Skip or StepKind.Adopt) RedefinedIndex = step.Index;
-        if (IsOperatorDecision(step)) CodeFault = null;
         if (DependsOnBuild(step)) BuildDependentIndex = step.Index;
-        if (executes) Execute(step, reply);
+        if (executes) Execute(step, reply, catchUp: null);
         _recovery?.ResumeIfReplayed(step.Index);
         if (IsRunning) return;
-        if (reply is not null && !IsReplaying) NamedStateMachine.WriteDeferred(reply, step, Outage!);
-        if (step.Kind == StepKind.Skip || (step.Kind == StepKind.Adopt && step.Subject == _set.Node.Value)) Rebuild();
+        if (reply is not null && !IsReplaying) NamedStateMachine.WriteDeferred(reply, step.Kind, step.Index, Outage!);
+        RebuildIfDecided(step);
     }
 
     /// <summary>
@@ -309,12 +342,23 @@ internal sealed class Replica
         SetProvisionalIndex(header.IsProvisional ? header.Index : 0);
     }
 
-    /// <summary>Executes a step that is already in the journal.</summary>
-    public void Execute(in MachineStep step, IBufferWriter<byte>? reply)
+    /// <summary>Executes or queues a step that a catch-up has taken from the journal.</summary>
+    public void ExecuteInCatchUp(in MachineStep step, CatchUp catchUp)
     {
-        Recent.OnExecuting(step, Code?.Service, Code?.Database);
-        if (!HaltsAsOutdated(step.Context.Version, step.Index)) _executor?.Execute(step, reply, _recovery?.CatchUp);
+        _executor?.OnCatchingUp(step, catchUp);
+        Execute(step, reply: null, catchUp);
     }
+
+    /// <summary>Executes a step on the event loop whose turn in the <see cref="Backlog"/> has come.</summary>
+    public void ExecutePending(in PendingStep pending)
+    {
+        ExecuteNow(pending.Step, reply: null, pending.CatchUp);
+        _set.NeedsAttention = true;
+        if (pending.CatchUp is null) RebuildIfDecided(pending.Step);
+    }
+
+    /// <summary>Records the status of the schema after a step, because the cluster's version may already be that of a later one.</summary>
+    public void NoteSchema(in MachineStep step) => _schema = ReadSchema(step.Context.Version);
 
     /// <summary>Hands the journal over to a tool that runs the code elsewhere. The replica can never catch up afterwards.</summary>
     public MachineStep[] TakeJournal()
@@ -336,7 +380,8 @@ internal sealed class Replica
 
     public void Publish(long appliedIndex)
     {
-        if (IsRunning) _ = TryPublish(appliedIndex);
+        if (IsRunning && Backlog is not { IsEmpty: false }) _ = TryPublish(appliedIndex);
+        Backlog?.ReportProgress();
     }
 
     /// <summary>Makes the state visible to reads. Returns false if the code has failed, which halts the replica.</summary>
@@ -349,7 +394,7 @@ internal sealed class Replica
         }
         catch (Exception failure) when (_set.IsIsolating)
         {
-            Halt(HaltKind.Save, appliedIndex, $"its Publish has failed at entry {appliedIndex} ({MachineFault.Quote(failure)})", failure);
+            HaltOnFiles(isPublishing: true, appliedIndex, failure);
             return false;
         }
     }
@@ -364,11 +409,12 @@ internal sealed class Replica
         if (IsReplaying && durable.Replay?.Next is { } next && (next.Index <= applied.Index || next.Term < applied.Term)) HaltMismatched(next, next.Index);
         try
         {
-            if (IsRunning) Code.Bytes = durable.Poll();
+            if (Backlog is not null && _set.Level >= FeatureLevel.Seventh) Backlog.WantsPoll = IsRunning;
+            else if (IsRunning) Code.Bytes = durable.Poll();
         }
         catch (Exception failure) when (_set.IsIsolating)
         {
-            Halt(HaltKind.Save, applied.Index, $"its CheckHealth or SizeInBytes has failed at entry {applied.Index} ({MachineFault.Quote(failure)})", failure);
+            HaltOnFiles(isPublishing: false, applied.Index, failure);
         }
     }
 
@@ -378,14 +424,20 @@ internal sealed class Replica
         string? outage = Outage;
         if (outage is not null || _hasReportedOutage) Code?.OnOutage(outage);
         _hasReportedOutage = outage is not null;
+        _set.Outcomes++;
+        Backlog?.ReportProgress();
         if (_hasReportedOutage || _reportedLock is not { IsRunning: true }) ReportLock();
     }
 
-    /// <summary>Tells the state machine about its write lock, if that has changed. If the replica runs, its state must be published.</summary>
+    /// <summary>
+    /// Tells the state machine about its write lock as of its state, if that has changed. If the replica runs, its state must be published, unless its thread
+    /// is running. The lock is then reported after that batch.
+    /// </summary>
     public void ReportLock()
     {
-        if (Code?.LockObserver is not { } observer) return;
-        (WriteLock current, bool serves) = (Record.Lock ?? WriteLock.Free, IsRunning && !IsDisputed);
+        if (Code?.LockObserver is not { } observer || (IsRunning ? Backlog is { IsBusy: true } : Cancellation.HidesHalt)) return;
+        WriteLock current = (IsRunning && Backlog?.Oldest is { } oldest ? oldest.Lock : Record.Lock) ?? WriteLock.Free;
+        bool serves = IsRunning && !IsDisputed;
         if (ReferenceEquals(current, _reportedLock?.Lock) && serves == _reportedLock.IsRunning && _set.Level == _reportedLock.Level) return;
         observer.OnLockPublished(_reportedLock = new LockView(current, serves, _set.Level));
     }
@@ -395,6 +447,7 @@ internal sealed class Replica
 
     public void DropOffer()
     {
+        _captures?.DropOffer();
         (Offer, IsOfferWanted) = (null, false);
         if (Job is MachineJob.Read { Written: not null }) Job = null;
     }
@@ -405,11 +458,12 @@ internal sealed class Replica
 
     /// <summary>Returns the next job for the snapshot thread, or null if there is none or a job is in progress.</summary>
     /// <param name="snapshot">The node's newest snapshot, or none if there is none or it must not be read now.</param>
-    public MachineJob? BeginJob(SnapshotId snapshot)
+    /// <param name="applied">The newest entry that the node has applied.</param>
+    public MachineJob? BeginJob(SnapshotId snapshot, AppliedEntry applied = default)
     {
         if (Job is not null) return null;
         if (_recovery is { IsHalted: true }) return Job = _recovery.NextJob(snapshot);
-        return Job = _checks?.BeginHash() ?? _captures?.BeginOffer() ?? _captures?.BeginSizing();
+        return Job = _checks?.BeginHash() ?? _captures?.BeginOffer(applied) ?? _captures?.BeginSizing();
     }
 
     /// <returns>False if the job belongs to another replica, or has been abandoned.</returns>
@@ -432,6 +486,7 @@ internal sealed class Replica
     /// <summary>Captures the replica's part of a snapshot: the published state if it runs, and otherwise the last good state and the steps since.</summary>
     public IStateCapture Capture(CapturePurpose purpose)
     {
+        if (IsRunning) Backlog?.Drain(_set.CapturePatience, CaptureBatchesMax);
         if (IsRunning && !(KeepsSavedState && purpose.IsOwnSave) && _captures?.CapturePart(purpose) is { } part) return part;
         return (History.Image ?? History.InitialImageIfNeverSaved(Record)) is { } image
             ? HaltedPartCapture.OfImage(this, image, [.. History.StepsAfter(image.Index)], purpose)
@@ -461,6 +516,8 @@ internal sealed class Replica
     /// <param name="index">The snapshot's last index.</param>
     public void Restore(PartRestore? part, long index)
     {
+        _ = Backlog?.Clear();
+        Backlog?.Replies.Clear();
         _checks?.Clear();
         _captures?.OnRestored();
         DropOffer();
@@ -471,6 +528,7 @@ internal sealed class Replica
         Code?.Bytes = part?.Header.Files?.Bytes ?? part?.Bytes ?? 0;
         if (part?.Header.Files is { } referenced) Code?.Durable?.Directories.Find(referenced.Directory)?.IsReferenced = true;
         _recovery = new Recovery(this, _set);
+        Cancellation.OnRestored();
         ReportLock();
         _recovery.Restore(part, index);
     }
@@ -502,6 +560,7 @@ internal sealed class Replica
     {
         Invariant.Holds(_recovery?.CatchUp is not { UnconfirmedIndex: > 0 }, "another build's steps are served only once confirmed (U18)", Name, index);
         _recovery = null;
+        _schema = Record.IsUsed && Backlog is not null ? ReadSchema(Record.Code.Version) : null;
         Code?.OnReplaced();
         if (Fault is not null) _set.QueueEvent(new MachineResumed(Name, index));
         Fault = null;
@@ -542,6 +601,10 @@ internal sealed class Replica
         HaltKind.Restore, index,
         $"{MachineFault.FilesCausePrefix}{index}, because they do not match the log: their next entry is {next.Index} of term {next.Term}");
 
+    public void HaltOnFiles(bool isPublishing, long index, Exception failure) => Halt(
+        HaltKind.Save, index, $"its {(isPublishing ? "Publish" : "CheckHealth or SizeInBytes")} has failed at entry {index} ({MachineFault.Quote(failure)})",
+        failure);
+
     public void HaltUnsaved(long index, Exception failure) =>
         Halt(HaltKind.Save, index, $"the application's code cannot save the state as of entry {index} ({MachineFault.Quote(failure)})", failure);
 
@@ -567,9 +630,10 @@ internal sealed class Replica
 
         bool isNews = fault != Fault;
         Fault = fault;
+        if (fault.Kind is HaltKind.Differs or HaltKind.Overruled) Backlog?.Replies.Clear();
 
         // An unreadable state does not count, because another release may have written it, as after a rollback.
-        if (isCodeFault && !History.StepsAfter(fault.Index).Any(IsOperatorDecision)) CodeFault ??= fault;
+        if (isCodeFault && !History.StepsAfter(fault.Index).Any(static later => later.IsOperatorDecision)) CodeFault ??= fault;
         Stop();
         _recovery.TransientFailure = transientFailure;
         if (isNews) _set.QueueEvent(new MachineHalted(Name, Outage!, failure, fault));
@@ -581,6 +645,9 @@ internal sealed class Replica
     {
         _recovery ??= new Recovery(this, _set);
         _recovery.OnHalted();
+
+        // A decision that was queued behind the halt has not had its effect.
+        if (Backlog?.Clear() == true) _recovery.Rebuild();
         _checks?.Clear();
         DropOffer();
         _set.NeedsAttention = true;
@@ -591,5 +658,43 @@ internal sealed class Replica
     public string CommandNameOf(in MachineStep step) =>
         Code?.Database is not null && step.Kind == StepKind.Command && DatabaseCommand.NameOf(step.Bytes.Span, out _) is { } command ? $" {command}" : "";
 
-    private static bool IsOperatorDecision(MachineStep step) => step.Kind is StepKind.Skip or StepKind.Adopt;
+    private SchemaStatus? ReadSchema(int version) =>
+        Code?.Database is { } database ? new(database.SchemaVersion, version, database.FindMigrationFailure(version)) : null;
+
+    /// <summary>Returns whether the session gets an <see cref="AcceptedReply"/>, which an older release could not read.</summary>
+    private bool HasLateReply(in MachineStep step) =>
+        Backlog is not null && step.Context.Level >= FeatureLevel.Seventh && step.Kind is StepKind.Command or StepKind.Service;
+
+    private void Execute(in MachineStep step, IBufferWriter<byte>? reply, CatchUp? catchUp)
+    {
+        if (Backlog is { } backlog && (!backlog.IsEmpty || _executor!.NeedsThread(step, catchUp))) backlog.Add(new PendingStep(step, catchUp, _lockBeforeEntry));
+        else ExecuteNow(step, reply, catchUp);
+    }
+
+    private void ExecuteNow(in MachineStep step, IBufferWriter<byte>? reply, CatchUp? catchUp)
+    {
+        Recent.OnExecuting(step, Code?.Service, Code?.Database);
+        if (HaltsAsOutdated(step.Context.Version, step.Index)) return;
+        ArrayBufferWriter<byte>? late = HasLateReply(step) ? new() : null;
+        _executor?.Execute(step, late ?? reply, catchUp);
+        if (late is not { WrittenCount: > 0 } || IsProvisional) return;
+        Backlog!.Replies.Trim();
+        Backlog.Replies.Add(step, late.WrittenSpan.ToArray());
+        _set.Outcomes++;
+    }
+
+    /// <summary>A skipped command that is still pending may never end, so the replica does not wait for the decision's turn.</summary>
+    private void OnDecision(in MachineStep step)
+    {
+        CodeFault = null;
+        if (Backlog is not { } backlog) return;
+        if (step.Kind == StepKind.Skip && backlog.Holds(step.Subject)) Stop();
+        backlog.Replies.Clear();
+        _set.Outcomes++;
+    }
+
+    private void RebuildIfDecided(in MachineStep step)
+    {
+        if (!IsRunning && (step.Kind == StepKind.Skip || (step.Kind == StepKind.Adopt && step.Subject == _set.Node.Value))) Rebuild();
+    }
 }

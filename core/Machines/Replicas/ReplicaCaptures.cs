@@ -23,13 +23,19 @@ internal sealed class ReplicaCaptures(Replica replica, NamedStateMachine code, S
     private (PartCapture Part, StateReference? Files)? _save;
     private int _saveFailures;
 
+    /// <summary>The job that writes the wanted offer, once a database has reached the offer's entry.</summary>
+    private MachineJob.Read? _offer;
+    private bool _awaitsOffer;
+
     /// <summary>Captures the replica's part of a snapshot. Returns null if the code has failed, which halts the replica.</summary>
     public PartCapture? CapturePart(CapturePurpose purpose)
     {
-        StateReference? files = purpose.IsOwnSave && code.Durable is { IsOpen: true } durable ? durable.Reference(code.Bytes) : null;
+        StepBacklog? busy = replica.Backlog is { IsBusy: true } backlog ? backlog : null;
+        StateReference? files = purpose.IsOwnSave && code.Durable is { IsOpen: true } durable ? busy?.BatchStart.Files ?? durable.Reference(code.Bytes) : null;
         bool isReferenced = purpose is CapturePurpose.Checkpoint && replica.IsSavedByReference;
-        if (TryCapture(out ImageHeader header, isReferenced ? files : null) is not { } capture) return null;
-        var part = new PartCapture(replica.Name, replica.Prefix, header, capture);
+        long index = busy?.Oldest?.Step.Index - 1 ?? set.PublishedIndex;
+        if (TryCapture(index, out ImageHeader header, isReferenced ? files : null) is not { } capture) return null;
+        var part = new PartCapture(replica.Name, replica.Prefix, header, capture, busy?.StepsAfter(header.Index) ?? []);
         if (purpose.IsOwnSave) _save = (part, files);
         return part;
     }
@@ -69,19 +75,33 @@ internal sealed class ReplicaCaptures(Replica replica, NamedStateMachine code, S
     /// <inheritdoc cref="Replica.TrySave"/>
     public void TrySave()
     {
-        if (TryCapture(out ImageHeader header) is not { } capture) return;
+        if (TryCapture(set.PublishedIndex, out ImageHeader header) is not { } capture) return;
         using var job = new MachineJob.Read(capture);
         job.Finish();
         if (job.Failure is { } failure) replica.HaltUnsaved(header.Index, failure);
     }
 
-    /// <summary>Returns a job that copies the state for a peer, or null if none is wanted or the code has failed.</summary>
-    public MachineJob.Read? BeginOffer()
+    /// <summary>Returns a job that copies the state for a peer, or null if none is wanted, the code has failed, or a database has yet to catch up.</summary>
+    /// <param name="applied">The newest entry that the node has applied.</param>
+    public MachineJob.Read? BeginOffer(AppliedEntry applied)
     {
-        if (!replica.IsOfferWanted || !replica.MayOffer || TryCapture(out ImageHeader header) is not { } capture) return null;
+        if (!replica.IsOfferWanted || !replica.MayOffer) return null;
+        if (!_awaitsOffer)
+        {
+            _awaitsOffer = true;
+            if (replica.Backlog is { IsEmpty: false } backlog) backlog.WhenCurrent(applied.Position.Index, () => CaptureOffer(applied));
+            else CaptureOffer(applied);
+        }
 
-        // The disk needs space for the offer, and for this node's next snapshot if that contains the state (D7).
-        return new MachineJob.Read(capture, new CopiedImage(header, set.Images, expectedBytes: (replica.IsSavedByReference ? 1 : 2) * code.Bytes));
+        (MachineJob.Read? job, _offer) = (_offer, null);
+        _awaitsOffer &= job is null;
+        return job;
+    }
+
+    public void DropOffer()
+    {
+        _offer?.Dispose();
+        (_offer, _awaitsOffer) = (null, false);
     }
 
     /// <summary>Returns a job that measures the state, or null if none is wanted or the state cannot be captured.</summary>
@@ -101,17 +121,34 @@ internal sealed class ReplicaCaptures(Replica replica, NamedStateMachine code, S
         }
     }
 
+    private void CaptureOffer(in AppliedEntry entry)
+    {
+        _awaitsOffer &= replica.MayOffer;
+        if (!_awaitsOffer || TryCapture(entry.Position.Index, out ImageHeader header) is not { } capture) return;
+
+        // The disk needs space for the offer, and for this node's next snapshot if that contains the state (D7).
+        _offer = new MachineJob.Read(capture, new CopiedImage(header, set.Images, expectedBytes: (replica.IsSavedByReference ? 1 : 2) * code.Bytes));
+        replica.OfferedEntry = entry;
+        set.NeedsAttention |= replica.Backlog is not null;
+    }
+
+    /// <param name="index">The entry as of which the state is published. A running batch may publish a later one first.</param>
     /// <param name="header">Describes the captured state.</param>
     /// <param name="files">The reference that a checkpoint stores in place of the state, or null to capture the state itself.</param>
     /// <returns>The capture, or null if the code has failed, which halts the replica.</returns>
-    private IStateCapture? TryCapture(out ImageHeader header, StateReference? files = null)
+    private IStateCapture? TryCapture(long index, out ImageHeader header, StateReference? files = null)
     {
         header = default;
-        long index = set.PublishedIndex;
         try
         {
-            header = new ImageHeader(index, replica.ReplyHash, code.StateDigest) { Files = files, IsProvisional = replica.IsProvisional };
-            return files is not null && code.Durable is { } durable ? durable.BeginSync() : code.Capture();
+            StepBacklog? busy = replica.Backlog is { IsBusy: true } backlog ? backlog : null;
+            ulong? digest = busy is null ? code.StateDigest : busy.BatchStart.StateDigest;
+            header = new ImageHeader(index, replica.ReplyHash, digest) { Files = files, IsProvisional = replica.IsProvisional };
+            if (files is not null) return code.Durable!.BeginSync();
+            if (busy is null) return code.Capture();
+            IStateCapture capture = code.CaptureDuringBatch(out long receipt);
+            if (code.Durable!.DescribeBatchReceipt(receipt) is { } later) header = later with { IsProvisional = replica.IsProvisional };
+            return capture;
         }
         catch (Exception failure) when (set.IsIsolating)
         {

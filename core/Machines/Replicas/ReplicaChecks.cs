@@ -52,11 +52,12 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
     /// <summary>Records the hash of the replies, and captures the state if the check asks for it.</summary>
     /// <param name="step">The check.</param>
     /// <param name="catchUp">The catch-up that executes the step, or null outside a catch-up.</param>
-    public void Begin(in MachineStep step, CatchUp? catchUp)
+    /// <param name="isRecorded">Whether the state machine's thread has just published the check in a receipt.</param>
+    public void Begin(in MachineStep step, CatchUp? catchUp, bool isRecorded = false)
     {
         if (_newest is not null && !_agreed.Contains(_newest)) _newest.DropCapture();
         _newest = new OwnCheck(step.Index, catchUp) { Result = new CheckResult(replica.ReplyHash, 0, 0) };
-        if (step.Subject == 0 || code.Shape == 0 || code.Durable?.MatchOrRecordPassiveStep(step, replica.ReplyHash) == true) return;
+        if (step.Subject == 0 || code.Shape == 0 || (!isRecorded && code.Durable?.MatchOrRecordPassiveStep(step, replica.ReplyHash) == true)) return;
         code.Publish(step.Index);
         if (!step.Bytes.IsEmpty && code is { Defaults: { } members, Service: { } service })
         {

@@ -1,6 +1,5 @@
 using System.Buffers;
 using DEngine.Core.StateMachine.Control;
-using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -13,13 +12,18 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// </summary>
 internal sealed class StepExecutor(Replica replica, NamedStateMachine code, ReplicaChecks checks, StateMachineSet set)
 {
+    /// <summary>Called when a catch-up takes a step from the journal.</summary>
+    public void OnCatchingUp(in MachineStep step, CatchUp catchUp)
+    {
+        if (catchUp.UnconfirmedIndex > 0) checks.CompareBeforeFailedCommand(step, catchUp);
+        catchUp.Archive.OnExecuting(step, code.Version);
+    }
+
     /// <param name="step">A step whose version the code supports.</param>
     /// <param name="reply">Receives the reply for the proposer of a command.</param>
     /// <param name="catchUp">The attempt that has taken the step from the journal, or null if the node is applying the step now.</param>
     public void Execute(in MachineStep step, IBufferWriter<byte>? reply, CatchUp? catchUp)
     {
-        if (catchUp is { UnconfirmedIndex: > 0 }) checks.CompareBeforeFailedCommand(step, catchUp);
-        catchUp?.Archive.OnExecuting(step, code.Version);
         bool isSkipped = catchUp?.Skips(step.Index) == true;
         bool hadDirectory = code.Durable is { IsOpen: true };
         try
@@ -36,9 +40,9 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
                     break;
                 case StepKind.Version:
                     if (TryReplay(step, isSkipped, reply: null) || (!isSkipped && HaltsForLibrary(step, catchUp))) break;
+                    replica.WantsSnapshot |= isSkipped;
                     if (isSkipped) Skip(step);
                     else RaiseVersion(step);
-                    replica.WantsSnapshot = true;
                     break;
                 case StepKind.Check:
                     checks.Begin(step, catchUp);
@@ -59,21 +63,113 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
         }
         catch (Exception failure) when (set.IsIsolating)
         {
-            int? position = code.TakeFailedBatchPosition();
-            if (position is not null) replica.Recent.OnBatchHalted(step, position.Value);
-            (HaltKind kind, string what) = step.Kind switch
-            {
-                _ when position is not null => (HaltKind.Command, $"the application's code has failed on the command at position {position} of the batch"),
-                _ when step.IsBatch => (HaltKind.Command, "the application's code has failed on the batch"),
-                StepKind.Command or StepKind.Service => (HaltKind.Command, $"the application's code has failed on the command{replica.CommandNameOf(step)}"),
-                StepKind.Version => (HaltKind.Command, "the application's OnVersionRaised has failed"),
-                StepKind.Begin => (HaltKind.Restore, "the application's code cannot read the initial state"),
-                _ => (HaltKind.Save, "the application's code cannot capture the state"),
-            };
-            var fault = new MachineFault(kind, step.Index, $"{what} at entry {step.Index} ({MachineFault.Quote(failure)})");
-            bool hasDigest = kind == HaltKind.Command && step.Build != 0 && !replica.IsProvisional;
-            replica.Halt(hasDigest ? fault with { Digest = FailureDigest.Of(replica) } : fault, failure, step);
+            Halt(step, failure);
         }
+    }
+
+    /// <summary>Returns whether a step belongs on the state machine's thread, because it writes to the files. It reads nothing that the thread changes.</summary>
+    public bool NeedsThread(in MachineStep step, CatchUp? catchUp)
+    {
+        if (step.Context.Level < FeatureLevel.Seventh || code.Durable is not { } durable) return false;
+        if (step.Kind == StepKind.Check) return step.Subject != 0 && durable is { IsOpen: true, Replay: not { IsAhead: true } };
+        bool isInFiles = durable.Replay is { } replay && (replay.Next is not null || replay.IsAdopted(step));
+        return step.RunsCode && !isInFiles && catchUp?.Skips(step.Index) != true && code.Version >= step.Context.Version && code.HotReloadProblem is null
+            && FindLibraryFault(step, catchUp) is null;
+    }
+
+    /// <summary>Gives the state a directory, and publishes it, before a batch begins with a step. Returns false if that has halted the replica.</summary>
+    public bool TryPrepareBatch(in MachineStep first)
+    {
+        if (code.Durable is { IsOpen: false })
+        {
+            try
+            {
+                code.MoveIntoDirectory(first.Index - 1);
+            }
+            catch (Exception failure) when (set.IsIsolating)
+            {
+                replica.Recent.OnExecuting(first, code.Service, code.Database);
+                Halt(first, failure);
+                return false;
+            }
+
+            replica.WantsSnapshot |= replica.IsSavedByReference;
+        }
+
+        return replica.TryPublish(first.Index - 1);
+    }
+
+    /// <summary>Does for the steps of a batch whatever the thread could not, and halts the replica if the batch has failed.</summary>
+    public void OnBatchDone(StepBatch batch)
+    {
+        replica.ReplyHash = batch.ReplyHash;
+        code.Bytes = batch.Bytes ?? code.Bytes;
+        if (batch.Steps.Length > 0) set.Outcomes++;
+
+        // Only the last ones stay among the recent commands.
+        for (int i = Math.Max(0, batch.Position - RecentCommands.CountMax); i < batch.Position; i++)
+        {
+            MachineStep step = batch.Steps[i].Step;
+            replica.Recent.OnExecuting(step, code.Service, code.Database);
+            if (step.Kind == StepKind.Version) OnVersionRaised(step);
+            else replica.Recent.OnApplied(batch.Replies[i].Own.Span);
+        }
+
+        PendingStep? last = batch.Position > 0 ? batch.Steps[batch.Position - 1] : null;
+        if (batch.Failure is not { } failure)
+        {
+            if (replica.IsRunning) code.FlushEvents();
+            if (last is { Step.RunsCode: true } ran) replica.NoteSchema(ran.Step);
+            if (last is { Step.Kind: StepKind.Check } check) CaptureForCheck(check);
+        }
+        else if (batch.Stage != BatchStage.Executing)
+        {
+            replica.HaltOnFiles(isPublishing: batch.Stage == BatchStage.Publishing, last?.Step.Index ?? set.PublishedIndex, failure);
+        }
+        else
+        {
+            PendingStep failed = batch.Steps[batch.Position];
+            replica.Recent.OnExecuting(failed.Step, code.Service, code.Database);
+            if (batch.WasCanceled) replica.Cancellation.Halt(failed);
+            else Halt(failed.Step, failure);
+        }
+    }
+
+    /// <summary>Makes the replica provisional if this build is about to execute a command whose reply comes from another build.</summary>
+    public void MarkIfProvisional(in MachineStep step)
+    {
+        if (step.LeaderBuild != 0 && step.LeaderBuild != code.Build && replica.DependsOnBuild(step)) replica.SetProvisionalIndex(step.Index);
+    }
+
+    private void CaptureForCheck(in PendingStep check)
+    {
+        try
+        {
+            checks.Begin(check.Step, check.CatchUp, isRecorded: true);
+            set.NeedsAttention = true;
+        }
+        catch (Exception failure) when (set.IsIsolating)
+        {
+            Halt(check.Step, failure);
+        }
+    }
+
+    private void Halt(in MachineStep step, Exception failure)
+    {
+        int? position = code.TakeFailedBatchPosition();
+        if (position is not null) replica.Recent.OnBatchHalted(step, position.Value);
+        (HaltKind kind, string what) = step.Kind switch
+        {
+            _ when position is not null => (HaltKind.Command, $"the application's code has failed on the command at position {position} of the batch"),
+            _ when step.IsBatch => (HaltKind.Command, "the application's code has failed on the batch"),
+            StepKind.Command or StepKind.Service => (HaltKind.Command, $"the application's code has failed on the command{replica.CommandNameOf(step)}"),
+            StepKind.Version => (HaltKind.Command, "the application's OnVersionRaised has failed"),
+            StepKind.Begin => (HaltKind.Restore, "the application's code cannot read the initial state"),
+            _ => (HaltKind.Save, "the application's code cannot capture the state"),
+        };
+        var fault = new MachineFault(kind, step.Index, $"{what} at entry {step.Index} ({MachineFault.Quote(failure)})");
+        bool hasDigest = kind == HaltKind.Command && step.Build != 0 && !replica.IsProvisional;
+        replica.Halt(hasDigest ? fault with { Digest = FailureDigest.Of(replica) } : fault, failure, step);
     }
 
     /// <summary>
@@ -103,11 +199,13 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
         return true;
     }
 
-    /// <summary>Halts if the step needs another library, unless an operator has adopted this node's results (<see cref="LibraryRule"/>).</summary>
+    /// <summary>Returns a fault if the step needs another library, unless an operator has adopted this node's results (<see cref="LibraryRule"/>).</summary>
+    private MachineFault? FindLibraryFault(in MachineStep step, CatchUp? catchUp) =>
+        step.Shape == 0 || step.Index < catchUp?.AdoptedIndex ? null : LibraryRule.FindFault(step, code.Database?.Library ?? "", replica.Record);
+
     private bool HaltsForLibrary(in MachineStep step, CatchUp? catchUp)
     {
-        if (step.Shape == 0 || step.Index < catchUp?.AdoptedIndex) return false;
-        if (LibraryRule.FindFault(step, code.Database?.Library ?? "", replica.Record) is not { } fault) return false;
+        if (FindLibraryFault(step, catchUp) is not { } fault) return false;
 
         // The other library could not execute the earlier steps again.
         code.Publish(step.Index - 1);
@@ -123,12 +221,13 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
 
     private void RaiseVersion(in MachineStep step)
     {
-        // A migration may need settings that a database can change only between transactions, so it is published on its own.
-        DurableState? durable = code.Durable;
-        if (durable is not null) code.Publish(step.Index - 1);
-        code.OnVersionRaised(step, isReplay: !replica.IsRunning);
-        durable?.Record(step, replica.ReplyHash, reply: []);
-        if (durable is not null) code.Publish(step.Index);
+        StepEffects.RaiseVersion(code, step, isReplay: !replica.IsRunning, replica.ReplyHash);
+        OnVersionRaised(step);
+    }
+
+    private void OnVersionRaised(in MachineStep step)
+    {
+        replica.WantsSnapshot = true;
         if (code.Database is { } database && database.SchemaVersion < step.Context.Version)
             replica.Recent.OnFailed("The migration was rolled back"u8, database.FindMigrationFailure(step.Context.Version));
         else replica.Recent.OnApplied([]);
@@ -136,19 +235,10 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
 
     private void Apply(in MachineStep step, IBufferWriter<byte>? reply)
     {
-        if (step.LeaderBuild != 0 && step.LeaderBuild != code.Build && replica.DependsOnBuild(step)) replica.SetProvisionalIndex(step.Index);
-        ReadOnlySpan<byte> result = code.Apply(step, isReplay: !replica.IsRunning);
-        if (step.Context.Level >= FeatureLevel.Second)
-        {
-            var chain = default(StateHash);
-            chain.Add(replica.ReplyHash);
-            chain.Add((ulong)step.Index);
-            chain.Add(result);
-            chain.Add(code.StateDigest);
-            replica.ReplyHash = chain.Value();
-        }
-
-        code.Durable?.Record(step, replica.ReplyHash, result);
+        MarkIfProvisional(step);
+        ulong replyHash = replica.ReplyHash;
+        ReadOnlySpan<byte> result = StepEffects.Apply(code, step, isReplay: !replica.IsRunning, ref replyHash);
+        replica.ReplyHash = replyHash;
         if (code.Service is null || step.IsBatch) replica.Recent.OnApplied(result);
         else replica.Recent.OnReplied(step.Kind, result, code.Failure);
         if (step.Kind == StepKind.Service && !step.IsBatch) code.WriteServiceReply(reply);

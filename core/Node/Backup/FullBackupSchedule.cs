@@ -41,7 +41,7 @@ internal sealed class FullBackupSchedule(RaftNode raft, Applier applier, Machine
         {
             foreach (Replica replica in machines is null ? default : machines.Set.Replicas)
             {
-                if (replica.IsRunning && replica.RedefinedIndex > Newest?.Index) return true;
+                if (replica.IsRunning && replica.RedefinedIndex > Newest?.Index && replica.Backlog?.Holds(replica.RedefinedIndex) != true) return true;
             }
 
             return false;

@@ -114,6 +114,9 @@ internal sealed class LoopBody : IPassPort, IStopView
 
     public void PostChecked(CheckJob job) => _inbox.Post(InboxItem.Action((node, _) => node?.OnChecked(job)));
 
+    /// <summary>Wakes the loop, because a database's thread has finished a batch. Every pass looks for that.</summary>
+    public void PostBatchDone() => _inbox.Post(InboxItem.Action(static (_, _) => { }));
+
     public void PostFreeSpace(long freeBytes) => _inbox.Post(InboxItem.Action((node, _) => node?.OnRoom(freeBytes)));
 
     public void PostDiskFull(bool isFull) => _inbox.Post(InboxItem.Action((node, _) =>

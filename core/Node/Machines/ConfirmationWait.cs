@@ -35,7 +35,7 @@ internal sealed class ConfirmationWait(
     /// <summary>Call it only after the node has applied the announcement of its own startup, so that the journal has all earlier hashes.</summary>
     public void Tick(TimeSpan now)
     {
-        if (!IsLeftProvisional || replica.IsBusy) _provisionalSince = null;
+        if (!IsLeftProvisional || replica.IsBusy || replica.Backlog is { IsStalled: true }) _provisionalSince = null;
         else if (now - (_provisionalSince ??= now) > ComparisonTime) replica.StopUnconfirmed();
 
         (long Index, bool IsForHash) awaited = replica.IndexAwaitingHash is > 0 and var index ? (index, true)

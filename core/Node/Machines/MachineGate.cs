@@ -40,7 +40,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
     public Rejection? RejectionOf(ClassifiedCommand command, bool isOfHandler, TimeSpan now, string? user)
     {
         if (replica.Code is not { } code) return Reject(RejectionCause.MachineMissing, mayBeTransient: replica.Record.IsUsed);
-        if ((RejectionForHalt(now) ?? RejectionForBuild() ?? RejectionForMembers(now)) is { } rejection) return rejection;
+        if ((RejectionForHalt(now) ?? RejectionForBuild() ?? RejectionForMembers(now) ?? RejectionForBacklog(now)) is { } rejection) return rejection;
 
         // Capacity is freed by a handler's progress, which needs the handler's commands. So only callers' commands are held back (U14).
         bool isOfNode = command.IsServiceBookkeeping;
@@ -139,6 +139,7 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
 
     private Rejection? RejectionForHalt(TimeSpan now)
     {
+        if (replica.Cancellation.IsBeingDecided) return Halted(replica.Outage ?? "", mayBeTransient: true);
         if (!replica.IsRunning) return Halted(replica.Outage!, mayBeTransient: replica.IsRecovering || Array.Exists(set.Registry.Voters, Runs));
         if (replica.Outage is { } dispute) return Halted(dispute, MayBeDecided);
         if (raft.IsLeader && LibraryHandOver.FindProblem(set, replica) is { } problem) return Halted(problem, mayBeTransient: true);
@@ -152,6 +153,20 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
             if (member != raft.Id && replica.Record.Bytes - halt.SinceBytes > bytesMax && _backpressure.IsReachable(member, now))
                 return Halted(
                     $"{halt.Fault.Describe(Name, member)} New commands are rejected: that node's backlog exceeds {bytesMax} bytes.", mayBeTransient: false);
+        }
+
+        return null;
+    }
+
+    /// <summary>Bounds the commands that wait for a database's thread, on every member that is still receiving them (U21).</summary>
+    private Rejection? RejectionForBacklog(TimeSpan now)
+    {
+        if (replica.Backlog is not { } backlog) return null;
+        if (BacklogWatch.IsFull(backlog, options)) return Rejection.SlowMachine(Name);
+        if (replica.Record.FullBacklogs.Count == 0) return null;
+        foreach (uint node in replica.Record.FullBacklogs)
+        {
+            if (node != raft.Id.Value && _backpressure.IsReachable(new NodeId(node), now)) return Rejection.SlowMachine(Name).At(new NodeId(node));
         }
 
         return null;

@@ -247,10 +247,20 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// </summary>
     public void OnStarting()
     {
+        set.Starts = _announcement.Starts;
         _edits.CheckStartup(hasArchive: ports.Archive is not null);
         set.SetDevelopmentDirectory(_edits.Directory);
         foreach (Replica replica in set.Replicas) CommitAppliedEntries(replica);
         _committedAtStartup = raft.CommitIndex;
+    }
+
+    /// <summary>
+    /// Called when the node has applied its log at startup. Readers may have seen the commands that a power loss has removed from a database, so the node waits
+    /// for them (R8). It does not wait for a long one, which may never end.
+    /// </summary>
+    public void OnStartupApplied()
+    {
+        foreach (Replica replica in set.Replicas) replica.Backlog?.Drain(options.Raft.ElectionTimeoutMax, batchesMax: int.MaxValue);
     }
 
     /// <inheritdoc cref="CodeEdits.IsReplayUnverified"/>
@@ -339,9 +349,9 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
     /// <summary>Whether a replica that serves no reads may do so again without an operator.</summary>
     public bool MayRecover(Replica replica, TimeSpan now) =>
-        replica.IsRunning
+        replica.Cancellation.IsBeingDecided || (replica.IsRunning
             ? replica.Outage is null || ContextOf(replica).Gate.MayBeDecided
-            : replica.IsRecovering || ContextOf(replica).Transfer.HasAvailableSource(now);
+            : replica.IsRecovering || ContextOf(replica).Transfer.HasAvailableSource(now));
 
     /// <summary>
     /// Describes the recovery progress of a replica that is not running. Returns null if the replica is running or no recovery is in progress.
@@ -372,6 +382,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         set.NeedsAttention |= _appliedTerm != applied.Term && IsActive;
         _appliedTerm = applied.Term;
         if (raft.IsLeader) _ledTerm = raft.Term;
+        foreach (Replica replica in set.Replicas) replica.Backlog?.Advance();
         if (raft.Snapshot.Last.Index <= applied.Index)
         {
             foreach (Replica replica in set.Replicas) replica.OnSnapshot(raft.Snapshot.Last.Index);
@@ -400,6 +411,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             context.Abandoned.Tick();
             if (_halts.IsAnnounced) context.Confirmation.Tick(now);
             BeginJob(replica, context, entry, now);
+            replica.Backlog?.Advance();
+            context.Backlog?.Tick(now);
             if (mayPropose && NextControlCommand(replica, context, now) is { } control && (control != context.LastProposed || now >= context.RetryAt))
             {
                 // Each retry adds an entry, which a lagging node sees late. Retries at a constant rate could keep it from ever catching up.
@@ -474,7 +487,10 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
             transfer,
             new ConfirmationWait(replica, set, transfer, raft, options, _isConnected),
             new AbandonedEntries(replica, set, raft, _committedAtStartup),
-            replica.Code?.Durable is { } durable ? new MachineDirectoryManager(replica, durable.Directories, ports.Snapshots, RetryInterval) : null);
+            replica.Code?.Durable is { } durable ? new MachineDirectoryManager(replica, durable.Directories, ports.Snapshots, RetryInterval) : null)
+        {
+            Backlog = replica.Backlog is { } backlog ? new BacklogWatch(replica, backlog, set, options) : null,
+        };
     }
 
     /// <summary>
@@ -571,8 +587,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
     private void BeginJob(Replica replica, ReplicaContext context, in AppliedEntry applied, TimeSpan now)
     {
-        if (replica.BeginJob(now >= context.ReloadAt ? raft.Snapshot : default) is not { } job) return;
-        if (job is MachineJob.Read { Written: not null }) context.Source.OnOffering(applied);
+        if (replica.BeginJob(now >= context.ReloadAt ? raft.Snapshot : default, applied) is not { } job) return;
         context.JobBegunAt = now;
         ports.Snapshots.Submit(new SnapshotRequest.ForMachine(job));
     }
@@ -598,6 +613,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     private MachineControl? NextControlCommand(Replica replica, ReplicaContext context, TimeSpan now)
     {
         Comparison comparison = replica.Record.Comparison;
+        if (context.Backlog?.NextCommand(now) is { } ofBacklog) return ofBacklog;
         MachineFault? reported = replica.Record.Halts.GetValueOrDefault(raft.Id.Value)?.Fault;
         if (replica.Fault != reported && (replica.IsRunning || replica.Fault is not null))
             return new MachineControl.Report(replica.Name, raft.Id, replica.Fault);
@@ -606,8 +622,10 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         if (replica.LatestCheckResult is { } checkResult && comparison.Awaits(raft.Id) && set.Registry.Voters.Contains(raft.Id))
             return new MachineControl.Result(replica.Name, raft.Id, comparison.CheckIndex, checkResult);
 
-        if (comparison.CheckIndex != context.CheckIndex) (context.CheckIndex, context.CheckSeenAt) = (comparison.CheckIndex, now);
-        if (!raft.IsLeader || !(replica.IsRunning || replica.IndexAwaitingHash > 0) || replica.IsBusy) return null;
+        // A new check discards the results of the previous one, so none would ever be agreed if the replicas had not reached it yet.
+        bool isCheckPending = replica.Backlog?.Holds(comparison.CheckIndex) == true;
+        if (comparison.CheckIndex != context.CheckIndex || isCheckPending) (context.CheckIndex, context.CheckSeenAt) = (comparison.CheckIndex, now);
+        if (!raft.IsLeader || !(replica.IsRunning || replica.IndexAwaitingHash > 0) || replica.IsBusy || isCheckPending) return null;
 
         // No command is accepted until the leader's own state is confirmed.
         if (replica is { IsRunning: true, NeedsCheck: true }) return new MachineControl.Check(replica.Name, replica.HasShape);
@@ -672,6 +690,9 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
         /// <summary>Null unless the state machine is durable.</summary>
         public MachineDirectoryManager? Files => files;
+
+        /// <summary>Null unless the state machine has its own thread.</summary>
+        public BacklogWatch? Backlog { get; init; }
 
         public MachineControl? LastProposed { get; set; }
 

@@ -22,7 +22,6 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
     /// <summary>For each peer, the piece that was last read for it from the offer's file.</summary>
     private readonly List<Loading> _loadings = [];
     private readonly TimeSpan _offerTime = 10 * options.Raft.ElectionTimeoutMax;
-    private AppliedEntry _offered;
     private TimeSpan _offerEndsAt;
 
     /// <summary>Requests are ignored until this time, because the disk had no space for an offer. A peer that gets no response asks another member.</summary>
@@ -33,9 +32,6 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
         if (now >= _offerEndsAt) replica.DropOffer();
         if (replica.Offer is null) _loadings.Clear();
     }
-
-    /// <summary>Called just before the replica's state is serialized as of the given entry.</summary>
-    public void OnOffering(in AppliedEntry applied) => _offered = applied;
 
     public void OnRequest(NodeId from, in StateRequest request, long appliedIndex, TimeSpan now)
     {
@@ -53,10 +49,11 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
         if (piece is null) return;
         ReadOnlySpan<byte> rest = offset <= piece.Length ? piece.AsSpan(offset) : [];
         ReadOnlySpan<byte> bytes = rest[..Math.Min(rest.Length, Math.Min(ChunkBytesMax, options.Snapshots.ChunkBytes))];
+        AppliedEntry offered = replica.OfferedEntry;
         var chunk = new StateChunk(
-            replica.Name, _offered.Position, offer.Header.Replies, offer.Header.StateDigest ?? 0, offer.Count, number, offset, bytes.Length == rest.Length)
+            replica.Name, offered.Position, offer.Header.Replies, offer.Header.StateDigest ?? 0, offer.Count, number, offset, bytes.Length == rest.Length)
         {
-            Stamp = raft.StampOf(from).Incarnation.Level >= FeatureLevel.Seventh ? (_offered.Time, _offered.Branch) : null,
+            Stamp = raft.StampOf(from).Incarnation.Level >= FeatureLevel.Seventh ? (offered.Time, offered.Branch) : null,
         };
         sender.Send(from, chunk, new(bytes));
     }

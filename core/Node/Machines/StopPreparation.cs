@@ -65,7 +65,7 @@ internal sealed class StopPreparation(StateMachineSet set, RaftNode raft, NodeOp
     {
         Replica[] running = Array.FindAll(set.Replicas.ToArray(), static replica => replica is { IsRunning: true, Record.IsUsed: true });
         if ((CanCommit && set.PublishedIndex < _lastIndex) || Array.Exists(running, static replica => !replica.IsVerified)) return;
-        if (Array.Exists(running, NeedsLastHash)) return;
+        if (Array.Exists(running, NeedsLastHash) || Array.Exists(running, HasShortCommands)) return;
         if (_hashDeadline is null || Array.Exists(running, replica => replica.IsBusy && IsNeededByOtherBuilds(replica)))
             _hashDeadline = now + (2 * options.DigestInterval);
         if (now < _hashDeadline && Array.Exists(running, ExpectsHash)) return;
@@ -84,6 +84,9 @@ internal sealed class StopPreparation(StateMachineSet set, RaftNode raft, NodeOp
     /// <summary>Returns whether a restart would execute a step that no hash confirms. The files of a durable state machine contain its steps already.</summary>
     private static bool LacksHash(Replica replica, long throughIndex = long.MaxValue) => !replica.IsSavedByReference
         && replica.History.StepsAfter(replica.HashedIndex).Any(step => step.Index <= throughIndex && replica.DependsOnBuild(step));
+
+    /// <summary>Returns whether a database is still executing commands from before the stop. A long one is interrupted, and runs again after the restart.</summary>
+    private bool HasShortCommands(Replica replica) => replica.Backlog is { IsStalled: false } backlog && backlog.Holds(_lastIndex);
 
     private bool IsUp(NodeId voter) => voter == raft.Id || isConnected(voter);
 

@@ -2,6 +2,7 @@ using DEngine.Core.Nodes;
 using DEngine.Core.Pacing;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.Access;
+using DEngine.Core.StateMachine.Named;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
@@ -28,23 +29,27 @@ internal sealed class OwnSession : ISessionPort
     private readonly SubmitWrite _submit;
     private readonly SessionClient _session;
     private readonly OperationBacklog _backlog;
+
+    /// <summary>Null unless a state machine has its own thread.</summary>
+    private readonly AcceptedWrites? _accepted;
     private TimeSpan _now;
 
     public OwnSession(
         RaftNode raft, ServingCondition condition, AccessControl access, MachineTimer timer,
         IReplySink replies, RejectionCounter rejections, SubmitWrite submit,
-        NodeOptions options, ulong seed)
+        StateMachineSet? machines, NodeOptions options, ulong seed)
     {
         (_raft, _condition, _access, _timer, _replies, _rejections, _submit) = (raft, condition, access, timer, replies, rejections, submit);
         _session = new SessionClient(options.OwnSession, this, seed) { IsFenceOpen = raft.LeadsIn };
         _backlog = new OperationBacklog(raft, _session, options, timer.Slice, Reject);
+        if (machines?.Replicas.ToArray().Any(static replica => replica.Backlog is not null) == true) _accepted = new(machines, _session, replies, options);
     }
 
     /// <inheritdoc cref="Node.WaitingOperations"/>
     public int WaitingCount => _backlog.WaitingCount;
 
     /// <summary>When <see cref="Tick"/> next has work to do, or null if no operation is in progress.</summary>
-    public TimeSpan? NextDeadline => Deadline.Earlier(_backlog.NextDeadline, _session.NextDeadline);
+    public TimeSpan? NextDeadline => Deadline.Earlier(Deadline.Earlier(_backlog.NextDeadline, _session.NextDeadline), _accepted?.NextDeadline);
 
     /// <inheritdoc cref="Node.SubmitFenced"/>
     public void Submit(ulong token, CommandBuffer command, TimeSpan deadline, long fence, TimeSpan now)
@@ -56,7 +61,13 @@ internal sealed class OwnSession : ISessionPort
         else _session.SubmitFenced(token, command, deadline, fence, now);
     }
 
-    public void Cancel(ulong token) => _backlog.Cancel(token);
+    public void Cancel(ulong token)
+    {
+        if (_accepted?.Cancel(token) != true) _backlog.Cancel(token);
+    }
+
+    /// <inheritdoc cref="AcceptedWrites.Tick"/>
+    public void CompleteAccepted(TimeSpan now) => _accepted?.Tick(_now = now);
 
     public void Tick(TimeSpan now)
     {
@@ -74,11 +85,12 @@ internal sealed class OwnSession : ISessionPort
     {
         _backlog.Stop();
         _session.Stop(now);
+        _accepted?.Stop(now);
     }
 
     public void OnLeaderKnown(TimeSpan now) => _session.OnLeaderKnown(now);
 
-    public void OnResult(ulong attempt, CommandStatus status, ReadOnlySpan<byte> reply, TimeSpan now) => _session.OnResult(attempt, status, reply, now);
+    public void OnResult(ulong attempt, CommandStatus status, ReadOnlySpan<byte> reply, TimeSpan now) => _session.OnResult(attempt, status, reply, _now = now);
 
     void ISessionPort.Send(ulong attempt, EntryKind kind, ReadOnlyMemory<byte> payload, TimeSpan now)
     {
@@ -90,7 +102,8 @@ internal sealed class OwnSession : ISessionPort
     void ISessionPort.Complete(ulong operation, OperationOutcome outcome, ReadOnlySpan<byte> reply)
     {
         _backlog.OnCompleted(operation);
-        _replies.OnOperationResult(operation, outcome, reply);
+        if (_accepted is null) _replies.OnOperationResult(operation, outcome, reply);
+        else _accepted.OnCompleted(operation, outcome, reply, _now);
     }
 
     private void Reject(ulong token, Rejection rejection)

@@ -107,6 +107,10 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
 
     public void OnLockPublished(LockView view) => (inner as IWriteLockObserver)?.OnLockPublished(view);
 
+    public void OnStalled(bool isStalled) => (inner as IWriteLockObserver)?.OnStalled(isStalled);
+
+    public void OnCommitSkipped(LockRequest commit) => (inner as IWriteLockObserver)?.OnCommitSkipped(commit);
+
     public ulong ComputeDigest() => _code.ComputeDigest();
 
     public IStateCapture Capture()

@@ -87,5 +87,10 @@ internal sealed class RowDatabase(int version, MachineForms forms = default)
         Host?.OnView(view);
     }
 
+    public void OnStalled(bool isStalled) => Host?.Coordinator.OnStalled(isStalled, Host.Node.Now);
+
+    public void OnCommitSkipped(LockRequest commit) =>
+        Host?.Coordinator.OnSendFailed(commit, new OperationCanceledException(), mayBeApplied: false, Host.Node.Now);
+
     private static ulong With(ulong rows, int row, int value) => rows ^ ((ulong)(ushort)(Get(rows, row) ^ value) << (row * RowBits));
 }

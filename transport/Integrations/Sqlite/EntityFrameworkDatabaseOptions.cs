@@ -5,10 +5,10 @@ namespace DEngine;
 /// </summary>
 public sealed class EntityFrameworkDatabaseOptions
 {
-    /// <summary>Gets or sets the time after which the node stops the SQL of a write, and halts its replica. If null, it is 15 seconds.</summary>
+    /// <summary>Gets or sets the time after which a running write is canceled and rolled back on every node. If null, there is no limit.</summary>
     public TimeSpan? CommandTimeout { get; set; }
 
-    /// <summary>Gets or sets the time after which the node stops the SQL of a migration, and halts its replica. If null, it is 10 minutes.</summary>
+    /// <summary>Gets or sets the time after which a running migration is canceled and rolled back on every node. If null, there is no limit.</summary>
     public TimeSpan? MigrationTimeout { get; set; }
 
     /// <summary>

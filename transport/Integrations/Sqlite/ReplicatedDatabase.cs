@@ -5,6 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Locks;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Sqlite;
 
 namespace DEngine;
@@ -39,9 +40,9 @@ namespace DEngine;
 /// </example>
 [SuppressMessage("Design", "CA1033", Justification = "Only the engine calls the members of a state machine, and a derived class has no reason to see them.")]
 [SuppressMessage("Design", "CA1063", Justification = "Only the engine disposes of a state machine.")]
-public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateMachine, IDeferredWrites, IWriteLockObserver, IDisposable
+public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateMachine, IThreadedStateMachine, IDeferredWrites, IWriteLockObserver, IDisposable
 {
-    private (int Version, Exception? Cause) _failedMigration;
+    private volatile Tuple<int, Exception>? _failedMigration;
 
     /// <summary>Initializes a database that has no migrations and no commands yet.</summary>
     /// <param name="json">The options for serializing commands and replies, such as those of a source-generated context, or null to use reflection.</param>
@@ -49,7 +50,7 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     {
         Commands = new CommandTable(json);
         Runner = new CommandRunner(Commands, Files.Warnings, Files.Lock);
-        Runner.MigrationFailed += (version, cause) => _failedMigration = (version, cause);
+        Runner.MigrationFailed += (version, cause) => _failedMigration = new(version, cause);
     }
 
     /// <summary>
@@ -67,28 +68,29 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     }
 
     /// <summary>
-    /// Gets the time after which the node stops a command's SQL, and halts the replica. The default is 15 seconds. A command blocks its node while it runs.
-    /// Set it in the constructor.
+    /// Gets the time after which a running command is canceled and rolled back on every node. The default is <see cref="Timeout.InfiniteTimeSpan"/>. Set it
+    /// in the constructor.
     /// </summary>
     protected TimeSpan CommandTimeout
     {
         get => Files.Settings.CommandTimeout;
         init
         {
-            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);
+            if (value != Timeout.InfiniteTimeSpan) ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);
             Files.Settings.CommandTimeout = value;
         }
     }
 
     /// <summary>
-    /// Gets the time after which the node stops a migration's SQL, and halts the replica. The default is 10 minutes. Set it in the constructor.
+    /// Gets the time after which a running migration is canceled and rolled back on every node. The default is <see cref="Timeout.InfiniteTimeSpan"/>. Set it
+    /// in the constructor.
     /// </summary>
     protected TimeSpan MigrationTimeout
     {
         get => Files.Settings.MigrationTimeout;
         init
         {
-            ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);
+            if (value != Timeout.InfiniteTimeSpan) ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, TimeSpan.Zero);
             Files.Settings.MigrationTimeout = value;
         }
     }
@@ -96,6 +98,12 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     long IDeferredWrites.PendingBytes => Files.Existing is { Directory.IsScratch: false } file ? file.Writer.Space.PendingBytes : 0;
 
     bool IDeferredWrites.WantsPublish => Files.Existing?.Writer.WantsCommit == true;
+
+    Func<bool>? IThreadedStateMachine.IsInterrupted
+    {
+        get => Files.Settings.IsInterrupted;
+        set => Files.Settings.IsInterrupted = value;
+    }
 
     int IVersionedStateMachine.Version => Runner.Migrations.Version > 0 ? Runner.Migrations.Version
         : throw new InvalidOperationException($"{GetType().Name} has no schema. Call AddMigration(1, ...) in its constructor.");
@@ -143,6 +151,15 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
 
     IStateCapture IStateMachine.Capture() => Files.Capture();
 
+    IStateCapture IThreadedStateMachine.Capture(out long receipt)
+    {
+        DatabaseSnapshotWriter capture = Files.Capture();
+        receipt = capture.NewestReceipt;
+        return capture;
+    }
+
+    TimeSpan? IThreadedStateMachine.TimeLimitOf(bool isMigration) => Files.Settings.TimeLimitOf(isMigration);
+
     IStateRestore IStateMachine.BeginRestore() => new DatabaseSnapshotReader(DatabaseDirectory.CreateScratch());
 
     IStateRestore IDurableStateMachine.BeginRestore(string directory) => new DatabaseSnapshotReader(new DatabaseDirectory(directory));
@@ -153,7 +170,7 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
         Files.SwitchTo(snapshot.TakeDirectory());
     }
 
-    Exception? IDatabaseStateMachine.FindMigrationFailure(int version) => _failedMigration.Version == version ? _failedMigration.Cause : null;
+    Exception? IDatabaseStateMachine.FindMigrationFailure(int version) => _failedMigration is var (failed, cause) && failed == version ? cause : null;
 
     LockStatus IDatabaseStateMachine.DescribeLock() => Files.Lock.Describe();
 
@@ -168,6 +185,10 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     }
 
     void IWriteLockObserver.OnLockPublished(LockView view) => Files.Lock.OnView(view);
+
+    void IWriteLockObserver.OnStalled(bool isStalled) => Files.Lock.OnStalled(isStalled);
+
+    void IWriteLockObserver.OnCommitSkipped(LockRequest commit) => Files.Lock.OnCommitSkipped(commit);
 
     void IDisposable.Dispose()
     {

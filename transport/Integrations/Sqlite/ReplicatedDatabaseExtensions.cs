@@ -78,7 +78,7 @@ public static class ReplicatedDatabaseExtensions
     /// afterward to confirm that they have succeeded, or to retry a migration that was rolled back.
     /// </summary>
     /// <remarks>
-    /// A migration blocks the nodes, so this method waits for up to an hour instead of <see cref="EngineServices.RequestTimeout"/>. That timeout still applies
+    /// This method waits for up to an hour instead of <see cref="EngineServices.RequestTimeout"/>. That timeout still applies
     /// while a majority of the voters is unreachable.
     /// </remarks>
     /// <param name="database">The replicated database.</param>

@@ -83,6 +83,21 @@ public sealed partial class EmbeddedEngine
         Parts.MachineAdmin.SkipCommandAsync(by: null, name, index, cancellationToken);
 
     /// <summary>
+    /// Stops a running write or migration of a replicated database on every node, and rolls it back. Its caller learns that nothing was written. You can call
+    /// this method on any node, and it is safe to retry.
+    /// </summary>
+    /// <param name="name">The name of the database.</param>
+    /// <param name="index">The index of the write's log entry, as given in <see cref="StateMachineStatus.RunningIndex"/>.</param>
+    /// <param name="cancellationToken">A token that cancels the wait.</param>
+    /// <returns>True if the write was canceled; false if a node had already finished it, in which case it takes effect on every node.</returns>
+    /// <exception cref="InvalidRequestException">The state machine is not a database, or that entry is not running. Nothing was changed.</exception>
+    /// <exception cref="UnknownOutcomeException">
+    /// A member is down or has restarted, and may have finished the write. The database halts until <see cref="SkipCommandAsync"/> discards the write.
+    /// </exception>
+    public Task<bool> CancelCommandAsync(string name, long index, CancellationToken cancellationToken = default) =>
+        Parts.MachineAdmin.CancelCommandAsync(by: null, name, index, cancellationToken);
+
+    /// <summary>
     /// Resumes a state machine that has halted (stopped applying commands after a fault), by making all members use one member's copy of its state. The other
     /// members' copies are lost. This works even if the chosen copy contradicts results that the members had agreed on. You can call this method on any node.
     /// </summary>

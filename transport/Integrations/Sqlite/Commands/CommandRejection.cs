@@ -1,4 +1,5 @@
 using System.Globalization;
+using DEngine.Core.StateMachine.Named;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -22,8 +23,14 @@ internal enum RejectionKind
     /// <summary>The bytes are not a command.</summary>
     Malformed = 'M',
 
-    /// <summary>A transaction has the write lock. The index is that of the lock's turn. The engine writes this reply, without the database.</summary>
-    Busy = 'B',
+    /// <inheritdoc cref="EngineRejection.Busy"/>
+    Busy = EngineRejection.Busy,
+
+    /// <inheritdoc cref="EngineRejection.Skipped"/>
+    Skipped = EngineRejection.Skipped,
+
+    /// <inheritdoc cref="EngineRejection.Barred"/>
+    Barred = EngineRejection.Barred,
 }
 
 /// <summary>Describes a command that changed nothing, in terms that are the same on every node.</summary>
@@ -70,6 +77,11 @@ internal sealed record CommandRejection(RejectionKind Kind, long Index, string D
             RejectionKind.Version => new InvalidRequestException(
                 $"The command requires version {Detail} of the schema, but the migration has failed. Call MigrateAsync, which retries it and reports the "
                 + "cause."),
+            RejectionKind.Skipped => new SqlCommandException(
+                $"{subject} at entry {Index} was canceled or skipped, by an operator or for the database's time limit. Nothing was written.", raw.SQLITE_INTERRUPT),
+            RejectionKind.Barred => new SqlCommandException(
+                $"The migration was not run, because the same one was canceled or skipped at entry {Index}. The schema is unchanged. Change the migration, or "
+                + "allow it to run again with `dengine machine raise NAME`.", raw.SQLITE_ABORT),
             _ => new InvalidRequestException("The bytes are not a command of this database. Send commands with SendAsync."),
         };
     }

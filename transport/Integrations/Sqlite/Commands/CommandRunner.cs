@@ -8,14 +8,14 @@ using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite;
 
-/// <summary>Applies commands and migrations on the event loop, and turns their failures into replies.</summary>
+/// <summary>Applies commands and migrations, and turns their failures into replies.</summary>
 /// <remarks>
 /// The initial state is an empty database, and the first command runs the migrations. They therefore always run in a log entry, with its date and random
 /// numbers.
 /// </remarks>
 internal sealed class CommandRunner(CommandTable commands, DatabaseWarnings warnings, DatabaseLock writeLock)
 {
-    /// <summary>Raised on the event loop with the target version, after a migration has been rolled back.</summary>
+    /// <summary>Raised with the target version, after a migration has been rolled back.</summary>
     public event Action<int, Exception>? MigrationFailed;
 
     public MigrationList Migrations { get; } = new();

@@ -7,9 +7,12 @@ internal sealed class DatabaseSettings
 {
     public long MaxWalBytes { get; set; } = 256 << 20;
 
-    public TimeSpan CommandTimeout { get; set; } = TimeSpan.FromSeconds(15);
+    public TimeSpan CommandTimeout { get; set; } = Timeout.InfiniteTimeSpan;
 
-    public TimeSpan MigrationTimeout { get; set; } = TimeSpan.FromMinutes(10);
+    public TimeSpan MigrationTimeout { get; set; } = Timeout.InfiniteTimeSpan;
+
+    /// <inheritdoc cref="Core.StateMachine.Replicas.IThreadedStateMachine.IsInterrupted"/>
+    public Func<bool>? IsInterrupted { get; set; }
 
     /// <summary>Gets or sets the identity of the SQLite library. Only a test sets it, because a process can load only one.</summary>
     public string Library { get; set; } = SqliteLibrary.Identity;
@@ -19,4 +22,7 @@ internal sealed class DatabaseSettings
     /// The schema cannot use the functions, because a restore does not have them.
     /// </summary>
     public Action<SqliteConnection, Func<bool>>? AddFunctions { get; set; }
+
+    /// <summary>Returns the time limit that the application has set, or null if it has set none.</summary>
+    public TimeSpan? TimeLimitOf(bool isMigration) => (isMigration ? MigrationTimeout : CommandTimeout) is { Ticks: > 0 } limit ? limit : null;
 }

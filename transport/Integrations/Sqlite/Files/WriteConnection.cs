@@ -8,7 +8,7 @@ using SQLitePCL;
 namespace DEngine.Sqlite;
 
 /// <summary>
-/// The only connection that writes to a database, used by the event loop. A batch of commands shares one transaction with its receipt, which is the
+/// The only connection that writes to a database, used by one thread at a time. A batch of commands shares one transaction with its receipt, which is the
 /// engine's record of what the database has applied. All members report a failure of this node's files as an <see cref="IOException"/>.
 /// Any exception rolls the transaction back, and the engine then opens the database again.
 /// </summary>
@@ -16,6 +16,8 @@ internal sealed class WriteConnection : IDisposable
 {
     /// <summary>The table of the engine's receipts, which the application cannot access and snapshots omit.</summary>
     public const string ReceiptTable = "_dengine_receipts";
+
+    public const string NewestReceiptSql = $"SELECT coalesce(max(number), 0) FROM {ReceiptTable}";
 
     /// <summary>The page size is fixed, because an R*Tree derives the size of its nodes from it.</summary>
     public const int PageBytes = 4096;
@@ -170,7 +172,7 @@ internal sealed class WriteConnection : IDisposable
         Write(() => _connection.Run($"PRAGMA incremental_vacuum({pages})"), requestsTruncation: true);
     }
 
-    public long ReadNewestReceiptNumber() => RunWithRollbackOnFailure(() => _connection.SelectNumber($"SELECT coalesce(max(number), 0) FROM {ReceiptTable}"));
+    public long ReadNewestReceiptNumber() => RunWithRollbackOnFailure(() => _connection.SelectNumber(NewestReceiptSql));
 
     public byte[]? ReadReceipt(long number) => RunWithRollbackOnFailure(() =>
     {

@@ -42,8 +42,11 @@ internal readonly record struct RuleSet(FeatureLevel Level)
     /// <summary>Gets whether FTS5 starts each command from its stored state, so that it writes the same bytes on every connection.</summary>
     public bool LoadsFullTextState => IsFromSixthLevel;
 
-    /// <summary>Gets whether commands have their own time limit, instead of the much longer one for migrations.</summary>
-    public bool LimitsCommandTime => IsFromSixthLevel;
+    /// <summary>
+    /// Gets whether a command outside the database's thread has its own <see cref="TimeLimit"/>, instead of the much longer one for migrations. At any other
+    /// level, a cluster may have taken longer to apply it.
+    /// </summary>
+    public bool LimitsCommandTime => Level == FeatureLevel.Sixth;
 
     /// <summary>Gets whether snapshots contain the values of stored generated columns, instead of computing them again.</summary>
     public bool SnapshotsStoredColumns => IsFromSixthLevel;

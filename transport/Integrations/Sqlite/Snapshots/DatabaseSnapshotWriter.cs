@@ -43,6 +43,7 @@ internal sealed class DatabaseSnapshotWriter : IStateCapture
         {
             _connection = Connections.Open(directory.DatabasePath, SqliteOpenMode.ReadOnly);
             _connection.BeginRead();
+            if (readers is not null) NewestReceipt = _connection.SelectNumber(WriteConnection.NewestReceiptSql);
         }
         catch (SqliteException failure)
         {
@@ -53,6 +54,9 @@ internal sealed class DatabaseSnapshotWriter : IStateCapture
 
     /// <summary>Gets the action to run when the last piece has been read.</summary>
     public Action? OnCompleted { get; init; }
+
+    /// <summary>Gets the number of the newest receipt in the captured state of an open database.</summary>
+    public long NewestReceipt { get; }
 
     public bool WriteNext(IBufferWriter<byte> output)
     {

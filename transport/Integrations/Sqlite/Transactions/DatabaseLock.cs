@@ -6,7 +6,7 @@ using DEngine.StateMachines;
 namespace DEngine.Sqlite;
 
 /// <summary>
-/// Drives a database's <see cref="LockCoordinator"/> from callers, the event loop and a timer. The timer has its own thread, so that the lock is renewed even
+/// Drives a database's <see cref="LockCoordinator"/> from callers, the replica and a timer. The timer has its own thread, so that the lock is renewed even
 /// if callers block the whole thread pool. Thread-safe.
 /// </summary>
 internal sealed class DatabaseLock : ILockPort
@@ -18,7 +18,7 @@ internal sealed class DatabaseLock : ILockPort
     private readonly object _state = new();
     private readonly long _startedAt = Stopwatch.GetTimestamp();
 
-    /// <summary>The commands that the replica has applied, and not committed to its file yet. Only the event loop uses it.</summary>
+    /// <summary>The commands that the replica has applied, and not committed to its file yet.</summary>
     private readonly List<(LockRequest? Commit, int Kept)> _applied = [];
 
     /// <summary>The coordinator's output, which runs outside the lock because a failed send can call back immediately.</summary>
@@ -134,27 +134,39 @@ internal sealed class DatabaseLock : ILockPort
     /// <summary>Records a command or migration that the replica has applied. See <see cref="LockCoordinator.OnPublished"/>.</summary>
     public void OnApplied(LockRequest? commit, int kept)
     {
-        if (commit is not null || _applied is not [.., (null, _)]) _applied.Add((commit, kept));
+        lock (_state)
+        {
+            if (commit is not null || _applied is not [.., (null, _)]) _applied.Add((commit, kept));
+        }
     }
 
     /// <summary>Reports the applied commands. Call it when they are in the file, and before a trial can run on them.</summary>
     public void OnCommitted()
     {
-        if (_applied.Count == 0) return;
         Change((coordinator, now) => _applied.ForEach(command => coordinator.OnPublished(command.Commit, command.Kept, now)));
-        _applied.Clear();
+        lock (_state) _applied.Clear();
     }
 
     /// <summary>Forgets the applied commands. The replica then halts, or applies them again.</summary>
-    public void OnRolledBack() => _applied.Clear();
+    public void OnRolledBack()
+    {
+        lock (_state) _applied.Clear();
+    }
+
+    /// <inheritdoc cref="LockCoordinator.OnStalled"/>
+    public void OnStalled(bool isStalled) => Change((coordinator, now) => coordinator.OnStalled(isStalled, now));
+
+    /// <inheritdoc cref="IWriteLockObserver.OnCommitSkipped"/>
+    public void OnCommitSkipped(LockRequest commit) =>
+        Change((coordinator, now) => coordinator.OnSendFailed(commit, TransactionErrors.Canceled(), mayBeApplied: false, now));
 
     public void OnView(LockView view)
     {
         // A running replica has published everything. One that has halted has lost its unpublished commands.
         if (view.IsRunning) OnCommitted();
-        _applied.Clear();
         lock (_state)
         {
+            _applied.Clear();
             if (view.Lock.Turn != _view.Lock.Turn) _turnSeenAt = Now;
             _view = view;
         }

@@ -48,6 +48,10 @@ internal static class TransactionErrors
         $"The statement was stopped, because the writes of its transaction took more than {Seconds(limit)} s, which is a third of the database's "
         + "CommandTimeout. Split the work into several transactions.", raw.SQLITE_ABORT);
 
+    public static SqliteException Canceled() => new(
+        "SQLite Error 9: 'interrupted'. The transaction was rolled back, because an operator or the database's CommandTimeout has canceled its commit. "
+        + "Nothing was written.", raw.SQLITE_INTERRUPT);
+
     public static SqliteException OutOfSpace() => new(
         "SQLite Error 13: 'database or disk is full'. The transaction was rolled back, because its changes would fill this node's disk. Free some space, or "
         + "split the work into several transactions.", raw.SQLITE_FULL);

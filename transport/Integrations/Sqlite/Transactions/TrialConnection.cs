@@ -27,8 +27,8 @@ internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSetti
     /// <summary>When the running write has started, and how long it may take. It is null while anything else runs.</summary>
     private (long Start, TimeSpan Limit)? _timing;
 
-    /// <summary>Gets the time that a transaction's writes may take. A replica that exceeds its own time limit halts, and it may be slower.</summary>
-    private TimeSpan WriteTimeLimit => settings.CommandTimeout / 3;
+    /// <summary>Gets the time that a transaction's writes may take. A replica may be slower, and would then have the commit canceled.</summary>
+    private TimeSpan WriteTimeLimit => settings.TimeLimitOf(isMigration: false) / 3 ?? TimeSpan.MaxValue;
 
     private bool IsLate => _timing is var (start, limit) && Stopwatch.GetElapsedTime(start) > limit;
 

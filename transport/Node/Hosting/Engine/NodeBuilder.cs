@@ -118,7 +118,7 @@ internal sealed class NodeBuilder
         var reader = new MachineReader(_context, calls);
         var released = new LegacyRejectionCauses(service, calls);
         var migrations = new MigrationWait(service, () => condition.ReachesMajority);
-        var machineAdmin = new MachineAdmin(service, calls, _storage.Machines, migrations);
+        var machineAdmin = new MachineAdmin(service, calls, _storage.Machines, reader, migrations);
         var gateway = new ServiceGateway(_context, service, _storage.Machines, reader, machineAdmin, released);
 
         new RequestLog(_context.Log, _context.NodeId, Options.Monitoring, authentication.UserOf).ListenTo(Metrics.Requests);

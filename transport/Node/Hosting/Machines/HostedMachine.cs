@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 namespace DEngine.StateMachines;
 
 /// <summary>One of the application's state machines, and the watchers of its events.</summary>
-internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObserver, ICallObserver
+internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObserver, IBacklogObserver, ICallObserver
 {
     private const int EventsWaitingMax = 16_384;
 
@@ -57,6 +57,9 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
 
     public bool HasEnded => _hasEnded;
 
+    /// <summary>Its waiters are also woken when <see cref="CurrentAvailability"/> changes, or the node stops.</summary>
+    public BacklogProgress Progress { get; } = new();
+
     /// <summary>
     /// The value that <see cref="ServiceCore.Restores"/> had when a reader last made the node publish its clock. If the two differ, a snapshot has
     /// been restored since, and the clock must be published again before a query uses it.
@@ -84,9 +87,12 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     public void OnOutage(string? reason)
     {
         _availability = new Availability(reason);
+        Progress.Wake();
         WakeReaders();
         if (reason is not null) EndWatchers("The state machine has halted on this node");
     }
+
+    public void OnProgress(long acceptedIndex, long finishedIndex) => Progress.Update(acceptedIndex, finishedIndex);
 
     public IAsyncEnumerable<StateMachineEvent> Watch(CancellationToken cancellationToken)
     {
@@ -120,6 +126,7 @@ internal sealed partial class HostedMachine : IStateMachineObserver, IOutageObse
     public void End()
     {
         _hasEnded = true;
+        Progress.Wake();
         WakeReaders();
         EndWatchers(null);
     }

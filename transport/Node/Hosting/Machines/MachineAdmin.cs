@@ -17,7 +17,7 @@ namespace DEngine.StateMachines;
 /// <summary>
 /// Reports the versions and halts of the application's state machines, and executes the admin requests about them. See docs/guides/releases.md. Thread-safe.
 /// </summary>
-internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedMachines machines, MigrationWait migrations)
+internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedMachines machines, MachineReader reader, MigrationWait migrations)
 {
     /// <inheritdoc cref="EmbeddedEngine.GetStateMachinesAsync"/>
     public Task<IReadOnlyList<StateMachineStatus>> GetStateMachinesAsync(CancellationToken cancellationToken) =>
@@ -36,6 +36,8 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
         TimeSpan deadline = migrations.NewDeadline();
         await migrations.CatchUpAsync(deadline, cancellationToken).ConfigureAwait(false);
         StateMachineStatus? before = await FindAsync().ConfigureAwait(false);
+        if (await loop.AskAsync((node, _) => node.Machines!.Set.Find(name)?.Record.Migrations.SkippedIndex > 0, cancellationToken).ConfigureAwait(false))
+            _ = await ExecuteAdminRequestAsync(by, new MachineControl.AllowMigration(name), migrationDeadline: null, cancellationToken).ConfigureAwait(false);
         int version = await ExecuteAdminRequestAsync(by, new MachineControl.Raise(name), deadline, cancellationToken).ConfigureAwait(false);
         if (before?.MigrationProblem is not null && before.Version == version)
         {
@@ -59,6 +61,28 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
     public Task SkipCommandAsync(Administrator? by, string name, long index, CancellationToken cancellationToken) =>
         ExecuteAdminRequestAsync(by, new MachineControl.Skip(name, index), migrationDeadline: null, cancellationToken);
 
+    /// <inheritdoc cref="EmbeddedEngine.CancelCommandAsync"/>
+    public async Task<bool> CancelCommandAsync(Administrator? by, string name, long index, CancellationToken cancellationToken)
+    {
+        _ = await ExecuteAdminRequestAsync(by, new MachineControl.Cancel(name, index), migrationDeadline: null, cancellationToken).ConfigureAwait(false);
+        for (TimeSpan deadline = service.NextDeadline; ; await Task.Delay(LoopCalls.Pause, cancellationToken).ConfigureAwait(false))
+        {
+            (bool isSkipped, Cancellation? pending) = await loop.AskAsync(ReadOutcome, cancellationToken).ConfigureAwait(false);
+            if (isSkipped || pending?.Index != index) return isSkipped;
+            if (service.Now < deadline) continue;
+            throw new UnknownOutcomeException(
+                $"The write at entry {index} is not canceled yet, because these nodes have not confirmed that they never finished it: "
+                + $"{string.Join(", ", pending.Awaited.Select(static node => node.Value))}. A node cannot confirm that if it is down, or if it has restarted or "
+                + $"the members have changed since the write was sent. To discard the write anyway: `dengine machine skip {name} {index}` (SkipCommandAsync).");
+        }
+
+        (bool, Cancellation?) ReadOutcome(Node node, TimeSpan now)
+        {
+            MachineRecord record = node.Machines!.Set.Find(name)!.Record;
+            return (record.Skipped.Contains(index), record.Cancellation);
+        }
+    }
+
     public Task AdoptStateAsync(Administrator? by, string name, uint nodeId, CancellationToken cancellationToken) =>
         ExecuteAdminRequestAsync(by, new MachineControl.Adopt(name, new NodeId(nodeId)), migrationDeadline: null, cancellationToken);
 
@@ -75,6 +99,7 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
             SchemaVersion = schema?.Version,
             MigrationProblem = schema?.DescribeFailure(replica.Name),
             Problem = node.Machines.ProblemOf(replica),
+            RunningIndex = replica.Backlog?.Running?.Index,
             ComparedIndex = record.Comparison.AgreedIndex,
             Members = new PrintableList<StateMachineMember>(
                 node.Raft.Membership.Members.ToArray().Where(member => !member.IsWitness).Select(member => MemberOf(member.Id))),
@@ -115,6 +140,13 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
             throw new InvalidRequestException($"This node has no state machine of that name. Available: [{string.Join(", ", names)}].")
             { IsConfidential = true };
 
+        if (request is MachineControl.Cancel && level < FeatureLevel.Seventh)
+            throw new InvalidRequestException(
+                "Canceling a write requires feature level 0.9 (the cluster's data format version). Update every node, then run `dengine upgrade` (UpgradeAsync).",
+                ErrorCodes.UpgradeRequired);
+        if (request is MachineControl.Cancel && machines.TryFind(request.Name)?.Machine is not IThreadedStateMachine)
+            throw new InvalidRequestException("Only a write of a replicated database can be canceled, and this state machine is not a database.");
+
         // The entry that raises the version would keep its low feature level permanently, so an OnVersionRaised that sets a timer could never run.
         if (request is MachineControl.Raise && level < FeatureLevel.Fourth && machines.TryFind(request.Name)?.Machine is IJsonStateMachine { HasOwnHook: true })
             throw new InvalidRequestException(
@@ -130,6 +162,19 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
 
         // Catch up, so that the caller's next request to this node sees the effect.
         if (migrationDeadline is null) await ((Task)service.CatchUpAsync(cancellationToken).AsTask()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        else if (machines.TryFind(request.Name) is { } hosted) await WaitForMigrationAsync(hosted, cancellationToken).ConfigureAwait(false);
         return reply.Version;
+    }
+
+    private async Task WaitForMigrationAsync(HostedMachine machine, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await reader.WaitForBacklogAsync(machine, hasTimeout: false, blocks: false, cancellationToken).ConfigureAwait(false);
+        }
+        catch (StateMachineHaltedException)
+        {
+            // The version has been raised, and the status reports the halt.
+        }
     }
 }

@@ -8,6 +8,45 @@ namespace DEngine.StateMachines;
 /// <summary>Reads the published state of the application's state machines on the caller's thread.</summary>
 internal sealed class MachineReader(NodeContext context, LoopCalls loop)
 {
+    /// <summary>How long a read waits for a database's writes, unless the request timeout is longer. SQLite's clients wait as long for its lock.</summary>
+    private static readonly TimeSpan BacklogTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// Waits until a database's thread has published the commands that this node has applied so far. Another node may already have replied to them.
+    /// </summary>
+    /// <param name="machine">Any state machine.</param>
+    /// <param name="hasTimeout">Whether to give up after a while.</param>
+    /// <param name="blocks">Whether to wait on the caller's thread, which needs no thread of the pool.</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    /// <exception cref="OverloadedException">The commands have taken too long.</exception>
+    /// <exception cref="StateMachineHaltedException">The state machine has halted, and did not recover in time.</exception>
+    public async ValueTask WaitForBacklogAsync(HostedMachine machine, bool hasTimeout, bool blocks, CancellationToken cancellationToken)
+    {
+        BacklogProgress progress = machine.Progress;
+        long target = progress.AcceptedIndex;
+        if (progress.FinishedIndex >= target) return;
+        TimeSpan began = context.Clock.Now, timeout = context.Services.RequestTimeout > BacklogTimeout ? context.Services.RequestTimeout : BacklogTimeout;
+        hasTimeout &= context.Services.RequestTimeout != Timeout.InfiniteTimeSpan;
+        for (Task next = progress.Next; progress.FinishedIndex < target; next = progress.Next)
+        {
+            TimeSpan left = timeout - (context.Clock.Now - began);
+            if (machine.HasEnded) throw new NotReadyException(NodeCondition.Stopped);
+            if (hasTimeout && left <= TimeSpan.Zero)
+            {
+                throw new OverloadedException(
+                    $"The query has waited {timeout.TotalSeconds:0} s for a long write in the database \"{machine.Name}\". Retry it, or use eventual "
+                    + $"consistency, which does not wait. `dengine machine show {machine.Name}` shows the write.");
+            }
+
+            // A wait cannot be longer than about 24 days.
+            if (!hasTimeout || left > BacklogTimeout) left = BacklogTimeout;
+            if (machine.CurrentAvailability.Outage is not null) await WaitOutOutageAsync(machine, cancellationToken).ConfigureAwait(false);
+            else if (blocks) _ = next.Wait(left, cancellationToken);
+            else await next.WaitAsync(left, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
     /// <summary>Reads the published state of a state machine, unless it has halted. The caller must already have confirmed the read's consistency.</summary>
     /// <exception cref="StateMachineHaltedException">The state machine has halted, and did not recover in time.</exception>
     public async ValueTask<TResult> ReadPublishedAsync<TResult>(HostedMachine machine, Func<TResult> read, CancellationToken cancellationToken)

@@ -5,8 +5,9 @@ using DEngine.Protocol.Client;
 namespace DEngine.StateMachines;
 
 /// <summary>
-/// Runs the requests that start a migration. A migration blocks every node's event loop, so these requests outlive the request timeout. A blocked node keeps
-/// its connections open, and a node that is down or frozen does not, so the usual timeout applies only while a majority is unreachable. Thread-safe.
+/// Runs the requests that start a migration. A migration blocks every node's event loop, unless it is a database's from feature level 0.9, so these requests
+/// outlive the request timeout. A blocked node keeps its connections open, and a node that is down or frozen does not, so the usual timeout applies only while
+/// a majority is unreachable. Thread-safe.
 /// </summary>
 /// <param name="service">Executes the requests.</param>
 /// <param name="reachesMajority">Returns whether this node is connected to a majority of the voters.</param>

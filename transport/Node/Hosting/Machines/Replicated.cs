@@ -89,8 +89,10 @@ internal sealed class Replicated<TMachine>(
         (TimeSpan startedAt, Exception? failure) = (service.Now, null);
         try
         {
-            Call<bool> confirmation = service.ConfirmAsync(service.Reads.Of(consistency), cancellationToken);
+            ReadConsistency level = service.Reads.Of(consistency);
+            Call<bool> confirmation = service.ConfirmAsync(level, cancellationToken);
             _ = blocks ? confirmation.GetResult() : await confirmation.ConfigureAwait(false);
+            if (level != ReadConsistency.Eventual) await reader.WaitForBacklogAsync(hosted, hasTimeout: true, blocks, cancellationToken).ConfigureAwait(false);
             return await reader.ReadPublishedAsync(hosted, () => query(Local), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (error is DEngineException or OperationCanceledException)

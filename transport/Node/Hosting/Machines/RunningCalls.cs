@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using DEngine.Core.Pacing;
+using DEngine.Runtime.Machines;
 using DEngine.Runtime.Polling;
 using DEngine.Threads;
 using Microsoft.Extensions.Logging;
@@ -40,8 +41,8 @@ internal sealed partial class RunningCalls(ILogger log, uint node)
     /// <inheritdoc cref="Core.StateMachine.ICallObserver.Enter"/>
     public IDisposable? Enter(in MachineCall call)
     {
-        // Calls for a log entry are the frequent ones, and the event loop monitors those itself.
-        if (call.Index != 0 && Poller.IsOnLoop) return null;
+        // Calls for a log entry are the frequent ones, and the event loop monitors those itself, also on a database's thread.
+        if (call.Index != 0 && (Poller.IsOnLoop || DatabaseThreads.IsCurrent)) return null;
         var running = new Running(this, call);
         lock (_gate)
         {

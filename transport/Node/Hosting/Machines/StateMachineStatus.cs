@@ -18,6 +18,9 @@ public sealed record StateMachineStatus
     /// </summary>
     public int? SchemaVersion { get; init; }
 
+    /// <summary>Gets the index of the log entry that a replicated database is executing on this node, or null if it is executing none.</summary>
+    public long? RunningIndex { get; init; }
+
     /// <summary>
     /// Gets the reason why <see cref="SchemaVersion"/> is lower than <see cref="Version"/> and what to do about it, or null if it is not. The database stays
     /// available with its old schema.

@@ -47,6 +47,7 @@ public sealed partial class NodeLoop
             NodeThread.Create(_thread.Name!, _poller.Drain).Start();
         }
 
+        _databases.Stop();
         await Task.WhenAny(ReleaseStorageAsync(), Task.Delay(_options.ThreadsEnd)).ConfigureAwait(false);
     }
 

@@ -8,14 +8,15 @@ using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
 using DEngine.Core.StateMachine.Access;
-using DEngine.Core.StateMachine.Times;
 using DEngine.Core.StateMachine.KeyValue;
+using DEngine.Core.StateMachine.Times;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Runtime.Disk;
+using DEngine.Runtime.Machines;
 using DEngine.Runtime.Polling;
 using DEngine.Runtime.Snapshots;
 using DEngine.Runtime.Threads;
@@ -44,6 +45,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     private readonly Inbox<RealThreads> _inbox;
     private readonly DiskWorker<RealThreads> _disk;
     private readonly SnapshotWorker _snapshots;
+    private readonly DatabaseThreads _databases;
     private readonly Action<Exception> _onFatal;
     private readonly Action<ScrubStep>? _onScrubbed;
     private readonly Thread _thread;
@@ -84,6 +86,9 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
             ReadAppliedIndex = () => Counters[NodeNumber.AppliedIndex],
         };
         var replies = new ReplyTable();
+
+        // A batch can end while the node is being constructed. The first pass finds it.
+        _databases = new DatabaseThreads(start.Id.Value, () => _body?.PostBatchDone());
         _stalls = new StallWatcher(start.Options.Raft.ElectionTimeoutMin / 2, GC.GetTotalPauseDuration, stall => OnStall?.Invoke(stall));
         var node = new NodePorts(ports.Network, _disk, _snapshots, replies, ports.Observer, new PublishedPermit())
         {
@@ -94,6 +99,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
             CallWatcher = this,
             SubmitCheck = job => ThreadPool.UnsafeQueueUserWorkItem(RunCheck, job, preferLocal: false),
             Archive = ports.Archive,
+            Batches = _databases,
         };
         _node = new Node(start, node, new DeterministicRandom(seed), ports.Clock.Now);
         Heap = _node.Memory.Configured?.Heap is { } plan ? new HeapAccount(plan) : null;
@@ -268,6 +274,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
             Fail(error is InvariantViolationException ? new InvariantViolationException($"{error.Message} ({_node.Raft})", error) : error);
         }
 
+        _databases.Stop();
         _body.End();
         _ended.SetResult();
         _poller?.Drain();

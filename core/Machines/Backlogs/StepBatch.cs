@@ -1,0 +1,112 @@
+using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using DEngine.Core.StateMachine.Control;
+using DEngine.Core.StateMachine.Named;
+
+namespace DEngine.Core.StateMachine.Replicas;
+
+/// <summary>
+/// Consecutive steps that a state machine's thread executes and publishes. The batch owns the state machine until it is done, and touches nothing else. The
+/// event loop then reads the results.
+/// </summary>
+/// <param name="code">The state machine, which has a directory and no unpublished changes.</param>
+/// <param name="steps">Commands, which a check of the state may follow, or a single version upgrade.</param>
+/// <param name="replyHash">The <see cref="Replica.ReplyHash"/> before the first step.</param>
+/// <param name="polls">Whether to check the health of the files afterwards.</param>
+internal sealed class StepBatch(NamedStateMachine code, PendingStep[] steps, ulong replyHash, bool polls)
+{
+    private const int None = -1;
+
+    private readonly List<(byte[] Kept, ReadOnlyMemory<byte> Own)> _replies = new(steps.Length);
+    private volatile int _position;
+    private volatile int _canceledPosition = None;
+    private volatile bool _isAborted;
+    private volatile bool _isDone;
+
+    public string Name => code.Name;
+
+    public PendingStep[] Steps => steps;
+
+    public bool IsDone => _isDone;
+
+    /// <summary>The number of steps that have succeeded, which is the position of the running or failed one. Thread-safe.</summary>
+    public int Position => _position;
+
+    /// <summary>The reply of each step that has succeeded, in the form in which a session keeps it and as the state machine has written it.</summary>
+    public IReadOnlyList<(byte[] Kept, ReadOnlyMemory<byte> Own)> Replies => _replies;
+
+    public ulong ReplyHash => replyHash;
+
+    /// <summary>The size of the state, or null if it has not been polled.</summary>
+    public long? Bytes { get; private set; }
+
+    /// <summary>The exception that has ended the batch, or null if the steps before <see cref="Position"/> are published.</summary>
+    public Exception? Failure { get; private set; }
+
+    /// <summary>What the batch did last, and so what has thrown the <see cref="Failure"/>.</summary>
+    public BatchStage Stage { get; private set; }
+
+    /// <summary>Whether the step at <see cref="Position"/> has been told to stop for a cancellation, which may have been withdrawn since.</summary>
+    public bool WasCanceled { get; private set; }
+
+    /// <summary>Interrupts the step of an entry, now or when it would start. Pass 0 to withdraw that.</summary>
+    public void Cancel(long index) => _canceledPosition = index == 0 ? None : Array.FindIndex(steps, pending => pending.Step.Index == index);
+
+    /// <summary>Ends the batch as soon as possible. Thread-safe.</summary>
+    public void Abort() => _isAborted = true;
+
+    /// <param name="isLate">Ends the batch between two steps, so that the earlier ones get their replies.</param>
+    [SuppressMessage("Design", "CA1031", Justification = "The event loop halts the replica.")]
+    public void Run(Func<bool> isLate)
+    {
+        IThreadedStateMachine machine = code.Threaded!;
+        machine.IsInterrupted = IsInterrupted;
+        try
+        {
+            var kept = new ArrayBufferWriter<byte>();
+            while (_position < steps.Length && !IsInterrupted() && (_position == 0 || !isLate()))
+            {
+                kept.ResetWrittenCount();
+                Execute(steps[_position], kept);
+                WasCanceled = false;
+                _position++;
+            }
+
+            Stage = BatchStage.Publishing;
+            if (_position > 0) code.Publish(steps[_position - 1].Step.Index);
+            Stage = BatchStage.Polling;
+            if (polls && !_isAborted) Bytes = code.Durable!.Poll();
+        }
+        catch (Exception failure)
+        {
+            Failure = failure;
+        }
+
+        machine.IsInterrupted = null;
+    }
+
+    public void MarkDone() => _isDone = true;
+
+    private bool IsInterrupted() => _isAborted || (WasCanceled |= _position == _canceledPosition);
+
+    private void Execute(in PendingStep pending, ArrayBufferWriter<byte> kept)
+    {
+        (MachineStep step, bool isReplay) = (pending.Step, pending.CatchUp is not null);
+        scoped ReadOnlySpan<byte> own = [];
+        if (step.Kind == StepKind.Check) code.Durable!.Record(step, replyHash, reply: []);
+        else if (step.Kind == StepKind.Version) StepEffects.RaiseVersion(code, step, isReplay, replyHash);
+        else own = StepEffects.Apply(code, step, isReplay, ref replyHash);
+        if (step.Kind is StepKind.Command or StepKind.Service) code.WriteReply(kept, withFailure: true);
+
+        // The kept form ends with the reply, unless that is too long to keep.
+        byte[] bytes = kept.WrittenSpan.ToArray();
+        _replies.Add((bytes, bytes.Length > own.Length ? bytes.AsMemory(bytes.Length - own.Length) : own.ToArray()));
+    }
+}
+
+internal enum BatchStage
+{
+    Executing,
+    Publishing,
+    Polling,
+}
