@@ -3,12 +3,10 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Sqlite.Tests;
 
-/// <summary>Tests the CLI's output and the recovery steps after a statement that never ends has halted the database.</summary>
+/// <summary>Tests the CLI's output and the recovery steps after a handler that runs out of memory has halted the database.</summary>
 public sealed class HaltedDatabaseTests
 {
     private const string Schema = "CREATE TABLE t (a); INSERT INTO t VALUES (1)";
-
-    private const string Endless = "WITH RECURSIVE s(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM s) UPDATE t SET a = (SELECT max(i) FROM s)";
 
     [Fact]
     public async Task The_list_names_the_halted_entry_first_and_prints_each_halt_once()
@@ -35,7 +33,7 @@ public sealed class HaltedDatabaseTests
         Session save = await admin.RunAsync(1, "snapshot", "save", file);
         Assert.True(save.ExitCode == 3, save.ToString());
         Assert.Contains("cannot be copied", save.Error, StringComparison.Ordinal);
-        Assert.Contains("CommandTimeout", save.Error, StringComparison.Ordinal);
+        Assert.Contains(nameof(InsufficientMemoryException), save.Error, StringComparison.Ordinal);
         Assert.False(File.Exists(file));
     }
 
@@ -44,7 +42,7 @@ public sealed class HaltedDatabaseTests
     {
         await using EmbeddedTestCluster cluster = await StartAsync(1);
         var admin = new Operator(cluster);
-        await admin.DeployAsync(() => new Impatient(Schema, Endless), version: 2);
+        await admin.DeployAsync(() => new Greedy(migrates: true), version: 2);
         Session raise = await admin.RunAsync(1, "machine", "raise", "db");
         Assert.Equal((1, ""), (raise.ExitCode, raise.Out));
 
@@ -61,21 +59,27 @@ public sealed class HaltedDatabaseTests
     private static async Task<long> HaltAsync(EmbeddedTestCluster cluster)
     {
         IReplicated<AnySql> database = (await cluster.WaitForLeaderAsync()).StateMachine<AnySql>();
-        return EntryIn((await Assert.ThrowsAnyAsync<DEngineException>(async () => await database.SendAsync(new Sql(Endless)))).Message);
+        return EntryIn((await Assert.ThrowsAnyAsync<DEngineException>(async () => await database.SendAsync(new Exhaust()))).Message);
     }
 
     /// <summary>Starts a cluster whose checkpoints reference the database's files.</summary>
     private static async Task<EmbeddedTestCluster> StartAsync(int nodes)
     {
-        EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(nodes, Operator.Services(() => new Impatient(Schema)));
+        EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(nodes, Operator.Services(() => new Greedy(migrates: false)));
         await cluster[1].StateMachine<AnySql>().MigrateAsync();
         await Waiting.UntilAsync(() => cluster.Running.All(engine => engine.Metrics.SnapshotIndex > 0));
         return cluster;
     }
 
-    private sealed class Impatient : AnySql
+    private sealed record Exhaust : ICommand<int>;
+
+    private sealed class Greedy : AnySql
     {
-        public Impatient(params string[] migrations)
-            : base(migrations) => (CommandTimeout, MigrationTimeout) = (TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
+        public Greedy(bool migrates)
+            : base(Schema)
+        {
+            AddCommand<Exhaust, int>((_, _, _) => throw new InsufficientMemoryException());
+            if (migrates) AddMigration(2, (_, _) => throw new InsufficientMemoryException());
+        }
     }
 }

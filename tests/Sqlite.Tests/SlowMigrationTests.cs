@@ -2,7 +2,7 @@ using DEngine.Server.Tests.CommandLine;
 
 namespace DEngine.Sqlite.Tests;
 
-/// <summary>These clusters have the default timeouts, and their migration blocks each node's event loop for longer than all of them.</summary>
+/// <summary>These clusters have the default timeouts, and their migration takes longer than all of them.</summary>
 public sealed class SlowMigrationTests
 {
     private const string Schema = "CREATE TABLE t (a); INSERT INTO t VALUES (1), (1)";

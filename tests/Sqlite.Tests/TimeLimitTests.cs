@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using DEngine.Protocol.Identity;
 
 namespace DEngine.Sqlite.Tests;
@@ -14,30 +13,43 @@ public sealed class TimeLimitTests
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(300), Long = TimeSpan.FromHours(1);
 
     [Fact]
-    public async Task A_statement_that_never_ends_halts_only_the_database_until_it_is_skipped()
+    public async Task A_statement_that_never_ends_is_canceled_and_the_database_resumes_without_an_operator()
     {
-        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, AnySql.Services(() => new Limited(Short, Long)));
-        EmbeddedEngine engine = await cluster.WaitForLeaderAsync();
-        IReplicated<Limited> database = engine.StateMachine<Limited>();
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(3, AnySql.Services(() => new Limited(10 * Short, Long)));
+        IReplicated<Limited> database = (await cluster.WaitForLeaderAsync()).StateMachine<Limited>();
         await database.SendAsync(new Sql("INSERT INTO folders VALUES (3, NULL)"));
-        DEngineException halt = await Assert.ThrowsAnyAsync<DEngineException>(
-            async () => await database.SendAsync(new Sql($"DELETE FROM folders WHERE id = 3; {Endless}")));
-        Assert.Contains("CommandTimeout", halt.Message);
-        await engine.Client.PutAsync("store", "runs");
+        foreach (EmbeddedEngine engine in cluster.Running)
+            await Waiting.UntilAsync(async () => (await engine.GetStateMachinesAsync())[0].Members.All(member => member.Version == 1));
 
-        long entry = long.Parse(Regex.Match(halt.Message, @"machine skip db (\d+)").Groups[1].Value, null);
-        await Waiting.UntilAsync(async () => await Record.ExceptionAsync(async () => await engine.SkipCommandAsync("db", entry)) is null);
-        foreach (uint node in (uint[])[1, 2, 3])
-        {
-            await Waiting.UntilAsync(async () => await Record.ExceptionAsync(async () =>
-                Assert.Equal("1;2;3", await cluster[node].StateMachine<Limited>().QueryAsync(db => AnySql.Read(db, "SELECT id FROM folders")))) is null);
-        }
+        SqlCommandException canceled = await Assert.ThrowsAsync<SqlCommandException>(
+            async () => await database.SendAsync(new Sql($"DELETE FROM folders WHERE id = 3; {Endless}")));
+        Assert.Contains("Nothing was written", canceled.Message, StringComparison.Ordinal);
+        foreach (EmbeddedEngine engine in cluster.Running)
+            Assert.Equal("1;2;3", await engine.StateMachine<Limited>().QueryAsync(db => AnySql.Read(db, "SELECT id FROM folders")));
     }
 
     [Fact]
-    public void A_handler_that_loops_over_short_statements_and_catches_the_error_is_stopped()
+    public async Task A_canceled_migration_runs_again_only_when_an_operator_allows_it()
     {
-        using var replica = new Replica(new Limited(Short, Long));
+        await using EmbeddedTestCluster cluster = await SteadyCluster.StartAsync(1, Operator.Services(() => new AnySql(Schema)));
+        await cluster[1].StateMachine<AnySql>().MigrateAsync();
+        var admin = new Operator(cluster);
+        await admin.DeployAsync(() => new Limited(Long, Short), version: 2);
+        Assert.Equal(1, (await admin.RunAsync(1, "machine", "raise", "db")).ExitCode);
+        await Waiting.UntilAsync(async () => (await admin.RunAsync(1, "machine", "list")).Out.Contains("or was skipped", StringComparison.Ordinal));
+
+        await admin.DeployAsync(() => new AnySql(Schema, ""), version: 2);
+        await cluster[1].RaiseVersionAsync("db");
+        SqlCommandException barred = await Assert.ThrowsAsync<SqlCommandException>(async () => await cluster[1].StateMachine<AnySql>().MigrateAsync());
+        Assert.Contains("dengine machine raise", barred.Message, StringComparison.Ordinal);
+        Assert.Equal(0, (await admin.RunAsync(1, "machine", "raise", "db")).ExitCode);
+        Assert.Equal(2, await cluster[1].StateMachine<AnySql>().MigrateAsync());
+    }
+
+    [Fact]
+    public void Before_the_upgrade_a_handler_that_loops_over_short_statements_and_catches_the_error_is_stopped()
+    {
+        using var replica = new Replica(new Limited(Short, Long)) { Level = FeatureLevel.Sixth };
         Assert.Throws<TimeoutException>(() => replica.Send(new WalkToRoot()));
     }
 
