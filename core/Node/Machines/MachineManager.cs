@@ -595,10 +595,11 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// <summary>
     /// Returns whether this leader's build should take effect now. A state that the node has copied, or that another build has written to a
     /// durable state machine's files, must be in its snapshot first. Otherwise, after a crash, no single build might reproduce the results of both builds.
+    /// A pending step may still make the replica provisional.
     /// </summary>
     private bool MayUseOwnBuild(Replica replica, TimeSpan now) =>
         raft.IsLeader && replica is { HasBuildInEffect: false, IsRunning: true, IsProvisional: false, IsDisputed: false } && !set.IsStopping
-        && replica.LoggedBuild == replica.Code?.Build && _builds.FindSuccessor(now).IsNone
+        && replica.Backlog is not { Count: > 0 } && replica.LoggedBuild == replica.Code?.Build && _builds.FindSuccessor(now).IsNone
         && !((replica.LastGoodState is not null || replica.IsSavedByReference) && WantsSnapshot && options.Snapshots.IsEnabled);
 
     /// <summary>
