@@ -28,6 +28,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     /// <summary>Hashing a state takes at most one part in this many of the snapshot thread's time.</summary>
     private const int StateCheckPauseFactor = 10;
 
+    private const int CheckPausesDoubledMax = 4;
+
     private readonly Dictionary<Replica, ReplicaContext> _contexts = [];
     private readonly Action<NodeEvent> _observer = ports.Observer.OnEvent;
     private readonly Predicate<NodeId> _isConnected = ports.Network.IsConnected;
@@ -625,6 +627,8 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
         // A new check discards the results of the previous one, so none would ever be agreed if the replicas had not reached it yet.
         bool isCheckPending = replica.Backlog?.Holds(comparison.CheckIndex) == true;
+        if (replica.Backlog is not null && comparison.CheckIndex != context.CheckIndex)
+            context.UnansweredChecks = comparison.AgreedIndex >= context.CheckIndex ? 0 : Math.Min(context.UnansweredChecks + 1, CheckPausesDoubledMax);
         if (comparison.CheckIndex != context.CheckIndex || isCheckPending) (context.CheckIndex, context.CheckSeenAt) = (comparison.CheckIndex, now);
         if (!raft.IsLeader || !(replica.IsRunning || replica.IndexAwaitingHash > 0) || replica.IsBusy || isCheckPending) return null;
 
@@ -639,7 +643,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
 
         // A new check invalidates the responses to the previous one, for which slower nodes may still be hashing.
         TimeSpan checkAt = context.CheckIndex == 0 || isLastCheck ? now : context.CheckSeenAt + options.DigestInterval;
-        if (!comparison.IsSettled) checkAt = Later(checkAt + (2 * options.DigestInterval), context.StateCheckAt);
+        if (!comparison.IsSettled) checkAt = Later(checkAt + (2 * options.DigestInterval * (1 << context.UnansweredChecks)), context.StateCheckAt);
         bool withState = replica.HasShape && comparison.IsStateUnchecked && now >= context.StateCheckAt;
         return now >= checkAt && (withState || comparison.AreRepliesUnchecked) ? new MachineControl.Check(replica.Name, withState) : null;
 
@@ -708,6 +712,9 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
         public long CheckIndex { get; set; }
 
         public TimeSpan CheckSeenAt { get; set; }
+
+        /// <summary>How many checks of a database in a row have been replaced before a majority agreed, as happens while the followers' threads lag.</summary>
+        public int UnansweredChecks { get; set; }
 
         public TimeSpan StateCheckAt { get; set; }
 
