@@ -48,7 +48,8 @@ internal sealed class BacklogWatch(Replica replica, StepBacklog backlog, StateMa
     {
         if (replica.Cancellation.Vote is { } vote) return vote;
         if (backlog.Running is { RunsCode: true } step && step.Index == _running.Index && step.Index != replica.Cancellation.LastIndex
-            && replica.Record.Cancellation is null && now - _running.Since >= replica.Code!.Threaded!.TimeLimitOf(IsMigration(step)))
+            && step.Index > replica.Record.Comparison.AgreedIndex && replica.Record.Cancellation is null
+            && now - _running.Since >= replica.Code!.Threaded!.TimeLimitOf(IsMigration(step)))
             return new MachineControl.Cancel(replica.Name, step.Index);
 
         // The report is withdrawn at half the limit, so that a steady overload does not fill the log with reports.
