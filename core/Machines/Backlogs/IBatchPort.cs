@@ -9,8 +9,8 @@ internal interface IBatchPort
     /// </summary>
     void Submit(StepBatch batch);
 
-    /// <summary>Blocks the event loop until a batch is done. Returns false if it is not done within the timeout, counted from its submission.</summary>
+    /// <summary>Blocks until a batch is done. Returns false if it is not done within the timeout, counted from its submission.</summary>
     /// <param name="batch">The last batch that was submitted for its state machine.</param>
-    /// <param name="timeout">The timeout, or null to wait for a batch that has been aborted.</param>
+    /// <param name="timeout">The timeout, or null to wait for an aborted batch after the event loop has ended.</param>
     bool Wait(StepBatch batch, TimeSpan? timeout);
 }

@@ -16,7 +16,6 @@ internal sealed class StepBacklog(Replica replica, NamedStateMachine code, StepE
     /// <summary>The steps in log order, starting with those of the running batch.</summary>
     private readonly Queue<PendingStep> _pending = new();
     private StepBatch? _batch;
-    private bool _hasTakenDecision;
     private long _acceptedIndex;
     private (long Accepted, long Finished) _reported;
 
@@ -63,7 +62,6 @@ internal sealed class StepBacklog(Replica replica, NamedStateMachine code, StepE
         _pending.Enqueue(IsStalled ? pending with { Step = pending.Step with { Bytes = pending.Step.Bytes.ToArray() } } : pending);
         Bytes += pending.Step.Bytes.Length + MachineStep.OverheadBytes;
         _acceptedIndex = Math.Max(_acceptedIndex, pending.Step.Index);
-        _hasTakenDecision |= pending.Step.IsOperatorDecision;
     }
 
     /// <summary>Runs an action as soon as the state is that of the newest applied entry. It replaces an earlier one, and is dropped if the replica halts.</summary>
@@ -97,22 +95,24 @@ internal sealed class StepBacklog(Replica replica, NamedStateMachine code, StepE
     }
 
     /// <summary>
-    /// Takes the state machine back from its thread, and drops the pending steps, which are still in the journal. The state must then be replaced or reopened.
+    /// Aborts the running batch, and drops the pending steps, which are still in the journal. The state must be replaced or reopened once the backlog is no
+    /// longer <see cref="IsBusy"/>. That can take forever, because the application's code may not return.
     /// </summary>
-    /// <returns>Whether one of them was an operator's decision.</returns>
+    /// <returns>Whether one of the steps was an operator's decision.</returns>
     public bool Clear()
     {
-        if (_batch is { } batch)
-        {
-            batch.Abort();
-            _ = port.Wait(batch, timeout: null);
-            TakeBack(batch);
-        }
-
-        bool hadDecision = _hasTakenDecision && _pending.Any(static pending => pending.Step.IsOperatorDecision);
+        _batch?.Abort();
+        bool hadDecision = _pending.Any(static pending => pending.Step.IsOperatorDecision);
         _pending.Clear();
-        (Bytes, _barrier, _hasTakenDecision, WantsPoll) = (0, null, false, false);
+        (Bytes, _barrier, WantsPoll) = (0, null, false);
         return hadDecision;
+    }
+
+    /// <summary>Waits until the thread has released the state machine. Call it after the event loop has ended.</summary>
+    public void Close()
+    {
+        _batch?.Abort();
+        if (_batch is { } batch) _ = port.Wait(batch, timeout: null);
     }
 
     /// <summary>Tells the readers how far the replica has got. One that is not running makes them wait in another way.</summary>
@@ -168,6 +168,7 @@ internal sealed class StepBacklog(Replica replica, NamedStateMachine code, StepE
 
     private void Submit(PendingStep[] steps)
     {
+        Invariant.Holds(_batch is null, "a state machine runs one batch at a time (U21)", replica.Name, steps.Length);
         replica.ReportLock();
         BatchStart = (code.Durable!.BeginBatch(code.Bytes), code.StateDigest);
         foreach (PendingStep pending in steps) executor.MarkIfProvisional(pending.Step);
@@ -180,19 +181,15 @@ internal sealed class StepBacklog(Replica replica, NamedStateMachine code, StepE
     private void Complete()
     {
         StepBatch batch = _batch!;
-        TakeBack(batch);
+        (_batch, IsStalled) = (null, false);
+        code.Durable!.EndBatch(hasFailed: batch.Failure is not null);
+        if (batch.Position > 0) CompletedIndex = Math.Max(CompletedIndex, batch.Steps[batch.Position - 1].Step.Index);
+        set.NeedsAttention |= batch.IsAborted;
+        if (batch.IsAborted) return;
         Replies.Trim();
         for (int i = 0; i < batch.Position && !replica.IsProvisional; i++) Replies.Add(batch.Steps[i].Step, batch.Replies[i].Kept);
         Remove(batch.Position);
         executor.OnBatchDone(batch);
-    }
-
-    private void TakeBack(StepBatch batch)
-    {
-        Invariant.Holds(batch.IsDone, "the event loop and the thread never use a state machine together (U21)", replica.Name, batch.Position);
-        (_batch, IsStalled) = (null, false);
-        code.Durable!.EndBatch(hasFailed: batch.Failure is not null);
-        if (batch.Position > 0) CompletedIndex = Math.Max(CompletedIndex, batch.Steps[batch.Position - 1].Step.Index);
     }
 
     private void Remove(int count)

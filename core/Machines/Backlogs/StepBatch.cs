@@ -29,6 +29,8 @@ internal sealed class StepBatch(NamedStateMachine code, PendingStep[] steps, ulo
 
     public bool IsDone => _isDone;
 
+    public bool IsAborted => _isAborted;
+
     /// <summary>The number of steps that have succeeded, which is the position of the running or failed one. Thread-safe.</summary>
     public int Position => _position;
 

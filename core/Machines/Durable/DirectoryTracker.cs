@@ -41,6 +41,13 @@ internal sealed class DirectoryTracker(IStateDirectories directories)
         directories.SetSyncFailed(directory, hasFailed: false);
     }
 
+    /// <summary>Keeps the current directory from being opened again, even after a restart, without writing to its files.</summary>
+    public void MarkUnusable(StorageDamagedException cause)
+    {
+        Current!.Corruption = cause;
+        directories.SetSyncFailed(Current, hasFailed: true);
+    }
+
     public StateDirectory? Find(ulong id) => directories.List().FirstOrDefault(directory => directory.Id == id && !directory.IsDiscarded);
 
     /// <summary>Begins a restore in a new directory. Thread-safe.</summary>

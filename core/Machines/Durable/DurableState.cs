@@ -166,10 +166,16 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     [SuppressMessage("Design", "CA1031", Justification = "The replica has halted already, and is compared again after a restart.")]
     public void MarkDiverged(long checkIndex)
     {
+        // The changes of an aborted batch may have been rolled back, so no receipt can follow them.
+        if (_batchReceipts is not null || _hasFailed)
+        {
+            Directories.MarkUnusable(new StorageDamagedException($"The state differs from the majority's at entry {checkIndex}."));
+            return;
+        }
+
         try
         {
-            if (_hasFailed) Directories.Current!.Corruption = new StorageDamagedException($"The state differs from the majority's at entry {checkIndex}.");
-            else if (IsOpen) PublishReceipt(_appliedIndex, checkIndex);
+            if (IsOpen) PublishReceipt(_appliedIndex, checkIndex);
         }
         catch (Exception failure)
         {

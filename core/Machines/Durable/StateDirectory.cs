@@ -56,5 +56,5 @@ internal sealed class StateDirectory(ulong id, string path)
 
     /// <summary>Returns the <see cref="Corruption"/> of a directory whose sync failed in an earlier process.</summary>
     public static StorageDamagedException EarlierSyncFailure(string directory) =>
-        new($"The directory {directory} could not be flushed to disk (fsync) before the last restart.");
+        new($"The directory {directory} could not be flushed to disk (fsync) before the last restart, or had another state than the majority.");
 }

@@ -192,7 +192,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     {
         using (_store as IDisposable)
         {
-            foreach (Replica replica in _replicas) _ = replica.Backlog?.Clear();
+            foreach (Replica replica in _replicas) replica.Backlog?.Close();
             foreach (NamedStateMachine named in _named) named.DisposeMachine();
         }
     }

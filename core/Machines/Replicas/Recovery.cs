@@ -127,8 +127,10 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
         {
             part?.Dispose();
         }
-        else if (part is { HasSteps: true })
+        else if (part is { HasSteps: true } || replica.Backlog is { IsBusy: true })
         {
+            // A state machine whose thread has yet to return is rebuilt from the snapshot later.
+            part?.Dispose();
             replica.Stop();
             Rebuild();
         }
@@ -156,6 +158,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     public MachineJob? NextJob(SnapshotId snapshot)
     {
         History.Image ??= History.InitialImageIfNeverSaved(replica.Record);
+        if (replica.Backlog is { IsBusy: true }) return null;
         if (_fetched is { } fetched && !HasChangedDefault && fetched.Index <= set.PublishedIndex)
         {
             _fetched = null;
@@ -268,6 +271,7 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     {
         MachineImage image = build.Image;
         Invariant.Holds(IsHalted, "only a halted replica's state is replaced (U8)", replica.Name, IsReplaying);
+        Invariant.Holds(replica.Backlog is not { IsBusy: true }, "a state is not replaced while its thread uses it (U21)", replica.Name, image.Index);
         Invariant.Holds(image.Index <= set.PublishedIndex, "a rebuilt replica is not ahead of its node (U8)", image.Index, set.PublishedIndex);
         if (image.Header.Files is null && (build.Failure ?? build.Code.TryRestore(build.Take(), image.Index)) is { } failure)
         {

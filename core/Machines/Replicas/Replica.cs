@@ -683,12 +683,12 @@ internal sealed class Replica
         _set.Outcomes++;
     }
 
-    /// <summary>A skipped command that is still pending may never end, so the replica does not wait for the decision's turn.</summary>
+    /// <summary>A skip does not wait for its turn. A pending command may never end, and the effect of a finished one must not be served meanwhile.</summary>
     private void OnDecision(in MachineStep step)
     {
         CodeFault = null;
         if (Backlog is not { } backlog) return;
-        if (step.Kind == StepKind.Skip && backlog.Holds(step.Subject)) Stop();
+        if (step.Kind == StepKind.Skip && !backlog.IsEmpty) Stop();
         backlog.Replies.Clear();
         _set.Outcomes++;
     }
