@@ -138,7 +138,7 @@ public sealed partial class Node
         _machineHolder = start.StateMachine as IMachineSetHolder;
         _machineHolder?.Set.Node = start.Id;
         _machineHolder?.Set.Images = new(start.ImageFiles, _options.Limits);
-        if (ports.Batches is { } batches) _machineHolder?.Set.UseThreads(batches, capturePatience: _options.Raft.HeartbeatInterval / 2);
+        if (ports.Batches is { } batches) _machineHolder?.Set.UseThreads(batches, capturePatience: _timer.Slice);
         _applier = new Applier(start.StateMachine, start.Options.Sessions, start.Options.DigestSpacing);
         if (start.Restore is { } restore) _applier.Restore(restore, start.Snapshot.Last);
         SnapshotPolicy snapshots = _options.Memory?.Heap is null ? _options.Snapshots : _options.Snapshots with

@@ -112,6 +112,7 @@ public sealed class LongWriteTests
 
         foreach (uint node in (uint[])[lagging, restarted]) await cluster.StartNodeAsync(node, ServicesOf(node));
         await UntilRunningAsync(cluster);
+        await UntilRowsAsync(cluster, "first", ReadConsistency.Eventual);
         Release(Nodes);
         Assert.Equal(1, await write);
         await UntilRowsAsync(cluster, "first;long");
@@ -157,12 +158,13 @@ public sealed class LongWriteTests
     private static Task<string> RowsAsync(EmbeddedEngine engine, ReadConsistency consistency = ReadConsistency.Linearizable) =>
         DatabaseOf(engine).QueryAsync(db => AnySql.Read(db, "SELECT a FROM t"), consistency).AsTask();
 
-    private static async Task UntilRowsAsync(EmbeddedTestCluster cluster, string expected)
+    private static async Task UntilRowsAsync(EmbeddedTestCluster cluster, string expected, ReadConsistency consistency = ReadConsistency.Linearizable)
     {
         foreach (EmbeddedEngine engine in cluster.Running)
         {
             (string rows, Exception? failure) = ("", null);
-            await Waiting.UntilAsync(async () => (failure = await Record.ExceptionAsync(async () => rows = await RowsAsync(engine))) is null, () => $"{failure}");
+            await Waiting.UntilAsync(
+                async () => (failure = await Record.ExceptionAsync(async () => rows = await RowsAsync(engine, consistency))) is null, () => $"{failure}");
             Assert.Equal(expected, rows);
         }
     }

@@ -24,7 +24,7 @@ namespace DEngine.Core.StateMachine.Replicas;
 internal sealed class Replica
 {
     /// <summary>A capture waits for this many batches, which are enough for the backlog of a database that keeps up with its callers.</summary>
-    private const int CaptureBatchesMax = 4;
+    private const int CaptureBatchesMax = 8;
 
     private readonly StateMachineSet _set;
 
@@ -436,6 +436,9 @@ internal sealed class Replica
     public void ReportLock()
     {
         if (Code?.LockObserver is not { } observer || (IsRunning ? Backlog is { IsBusy: true } : Cancellation.HidesHalt)) return;
+
+        // A snapshot does not record the lock as of each of its steps.
+        if (IsRunning && Backlog?.Oldest is { CatchUp: not null }) return;
         WriteLock current = (IsRunning && Backlog?.Oldest is { } oldest ? oldest.Lock : Record.Lock) ?? WriteLock.Free;
         bool serves = IsRunning && !IsDisputed;
         if (ReferenceEquals(current, _reportedLock?.Lock) && serves == _reportedLock.IsRunning && _set.Level == _reportedLock.Level) return;
@@ -542,6 +545,12 @@ internal sealed class Replica
         if (_recovery?.CatchUp is { } catchUp) _recovery.TakeStep(catchUp);
     }
 
+    /// <summary>
+    /// Ends a catch-up that is busy with a long command, unless its remaining steps need a confirmation. The replica then lags like one that has not restarted,
+    /// and serves eventual reads.
+    /// </summary>
+    public void ResumeWithBacklog() => _recovery?.ResumeWithBacklog();
+
     /// <summary>Starts again from the last good state, because an operator has changed what the journal means, or to retry after an I/O error.</summary>
     public void Rebuild() => _recovery?.Rebuild();
 
@@ -560,7 +569,7 @@ internal sealed class Replica
     {
         Invariant.Holds(_recovery?.CatchUp is not { UnconfirmedIndex: > 0 }, "another build's steps are served only once confirmed (U18)", Name, index);
         _recovery = null;
-        _schema = Record.IsUsed && Backlog is not null ? ReadSchema(Record.Code.Version) : null;
+        _schema = Record.IsUsed && Backlog is { IsEmpty: true } ? ReadSchema(Record.Code.Version) : null;
         Code?.OnReplaced();
         if (Fault is not null) _set.QueueEvent(new MachineResumed(Name, index));
         Fault = null;

@@ -29,6 +29,7 @@ internal sealed class BacklogWatch(Replica replica, StepBacklog backlog, StateMa
         if ((step?.Index ?? 0) != _running.Index) _running = (step?.Index ?? 0, now, false);
         TimeSpan time = step is null ? TimeSpan.Zero : now - _running.Since;
         backlog.IsStalled = time >= options.Raft.ElectionTimeoutMin;
+        if (backlog.IsStalled) replica.ResumeWithBacklog();
         replica.Code!.LockObserver?.OnStalled(backlog.IsStalled);
         replica.Code.PublishedBacklog = backlog.Count == 0 ? BacklogStatus.Empty : new BacklogStatus(backlog.Count, _running.Index, time);
         if (time >= LongCommand && !_running.IsReported)
@@ -54,6 +55,9 @@ internal sealed class BacklogWatch(Replica replica, StepBacklog backlog, StateMa
 
         // The report is withdrawn at half the limit, so that a steady overload does not fill the log with reports.
         bool isReported = replica.Record.FullBacklogs.Contains(set.Node.Value), isFull = IsFull(backlog, options, isReported ? 2 : 1);
+
+        // A catch-up keeps most of its steps in the journal.
+        isFull |= backlog.IsStalled && replica.Steps is var (taken, count) && count - taken >= options.OwnSession.OperationsMax;
         return isFull == isReported ? null : new MachineControl.ReportBacklog(replica.Name, set.Node, isFull);
     }
 
