@@ -97,6 +97,21 @@ public sealed class LongWriteTests
     }
 
     [Fact]
+    public async Task A_handler_that_ignores_a_skip_blocks_only_its_own_replica()
+    {
+        await using EmbeddedTestCluster cluster = await StartAsync();
+        uint leader = (await cluster.WaitForLeaderAsync()).NodeId, other = (leader % 3) + 1;
+        ((Gated)DatabaseOf(cluster[leader]).Local).RunsSql = false;
+        (_, long index) = await BeginAsync(cluster, via: other);
+        await Assert.ThrowsAsync<UnknownOutcomeException>(() => cluster[other].CancelCommandAsync("db", index));
+
+        await cluster[leader].SkipCommandAsync("db", index);
+        await cluster[leader].Client.PutAsync("store", "runs");
+        Release(leader);
+        await UntilRowsAsync(cluster, "first");
+    }
+
+    [Fact]
     public async Task The_log_is_compacted_meanwhile_and_nodes_that_restart_or_lag_run_the_write_once()
     {
         await using EmbeddedTestCluster cluster = await StartAsync(
@@ -212,10 +227,16 @@ public sealed class LongWriteTests
             : base(Schema) => AddCommand<LongInsert, int>((db, _, _) =>
             {
                 int rows = db.Execute("INSERT INTO t VALUES ('long')");
-                for (_hasBegun = true; !isReleased(); Thread.Sleep(5)) db.Execute("SELECT 1");
+                for (_hasBegun = true; !isReleased(); Thread.Sleep(5))
+                {
+                    if (RunsSql) db.Execute("SELECT 1");
+                }
+
                 return rows;
             });
 
         public bool HasBegun => _hasBegun;
+
+        public bool RunsSql { get; set; } = true;
     }
 }
