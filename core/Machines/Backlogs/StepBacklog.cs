@@ -61,8 +61,10 @@ internal sealed class StepBacklog(Replica replica, NamedStateMachine code, StepE
         // The bytes are part of a frame of many entries, which a long wait must not keep alive.
         _pending.Enqueue(IsStalled ? pending with { Step = pending.Step with { Bytes = pending.Step.Bytes.ToArray() } } : pending);
         Bytes += pending.Step.Bytes.Length + MachineStep.OverheadBytes;
-        _acceptedIndex = Math.Max(_acceptedIndex, pending.Step.Index);
     }
+
+    /// <summary>Records that reads must wait for the steps up to an entry, whether they are here, in the journal or in a snapshot.</summary>
+    public void OnAccepted(long index) => _acceptedIndex = Math.Max(_acceptedIndex, index);
 
     /// <summary>Runs an action as soon as the state is that of the newest applied entry. It replaces an earlier one, and is dropped if the replica halts.</summary>
     public void WhenCurrent(long appliedIndex, Action action) => _barrier = (appliedIndex, action);
@@ -115,11 +117,13 @@ internal sealed class StepBacklog(Replica replica, NamedStateMachine code, StepE
         if (_batch is { } batch) _ = port.Wait(batch, timeout: null);
     }
 
-    /// <summary>Tells the readers how far the replica has got. One that is not running makes them wait in another way.</summary>
+    /// <summary>Tells the readers how far the replica has got. One that is not running makes no progress, because it may resume with a backlog.</summary>
     public void ReportProgress()
     {
-        (long Accepted, long Finished) progress = (_acceptedIndex, _pending.TryPeek(out PendingStep oldest) ? oldest.Step.Index - 1 : _acceptedIndex);
-        if (replica.IsRunning && progress != _reported) code.OnProgress((_reported = progress).Accepted, progress.Finished);
+        long finished = !replica.IsRunning ? _reported.Finished : _pending.TryPeek(out PendingStep oldest) ? oldest.Step.Index - 1 : _acceptedIndex;
+        if ((_acceptedIndex, finished) == _reported) return;
+        _reported = (_acceptedIndex, finished);
+        code.OnProgress(_acceptedIndex, finished);
     }
 
     /// <returns>False if there is nothing to do.</returns>

@@ -264,6 +264,7 @@ internal sealed class Replica
             reply = null;
         }
 
+        Backlog?.OnAccepted(step.Index);
         if (step.IsOperatorDecision) OnDecision(step);
         if (IsRunning && IsOfAnotherBuild(step))
         {
@@ -521,6 +522,7 @@ internal sealed class Replica
     {
         _ = Backlog?.Clear();
         Backlog?.Replies.Clear();
+        Backlog?.OnAccepted(index);
         _checks?.Clear();
         _captures?.OnRestored();
         DropOffer();
