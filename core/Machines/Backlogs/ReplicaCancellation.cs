@@ -13,7 +13,7 @@ internal sealed class ReplicaCancellation(Replica replica, StateMachineSet set)
     /// <summary>The commit that the replica has stopped, or null if it has stopped none.</summary>
     private LockRequest? _stoppedCommit;
 
-    /// <summary>Whether the replica has not been rebuilt since it stopped a command. Its fault stays until it runs again, even after it has run that command.</summary>
+    /// <summary>Whether the replica has not been rebuilt since it stopped a command. Its fault stays until it has caught up.</summary>
     private bool _isHalted;
 
     /// <summary>The last cancellation for which the thread's progress has taken the replica out of service.</summary>
@@ -50,7 +50,8 @@ internal sealed class ReplicaCancellation(Replica replica, StateMachineSet set)
     /// </summary>
     public MachineControl.CancelVote? Vote => Pending is not { } pending ? null
         : IsUndecidedAfterFinishing ? new(replica.Name, set.Node, pending.Id, HasFinished: true)
-        : HasStopped && pending.Awaited.Contains(set.Node) && set.IsUndisturbedSince(pending.Index) ? new(replica.Name, set.Node, pending.Id, HasFinished: false)
+        : HasStopped && pending.Awaited.Contains(set.Node) && set.IsUndisturbedSince(pending.Index)
+            ? new(replica.Name, set.Node, pending.Id, HasFinished: false)
         : null;
 
     private Cancellation? Pending => replica.Record.Cancellation;

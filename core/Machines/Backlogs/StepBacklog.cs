@@ -66,7 +66,7 @@ internal sealed class StepBacklog(Replica replica, NamedStateMachine code, StepE
     /// <summary>Records that reads must wait for the steps up to an entry, whether they are here, in the journal or in a snapshot.</summary>
     public void OnAccepted(long index) => _acceptedIndex = Math.Max(_acceptedIndex, index);
 
-    /// <summary>Runs an action as soon as the state is that of the newest applied entry. It replaces an earlier one, and is dropped if the replica halts.</summary>
+    /// <summary>Runs an action as soon as the state is that of the newest applied entry. It replaces an earlier one, and a halt drops it.</summary>
     public void WhenCurrent(long appliedIndex, Action action) => _barrier = (appliedIndex, action);
 
     /// <summary>Takes the results of a batch that is done, and starts the next one.</summary>

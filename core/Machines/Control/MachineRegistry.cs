@@ -374,8 +374,8 @@ internal sealed class MachineRegistry
             Redefine(record, new MachineStep(StepKind.Version, context with { Version = oldest.Version }, Subject: version + 1L, Shape: library), steps);
 
             // Only a database has a library.
-            if (library != 0)
-                record.Migrations.Add(context.Index, DatabaseCommand.HashOfMigration(DatabaseCommand.Migrate, oldest.Version)!.Value, record.Comparison.AgreedIndex);
+            if (library != 0 && DatabaseCommand.HashOfMigration(DatabaseCommand.Migrate, oldest.Version) is { } migration)
+                record.Migrations.Add(context.Index, migration, record.Comparison.AgreedIndex);
 
             // The application's hook may change the state.
             if (context.Level >= FeatureLevel.Fourth) record.Comparison.OnChanged();

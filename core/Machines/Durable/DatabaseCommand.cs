@@ -33,7 +33,8 @@ internal static class DatabaseCommand
         if (!IsMigration(command) || !TryRead(command, out _, out ReadOnlySpan<byte> json)) return null;
         int sender = json.IndexOf(Encoding.ASCII.GetBytes(SenderMark));
         if (sender < 0) return XxHash3.HashToUInt64(json, version);
-        return XxHash3.HashToUInt64(json[Math.Min(json.Length, sender + SenderMark.Length + SenderLength)..], (long)XxHash3.HashToUInt64(json[..sender], version));
+        ReadOnlySpan<byte> rest = json[Math.Min(json.Length, sender + SenderMark.Length + SenderLength)..];
+        return XxHash3.HashToUInt64(rest, (long)XxHash3.HashToUInt64(json[..sender], version));
     }
 
     /// <summary>Returns whether a command is built in and contains its SQL, so that its effect does not depend on the application's code.</summary>

@@ -209,7 +209,7 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
 
     public void EndBatch(bool hasFailed) => (_batchReceipts, _hasFailed) = (null, hasFailed);
 
-    /// <summary>Describes the state at a receipt that the running batch has published, or returns null if that is still the state from which it started.</summary>
+    /// <summary>Describes the state at a receipt that the running batch has published, or returns null if it is the batch's first state.</summary>
     public ImageHeader? DescribeBatchReceipt(long number) => _batchReceipts!.FirstOrDefault(published => published.Receipt <= number).State;
 
     /// <inheritdoc cref="DirectoryTracker.BeginSync"/>

@@ -223,8 +223,8 @@ internal sealed class Recovery(Replica replica, StateMachineSet set)
     /// <inheritdoc cref="Replica.ResumeWithBacklog"/>
     public void ResumeWithBacklog()
     {
-        if (replica is not { Fault: null, Backlog: { Running: { } running } backlog } || CatchUp is not { UnconfirmedIndex: 0, AdoptedIndex: 0 } catchUp) return;
-        if (catchUp.Archive.Has(running.Index) || catchUp.Archive.Fault is not null) return;
+        if (replica is not { Fault: null, Backlog: { Running: { } running } backlog }) return;
+        if (CatchUp is not { UnconfirmedIndex: 0, AdoptedIndex: 0 } catchUp || catchUp.Archive.Has(running.Index) || catchUp.Archive.Fault is not null) return;
         if (History.Journal.From(catchUp.Position).Any(step => step.IsOperatorDecision || replica.IsOfAnotherBuild(step))) return;
         while (catchUp.HasNext) backlog.Add(new PendingStep(catchUp.TakeNext(), catchUp, Lock: null));
         replica.Resume(running.Index);

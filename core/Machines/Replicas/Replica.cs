@@ -678,7 +678,7 @@ internal sealed class Replica
 
     private void Execute(in MachineStep step, IBufferWriter<byte>? reply, CatchUp? catchUp)
     {
-        if (Backlog is { } backlog && (!backlog.IsEmpty || _executor!.NeedsThread(step, catchUp))) backlog.Add(new PendingStep(step, catchUp, _lockBeforeEntry));
+        if (Backlog is { } backlog && (!backlog.IsEmpty || _executor!.NeedsThread(step, catchUp))) backlog.Add(new(step, catchUp, _lockBeforeEntry));
         else ExecuteNow(step, reply, catchUp);
     }
 

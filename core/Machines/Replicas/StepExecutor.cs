@@ -67,7 +67,7 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
         }
     }
 
-    /// <summary>Returns whether a step belongs on the state machine's thread, because it writes to the files. It reads nothing that the thread changes.</summary>
+    /// <summary>Returns whether a step belongs on the state machine's thread, because it writes to the files. Call it at any time.</summary>
     public bool NeedsThread(in MachineStep step, CatchUp? catchUp)
     {
         if (step.Context.Level < FeatureLevel.Seventh || code.Durable is not { } durable) return false;

@@ -85,7 +85,7 @@ internal sealed class StopPreparation(StateMachineSet set, RaftNode raft, NodeOp
     private static bool LacksHash(Replica replica, long throughIndex = long.MaxValue) => !replica.IsSavedByReference
         && replica.History.StepsAfter(replica.HashedIndex).Any(step => step.Index <= throughIndex && replica.DependsOnBuild(step));
 
-    /// <summary>Returns whether a database is still executing commands from before the stop. A long one is interrupted, and runs again after the restart.</summary>
+    /// <summary>Returns whether a database is still executing commands from before the stop. A long one runs again after the restart.</summary>
     private bool HasShortCommands(Replica replica) => replica.Backlog is { IsStalled: false } backlog && backlog.Holds(_lastIndex);
 
     private bool IsUp(NodeId voter) => voter == raft.Id || isConnected(voter);

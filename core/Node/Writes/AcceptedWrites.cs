@@ -49,7 +49,8 @@ internal sealed class AcceptedWrites(StateMachineSet set, SessionClient session,
         {
             waiter ??= _byToken[token] = new Waiter(token, replica, position, now);
             waiter.IsAsking = false;
-            if (waiter.Requests > 0) waiter.AskAt = now + (options.Raft.HeartbeatInterval / FirstPauseDivisor * (1 << Math.Min(waiter.Requests, PausesDoubledMax)));
+            if (waiter.Requests > 0)
+                waiter.AskAt = now + (options.Raft.HeartbeatInterval / FirstPauseDivisor * (1 << Math.Min(waiter.Requests, PausesDoubledMax)));
             if (TryComplete(waiter)) return;
             _waiting.Add(waiter);
             Schedule(waiter, now);
@@ -108,7 +109,7 @@ internal sealed class AcceptedWrites(StateMachineSet set, SessionClient session,
         return true;
     }
 
-    /// <summary>Returns when to ask the leader. That is never while this node's replica has the command, and late if the entry is still on its way here.</summary>
+    /// <summary>Returns when to ask the leader. That is never while this node's replica has the command, and late if the entry is on its way.</summary>
     private TimeSpan AskTimeOf(Waiter waiter)
     {
         if (waiter.Replica is not { IsRunning: true, IsProvisional: false } replica) return waiter.AskAt;

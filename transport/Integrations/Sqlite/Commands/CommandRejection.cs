@@ -78,7 +78,8 @@ internal sealed record CommandRejection(RejectionKind Kind, long Index, string D
                 $"The command requires version {Detail} of the schema, but the migration has failed. Call MigrateAsync, which retries it and reports the "
                 + "cause."),
             RejectionKind.Skipped => new SqlCommandException(
-                $"{subject} at entry {Index} was canceled or skipped, by an operator or for the database's time limit. Nothing was written.", raw.SQLITE_INTERRUPT),
+                $"{subject} at entry {Index} was canceled or skipped, by an operator or for the database's time limit. Nothing was written.",
+                raw.SQLITE_INTERRUPT),
             RejectionKind.Barred => new SqlCommandException(
                 $"The migration was not run, because the same one was canceled or skipped at entry {Index}. The schema is unchanged. Change the migration, or "
                 + "allow it to run again with `dengine machine raise NAME`.", raw.SQLITE_ABORT),

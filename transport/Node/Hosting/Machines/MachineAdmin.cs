@@ -72,8 +72,9 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
             if (service.Now < deadline) continue;
             throw new UnknownOutcomeException(
                 $"The write at entry {index} is not canceled yet, because these nodes have not confirmed that they never finished it: "
-                + $"{string.Join(", ", pending.Awaited.Select(static node => node.Value))}. A node cannot confirm that if it is down, or if it has restarted or "
-                + $"the members have changed since the write was sent. To discard the write anyway: `dengine machine skip {name} {index}` (SkipCommandAsync).");
+                + $"{string.Join(", ", pending.Awaited.Select(static node => node.Value))}. A node cannot confirm that if it is down, or if it has restarted "
+                + "or the members have changed since the write was sent. "
+                + $"To discard the write anyway: `dengine machine skip {name} {index}` (SkipCommandAsync).");
         }
 
         (bool, Cancellation?) ReadOutcome(Node node, TimeSpan now)
@@ -142,8 +143,8 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
 
         if (request is MachineControl.Cancel && level < FeatureLevel.Seventh)
             throw new InvalidRequestException(
-                "Canceling a write requires feature level 0.9 (the cluster's data format version). Update every node, then run `dengine upgrade` (UpgradeAsync).",
-                ErrorCodes.UpgradeRequired);
+                "Canceling a write requires feature level 0.9 (the cluster's data format version). "
+                + "Update every node, then run `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
         if (request is MachineControl.Cancel && machines.TryFind(request.Name)?.Machine is not IThreadedStateMachine)
             throw new InvalidRequestException("Only a write of a replicated database can be canceled, and this state machine is not a database.");
 
