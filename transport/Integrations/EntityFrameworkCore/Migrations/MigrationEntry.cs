@@ -1,5 +1,4 @@
 using System.Transactions;
-using DEngine.Core.StateMachine.Durable;
 using DEngine.Sqlite;
 using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
@@ -53,7 +52,7 @@ internal sealed class MigrationEntry(DataSourceConnection connection, IEnumerabl
     {
         DatabaseSession session = connection.Replicated.Session;
         var script = new ScriptBuilder();
-        string mark = $"{DatabaseCommand.SenderMark}{Guid.NewGuid():N} */";
+        string mark = $"{CommandFormat.SenderMark}{Guid.NewGuid():N} */";
         script.AddScript(Preparation);
         if (Condition is not null) script.StopIf($"{mark} {Condition}");
         foreach (string sql in scripts) script.AddScript(sql);

@@ -9,6 +9,9 @@ internal static class CommandFormat
     /// <inheritdoc cref="DatabaseCommand.MigrateName"/>
     public const string MigrateName = DatabaseCommand.MigrateName;
 
+    /// <inheritdoc cref="DatabaseCommand.SenderMark"/>
+    public const string SenderMark = DatabaseCommand.SenderMark;
+
     public static byte[] Migrate => DatabaseCommand.Migrate;
 
     public static byte[] Write(string name, ReadOnlySpan<byte> json) => DatabaseCommand.Write(name, json);
