@@ -529,6 +529,27 @@ tests:
         expr: *firing
         exp_samples: []
 
+  - name: A long write alerts once for all nodes, until the slowest has finished it, and a series of short writes does not
+    interval: 1m
+    input_series:
+      - { series: 'dengine_database_running_write_seconds{job="dengine",instance="a",machine="shop"}', values: '0 20x4 30+60x2 0x5' }
+      - { series: 'dengine_database_running_write_seconds{job="dengine",instance="b",machine="shop"}', values: '0 20x4 30+60x4 0x3' }
+    promql_expr_test:
+      - eval_time: 5m
+        expr: *firing
+        exp_samples: []
+      - eval_time: 8m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineLongWrite"}', value: 1 }
+      - eval_time: 10m
+        expr: *firing
+        exp_samples:
+          - { labels: '{alertname="DEngineLongWrite"}', value: 1 }
+      - eval_time: 13m
+        expr: *firing
+        exp_samples: []
+
   - name: Dropped timers alert for an hour, and not again when a node replays its log
     interval: 1m
     input_series:

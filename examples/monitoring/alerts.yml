@@ -261,6 +261,14 @@ groups:
           description: "`dengine machine list` shows the schema's version and the cause."
           runbook_url: docs/operating/runbook.md#if-a-migration-has-failed
 
+      - alert: DEngineLongWrite
+        expr: max by (job, machine) (dengine_database_running_write_seconds unless on (job, instance) dengine_is_removed == 1) > 60
+        labels: { severity: warning }
+        annotations:
+          summary: "A write or migration of the database {{ $labels.machine }} in {{ $labels.job }} has been running for more than a minute."
+          description: "The database's other writes and its linearizable queries wait for it. `dengine machine show {{ $labels.machine }}` shows its log entry."
+          runbook_url: docs/operating/runbook.md#if-a-write-runs-for-a-long-time
+
       # Only the leader reports this metric, so the alert is aggregated by job to survive a leader change.
       - alert: DEngineEventHandlerStuck
         expr: max by (job) (max_over_time(dengine_stuck_event_handlers[2m])) > 0

@@ -87,6 +87,7 @@ internal static class Operations
         ["/machines/drop"] = (Root, "{'name':'none','all':true}"),
         ["/machines/raise"] = (Root, "{'name':'none'}"),
         ["/machines/skip"] = (Root, "{'name':'none','index':1}"),
+        ["/machines/cancel"] = (Root, "{'name':'none','index':1}"),
         ["/machines/adopt"] = (Root, "{'name':'none','node_id':1}"),
     };
 

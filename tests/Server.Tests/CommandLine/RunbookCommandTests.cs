@@ -21,8 +21,8 @@ public sealed partial class RunbookCommandTests
     /// <summary>On a healthy cluster, these may find nothing to change, and exit with 1.</summary>
     private static readonly string[] Repairs =
     [
-        "delete ", "join ", "promote ", "replace ", "transfer", "machine adopt ", "machine drop ", "machine give-up ", "machine raise ",
-        "machine remove-handler ", "machine retry ", "machine skip",
+        "delete ", "join ", "promote ", "replace ", "transfer", "machine adopt ", "machine cancel ", "machine drop ", "machine give-up ",
+        "machine raise ", "machine remove-handler ", "machine retry ", "machine skip",
     ];
 
     [Fact]

@@ -70,6 +70,7 @@ internal static class StateTargets
     [
         new MachineControl.Check("orders", WithState: true).ToBytes(), new MachineControl.Skip("orders", 7).ToBytes(),
         new MachineControl.Result("orders", new NodeId(2), 7, new CheckResult(1, 2, 3)).ToBytes(), new MachineControl.Adopt("orders", new NodeId(2)).ToBytes(),
+        new MachineControl.Cancel("orders", 7).ToBytes(), new MachineControl.CancelVote("orders", new NodeId(2), 8, HasFinished: false).ToBytes(),
     ];
 
     public static bool ParseMachineCommand(byte[] input) => MachineControl.TryRead(input) is not null;

@@ -14,7 +14,7 @@ internal sealed partial class DatabaseHostedService(string name, IReplicated<Rep
         if (!TemporaryFileVfs.IsSupported) VerifyTemporaryDirectory(probe);
         LogVersion(logger, name, SqliteLibrary.Identity);
 
-        // The event loop raises the event, and must not wait for a logger or fail with it.
+        // The running migration raises the event, and must not wait for a logger or fail with it.
         database.Local.Runner.MigrationFailed += (version, failure) => _ = Task.Run(() => LogFailure(logger, name, version, failure), CancellationToken.None);
         database.Local.Files.Warnings.Subscribe(message => LogWarning(logger, name, message));
         if (database is IWriteLockSender sender) database.Local.Files.Lock.Attach(sender);

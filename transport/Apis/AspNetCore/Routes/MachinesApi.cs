@@ -39,6 +39,14 @@ internal sealed class MachinesApi(NodeHandle node, HttpRequestLimits limits)
         await ApiResponse.WriteAsync(context, body.Index, static (json, index) => json.WriteNumber("index"u8, index)).ConfigureAwait(false);
     }
 
+    public async Task CancelAsync(HttpContext context)
+    {
+        RequestBody body = await ReadAsync(context, RequestFields.Name | RequestFields.Index).ConfigureAwait(false);
+        bool isCanceled = await node.Require().MachineAdmin.CancelCommandAsync(
+            Callers.AdministratorOf(context), body.Name, body.Index, context.RequestAborted).ConfigureAwait(false);
+        await ApiResponse.WriteAsync(context, isCanceled, static (json, isCanceled) => json.WriteBoolean("changed"u8, isCanceled)).ConfigureAwait(false);
+    }
+
     public async Task AdoptAsync(HttpContext context)
     {
         RequestBody body = await ReadAsync(context, RequestFields.Name | RequestFields.NodeId).ConfigureAwait(false);

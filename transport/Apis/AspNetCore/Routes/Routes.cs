@@ -71,6 +71,7 @@ internal static class Routes
         routes.ForRoot("/machines/drop", AdminRoute(machines.DropAsync));
         routes.ForRoot("/machines/raise", AdminRoute(machines.RaiseAsync));
         routes.ForRoot("/machines/skip", AdminRoute(machines.SkipAsync));
+        routes.ForRoot("/machines/cancel", AdminRoute(machines.CancelAsync));
         routes.ForRoot("/machines/adopt", AdminRoute(machines.AdoptAsync));
         routes.ForUsers(ServiceApi.MessageRoute, Post(services.CallAsync));
         routes.ForUsers(ServiceApi.EventsRoute, Get(services.ReadEventsAsync));

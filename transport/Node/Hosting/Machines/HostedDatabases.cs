@@ -3,11 +3,12 @@ using System.Text.Json;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Named;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.StateMachines;
 
-/// <summary>Reports the sizes, schema versions and write locks of a node's replicated databases, without waiting for the event loop. Thread-safe.</summary>
+/// <summary>Reports the sizes, schema versions, backlogs and write locks of a node's databases, without waiting for the event loop. Thread-safe.</summary>
 internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases)
 {
     public IEnumerable<string> Names => databases.Select(static database => database.Name);
@@ -15,14 +16,15 @@ internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases
     /// <summary>Gets the total size of the databases, or null if the node has none.</summary>
     public long? Bytes => databases.Count == 0 ? null : databases.Sum(static database => database.Bytes);
 
-    /// <summary>Writes the properties "wal_bytes" and "lock", unless no database has this name.</summary>
+    /// <summary>Writes the properties "wal_bytes", "backlog" and "lock", unless no database has this name.</summary>
     /// <param name="name">The name of a state machine.</param>
     /// <param name="withSql">Whether to describe the open transaction. Its SQL may contain the application's data.</param>
     /// <param name="json">Receives the properties.</param>
     public void WriteStatusOf(string name, bool withSql, Utf8JsonWriter json)
     {
-        if (databases.FirstOrDefault(database => database.Name == name)?.Database is not { } found) return;
+        if (databases.FirstOrDefault(database => database.Name == name) is not { Database: { } found } named) return;
         json.WriteNumber("wal_bytes"u8, found.WalBytes);
+        WriteBacklog(named.PublishedBacklog, json);
         LockStatus status = found.DescribeLock();
         json.WriteStartObject("lock"u8);
         if (status.Holder is { } holder)
@@ -86,6 +88,12 @@ internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases
         _ = meter.CreateObservableGauge(
             "dengine_database_wal_bytes", () => Measure(static database => database.Database!.WalBytes), "By", "Size of a database's write-ahead log on disk");
         _ = meter.CreateObservableGauge(
+            "dengine_database_running_write_seconds", () => Measure<double>(static database => database.PublishedBacklog.RunningTime.TotalSeconds), "s",
+            "Time for which a database's current write or migration has been running on this node, or 0 if none is running");
+        _ = meter.CreateObservableGauge(
+            "dengine_database_backlog_entries", () => Measure(static database => database.PublishedBacklog.Count), null,
+            "Committed log entries that a database has not finished on this node, including the running one");
+        _ = meter.CreateObservableGauge(
             "dengine_database_lock_holder", () => Measure(static database => database.Database!.DescribeLock().Holder?.Value ?? 0), null,
             "ID of the node that holds a database's write lock, or 0 if the lock is free");
         _ = meter.CreateObservableGauge(
@@ -94,6 +102,19 @@ internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases
         _ = meter.CreateObservableGauge(
             "dengine_database_lock_waiters", () => Measure(static database => database.Database!.DescribeLock().Waiters), null,
             "Transactions and writes on this node that wait for a database's write lock");
+    }
+
+    private static void WriteBacklog(BacklogStatus backlog, Utf8JsonWriter json)
+    {
+        json.WriteStartObject("backlog"u8);
+        json.WriteNumber("entries"u8, backlog.Count);
+        if (backlog.RunningIndex > 0)
+        {
+            json.WriteNumber("running_index"u8, backlog.RunningIndex);
+            json.WriteNumber("running_ms"u8, (long)backlog.RunningTime.TotalMilliseconds);
+        }
+
+        json.WriteEndObject();
     }
 
     private IEnumerable<Measurement<long>> Measure(Func<NamedStateMachine, long?> read) => Measure<long>(read);

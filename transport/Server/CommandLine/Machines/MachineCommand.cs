@@ -33,6 +33,7 @@ internal static class MachineCommand
         new MachineLogCommand(terminal).Build(),
         new CallMachineCommand(terminal).Build(),
         new Raise(terminal).Build(),
+        new Cancel(terminal).Build(),
         new Skip(terminal).Build(),
         new Adopt(terminal).Build(),
         new SkipEvent(terminal).Build(),
@@ -154,6 +155,27 @@ internal static class MachineCommand
         }
 
         protected override int ExitCodeOf(byte[] body) => _halt is null && ParseResponse(body).MigrationProblem is null ? ExitCode.Done : ExitCode.No;
+    }
+
+    private sealed class Cancel(Terminal terminal) : MachineAdminCommand(terminal, "/machines/cancel")
+    {
+        private readonly Argument<long> _entry = new("ENTRY")
+        {
+            Description = "The index of the write's log entry, as printed by `dengine machine show`",
+            CustomParser = WholeNumber.From(1L),
+        };
+
+        protected override Command Define() =>
+            new("cancel", "Stop a database's running write or migration on all nodes, and roll it back; exit code 1 if it has finished") { Name, _entry };
+
+        protected override MachineAdminRequest CreateRequest(ParseResult parsed) => new(parsed.GetValue(Name)!, Index: parsed.GetValue(_entry));
+
+        protected override int Show(ParseResult parsed, byte[] body) => HasChanged(body)
+            ? PrintLine($"entry {parsed.GetValue(_entry)} was canceled and wrote nothing; {parsed.GetValue(Name)} continues without it")
+            : Terminal.Fail(ExitCode.No,
+                $"entry {parsed.GetValue(_entry)} was not canceled, because a node has already finished it, or it is not a write of {parsed.GetValue(Name)}");
+
+        protected override int ExitCodeOf(byte[] body) => HasChanged(body) ? ExitCode.Done : ExitCode.No;
     }
 
     private sealed class Skip(Terminal terminal) : MachineAdminCommand(terminal, "/machines/skip")

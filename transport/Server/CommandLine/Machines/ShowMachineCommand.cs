@@ -44,6 +44,7 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
         if (response.FindNumber("wal_bytes") is { } wal)
             Terminal.Out.WriteLine($"size: {response.FindNumber("bytes") ?? 0} bytes, and {wal} bytes in its write-ahead log");
         else if (response.FindNumber("bytes") is { } bytes) Terminal.Out.WriteLine($"size: {bytes} bytes, when it was last saved or compared");
+        if (response.Object("backlog") is { } backlog) ShowBacklog(backlog, response.Number("node_id"));
         if (response.Object("lock") is { } writeLock) ShowLock(writeLock, response.Number("node_id"));
         if (response.Is("handlers_are_held"))
             Terminal.Out.WriteLine($"HELD: node {response.Number("node_id")} does not fire timers, run event handlers or make external calls. "
@@ -78,6 +79,14 @@ internal sealed class ShowMachineCommand(Terminal terminal) : ClusterCommand(ter
             decoder.Convert(piece.Span, text, flush: false, out _, out _);
             Terminal.Out.Write(text.WrittenSpan);
         }
+    }
+
+    private void ShowBacklog(ResponseFields backlog, long node)
+    {
+        Terminal.Out.WriteLine(backlog.FindNumber("running_index") is { } entry
+            ? string.Create(CultureInfo.InvariantCulture, $"running write: entry {entry}, for {backlog.Number("running_ms") / 1000.0:0.0} s")
+            : "running write: none");
+        if (backlog.Number("entries") is > 0 and var entries) Terminal.Out.WriteLine($"  entries that node {node} has not finished: {entries}");
     }
 
     private void ShowLock(ResponseFields writeLock, long node)

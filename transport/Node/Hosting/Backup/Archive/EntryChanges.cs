@@ -69,6 +69,8 @@ internal sealed class EntryChanges
             {
                 MachineControl.Raise raise => $"a request to upgrade the version of {raise.Name}",
                 MachineControl.Skip skip => $"a request to skip entry {skip.Index} of {skip.Name}",
+                MachineControl.Cancel cancel => $"a request to cancel entry {cancel.Index} of {cancel.Name}",
+                MachineControl.AllowMigration allowance => $"a request to allow a skipped migration of {allowance.Name}",
                 MachineControl.Adopt adopt => $"a request to adopt the state of {adopt.Name} from node {adopt.Node.Value}",
                 _ => null,
             };
