@@ -98,5 +98,9 @@ internal sealed class CreateNextBank : Migration
 [Migration("2_Audit")]
 internal sealed class AddAudit : Migration
 {
-    protected override void Up(MigrationBuilder migrationBuilder) => migrationBuilder.AddColumn<bool>("IsAudited", "Entry", defaultValue: true);
+    protected override void Up(MigrationBuilder migrationBuilder)
+    {
+        migrationBuilder.AddColumn<bool>("IsAudited", "Entry", defaultValue: true);
+        if (File.ReadAllText(BankApplication.NextReleasePath) is not "" and var sql) migrationBuilder.Sql(sql);
+    }
 }

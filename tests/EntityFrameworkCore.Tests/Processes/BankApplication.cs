@@ -9,11 +9,13 @@ namespace DEngine.EntityFrameworkCore.Tests.Processes;
 
 /// <summary>
 /// A bank that this assembly runs as a program. It migrates at startup. If there is a file "next-release" next to the configuration, it has a second
-/// migration, and writes the new column.
+/// migration, and writes the new column. That migration also runs the SQL in the file.
 /// </summary>
 internal static class BankApplication
 {
     public const int Accounts = 5, Total = 5000, Threads = 200;
+
+    public static string NextReleasePath { get; private set; } = "";
 
     public static async Task Main(string[] args)
     {
@@ -21,7 +23,8 @@ internal static class BankApplication
         string config = builder.Configuration["config"]!;
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
         builder.Services.AddDEngine(config).AddDEngineHttpApi();
-        if (File.Exists(Path.Combine(Path.GetDirectoryName(config)!, "next-release"))) AddBank<NextBank>(builder.Services);
+        NextReleasePath = Path.Combine(Path.GetDirectoryName(config)!, "next-release");
+        if (File.Exists(NextReleasePath)) AddBank<NextBank>(builder.Services);
         else AddBank<Bank>(builder.Services);
 
         WebApplication app = builder.Build();
@@ -46,6 +49,7 @@ internal static class BankApplication
         app.MapPost("/threads", async (IServiceScopeFactory scopes) => new { saved = await RunOnWholePoolAsync(scopes, times: 10, SaveScan) });
         app.MapPost("/burst/{count}", Burst.RunAsync);
         app.MapTeller();
+        app.MapLongWrites();
         await app.RunAsync();
     }
 

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace DEngine.EntityFrameworkCore.Tests.Processes;
 
 /// <summary>Three processes of the <see cref="BankApplication"/>, and the transfers that they have acknowledged.</summary>
-internal sealed class BankProcesses() : ApplicationProcesses("DEngine.EntityFrameworkCore.Tests")
+internal class BankProcesses() : ApplicationProcesses("DEngine.EntityFrameworkCore.Tests")
 {
     private int _sent;
 
