@@ -42,6 +42,10 @@ switch (args)
         return Worker.ServeOn(libraries, configPath: node.FirstOrDefault(), hasShop: node.Length == 2);
     case [DotNextNode.Command, string place, string own, .. string[] members]:
         return Worker.Guarded(() => DotNextNode.Serve(place, own, members));
+    case ["long-write", string rows] when int.TryParse(rows, out int count) && count > 0:
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => LongWriteCommand.RunAsync(count, stop));
+    case [LongWriteNode.Command, string setup]:
+        return Worker.Guarded(() => LongWriteNode.Serve(setup));
     case ["flat", string executable, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration >= 3:
         return await ClusterBenchCommand.UntilInterruptedAsync(stop => FlatCommand.RunAsync(executable, TimeSpan.FromSeconds(duration), stop));
     case ["profile", string executable, string directory, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration > 0:
@@ -91,6 +95,8 @@ switch (args)
             library DIRECTORY [--release DIRECTORY] [--cases A,B] [--systems A,B] [--rounds N] [--window SECONDS] [--warm-up SECONDS]
                     [--live-mb N] [--heap-mib N] [--data DIRECTORY]
                                           a custom state machine in three processes, compared with a release and with dotNext: rate, latency and CPU
+            long-write ROWS               three processes delete that many indexed rows in one statement: the slowest put, lost locks and elections;
+                                          fails if a put fails, a lock is lost or there is an election
             flat EXECUTABLE SECONDS       puts at full speed over 20,000 keys, for 3 s or more; fails if a node's memory or disk usage grows
             profile EXECUTABLE DIRECTORY SECONDS
                                           records three servers under load with dotnet-trace, as speedscope files

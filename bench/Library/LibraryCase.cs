@@ -32,6 +32,7 @@ internal sealed record LibraryCase(string Key, string Title, int InFlight)
         new("ef-find1", "EF Core FindAsync, 1 caller", 1) { Sql = SqlOperation.LinearizableLookup, UsesEntityFramework = true },
         new("ef-find100", "EF Core FindAsync, 100 callers", 100) { Sql = SqlOperation.LinearizableLookup, UsesEntityFramework = true },
         new("ef-save1", "EF Core SaveChangesAsync, 1 caller", 1) { Sql = SqlOperation.Insert, UsesEntityFramework = true },
+        new("ef-save32", "EF Core SaveChangesAsync, 32 callers", 32) { Sql = SqlOperation.Insert, UsesEntityFramework = true },
         new("ef-save100", "EF Core SaveChangesAsync, 100 callers", 100) { Sql = SqlOperation.Insert, UsesEntityFramework = true },
     ];
 

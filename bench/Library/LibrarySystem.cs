@@ -26,11 +26,8 @@ internal static class LibrarySystemExtensions
         LibrarySystem.DotNext => line is { IsAtFollower: false, Kind: NodeKind.StateMachine, BatchSize: 1 },
         LibrarySystem.PlainSqlite => line.Sql != SqlOperation.None,
 
-        // No release has the package for EF Core yet, and dqlite has no provider.
-        _ when line.Kind == NodeKind.EntityFramework => system == LibrarySystem.Today,
-
-        // dqlite runs every query at the leader.
-        LibrarySystem.Dqlite => line.Sql is SqlOperation.Insert or SqlOperation.LinearizableLookup,
+        // dqlite runs every query at the leader, and has no provider for EF Core.
+        LibrarySystem.Dqlite => line is { Kind: NodeKind.Database, Sql: SqlOperation.Insert or SqlOperation.LinearizableLookup },
         _ => true,
     };
 }
