@@ -42,7 +42,7 @@ internal sealed class DatabaseFile : IDisposable
 
     public ConnectionPool Pool { get; }
 
-    /// <summary>Gets the first failure that was detected outside the event loop.</summary>
+    /// <summary>Gets the first failure that was detected by a query or a background thread.</summary>
     public IOException? Failure => Volatile.Read(ref _failure);
 
     /// <summary>Flushes a file to disk. Closing a descriptor releases all POSIX locks of the process on that file, so SQLite must not hold any on it.</summary>

@@ -12,7 +12,7 @@ internal sealed class DatabaseWarnings
     {
         lock (_early)
         {
-            // The event loop must not wait for a logger, or fail with it.
+            // The node's threads must not wait for a logger, or fail with it.
             if (_log is { } log) _ = Task.Run(() => log(message));
             else if (_early.Count < Capacity) _early.Add(message);
         }

@@ -1,6 +1,6 @@
 namespace DEngine.Sqlite;
 
-/// <summary>Holds the database file that a state machine currently uses. Only the event loop replaces it.</summary>
+/// <summary>Holds the database file that a state machine currently uses. Only the event loop replaces it, while no command runs.</summary>
 internal sealed class FileSlot : IDisposable
 {
     private const int MaxConcurrentQueries = 64;

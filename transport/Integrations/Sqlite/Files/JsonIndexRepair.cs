@@ -6,7 +6,7 @@ namespace DEngine.Sqlite;
 /// Handles a command for which SQLite has reported corruption, in a database that has <see cref="JsonIndexes"/>. Such an index can cause that error on every
 /// node, and a replica must then not wait for a peer's state. So an integrity check decides whether the file is corrupted.
 /// </summary>
-/// <remarks>The check blocks the event loop, so it covers the other tables only if no index was repaired, and only once for an entry.</remarks>
+/// <remarks>The check blocks all writes, so it covers the other tables only if no index was repaired, and only once for an entry.</remarks>
 internal sealed class JsonIndexRepair
 {
     /// <summary>The last entry for which all tables were checked, and the database's path.</summary>

@@ -5,7 +5,7 @@ namespace DEngine.Sqlite;
 
 /// <summary>
 /// Remembers the last write that did not fit, across the reopening of the database. The engine retries a halted replica every few seconds, and each retry of a
-/// large command would block the event loop and fill the volume again, so that the node could not even log a request to skip it.
+/// large command would fill the volume again, so that the node could not even log a request to skip it.
 /// </summary>
 internal sealed class FailedAttempt
 {

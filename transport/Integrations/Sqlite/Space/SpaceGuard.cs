@@ -6,7 +6,7 @@ using SQLitePCL;
 
 namespace DEngine.Sqlite;
 
-/// <summary>Keeps the write connection from filling the disk. Used by the event loop, unless noted.</summary>
+/// <summary>Keeps the write connection from filling the disk. Used by the thread that applies commands, unless noted.</summary>
 /// <remarks>
 /// A commit writes new pages only to the write-ahead log (WAL), and the database file grows later, at a checkpoint. The invariant is that
 /// <see cref="PendingBytes"/> never exceeds the free space, so the checkpoint always fits, and then releases the WAL's space.

@@ -13,7 +13,7 @@ internal static class ProviderFunctions
 {
     private const string Collation = "EF_DECIMAL";
 
-    /// <summary>The event loop may be waiting for a query in a transaction, and cannot interrupt a match.</summary>
+    /// <summary>The replica may be waiting for a query in a transaction, and cannot interrupt a match.</summary>
     private static readonly TimeSpan TrialMatchTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns false if the SQL itself names none of the functions, which saves a query the cost of registering them.</summary>
@@ -26,7 +26,7 @@ internal static class ProviderFunctions
     public static void RegisterForQueries(SqliteConnection connection) => Register(connection, Regex.IsMatch);
 
     /// <summary>
-    /// Backtracking could block the event loop for an unlimited time, so a command fails if its pattern needs it. The process's default timeout does not apply,
+    /// Backtracking could block the database for an unlimited time, so a command fails if its pattern needs it. The process's default timeout does not apply,
     /// because it would fail the command only on a slow node.
     /// </summary>
     private static bool IsMatchInCommand(string text, string pattern)

@@ -3,7 +3,7 @@ using SQLitePCL;
 
 namespace DEngine.Sqlite;
 
-/// <summary>The execution of one <see cref="StatementList"/>, on the event loop.</summary>
+/// <summary>The execution of one <see cref="StatementList"/> on a replica.</summary>
 internal sealed class StatementRun(DatabaseWriter database, StatementList list)
 {
     /// <summary>The row of each step that has returned one.</summary>
