@@ -35,7 +35,8 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
     public string? FindObstacle(SimulatedNode node, bool isOfDirectory)
     {
         if (Drills.FindObstacle(node) is { } obstacle) return obstacle;
-        if (world.Machine is { MayHalt: true }) return "a restored cluster is checked only in runs without application releases and halts";
+        if (world.Machine is { MayHalt: true } && (isOfDirectory || !HasDatabaseThatResumes(node)))
+            return "a restored cluster is checked only in runs without application releases and halts";
         if (isOfDirectory) return null;
         bool serves = node.Node is { AppliedIndex: > 0 } running && !node.HasLeftLoop && running.Gate.Admits(ReadConsistency.Eventual, node.Now);
         return serves && !node.Node!.IsStoreReleased ? null : $"{node.Id} serves no reads, or has applied nothing";
@@ -61,6 +62,10 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
             throw new ViolationException($"BAK {node.Id} has not recovered the data that it lost, but the backup of its directory has no warning");
     }
 
+    /// <summary>Returns whether a node's only state machine is a database with a thread, and nothing can halt that after a restore.</summary>
+    private bool HasDatabaseThatResumes(SimulatedNode node) => world.Machine is { LateResults.HasUnknownState: false, Own.MayFail: false, Second: null }
+        && node.OwnReplica is { Outage: null, Record.Cancellation: null };
+
     private void TakeOnline(SimulatedNode node)
     {
         SnapshotCapture capture = node.CaptureForBackup();
@@ -71,6 +76,7 @@ internal sealed class BackupCollection(SimulatedWorld world, RunPlan plan)
         _taken.Add(() => written ??= new Backup(node.Id, Bytes(), world.Checker.EntriesThrough(applied)));
         pages?.Backups.Add(() => Bytes());
         world.Contents.Add(Quantity.OnlineBackups);
+        if (node.OwnReplica?.Backlog is { Count: > 0 }) world.Contents.Add(Quantity.LaggingBackups);
 
         byte[] Bytes() => file ??= pages is null ? Write(capture) : pages.WithoutFaults(() => Write(capture));
     }

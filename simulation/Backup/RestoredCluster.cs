@@ -54,6 +54,7 @@ internal sealed class RestoredCluster
         LevelChecker.CheckBackup(backup.Bytes, backup.Entries[^1]);
         _plan = PlainPlan.CreateOtherCluster(old, _random.NextUInt64()) with { Machine = old.Machine, TreeFill = old.TreeFill };
         _plan = _plan with { Application = old.Application with { SlowCallMax = TimeSpan.Zero, DatabaseCallers = 0 } };
+        _plan = _plan with { Application = _plan.Application with { FileFaultPercent = 0, SlowWritePercent = 0, WriteTimeLimit = TimeSpan.Zero } };
         SnapshotPolicy quick = old.Node.Snapshots with { ChunkBytes = 32 << 10, WindowBytes = 64 << 10, BytesPerSecondMax = 0 };
 
         // These nodes have no pages. If the old cluster had pages, its memory budget did not count the values, so they would not fit in that budget here.
@@ -108,6 +109,13 @@ internal sealed class RestoredCluster
     /// <summary>Starts a node whose restore has completed. At startup, its records are compared with the model.</summary>
     public void StartRestored(int position)
     {
+        if (_plan.Application.HasDatabaseThread)
+        {
+            // The backup may end with steps, and its sessions have no replies of the database.
+            StartAlone(position, lacksReplies: true);
+            return;
+        }
+
         Start(position);
         CheckState(position, lacksReplies: false);
     }

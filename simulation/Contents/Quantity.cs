@@ -346,6 +346,27 @@ internal enum Quantity : byte
     /// <summary>Rounds in which all callers have competed for the write lock in an undisturbed cluster, so that none was allowed to fail.</summary>
     CalmLockRounds,
 
+    /// <summary>Linearizable and lease reads of a database that has a thread.</summary>
+    DatabaseReads,
+
+    /// <summary>Copies of a database's state that were captured while its thread had a batch.</summary>
+    CapturesDuringBatches,
+
+    /// <summary>Online backups that contain steps which a database's thread had not finished.</summary>
+    LaggingBackups,
+
+    /// <summary>Times that a node has applied the decision to skip a database's command because every member had stopped it.</summary>
+    CanceledCommands,
+
+    /// <summary>Times that a node has applied a vote that keeps a database's command from being canceled.</summary>
+    FinishedVotes,
+
+    /// <summary>Times that a node has applied a request for the reply to a database's command.</summary>
+    RequestedReplies,
+
+    /// <summary>Times that a node has applied a report that a database's backlog is full.</summary>
+    FullBacklogs,
+
     /// <summary>The most commands that a leader had not applied, in a run whose commands suddenly become slow.</summary>
     CommandBacklog,
 

@@ -47,7 +47,7 @@ internal abstract class CustomMachine(MachineForms forms, CustomState initial, i
 
     public void Restore(IStateRestore restore, long appliedIndex) => Reset(StateIn(_pieces.StateOf(restore)));
 
-    public void Reset(CustomState state) => _applied = Published = state;
+    public virtual void Reset(CustomState state) => _applied = Published = state;
 
     /// <summary>Returns an instance with the published state and no pending fault, so that a checker can capture it.</summary>
     public CustomMachine Copy()

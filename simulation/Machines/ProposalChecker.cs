@@ -2,6 +2,7 @@ using System.Text;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Responses;
+using DEngine.Simulation.Machines.Threads;
 
 namespace DEngine.Simulation.Machines;
 
@@ -27,7 +28,7 @@ internal sealed class Proposal(byte[] command, int earlierEntries)
 /// Compares what callers send to a custom state machine, and what they are told, with what the replicas apply. Different callers may send the same bytes, so
 /// each application must be matched by a proposal of its own.
 /// </summary>
-internal sealed class ProposalChecker(CommittedBranches branches)
+internal sealed class ProposalChecker(CommittedBranches branches, LateResultChecker? lateResults = null)
 {
     private readonly SortedDictionary<string, SameCommand> _byCommand = new(StringComparer.Ordinal);
     private readonly Dictionary<LogPosition, AppliedEntry> _byPosition = [];
@@ -40,7 +41,7 @@ internal sealed class ProposalChecker(CommittedBranches branches)
     }
 
     /// <summary>Records the reply that one node's session keeps for an entry. A halted replica's reply differs from the other replicas'.</summary>
-    public void OnApplied(LogPosition position, ReadOnlySpan<byte> command, ReadOnlySpan<byte> reply)
+    public void OnApplied(LogPosition position, ReadOnlySpan<byte> command, ReadOnlySpan<byte> reply, bool isAccepted = false)
     {
         if (!_byPosition.TryGetValue(position, out AppliedEntry? entry))
         {
@@ -48,6 +49,7 @@ internal sealed class ProposalChecker(CommittedBranches branches)
             Find(command).Entries.Add(entry);
         }
 
+        entry.IsAccepted |= isAccepted;
         if (!entry.HasReply(reply)) entry.Replies.Add(reply.ToArray());
     }
 
@@ -59,7 +61,9 @@ internal sealed class ProposalChecker(CommittedBranches branches)
         List<AppliedEntry> entries = Find(proposal.Command).Entries;
         for (int i = proposal.EarlierEntries; i < entries.Count; i++)
         {
-            if (IsAllowed(proposal, entries[i]) && entries[i].HasReply(reply)) return entries[i].Position;
+            if (!IsAllowed(proposal, entries[i])) continue;
+            if (entries[i].HasReply(reply) || (entries[i].IsAccepted && lateResults!.AcceptsReply(entries[i].Position, reply.ToArray())))
+                return entries[i].Position;
         }
 
         string fence = proposal.Fence == 0 ? "" : $" in term {proposal.Fence}";
@@ -112,6 +116,9 @@ internal sealed class ProposalChecker(CommittedBranches branches)
 
     private sealed record AppliedEntry(LogPosition Position, List<byte[]> Replies)
     {
+        /// <summary>Whether a database's thread executes the command, so that its real reply comes later.</summary>
+        public bool IsAccepted { get; set; }
+
         public bool HasReply(ReadOnlySpan<byte> reply)
         {
             foreach (byte[] known in Replies)

@@ -72,6 +72,13 @@ internal sealed class ReferenceReplica(
         return last < 0 ? null : _steps[last];
     }
 
+    /// <summary>Returns the first entry, from the state at an index on, after which the state had a digest, or null if there is none.</summary>
+    public long? FindState(ulong digest, long fromIndex)
+    {
+        long first = LastUpTo(fromIndex)?.Context.Index ?? 0;
+        return _steps.Find(step => step.Digest == digest && step.Context.Index >= first)?.Context.Index;
+    }
+
     /// <summary>Returns the step that applied a call, or null if there is none. No two calls of a run have the same body.</summary>
     public ReferenceStep? StepOfCall(ReadOnlySpan<byte> body) => _calls.GetValueOrDefault(Encoding.Latin1.GetString(body));
 

@@ -13,6 +13,8 @@ using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Machines.Threads;
+using DEngine.Simulation.Machines.Transactions;
 using DEngine.Simulation.Model;
 using DEngine.Simulation.Plans;
 
@@ -69,9 +71,15 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     public bool HasVariedForms => forms.PieceBytes is not null;
 
     /// <summary>Whether two nodes have kept different replies for one entry, because a replica was halted or its state was wrong.</summary>
-    public bool HaveRepliesDiffered { get; private set; }
+    public bool HaveRepliesDiffered { get; set; }
 
-    public ProposalChecker Proposals { get; } = new(branches);
+    public ProposalChecker Proposals => field ??= new(branches, LateResults);
+
+    /// <summary>Whether the state machine is a database with a thread of its own.</summary>
+    public bool HasThread { private get; init; }
+
+    /// <summary>Null unless the state machine is a database with a thread of its own.</summary>
+    public LateResultChecker? LateResults => HasThread ? field ??= new(branches, () => ReplicaOf(branches.Current)) : null;
 
     public bool HasLevelForBatches => branches.Current.LastIndex is > 0 and var last && branches.Current.EntryAt(last).Stamp.Level >= FeatureLevel.Fifth;
 
@@ -125,6 +133,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
         return new StateMachineChecker(own, branches, plan.Node.Limits, MachineForms.Of(plan, application.DurableFrom > 0))
         {
             DurableFrom = application.DurableFrom,
+            HasThread = application.HasDatabaseThread,
             Second = application.SecondMachine == SecondMachine.No || own.IsService ? null
                 : new StateMachineChecker(Ledger.Own, branches, plan.Node.Limits, MachineForms.Of(plan, isSecondDurable))
                 {
@@ -263,7 +272,22 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
             HaveRepliesDiffered |= !_firstReplies[PositionOf(step.Context)].Span.SequenceEqual(kept.Span);
         ReferenceReplica replica = ReplicaOf(branches.Of(PositionOf(step.Context)));
         if (_steps.TryAdd(PositionOf(step.Context), step)) Count(step);
+        if (LateResults is not null && SkipsOn(branches.Of(step.Position)).Select(skip => skip.Index).Contains(step.Index)) return;
         if (replica.LastIndex < step.Index && !replica.ApplyStep(step) && own.MayFail) _poisoned.Add(step.Index);
+    }
+
+    /// <summary>Records that a node has reached the decision to skip a step of a database with a thread.</summary>
+    public void OnSkipped(long index, LogPosition decision, bool isForced)
+    {
+        if (LateResults!.Skips.Any(skip => (skip.Index, skip.Decision) == (index, decision))) return;
+        ReferenceReplica before = ReplicaOf(branches.Of(decision));
+        bool hasExecuted = before.LastUpTo(index)?.Context.Index == index;
+        LateResults.OnSkipped(new SkippedStep(index, decision, isForced, hasExecuted ? before : null));
+        foreach (CommittedStates branch in branches.All.Where(branch => hasExecuted && branch.Contains(decision)))
+        {
+            _replicas.Remove(branch);
+            _ = ReplicaOf(branch);
+        }
     }
 
     /// <summary>
@@ -294,7 +318,8 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     {
         if (CustomMachine.In(machine) is { IsTainted: true }) return;
         machine = CustomMachine.In(machine)?.Copy() ?? machine;
-        if (branches.All.All(branch => ReplicaOf(branch).LastUpTo(index) is { } last && last.Digest != ReferenceReplica.DigestOf(machine)))
+        if (branches.All.All(branch => ReplicaOf(branch).LastUpTo(index) is { } last && last.Digest != ReferenceReplica.DigestOf(machine))
+            && LateResults?.WasState(index, ReferenceReplica.DigestOf(machine)) != true)
         {
             throw new ViolationException(
                 $"OWN replicas diverged: the state of {node} at log entry {index} differs from that of a replica that was never restored from a snapshot");
@@ -352,8 +377,15 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
     private ReferenceReplica ReplicaOf(CommittedStates branch)
     {
         if (_replicas.TryGetValue(branch, out ReferenceReplica? replica)) return replica;
-        _replicas.Add(branch, replica = new ReferenceReplica(Create(), own.CreateModel(), _keys, ExternalSystem));
-        foreach (LogPosition position in branch.Positions.Where(_steps.ContainsKey)) _ = replica.ApplyStep(_steps[position]);
+        SkippedStep[] skips = [.. SkipsOn(branch)];
+        ILookup<bool, MachineStep> byIsSkipped = branch.Positions.Where(_steps.ContainsKey).Select(position => _steps[position])
+            .ToLookup(step => Array.Exists(skips, skip => skip.Index == step.Index));
+        Action<Applied<IStateMachine, byte[], byte[]>> model = skips.Length == 0 ? own.CreateModel()
+            : new SerialModel { Skips = skips, IsMigrationSkipped = byIsSkipped[true].Any(step => step.Kind == StepKind.Version) }.Check;
+        _replicas.Add(branch, replica = new ReferenceReplica(Create(), model, _keys, ExternalSystem));
+        foreach (MachineStep step in byIsSkipped[false]) _ = replica.ApplyStep(step);
         return replica;
     }
+
+    private IEnumerable<SkippedStep> SkipsOn(CommittedStates branch) => LateResults?.Skips.Where(skip => branch.Contains(skip.Decision)) ?? [];
 }

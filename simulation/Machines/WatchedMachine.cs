@@ -67,7 +67,8 @@ internal sealed class WatchedMachine : IStateMachine, IMachineSetHolder
         WatchedReplica? target = name is null ? null : Array.Find(_watched, replica => replica.Code.Name == name);
         if (control is MachineControl.Adopt adopt) target?.OnAdopting(adopt.Node);
 
-        if (control is not (null or MachineControl.Raise)) Set.Apply(context, command, reply);
+        if (control is not (null or MachineControl.Raise) && target is not null) target.ApplyControl(control, context, command, reply);
+        else if (control is not (null or MachineControl.Raise)) Set.Apply(context, command, reply);
         else if (target is null) Set.Apply(name == MachineDefinition.Name ? _machineChecker.Clock.Shift(context) : context, command, reply);
         else if (control is null) target.Apply(kind, context, command, NamePrefix.After(named).ToArray(), reply);
         else target.Raise(context, command, reply);

@@ -4,16 +4,18 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Durable;
+using DEngine.Simulation.Machines.Threads;
 
 namespace DEngine.Simulation.Machines;
 
 /// <summary>Compares the replies, events and states of one state machine on one node with those of the run's reference replica.</summary>
-internal sealed class WatchedReplica : IStateMachineObserver
+internal sealed class WatchedReplica : IStateMachineObserver, IOutageObserver, IBacklogObserver
 {
     private readonly NodeId _node;
     private readonly StateMachineChecker _machineChecker;
@@ -75,7 +77,7 @@ internal sealed class WatchedReplica : IStateMachineObserver
         if (isFromReceipt) Count?.Invoke(Quantity.ReplayedReceipts);
         if (step.IsBatch) Count?.Invoke(Quantity.CommandBatches);
         if (kind == StepKind.Command || step.IsBatch)
-            _machineChecker.Proposals.OnApplied(new LogPosition(context.Term, context.Index), command, kept.WrittenSpan);
+            _machineChecker.Proposals.OnApplied(step.Position, command, kept.WrittenSpan, isAccepted: AcceptedReply.TryRead(kept.WrittenSpan, Set) is not null);
         if (Replica.Record.Lock is not null && NamedStateMachine.TryReadReply(kept.WrittenMemory, out ReadOnlyMemory<byte> given)
             && given.Span.StartsWith(CommitCommand.BusyReply)) return;
         Check(step, kept.WrittenMemory, isFromReceipt);
@@ -86,6 +88,29 @@ internal sealed class WatchedReplica : IStateMachineObserver
             throw new ViolationException(
                 $"OWN the reply of {_node} to entry {context.Index} and the report to its observer disagree on whether the command failed");
         }
+    }
+
+    /// <summary>Applies any control command but a request to raise the version.</summary>
+    public void ApplyControl(MachineControl.OfMachine control, in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    {
+        if (_machineChecker.LateResults is null)
+        {
+            Set.Apply(context, command, reply);
+            return;
+        }
+
+        long[] skipped = [.. Replica.Record.Skipped];
+        Set.Apply(context, command, reply);
+        foreach (long index in Replica.Record.Skipped.Except(skipped))
+        {
+            _machineChecker.OnSkipped(index, new LogPosition(context.Term, context.Index), isForced: control is MachineControl.Skip);
+            if (control is MachineControl.CancelVote) Count?.Invoke(Quantity.CanceledCommands);
+        }
+
+        _machineChecker.HaveRepliesDiffered |= control is MachineControl.GetReply;
+        if (control is MachineControl.GetReply) Count?.Invoke(Quantity.RequestedReplies);
+        if (control is MachineControl.CancelVote { HasFinished: true }) Count?.Invoke(Quantity.FinishedVotes);
+        if (control is MachineControl.ReportBacklog { IsFull: true }) Count?.Invoke(Quantity.FullBacklogs);
     }
 
     /// <summary>Applies an admin request to raise the version.</summary>
@@ -104,13 +129,17 @@ internal sealed class WatchedReplica : IStateMachineObserver
     {
         _machineChecker.Rollout?.HasAdopted = true;
         if (adopted != _node || _machine is not DurableMachine { Directory: { } directory } durable) return;
-        if (Replica.IsReplaying || Replica.Fault?.Kind == HaltKind.Overruled || DurableHost.IsFileFault(Replica.Fault)) durable.Disk.Unmatched.Add(directory);
+        if (!Replica.IsReplaying && Replica.Fault?.Kind != HaltKind.Overruled && !DurableHost.IsFileFault(Replica.Fault)) return;
+        durable.Disk.Unmatched.Add(directory);
+        _machineChecker.LateResults?.HasUnknownState = true;
     }
 
     public void OnPublishing(long appliedIndex) => _published = appliedIndex;
 
     public void OnPublished()
     {
+        // The thread checks the states that it publishes.
+        if (Replica.Backlog is { Count: > 0 }) return;
         if (_hasChanged && Replica.IsRunning) _machineChecker.OnPublished(_node, _published, _machine);
         if (Replica.IsRunning) _events?.OnPublished();
         if (Replica.IsRunning) _machineChecker.Rollout?.OnPublished(_node, (ICatalogService)_machine, Replica.IsProvisional);
@@ -144,16 +173,23 @@ internal sealed class WatchedReplica : IStateMachineObserver
         _restores++;
         if (_machineChecker.HasVariedForms) Count?.Invoke(Quantity.VariedRestores);
         _events?.Clear();
-        if (!IsWitness) _machineChecker.OnPublished(_node, Math.Max(_published, _applied), _machine);
+        if (!IsWitness && Replica.Backlog is not { Count: > 0 }) _machineChecker.OnPublished(_node, Math.Max(_published, _applied), _machine);
     }
 
     public void OnFailed(long index, Exception failure) => _failure = (index, failure);
+
+    public void OnOutage(string? reason) => (_machine as ThreadedMachine)?.Reader.OnOutage(reason is not null);
+
+    public void OnProgress(long acceptedIndex, long finishedIndex) => (_machine as ThreadedMachine)?.Reader.OnProgress(acceptedIndex, finishedIndex);
 
     private void Check(in MachineStep step, ReadOnlyMemory<byte> kept, bool isFromReceipt)
     {
         _machineChecker.OnApplying(step, kept);
         if (!Replica.IsRunning && !isFromReceipt) return;
         _hasChanged = true;
+
+        // Such a reply is checked when a caller gets it.
+        if (Replica.Backlog is not null && step.Context.Level >= FeatureLevel.Seventh) return;
         if (CustomMachine.In(_machine) is { IsTainted: true })
         {
             _events?.Suspend();

@@ -32,7 +32,7 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
     public void Begin()
     {
         DeterministicRandom random = _streams.Of(Concern.Backups);
-        if (plan.Faults.TotalWeight == 0 || !(MixesDirectories || MakesExternalCalls || random.Chance(Share))) return;
+        if (plan.Faults.TotalWeight == 0 || !(MixesDirectories || MakesExternalCalls || plan.Application.HasDatabaseThread || random.Chance(Share))) return;
         _leftAfterFaults = 2;
         ScheduleNext(ref random);
     }
@@ -56,7 +56,8 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
         ScheduleNext(ref random);
 
         SimulatedNode node = world.Nodes[(int)random.Next(plan.NodeCount)];
-        world.Perform(new BackupStep(node.Position, IsOfDirectory: random.Chance(0.4)));
+        SimulatedNode? lagging = Array.Find(world.Nodes.ToArray(), other => other.OwnReplica is { IsRunning: true, Backlog.Count: > 0 });
+        world.Perform(new BackupStep((lagging ?? node).Position, IsOfDirectory: lagging is null && random.Chance(0.4)));
 
         bool mayRestore = MixesDirectories && world.Checker.CommittedMembership is not null && node is { HasOwnDirectory: true, IsWitness: false };
         if (mayRestore && world.MayWipe(node.Position))

@@ -19,6 +19,7 @@ namespace DEngine.Simulation.Operators;
 internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateMachineChecker machineChecker)
 {
     private readonly TimeSpan _pause = plan.Node.Raft.ElectionTimeoutMax;
+    private readonly CancelingOperator? _canceling = machineChecker.LateResults is null ? null : new(world, plan);
     private TimeSpan _nextAt;
     private TimeSpan? _needsAdoptionSince;
     private TimeSpan? _raisableSince;
@@ -26,8 +27,8 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
 
     public string MachineName => machineChecker.Name;
 
-    /// <summary>Whether the operator has requested a skip or an adoption.</summary>
-    public bool HasOverruled { get; private set; }
+    /// <summary>Whether the operator has requested a skip or an adoption, or a command has been canceled.</summary>
+    public bool HasOverruled { get => field || machineChecker.LateResults?.Skips.Count > 0; private set; }
 
     /// <summary>
     /// Whether a version upgrade should wait for work to be in progress, where it is most likely to cause trouble. The operator waits briefly for a pending
@@ -54,6 +55,8 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
             HasOverruled = true;
             return new MachineControl.Skip(machineChecker.Name, poisoned.Fault.Index);
         }
+
+        if (_canceling?.Decide(leader, machineChecker.Name, record) is { } ofLongWrite) return ofLongWrite;
 
         // A leader whose durable replica has halted sends no snapshot, so a member that needs one can never offer a current state.
         bool IsStranded(SimulatedNode node) => manager.HasHaltedDurableReplica && node.Node!.Raft.Log.LastIndex < leader.Node.Raft.Log.Base.Index;
@@ -100,6 +103,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
             where world.TakesPart(node) && !node.LacksData
             from replica in node.CheckedReplicas
             where replica is { Outage: null, IsBusy: false, Record.Comparison: { IsSettled: true, IsStateUnchecked: false, IsStateAgreed: true } }
+            where replica.Backlog is not { Count: > 0 }
             let machine = CustomMachine.In(replica.Code!.Machine)
             where machine is not null
             group (node.Id, machine.Published) by (replica.Name, node.Node!.AppliedIndex);
@@ -110,10 +114,13 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
 
     /// <summary>Describes the node's state machines that are not at rest.</summary>
     public static string Describe(SimulatedNode node) => string.Concat(node.CheckedReplicas.Where(replica => !IsAtRest(node, replica)).Select(replica =>
-        $" {replica.Name} machine: {replica.Outage ?? "runs"}, {(replica.IsBusy ? "busy, " : "")}halted on [{string.Join(' ', replica.Record.Halts.Keys)}]"));
+        $" {replica.Name} machine: {replica.Outage ?? "runs"}, {(replica.IsBusy ? "busy, " : "")}halted on [{string.Join(' ', replica.Record.Halts.Keys)}]"
+        + (replica.Backlog?.Oldest is { Step: var oldest } ? $", {replica.Backlog.Count} steps from entry {oldest.Index} on are pending" : "")
+        + (replica.Record.Cancellation is { } pending ? $", canceling entry {pending.Index} awaits [{string.Join(' ', pending.Awaited)}]" : "")));
 
     private static bool IsAtRest(SimulatedNode node, Replica replica) => node.LacksData || !node.Node!.Machines!.Set.IsIsolating
         || (replica is { Outage: null, IsBusy: false } && !replica.Record.Halts.ContainsKey(node.Id.Value) && node.Durability?.HasLeftovers(replica) != true
+            && replica is { Backlog: not { Count: > 0 }, Record.Cancellation: null } && !replica.Record.FullBacklogs.Contains(node.Id.Value)
             && !(node.IsLeader && replica.Record.Comparison is var comparison
                 && (comparison.AreRepliesUnchecked || (comparison.IsStateUnchecked && replica.HasShape))));
 

@@ -34,6 +34,18 @@ internal readonly record struct ApplicationPlan(TimeSpan SlowCallMax, bool Hosts
     /// <summary>How many threads on each node run transactions, if the state machine is a <see cref="Machines.Transactions.RowDatabase"/>.</summary>
     public int DatabaseCallers { get; init; }
 
+    /// <summary>Whether the database runs its commands on a thread of its own. That needs a <see cref="DurableFrom"/> of 1.</summary>
+    public bool HasDatabaseThread { get; init; }
+
+    /// <summary>
+    /// The chance, in percent, that a command on that thread is slow or endless. If it is above zero, the thread also lags and hangs, and an operator cancels
+    /// commands at random.
+    /// </summary>
+    public int SlowWritePercent { get; init; }
+
+    /// <summary>The time after which a node asks the cluster to cancel a command on that thread, or zero if there is no limit.</summary>
+    public TimeSpan WriteTimeLimit { get; init; }
+
     public bool HasDurableMachine => DurableFrom > 0 || SecondMachine == SecondMachine.Durable;
 }
 

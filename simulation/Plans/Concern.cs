@@ -272,4 +272,10 @@ internal enum Concern
 
     /// <summary>Which runs have a database, the limits of its write lock, and what its callers do (keyed by node and application).</summary>
     Transactions = 5600,
+
+    /// <summary>Which databases have a thread, when it lags and hangs (keyed by node and incarnation), and what an operator cancels.</summary>
+    DatabaseThread,
+
+    /// <summary>Which of a database's commands are slow or endless. Keyed by term and index.</summary>
+    CommandDurations,
 }

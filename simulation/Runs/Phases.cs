@@ -9,6 +9,7 @@ using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.LastingFaults;
 using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Machines.Threads;
 using DEngine.Simulation.Machines.Transactions;
 using DEngine.Simulation.Operators;
 using DEngine.Simulation.Plans;
@@ -75,6 +76,7 @@ internal static class Phases
         deadline.Await(() => Settlement.FindUnserved(world));
         ServiceLivenessChecker.FinishWork(world, deadline);
         if (world.Transactions is { } transactions) new TransactionLivenessChecker(world, transactions, deadline).Run();
+        if (world.Transactions is not null && plan.Application.HasDatabaseThread) new HungDatabaseChecker(world, plan, deadline).Run();
         StoreMaintenanceChecker.ExpireLeases(world, plan, deadline);
         deadline.Await(() => Settlement.FindPending(world, plan));
         DigestComparisonChecker.Compare(world, deadline);

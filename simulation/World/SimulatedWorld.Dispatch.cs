@@ -171,6 +171,9 @@ internal sealed partial class SimulatedWorld
             case EventKind.ApplicationWakes:
                 Transactions!.OnWake(happened.Number);
                 break;
+            case EventKind.DatabaseWorks:
+                node.OnDatabaseDue();
+                break;
             case EventKind.Wake:
                 node.OnWake();
                 break;

@@ -11,6 +11,7 @@ using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Responses;
 using DEngine.Simulation.LastingFaults;
 using DEngine.Simulation.Machines;
+using DEngine.Simulation.Machines.Threads;
 using DEngine.Simulation.Machines.Transactions;
 using DEngine.Simulation.Nemesis;
 using DEngine.Simulation.Operators;
@@ -68,6 +69,7 @@ internal sealed partial class SimulatedWorld
         Commands = new CommandOutcomeChecker(Branches);
         Machine = StateMachineChecker.Of(plan, Branches);
         Transactions = TransactionWorkload.Of(this, plan);
+        CommandDurations = new CommandDurations(this, plan);
         (Backups, Restores) = (new BackupCollection(this, plan), new RestoreChecker(this, plan));
         Archive = plan.Archive.IsOn ? new SimulatedArchive(this, plan) : null;
         NodeId[] ids = [.. Enumerable.Range(1, plan.NodeCount).Select(id => new NodeId((uint)id))];
@@ -164,6 +166,8 @@ internal sealed partial class SimulatedWorld
 
     /// <summary>The applications that run transactions, or null if the run has none.</summary>
     public TransactionWorkload? Transactions { get; }
+
+    public CommandDurations CommandDurations { get; }
 
     /// <summary>The archive, or null if the run has none.</summary>
     public SimulatedArchive? Archive { get; }

@@ -94,6 +94,9 @@ internal enum EventKind : byte
     /// <summary>The application in the process of <c>Node</c> performs action <c>Number</c>.</summary>
     ApplicationWakes,
 
+    /// <summary>The database's thread on <c>Node</c> continues.</summary>
+    DatabaseWorks,
+
     /// <summary>A decision that selects the next fault.</summary>
     Fault,
 

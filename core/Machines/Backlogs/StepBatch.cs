@@ -18,6 +18,7 @@ internal sealed class StepBatch(NamedStateMachine code, PendingStep[] steps, ulo
     private const int None = -1;
 
     private readonly List<(byte[] Kept, ReadOnlyMemory<byte> Own)> _replies = new(steps.Length);
+    private readonly ArrayBufferWriter<byte> _kept = new();
     private volatile int _position;
     private volatile int _canceledPosition = None;
     private volatile bool _isAborted;
@@ -45,8 +46,10 @@ internal sealed class StepBatch(NamedStateMachine code, PendingStep[] steps, ulo
     /// <summary>The exception that has ended the batch, or null if the steps before <see cref="Position"/> are published.</summary>
     public Exception? Failure { get; private set; }
 
-    /// <summary>What the batch did last, and so what has thrown the <see cref="Failure"/>.</summary>
+    /// <summary>What the batch does next, or what has thrown the <see cref="Failure"/>.</summary>
     public BatchStage Stage { get; private set; }
+
+    public bool HasEnded => Stage == BatchStage.Ended || Failure is not null;
 
     /// <summary>Whether the step at <see cref="Position"/> has been told to stop for a cancellation, which may have been withdrawn since.</summary>
     public bool WasCanceled { get; private set; }
@@ -58,57 +61,75 @@ internal sealed class StepBatch(NamedStateMachine code, PendingStep[] steps, ulo
     public void Abort() => _isAborted = true;
 
     /// <param name="isLate">Ends the batch between two steps, so that the earlier ones get their replies.</param>
-    [SuppressMessage("Design", "CA1031", Justification = "The event loop halts the replica.")]
     public void Run(Func<bool> isLate)
     {
-        IThreadedStateMachine machine = code.Threaded!;
-        machine.IsInterrupted = IsInterrupted;
+        while (!HasEnded) Advance(isLate);
+    }
+
+    /// <summary>Does the work of one <see cref="Stage"/>. The simulator calls it in place of <see cref="Run"/>.</summary>
+    [SuppressMessage("Design", "CA1031", Justification = "The event loop halts the replica.")]
+    public void Advance(Func<bool> isLate)
+    {
         try
         {
-            var kept = new ArrayBufferWriter<byte>();
-            while (_position < steps.Length && !IsInterrupted() && (_position == 0 || !isLate()))
-            {
-                kept.ResetWrittenCount();
-                Execute(steps[_position], kept);
-                WasCanceled = false;
-                _position++;
-            }
-
-            Stage = BatchStage.Publishing;
-            if (_position > 0) code.Publish(steps[_position - 1].Step.Index);
-            Stage = BatchStage.Polling;
-            if (polls && !_isAborted) Bytes = code.Durable!.Poll();
+            Stage = RunStage(isLate);
         }
         catch (Exception failure)
         {
             Failure = failure;
         }
 
-        machine.IsInterrupted = null;
+        if (HasEnded) code.Threaded!.IsInterrupted = null;
     }
 
     public void MarkDone() => _isDone = true;
 
     private bool IsInterrupted() => _isAborted || (WasCanceled |= _position == _canceledPosition);
 
-    private void Execute(in PendingStep pending, ArrayBufferWriter<byte> kept)
+    /// <returns>The next stage.</returns>
+    private BatchStage RunStage(Func<bool> isLate)
     {
+        switch (Stage)
+        {
+            case BatchStage.Choosing:
+                code.Threaded!.IsInterrupted ??= IsInterrupted;
+                return _position < steps.Length && !IsInterrupted() && (_position == 0 || !isLate()) ? BatchStage.Executing : BatchStage.Publishing;
+            case BatchStage.Executing:
+                Execute(steps[_position]);
+                WasCanceled = false;
+                _position++;
+                return BatchStage.Choosing;
+            case BatchStage.Publishing:
+                if (_position > 0) code.Publish(steps[_position - 1].Step.Index);
+                return polls && !_isAborted ? BatchStage.Polling : BatchStage.Ended;
+            default:
+                Bytes = code.Durable!.Poll();
+                return BatchStage.Ended;
+        }
+    }
+
+    private void Execute(in PendingStep pending)
+    {
+        _kept.ResetWrittenCount();
         (MachineStep step, bool isReplay) = (pending.Step, pending.CatchUp is not null);
         scoped ReadOnlySpan<byte> own = [];
         if (step.Kind == StepKind.Check) code.Durable!.Record(step, replyHash, reply: []);
         else if (step.Kind == StepKind.Version) StepEffects.RaiseVersion(code, step, isReplay, replyHash);
         else own = StepEffects.Apply(code, step, isReplay, ref replyHash);
-        if (step.Kind is StepKind.Command or StepKind.Service) code.WriteReply(kept, withFailure: true);
+        if (step.Kind is StepKind.Command or StepKind.Service) code.WriteReply(_kept, withFailure: true);
 
         // The kept form ends with the reply, unless that is too long to keep.
-        byte[] bytes = kept.WrittenSpan.ToArray();
+        byte[] bytes = _kept.WrittenSpan.ToArray();
         _replies.Add((bytes, bytes.Length > own.Length ? bytes.AsMemory(bytes.Length - own.Length) : own.ToArray()));
     }
 }
 
 internal enum BatchStage
 {
+    /// <summary>Deciding whether to take another step.</summary>
+    Choosing,
     Executing,
     Publishing,
     Polling,
+    Ended,
 }

@@ -7,6 +7,8 @@ using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines.Threads;
+using DEngine.Simulation.Machines.Transactions;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Generators;
 using DEngine.Simulation.Scenarios.Steps;
@@ -28,7 +30,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     public MachineDisk Disk { get; set; } = new();
 
     /// <summary>Whether the state machines write each change twice, as SQLite does. It is one of the forms that the seed selects.</summary>
-    public bool DefersWrites => plan.Application.FormsSeed % 3 == 2;
+    public bool DefersWrites => plan.Application.FormsSeed % 3 == 2 || plan.Application.HasDatabaseThread;
 
     /// <summary>Returns a nearby forms seed for which <see cref="DefersWrites"/> is true.</summary>
     public static int WithDeferredWrites(int formsSeed) => (formsSeed / 3 * 3) + 2;
@@ -58,8 +60,9 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
         if (machineChecker.DurableFrom == 0 || machine is not (CustomMachine custom and IVersionedStateMachine code)
             || code.Version < machineChecker.DurableFrom)
             return (machine, null);
-        DurableMachine durable = DefersWrites
-            ? new DeferringMachine(custom, Disk, machineChecker.DurableFrom, () => node.Node is { Raft.IsRoomShort: true })
+        DurableMachine durable = custom is RowDatabase && node.DatabaseThread is { } thread
+            ? thread.Machine = new ThreadedMachine(custom, Disk, thread, plan.Application.WriteTimeLimit)
+            : DefersWrites ? new DeferringMachine(custom, Disk, machineChecker.DurableFrom, () => node.Node is { Raft.IsRoomShort: true })
             : new DurableMachine(custom, Disk, machineChecker.DurableFrom);
         durable.Opened = () => world.Contents.Add(Quantity.OpenedMachineFiles);
         durable.MayFail = () => node.Node is { Machines.Set.IsIsolating: true };

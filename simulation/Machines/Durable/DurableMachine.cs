@@ -29,7 +29,6 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
     private string? _directory;
     private uint _checksum;
     private long _deletedBefore = 1;
-    private long _newestReceipt;
     private int _writesToFailure;
     private Func<IOException>? _failure;
     private bool _failsOnlySyncs;
@@ -58,6 +57,8 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
 
     /// <summary>Whether a sync may fail now, which costs the replica its files.</summary>
     public Func<bool> MayLoseFiles { private get; set; } = static () => false;
+
+    protected long NewestReceipt { get; private set; }
 
     private long Length { get; set; }
 
@@ -101,9 +102,19 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
 
     public bool Shrinks(ReadOnlySpan<byte> command) => _code.Shrinks(command);
 
-    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply) => _code.Apply(context, command, reply);
+    public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
+    {
+        OnUsed();
+        _code.Apply(context, command, reply);
+        OnExecuted();
+    }
 
-    public void OnVersionRaised(int previousVersion, in ApplyContext context) => _code.OnVersionRaised(previousVersion, context);
+    public void OnVersionRaised(int previousVersion, in ApplyContext context)
+    {
+        OnUsed();
+        _code.OnVersionRaised(previousVersion, context);
+        OnExecuted();
+    }
 
     public void OnLockPublished(LockView view) => (inner as IWriteLockObserver)?.OnLockPublished(view);
 
@@ -115,8 +126,8 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
 
     public IStateCapture Capture()
     {
-        if (_directory is not null) disk.Saves.Add((_directory, _newestReceipt));
-        return _code.Capture();
+        OnUsed();
+        return CapturePublished();
     }
 
     public IStateRestore BeginRestore() => _code.BeginRestore();
@@ -132,6 +143,7 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
 
     public void Publish(long appliedIndex)
     {
+        OnUsed();
         if (_directory is not null && inner.HasUnpublishedChanges) throw new InvalidOperationException("Changes were published without a receipt.");
         inner.Publish(appliedIndex);
     }
@@ -157,6 +169,7 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
 
     public void Publish(long appliedIndex, in StateReceipt receipt)
     {
+        OnUsed();
         if (!_failsOnlySyncs) FailIfDue(_directory!, isSync: false);
         inner.Publish(appliedIndex);
         byte[] record = WriteRecord(inner.Published.Sum, inner.Published.IsTainted, receipt.Number, receipt.DeleteBefore, receipt.Bytes.ToArray());
@@ -168,13 +181,29 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
     public Action BeginSync()
     {
         string directory = _directory!;
-        disk.Saves.Add((directory, _newestReceipt));
+        disk.Saves.Add((directory, NewestReceipt));
         return () =>
         {
             FailIfDue(directory, isSync: true);
             using IDiskFile file = disk.Files.Open(directory);
             file.Sync();
         };
+    }
+
+    /// <summary>Called before the state is changed, published or captured.</summary>
+    protected virtual void OnUsed()
+    {
+    }
+
+    /// <summary>Called at the end of a command or a migration.</summary>
+    protected virtual void OnExecuted()
+    {
+    }
+
+    protected IStateCapture CapturePublished()
+    {
+        if (_directory is not null) disk.Saves.Add((_directory, NewestReceipt));
+        return _code.Capture();
     }
 
     private static IEnumerable<byte[]> RecordsIn(byte[] file)
@@ -221,6 +250,7 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
 
     private void Use(string directory)
     {
+        OnUsed();
         (_directory, _checksum, _deletedBefore, Length) = (directory, 0, 1, 0);
         _receipts.Clear();
     }
@@ -234,7 +264,7 @@ internal class DurableMachine(CustomMachine inner, MachineDisk disk, int firstDu
         inner.Reset(new CustomState(sum, isTainted));
         _receipts[number] = receipt;
         while (_deletedBefore < deleteBefore) _receipts.Remove(_deletedBefore++);
-        return _newestReceipt = number;
+        return NewestReceipt = number;
     }
 
     private sealed class DirectoryReader(string directory, IStateRestore state) : IStateRestore

@@ -74,6 +74,12 @@ internal sealed class RowDatabase(int version, MachineForms forms = default)
         for (int row = 0; row < RowCount && context.Version == 2; row++) Current.Sum = With(Current.Sum, row, Get(Current.Sum, row) * MigrationFactor);
     }
 
+    public override void Reset(CustomState state)
+    {
+        base.Reset(state);
+        _unpublished.Clear();
+    }
+
     public override void Publish(long appliedIndex)
     {
         base.Publish(appliedIndex);

@@ -146,7 +146,8 @@ internal sealed class TransactionCaller(SimulatedWorld world, RunPlan plan, Tran
     /// </summary>
     private void CheckFreshness(RowWork transaction)
     {
-        if (_mustSee is not { } newest || newest.Index <= host.Node.Node!.Machines!.Set.PublishedIndex) return;
+        if (_mustSee is not { } newest) return;
+        if (newest.Index <= host.Node.Node!.Machines!.Set.PublishedIndex && host.Replica.Backlog?.Holds(newest.Index) != true) return;
         bool mayEndEarly = newest.Version != host.Replica.Record.Code.Version || world.OperatorOf(MachineDefinition.Name)?.HasOverruled == true;
         if (mayEndEarly || world.HasClockFault || world.Branches.HasForked) return;
         throw new ViolationException($"TXN transaction {transaction.Script.Id} on {host.Node.Id} began after entry {newest.Index}, but does not see it");
@@ -180,6 +181,7 @@ internal sealed class TransactionCaller(SimulatedWorld world, RunPlan plan, Tran
         if (waiter is not null) host.Coordinator.Leave(waiter, Now);
         if (outcome != OperationOutcome.Applied) Finish(write, outcome == OperationOutcome.Unknown ? null : false, $"{outcome}");
         else if (!NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> reply)) Finish(write, isDone: null, "Halted");
+        else if (reply.Span is [(byte)'!', (byte)EngineRejection.Skipped, _, ..]) Finish(write, isDone: false, "Canceled");
         else if (!reply.Span.StartsWith(CommitCommand.BusyReply)) Finish(write, isDone: true, "");
         else if (Utf8Parser.TryParse(reply.Span[CommitCommand.BusyReply.Length..], out long turn, out _)) AwaitTurn(write, turn);
     });

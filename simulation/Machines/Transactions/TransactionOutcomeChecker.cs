@@ -1,6 +1,7 @@
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Locks;
 using DEngine.Simulation.Invariants;
+using DEngine.Simulation.Machines.Threads;
 
 namespace DEngine.Simulation.Machines.Transactions;
 
@@ -9,15 +10,21 @@ namespace DEngine.Simulation.Machines.Transactions;
 /// start and that report, so the serial order respects real time. After an accepted loss there is no single order, and only the model checks each branch.
 /// </summary>
 /// <param name="committed">Returns the accepted commands in order, or null once committed entries have been lost.</param>
-internal sealed class TransactionOutcomeChecker(Func<IReadOnlyList<Applied<IStateMachine, byte[], byte[]>>?> committed)
+/// <param name="lateResults">Null unless the database has a thread. If it has, each skip replaces the list of commands.</param>
+internal sealed class TransactionOutcomeChecker(Func<IReadOnlyList<Applied<IStateMachine, byte[], byte[]>>?> committed, LateResultChecker? lateResults = null)
 {
     private readonly Dictionary<uint, long> _appliedAt = [];
     private readonly Dictionary<uint, string> _failed = [];
+    private readonly List<uint> _done = [];
+    private IReadOnlyList<Applied<IStateMachine, byte[], byte[]>>? _commands;
     private int _seen;
 
     public void OnDone(uint id)
     {
-        if (Update() && !_appliedAt.ContainsKey(id)) throw new ViolationException($"TXN transaction or write {id} is reported as done, but was not applied");
+        if (!Update()) return;
+        CheckApplied(id);
+        _done.Add(id);
+        lateResults?.OnSeen(_appliedAt.GetValueOrDefault(id));
     }
 
     /// <summary>Records that a caller was told that its transaction or write has had no effect, and never will.</summary>
@@ -35,6 +42,9 @@ internal sealed class TransactionOutcomeChecker(Func<IReadOnlyList<Applied<IStat
     public bool Update()
     {
         if (committed() is not { } commands) return false;
+        bool isReplaced = !ReferenceEquals(commands, _commands);
+        if (isReplaced) _appliedAt.Clear();
+        (_commands, _seen) = (commands, isReplaced ? 0 : _seen);
         for (; _seen < commands.Count; _seen++)
         {
             Applied<IStateMachine, byte[], byte[]> applied = commands[_seen];
@@ -46,7 +56,14 @@ internal sealed class TransactionOutcomeChecker(Func<IReadOnlyList<Applied<IStat
             }
         }
 
+        if (isReplaced) _done.ForEach(CheckApplied);
         return true;
+    }
+
+    private void CheckApplied(uint id)
+    {
+        if (!_appliedAt.ContainsKey(id) && lateResults?.Discarded.Any(command => Array.Exists(RowScript.In(command), script => script.Id == id)) != true)
+            throw new ViolationException($"TXN transaction or write {id} is reported as done, but was not applied");
     }
 
     private void CheckNotBoth(uint id)

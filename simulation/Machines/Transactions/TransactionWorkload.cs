@@ -27,7 +27,7 @@ internal sealed class TransactionWorkload
     private TransactionWorkload(SimulatedWorld world, RunPlan plan)
     {
         (_world, _plan, _hosts) = (world, plan, new TransactionHost?[plan.NodeCount]);
-        Outcomes = new TransactionOutcomeChecker(() => world.Branches.HasForked ? null : world.Machine!.Committed);
+        Outcomes = new TransactionOutcomeChecker(() => world.Branches.HasForked ? null : world.Machine!.Committed, world.Machine?.LateResults);
 
         // A lease must cover several commits on healthy disks and links. Otherwise, no transaction could complete while another process watches.
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Transactions);
@@ -72,6 +72,7 @@ internal sealed class TransactionWorkload
         DeterministicRandom random = new RandomStreams(_plan.Seed).Of(Concern.Transactions, 1 + node.Position, ++_lastHost);
         TransactionHost host = _hosts[node.Position] = database.Host = new TransactionHost(_world, _plan, node, database, random);
         if (database.View is { } view) host.OnView(view);
+        node.DatabaseThread?.Reader.Think();
     }
 
     /// <summary>Schedules an action in a node's process. It waits while the process is paused, and is dropped when the process ends.</summary>

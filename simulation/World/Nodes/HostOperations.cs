@@ -1,5 +1,6 @@
 using DEngine.Core.EventLoop;
 using DEngine.Core.Nodes;
+using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Client;
 using DEngine.Simulation.Invariants;
 
@@ -67,8 +68,10 @@ internal sealed class HostOperations(Node node, Func<TimeSpan> clock)
     /// <summary>Fails all pending operations. The event loop has ended while the application keeps running, so every caller must get an outcome.</summary>
     public void OnLoopEnded() => _replies.FailAll();
 
-    private void Check(Waiter waiter, HostOperation operation)
+    private void Check(Waiter waiter, HostOperation operation, ReadOnlySpan<byte> reply)
     {
+        if (node.Machines is { } machines && AcceptedReply.TryRead(reply, machines.Set) is not null)
+            throw new ViolationException($"ANS {node.Id} tells its application only that a command was accepted");
         bool isFencedOff = operation.Fence != 0 && !node.Raft.LeadsIn(operation.Fence);
         bool mayEndEarly = !waiter.IsAccepted || waiter.IsCanceled || isFencedOff || node.IsStopping || node.Raft.IsAbandoned;
         if (waiter.Outcome == OperationOutcome.NoLeader && clock() < waiter.Deadline && !mayEndEarly)
@@ -93,7 +96,7 @@ internal sealed class HostOperations(Node node, Func<TimeSpan> clock)
         public void OnOperationResult(OperationOutcome outcome, ReadOnlySpan<byte> reply)
         {
             Outcome = outcome;
-            owner.Check(this, operation);
+            owner.Check(this, operation, reply);
             operation.OnResult(outcome, reply.ToArray());
         }
     }

@@ -1,4 +1,5 @@
 using DEngine.Core.Log;
+using DEngine.Core.Nodes.Machines;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
@@ -7,6 +8,7 @@ using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
+using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
 using DEngine.Simulation.Contents;
@@ -17,6 +19,7 @@ using DEngine.Simulation.Machines.Catalog;
 using DEngine.Simulation.Machines.Durable;
 using DEngine.Simulation.Machines.Outages;
 using DEngine.Simulation.Machines.Services;
+using DEngine.Simulation.Machines.Threads;
 using DEngine.Simulation.Machines.Transactions;
 using DEngine.Simulation.Operators;
 using DEngine.Simulation.Plans;
@@ -33,6 +36,9 @@ internal sealed partial class SimulatedNode
 
     /// <summary>The tokens of the application's submitted commands that the node has not responded to yet.</summary>
     private readonly HashSet<ulong> _pendingHostTokens = [];
+
+    /// <summary>The application's reads that the node has not confirmed or rejected yet, by their tokens.</summary>
+    private readonly Dictionary<ulong, Action<bool>> _hostReads = [];
     private ulong _lastHostToken = NoClientToken;
 
     /// <summary>The operations of the embedding application, or null while the process is down.</summary>
@@ -55,6 +61,9 @@ internal sealed partial class SimulatedNode
     /// <summary>The host of the durable state machine, or null if the state machine in this run is not durable.</summary>
     public DurableHost? Durability { get; }
 
+    /// <summary>The database's thread in the current or last incarnation, or null if the run has none.</summary>
+    public SimulatedDatabaseThread? DatabaseThread { get; private set; }
+
     /// <summary>Whether this incarnation runs the application's previous release or a defective build, which a rollout replaces.</summary>
     public bool RunsOldCode { get; private set; }
 
@@ -74,6 +83,10 @@ internal sealed partial class SimulatedNode
 
     /// <summary>How many other nodes have reported that their replica is halted, as far as this node has applied the log.</summary>
     private int FollowerHalts => OwnReplica?.Record.Halts is { Count: > 0 } halts ? halts.Count - (halts.ContainsKey(Id.Value) ? 1 : 0) : 0;
+
+    /// <summary>Whether the database's backlog is full on this node, or on another as far as this node has applied the log.</summary>
+    private bool HasFullBacklog =>
+        OwnReplica is { Backlog: { } backlog } replica && (BacklogWatch.IsFull(backlog, _plan.Node) || replica.Record.FullBacklogs.Count > 0);
 
     private bool IsHeld => _beganHeld && !_world.IsSettled;
 
@@ -107,6 +120,29 @@ internal sealed partial class SimulatedNode
         OnInput();
     }
 
+    /// <summary>The embedding application asks the node to confirm a read, and learns whether it has.</summary>
+    public void SubmitRead(ReadConsistency consistency, Action<bool> onResult)
+    {
+        _behavior!.Begin(Now);
+        _hostReads.Add(++_lastHostToken, onResult);
+        _behavior.Deadlines.OnRead(_lastHostToken, consistency);
+        Running.SubmitRead(_lastHostToken, consistency);
+        OnInput();
+    }
+
+    public void OnDatabaseDue()
+    {
+        if (!DatabaseThread!.OnDue()) return;
+        _behavior!.Begin(Now);
+        OnInput();
+    }
+
+    /// <summary>Delays the next pass, because the event loop has waited for another thread. A wait during startup is part of the node's downtime.</summary>
+    public void BlockLoop(TimeSpan until)
+    {
+        if (Node is not null && until > BusyUntil) BusyUntil = until;
+    }
+
     /// <summary>
     /// Returns whether a submitted command has no response yet. The end of the log does not show this, because a command may be queued before it is proposed.
     /// </summary>
@@ -117,6 +153,8 @@ internal sealed partial class SimulatedNode
         _applicationClock = _plan.Application.SlowCallMax > TimeSpan.Zero ? new ApplicationClock(_world, _plan, this) : null;
         _tenure = _plan.Application.HostsFollowTenure ? new HostTenure(_world, _plan, this) : null;
         (_host, BusyUntil) = (default, TimeSpan.Zero);
+        DatabaseThread = _plan.Application.HasDatabaseThread ? new SimulatedDatabaseThread(_world, _plan, this) : null;
+        _hostReads.Clear();
     }
 
     /// <summary>
@@ -248,6 +286,7 @@ internal sealed partial class SimulatedNode
         // An adoption halts the other replicas until they have copied the adopted state, and a skip halts those whose files contain the command.
         Replica? replica = Running.Machines!.Set.Find(halted.Name);
         if (replica?.Fault?.Kind == HaltKind.Overruled && Home.OperatorOf(halted.Name)?.HasOverruled == true) return;
+        if (halted.Fault?.Kind == HaltKind.Canceled && DatabaseThread is not null) return;
         bool isOwn = halted.Name == MachineDefinition.Name;
         if (replica?.Code?.Machine is ICatalogService catalog && Home.Machine!.Rollout?.Explains(halted.Fault, catalog) == true) return;
         if (isOwn && Home.Machine!.AnnouncesBuilds && halted.Fault?.Kind == HaltKind.Unconfirmed) return;

@@ -19,6 +19,7 @@ using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
+using DEngine.Protocol.Services;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Simulation.Archives;
@@ -26,6 +27,7 @@ using DEngine.Simulation.Contents;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Invariants.Behavior;
 using DEngine.Simulation.Invariants.Responses;
+using DEngine.Simulation.Machines;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Scenarios.Steps;
 using DEngine.Simulation.World.Network;
@@ -156,7 +158,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
                 _world.Respond(this, number, new NodeResponse { Outcome = OperationOutcome.Malformed, Reply = rejection.Encode() });
                 break;
             case RequestKind.Operation:
-                _behavior.Deadlines.OnOperation((ulong)number, Now + request.Timeout);
+                // The caller of a database waits for as long as its write takes.
+                bool isUnlimited = DatabaseThread is not null && request.Payload.Span.IndexOf(NamePrefix.Of(MachineDefinition.Name)) >= 0;
+                _behavior.Deadlines.OnOperation((ulong)number, isUnlimited ? TimeSpan.MaxValue : Now + request.Timeout);
                 _operations!.Submit(new HostOperation(request.Payload, request.Timeout, (outcome, reply) => RespondToOperation(number, outcome, reply))
                 {
                     Fence = request.Fence,
@@ -440,7 +444,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             && (keys.Bytes > bounds.BytesMax
                 || (bounds.EvictedMax < IdempotencyBounds.Default.EvictedMax && RejectionCodec.CauseIn(status, reply) == RejectionCause.IdempotencyKeys));
         bool isOfQuota = RejectionCodec.CauseIn(status, reply) == RejectionCause.QuotaUndecided;
-        bool isOfSlowCode = RejectionCodec.CauseIn(status, reply) == RejectionCause.SlowMachine && _applicationClock is { HasBeenSlow: true };
+        bool isOfSlowCode = RejectionCodec.CauseIn(status, reply) == RejectionCause.SlowMachine
+            && (_applicationClock is { HasBeenSlow: true } || HasFullBacklog);
         if (isOfSlowCode) _world.Contents.Add(Quantity.SlowMachineRefusals);
         _behavior!.Deadlines.OnResponded(token, isOverloaded: status == CommandStatus.Overloaded && !areKeysFull && !isOfQuota && !isOfSlowCode);
         if (status == CommandStatus.Applied && IsLeader) DivergenceChecker.OnServed(this, Running);
@@ -469,7 +474,8 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         _behavior!.Deadlines.OnResponded(token, isServed: status == ReadStatus.Ready, isOverloaded: status == ReadStatus.Overloaded);
         if (token == NoClientToken && status == ReadStatus.Ready) OwnReadsServed++;
         if (token == NoClientToken && status == ReadStatus.NoLeader) OwnRequestsFailed++;
-        if (token == NoClientToken) return;
+        if (_hostReads.Remove(token, out Action<bool>? onResult)) onResult(status == ReadStatus.Ready);
+        if (token >= NoClientToken) return;
         if (status == ReadStatus.Ready) DivergenceChecker.OnServed(this, Running);
 
         // If the node's state has diverged and that is not detected yet, the response is dropped, so that the checkers do not report its wrong value.

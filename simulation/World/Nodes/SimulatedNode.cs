@@ -269,6 +269,7 @@ internal sealed partial class SimulatedNode
         {
             DateMsAt = now => _world.WallClocks.DateMsAt(Position, _world.Queue.Now - ((Now - now) / Clock.NominalRate)),
             SubmitCheck = SubmitCheck,
+            Batches = DatabaseThread,
             Clock = _applicationClock is { } clock ? clock.Read : null,
             CallWatcher = _applicationClock,
             Archive = Release.Level >= FeatureLevel.Fourth && !HasForeignDirectory ? _world.Archive?.Connect(this, Resources) : null,
@@ -360,6 +361,7 @@ internal sealed partial class SimulatedNode
         _slowness = 1;
         Faults.Disarm();
         Durability?.Disarm();
+        DatabaseThread?.HangsUntil = TimeSpan.Zero;
         Pages?.FinishBackups();
         Hang(DiskPart.Whole, TimeSpan.Zero);
         PausedUntil = BusyUntil = TimeSpan.Zero;
