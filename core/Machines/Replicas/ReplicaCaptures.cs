@@ -11,6 +11,7 @@ namespace DEngine.Core.StateMachine.Replicas;
 /// Captures a running replica's state for a snapshot, for a peer or to measure it, and halts the replica if the state cannot be saved. Use it only on the event
 /// loop.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "An offer's job is passed on, or disposed of when the offer is no longer wanted.")]
 internal sealed class ReplicaCaptures(Replica replica, NamedStateMachine code, StateMachineSet set)
 {
     /// <summary>A save may fail for a transient reason, but the log must not grow forever.</summary>
