@@ -94,7 +94,8 @@ internal sealed class RunRecorder : IWorldWatcher
     {
         EventKind.Deliver => RowKind.Arrived,
         EventKind.DiskDone or EventKind.FlushDue or EventKind.LogScrub => RowKind.DiskDone,
-        EventKind.Wake or EventKind.StopPoll or EventKind.Checked or EventKind.PeerResets or EventKind.ApplicationWakes or EventKind.DatabaseWorks => RowKind.Wake,
+        EventKind.Wake or EventKind.StopPoll or EventKind.Checked or EventKind.PeerResets or EventKind.ApplicationWakes
+            or EventKind.DatabaseWorks => RowKind.Wake,
         EventKind.Pump => RowKind.Pass,
         EventKind.RequestArrives or EventKind.WireHandshake => RowKind.Request,
         EventKind.Restart => RowKind.Start,

@@ -71,7 +71,9 @@ public sealed class DatabaseThreadTests
     public void An_endless_write_that_is_not_canceled_is_detected()
     {
         Stage stage = Settled();
-        stage.World.Nodes[0].DatabaseThread!.HangsUntil = TimeSpan.MaxValue;
+
+        // One follower votes only after the operator has skipped the write.
+        stage.Then($"pause {stage.World.Nodes.ToArray().Last(node => !node.IsLeader).Id} for 3s");
 
         string? found = stage.Missed((world, plan, deadline) => new HungDatabaseChecker(world, plan, deadline).CancelEndless(Host(stage)));
         AssertViolation("HUNG", "needs an operator's skip", found);
