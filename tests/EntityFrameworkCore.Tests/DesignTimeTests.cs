@@ -31,4 +31,36 @@ public sealed class DesignTimeTests
             EF.IsDesignTime = false;
         }
     }
+
+    [Fact]
+    public async Task With_a_connection_string_the_tools_migrate_and_seed_the_running_application()
+    {
+        await using var app = new Instances(1, services => services.AddDEngineDatabase("app"));
+        await app.StartAsync();
+        await using ServiceProvider job = new ServiceCollection().AddDEngine(_ => Assert.Fail("The job has started a node.")).AddDEngineDatabase("app")
+            .AddDbContext<MigrationTests.NoteContext>(options => options.UseDEngine("app").UseSeeding(Seed)).BuildServiceProvider();
+        EF.IsDesignTime = true;
+        try
+        {
+            await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => Task.Run(() =>
+            {
+                using IServiceScope scope = job.CreateScope();
+                DbContext db = scope.ServiceProvider.GetRequiredService<MigrationTests.NoteContext>();
+                Assert.Throws<InvalidOperationException>(() => db.Database.SetConnectionString(app.ConnectionString("other")));
+                db.Database.SetConnectionString(app.ConnectionString());
+                db.Database.Migrate();
+                Assert.Empty(db.Database.GetPendingMigrations());
+                Assert.Equal(["migrated", "seeded"], db.Set<MigrationTests.Note>().OrderBy(note => note.Id).Select(note => note.Text));
+            })));
+        }
+        finally
+        {
+            EF.IsDesignTime = false;
+        }
+
+        static void Seed(DbContext db, bool hasMigrated)
+        {
+            if (!db.Set<MigrationTests.Note>().Any(note => note.Text == "seeded")) db.Add(new MigrationTests.Note { Text = "seeded" }).Context.SaveChanges();
+        }
+    }
 }

@@ -36,6 +36,10 @@ internal sealed class Instances : IAsyncDisposable
 
     public Task StartAsync() => Task.WhenAll(Hosts.Select(host => host.StartAsync()));
 
+    /// <summary>Returns what another program connects to the database with. Its timeouts allow for a busy machine.</summary>
+    public string ConnectionString(string database = "app") =>
+        $"{string.Join(',', _ports.Select(port => $"127.0.0.1:{port}"))},database={database},requestTimeout=60s,silenceTimeout=60s";
+
     public string PathOf(string name) => Path.Combine(_folder.FullName, name);
 
     /// <summary>Resolves a service in a new scope of an instance. Instances are numbered from 0.</summary>
@@ -73,6 +77,7 @@ internal sealed class Instances : IAsyncDisposable
             options.Election = new ElectionOptions { ElectionTimeoutMinMs = 3000, ElectionTimeoutMaxMs = 4000 };
         });
         builder.Services.AddSingleton(new EngineServices { RequestTimeout = Waiting.Limit });
+        builder.Services.Configure<RemoteSqlOptions>("app", options => options.Access = RemoteSqlAccess.ReadWrite);
         configure(builder.Services);
         return builder.Build();
     }

@@ -19,7 +19,11 @@ public sealed partial class PlainComparisonTests
         await using (var db = new BlogContext(options)) await db.Database.EnsureCreatedAsync();
 
         int step = 0;
-        RandomChanges plain = new(seed, () => new BlogContext(options)), replicated = new(seed, () => cluster.Open<BlogContext>(step));
+        DbContextOptions<BlogContext> remote = new DbContextOptionsBuilder<BlogContext>().UseDEngine(cluster.ConnectionString()).Options;
+
+        // Every fourth step runs in a program that has no node.
+        RandomChanges plain = new(seed, () => new BlogContext(options));
+        RandomChanges replicated = new(seed, () => step % 4 == 3 ? new BlogContext(remote) : cluster.Open<BlogContext>(step));
         HashSet<string> outcomes = [];
         for (; step < 300; step++)
         {

@@ -138,7 +138,7 @@ public sealed class LockInspectionTests
     private static ValueTask<OpenTransaction> BeginAsync(EmbeddedTestCluster cluster, uint node) =>
         OpenTransaction.BeginAsync(At(cluster, node), Waiting.Limit, blocks: false, default);
 
-    private static void Run(OpenTransaction transaction, string sql, params object?[] values) => transaction.Execute(sql, values, new(), default);
+    private static void Run(OpenTransaction transaction, string sql, params object?[] values) => transaction.Execute(sql, values, new(), null, default);
 
     private static async Task<string> ShowAsync(Operator admin, uint node) => (await admin.RunAsync(node, "machine", "show", "db")).Out;
 

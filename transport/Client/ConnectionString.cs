@@ -74,6 +74,24 @@ internal sealed class ConnectionString
             : throw new ArgumentException(string.Join(Environment.NewLine, errors), nameof(connectionString));
     }
 
+    /// <summary>Parses the connection string of a database, which also has the option <c>database=NAME</c>.</summary>
+    /// <returns>The options, the database's name, and the text without its credentials.</returns>
+    /// <inheritdoc cref="Parse" path="/exception"/>
+    public static (DEngineClientOptions Options, string Database, string Redacted) ParseForDatabase(string connectionString)
+    {
+        ArgumentNullException.ThrowIfNull(connectionString);
+        string[] parts = Split(connectionString);
+        DEngineClientOptions options = Parse(string.Join(',', parts.Where(static part => !IsDatabase(part))));
+        return parts.LastOrDefault(IsDatabase) is { } database && AsOption(database) is (_, { Length: > 0 } name)
+            ? (options, name, string.Join(',', parts.Where(static part => !IsCredential(part))))
+            : throw new ArgumentException("connection string: found no database, allowed: endpoints, followed by database=NAME", nameof(connectionString));
+
+        static bool IsDatabase(string part) => AsOption(part)?.Name.Equals("database", StringComparison.OrdinalIgnoreCase) == true;
+
+        static bool IsCredential(string part) =>
+            Find(AsOption(part)?.Name ?? "")?.Name is nameof(DEngineClientOptions.Password) or "EscapedPassword" or nameof(DEngineClientOptions.Secret);
+    }
+
     /// <summary>Parses a list of endpoints without options.</summary>
     /// <param name="text">The list, such as <c>a:9081,9082,http://b:9081</c>.</param>
     /// <param name="endpoints">The endpoints, of which there is at least one.</param>

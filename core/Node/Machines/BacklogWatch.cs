@@ -49,8 +49,7 @@ internal sealed class BacklogWatch(Replica replica, StepBacklog backlog, StateMa
     {
         if (replica.Cancellation.Vote is { } vote) return vote;
         if (backlog.Running is { RunsCode: true } step && step.Index == _running.Index && step.Index != replica.Cancellation.LastIndex
-            && step.Index > replica.Record.Comparison.AgreedIndex && replica.Record.Cancellation is null
-            && now - _running.Since >= replica.Code!.Threaded!.TimeLimitOf(IsMigration(step)))
+            && step.Index > replica.Record.Comparison.AgreedIndex && replica.Record.Cancellation is null && IsLate(step, now - _running.Since))
             return new MachineControl.Cancel(replica.Name, step.Index);
 
         // The report is withdrawn at half the limit, so that a steady overload does not fill the log with reports.
@@ -60,6 +59,9 @@ internal sealed class BacklogWatch(Replica replica, StepBacklog backlog, StateMa
         isFull |= backlog.IsStalled && replica.Steps is var (taken, count) && count - taken >= options.OwnSession.OperationsMax;
         return isFull == isReported ? null : new MachineControl.ReportBacklog(replica.Name, set.Node, isFull);
     }
+
+    private bool IsLate(in MachineStep step, TimeSpan time) =>
+        time >= replica.Code!.Threaded!.TimeLimitOf(IsMigration(step)) || time >= DatabaseCommand.TimeLimitOf(step.Bytes.Span);
 
     private static bool IsMigration(in MachineStep step) => step.Kind == StepKind.Version || DatabaseCommand.IsMigration(step.Bytes.Span);
 }

@@ -23,6 +23,7 @@ internal static class BankApplication
         string config = builder.Configuration["config"]!;
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning);
         builder.Services.AddDEngine(config).AddDEngineHttpApi();
+        builder.Services.Configure<RemoteSqlOptions>("bank", options => options.Access = RemoteSqlAccess.ReadWrite);
         NextReleasePath = Path.Combine(Path.GetDirectoryName(config)!, "next-release");
         if (File.Exists(NextReleasePath)) AddBank<NextBank>(builder.Services);
         else AddBank<Bank>(builder.Services);

@@ -93,7 +93,7 @@ public sealed class ConnectionTests
         second.Execute("INSERT INTO items (id, name) VALUES (7, 'b')");
         Assert.Equal((42, 7), (first.ExecuteScalar<int>("SELECT id FROM last"), second.ExecuteScalar<int>("SELECT id FROM last")));
         Assert.Contains("total_changes() is not available", Describe(first, "SELECT total_changes()"), StringComparison.Ordinal);
-        await Assert.ThrowsAsync<SqliteException>(async () => await first.Source.Client.Database.QueryAsync(db => db.ExecuteScalar("SELECT changes()")));
+        await Assert.ThrowsAsync<SqliteException>(async () => await first.Local.Client.Database.QueryAsync(db => db.ExecuteScalar("SELECT changes()")));
     }
 
     [Fact]

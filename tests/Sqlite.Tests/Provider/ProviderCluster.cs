@@ -14,6 +14,8 @@ internal sealed class ProviderCluster(EmbeddedTestCluster nodes) : IAsyncDisposa
 
     private readonly List<DbConnection> _connections = [];
 
+    public EmbeddedTestCluster Nodes => nodes;
+
     public static async Task<ProviderCluster> StartAsync(string schema, int count = 1, EngineServices? services = null)
     {
         services ??= new();
@@ -66,14 +68,21 @@ internal sealed class ProviderCluster(EmbeddedTestCluster nodes) : IAsyncDisposa
         _ => string.Create(CultureInfo.InvariantCulture, $"{value}"),
     };
 
-    public DEngineConnection Open(uint node = 1)
+    public DEngineConnection Open(uint node = 1) => Track(ClientOf(node).Source.OpenConnection());
+
+    /// <summary>Opens the database to remote callers on every node, as starting an application's host does.</summary>
+    public void Serve(RemoteSqlAccess access = RemoteSqlAccess.ReadWrite, TimeSpan? timeLimit = null)
     {
-        IServiceProvider services = new ServiceCollection().AddSingleton(nodes[node]).BuildServiceProvider();
-        var source = new DEngineDataSource(new DatabaseClient(services, Name, nodes[node].StateMachine<EntityFrameworkDatabase>(Name)));
-        DEngineConnection connection = source.OpenConnection();
-        lock (_connections) _connections.Add(connection);
-        return connection;
+        var options = new RemoteSqlOptions { Access = access, TimeLimit = timeLimit ?? Waiting.Limit };
+        foreach (DatabaseClient client in Enumerable.Range(1, nodes.Endpoints.Count).Select(node => ClientOf((uint)node)))
+            client.Database.Local.Endpoint = SqlExecutor.CreateEndpoint(client, client.Database.Local, options);
     }
+
+    /// <summary>Returns a connection string that lists the nodes in the given order. Its timeouts allow for a busy machine.</summary>
+    public string ConnectionString(params int[] order) =>
+        $"{string.Join(',', order.Select(node => nodes.Endpoints[node - 1]))},database={Name},requestTimeout=60s,silenceTimeout=60s";
+
+    public DEngineConnection Connect(int node = 1, string options = "") => Track(DEngineDataSource.Create(ConnectionString(node) + options).OpenConnection());
 
     public async Task<string> DirectoryAsync() =>
         Path.GetDirectoryName(await nodes[1].StateMachine<EntityFrameworkDatabase>(Name).QueryAsync(static db => db.DataSource))!;
@@ -82,5 +91,14 @@ internal sealed class ProviderCluster(EmbeddedTestCluster nodes) : IAsyncDisposa
     {
         _connections.ForEach(connection => connection.Dispose());
         return nodes.DisposeAsync();
+    }
+
+    private DatabaseClient ClientOf(uint node) =>
+        new(new ServiceCollection().AddSingleton(nodes[node]).BuildServiceProvider(), Name, nodes[node].StateMachine<EntityFrameworkDatabase>(Name));
+
+    private DEngineConnection Track(DEngineConnection connection)
+    {
+        lock (_connections) _connections.Add(connection);
+        return connection;
     }
 }

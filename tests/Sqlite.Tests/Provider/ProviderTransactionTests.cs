@@ -171,7 +171,7 @@ public sealed class ProviderTransactionTests
         command.CommandTimeout = 0;
 
         // The other write waits until the node rolls back the idle transaction.
-        db.Source.Client.Database.Local.Files.Lock.IdleLimit = TimeSpan.FromMilliseconds(200);
+        db.Local.Client.Database.Local.Files.Lock.IdleLimit = TimeSpan.FromMilliseconds(200);
         command.Parameters.Add(new StallingParameter("slow", () => other.Execute("INSERT INTO t (v) VALUES ('other')")));
         Assert.Equal(2L, command.ExecuteScalar());
         Assert.Equal("1 other,2 0", db.ExecuteScalar<string>("SELECT group_concat(id || ' ' || v) FROM t"));

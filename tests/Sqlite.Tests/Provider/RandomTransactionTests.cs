@@ -17,18 +17,21 @@ public sealed class RandomTransactionTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     /// <summary>DENGINE_SQL_SEEDS sets the number of seeds.</summary>
-    [Fact]
-    public async Task Transactions_savepoints_and_failing_statements_give_the_results_and_rows_of_plain_SQLite()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Transactions_savepoints_and_failing_statements_give_the_results_and_rows_of_plain_SQLite(bool isRemote)
     {
         int seeds = int.TryParse(Environment.GetEnvironmentVariable("DENGINE_SQL_SEEDS"), CultureInfo.InvariantCulture, out int count)
             ? count
             : TestSize.Of(6, 100);
         await using ProviderCluster cluster = await StartAsync(TransactionGenerator.Schema, Nodes);
+        cluster.Serve();
         List<string> all = [];
         for (int seed = 1; seed <= seeds; seed++)
         {
             List<string> history = [];
-            Exception? failure = Record.Exception(() => Run(cluster, seed, history));
+            Exception? failure = Record.Exception(() => Run(node => isRemote ? cluster.Connect(node) : cluster.Open((uint)node), seed, history));
             Assert.True(failure is null, $"Seed {seed}:\n{string.Join('\n', history)}\n{failure?.Message}");
             all.AddRange(history);
         }
@@ -41,11 +44,11 @@ public sealed class RandomTransactionTests : IDisposable
         .Select(table => $"{table}: {Describe(db, $"SELECT {(table == "sqlite_sequence" ? "* FROM sqlite_sequence" : $"rowid, * FROM {table}")} ORDER BY 1")}")
         .Append(Describe(db, "SELECT sql FROM sqlite_schema WHERE name GLOB '[a-z]*' ORDER BY name; SELECT rowid FROM search('tea OR milk') ORDER BY 1")));
 
-    private void Run(ProviderCluster cluster, int seed, List<string> history)
+    private void Run(Func<int, DEngineConnection> open, int seed, List<string> history)
     {
         var generator = new TransactionGenerator(seed);
         string path = Path.Combine(_folder.FullName, $"{seed}.db");
-        Client[] clients = [.. Enumerable.Range(1, Nodes).Select(node => new Client(node, OpenPlain("", path), cluster.Open((uint)node), history))];
+        Client[] clients = [.. Enumerable.Range(1, Nodes).Select(node => new Client(node, OpenPlain("", path), open(node), history))];
         try
         {
             clients[0].Plain.Execute($"PRAGMA journal_mode = WAL; {TransactionGenerator.Schema}");

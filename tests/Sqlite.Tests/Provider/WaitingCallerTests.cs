@@ -74,7 +74,7 @@ public sealed class WaitingCallerTests
         Assert.Equal("1", await database.SendAsync(new Sql(Rows)));
     }
 
-    private static WaitingCallers CallersOf(DEngineConnection connection) => connection.Source.Client.Database.Local.Files.Callers;
+    private static WaitingCallers CallersOf(DEngineConnection connection) => connection.Local.Client.Database.Local.Files.Callers;
 
     /// <summary>Adds ever smaller callers until the queue rejects even the smallest.</summary>
     private static Crowd Fill(CallerQueue queue)

@@ -86,7 +86,8 @@ public sealed class WriteLockTests
         Run(transaction, "INSERT INTO notes (text) VALUES ('kept')");
 
         using var cancellation = new CancellationTokenSource(TimeSpan.FromMilliseconds(20));
-        Assert.ThrowsAny<OperationCanceledException>(() => transaction.Execute($"INSERT INTO notes (text) {Endless}", [], new(), cancellation.Token));
+        Assert.ThrowsAny<OperationCanceledException>(
+            () => transaction.Execute($"INSERT INTO notes (text) {Endless}", [], new(), limits: null, cancellation.Token));
         SqliteException large = Assert.Throws<SqliteException>(() => Run(transaction, "INSERT INTO notes (text) VALUES (?1)", new byte[2 << 20]));
         Assert.Contains("max_value_bytes", large.Message, StringComparison.Ordinal);
         SqliteException rows = Assert.Throws<SqliteException>(() => Run(transaction, Endless.Replace("max(i)", "zeroblob(1000000)")));
@@ -164,8 +165,8 @@ public sealed class WriteLockTests
         database.Local.Files.Settings.CommandTimeout = 3 * Waiting.Limit;
         OpenTransaction transaction = await BeginAsync(database);
         using var limit = new CancellationTokenSource(Waiting.Limit);
-        transaction.Execute("INSERT INTO notes (text) VALUES (zeroblob(40000000))", [], new(), limit.Token);
-        Assert.Equal(5_000_000L, transaction.Execute(Endless.Replace("FROM n)", "FROM n LIMIT 5000000)"), [], new(), limit.Token).Rows[0][0]);
+        transaction.Execute("INSERT INTO notes (text) VALUES (zeroblob(40000000))", [], new(), limits: null, limit.Token);
+        Assert.Equal(5_000_000L, transaction.Execute(Endless.Replace("FROM n)", "FROM n LIMIT 5000000)"), [], new(), limits: null, limit.Token).Rows[0][0]);
         transaction.RollBack();
         Assert.InRange(Volumes.FileBytes(database.Local.Files.Existing!.Directory.WalPath), 0, 1 << 20);
     }
@@ -178,7 +179,7 @@ public sealed class WriteLockTests
         OpenTransaction.BeginAsync(database, Waiting.Limit, blocks: false, default);
 
     private static List<object?[]> Run(OpenTransaction transaction, string sql, params object?[] values) =>
-        transaction.Execute(sql, values, new ConnectionCounters(), default).Rows;
+        transaction.Execute(sql, values, new ConnectionCounters(), limits: null, default).Rows;
 
     private static async Task<string> ReadAsync(EmbeddedTestCluster cluster, uint node, string sql) =>
         await At(cluster, node).QueryAsync(connection => AnySql.Read(connection, sql), Consistency.Linearizable);

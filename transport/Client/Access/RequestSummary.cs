@@ -95,6 +95,7 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
             (ServiceAccess.Queries, > 0) => $"the query \"{CertificateChecks.Show(needed.Message)}\"",
             (ServiceAccess.Events, > 0) => $"the event \"{CertificateChecks.Show(needed.Message)}\"",
             (ServiceAccess.Inspect, _) => "an inspection",
+            (ServiceAccess.All, _) => "a schema change",
             _ => $"the {ServiceAccessText.Of(needed.Access)}",
         };
         return $"{use} of the service \"{CertificateChecks.Show(needed.Service)}\"";

@@ -90,7 +90,7 @@ internal static class TcpSockets
         string host, int port, ClientHello hello, ConnectionOptions options, CancellationToken cancellationToken)
     {
         // A peer performs the handshake on one address at a time, because a node closes a peer's connection when a later one sends its handshake.
-        using var turn = new SemaphoreSlim(hello.Role == ConnectionRole.Client ? int.MaxValue : 1);
+        using var turn = new SemaphoreSlim(hello.IsFromNode ? 1 : int.MaxValue);
         (Socket socket, (Stream stream, ServerHello serverHello)) =
             await TcpDialer.DialStreamAsync(host, port, options, ExchangeHellosAsync, cancellationToken).ConfigureAwait(false);
         return new EstablishedConnection(socket, serverHello) { Stream = stream };

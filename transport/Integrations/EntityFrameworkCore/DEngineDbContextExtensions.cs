@@ -15,9 +15,15 @@ public static class DEngineDbContextExtensions
 {
     private const string NotReplicated = "The context does not use a replicated database. Call UseDEngine on its options first.";
 
-    /// <summary>Configures the context to use the replicated database that <c>AddDEngineDatabase</c> has registered. It replaces <c>UseSqlite</c>.</summary>
+    /// <summary>
+    /// Configures the context to use the replicated database that <c>AddDEngineDatabase</c> has registered, or the one that a connection string names. It
+    /// replaces <c>UseSqlite</c>.
+    /// </summary>
     /// <param name="options">The builder that <c>AddDbContext</c> or a similar method has passed to the application.</param>
-    /// <param name="name">The name of the database. Several contexts can share a database.</param>
+    /// <param name="name">
+    /// The name of the database, which several contexts can share. A program that has no node passes a connection string instead, such as
+    /// <c>a:9081,b:9081,database=notes</c>. See docs/guides/remote-sql.md.
+    /// </param>
     /// <param name="configureSqlite">Sets the options of EF Core's SQLite provider, which generates the SQL.</param>
     /// <exception cref="InvalidOperationException">The database is not registered, or the options have already chosen another one.</exception>
     /// <example>
@@ -51,6 +57,9 @@ public static class DEngineDbContextExtensions
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(name);
+
+        // Neither character is valid in a name.
+        if (name.AsSpan().ContainsAny(':', '=')) return options.UseDEngine(DEngineDataSource.Shared(name), configureSqlite);
         IServiceProvider services = options.Options.FindExtension<CoreOptionsExtension>()?.ApplicationServiceProvider ?? throw new InvalidOperationException(
             $"UseDEngine cannot find the database \"{name}\", because these options do not belong to a service provider. Call it inside AddDbContext, or pass "
             + "the DbDataSource that AddDEngineDatabase registers instead of its name.");
@@ -62,7 +71,7 @@ public static class DEngineDbContextExtensions
 
     /// <summary>Configures the context to use a replicated database. Each context creates its own connection from the data source.</summary>
     /// <param name="options">The builder of the context's options.</param>
-    /// <param name="dataSource">The <see cref="DEngineDataSource"/> that <c>AddDEngineDatabase</c> has registered.</param>
+    /// <param name="dataSource">The <see cref="DEngineDataSource"/> that <c>AddDEngineDatabase</c> has registered, or a remote one.</param>
     /// <param name="configureSqlite">Sets the options of EF Core's SQLite provider, which generates the SQL.</param>
     /// <exception cref="InvalidOperationException">The options have already chosen another database.</exception>
     public static DbContextOptionsBuilder UseDEngine(

@@ -67,7 +67,7 @@ public static class DEngineSqliteServiceExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         return services.AddDEngineStateMachine<TDatabase>(name).AddSingleton<IHostedService>(provider => new DatabaseHostedService(
-            name, provider.GetRequiredKeyedService<IReplicated<TDatabase>>(name),
+            name, provider.GetRequiredKeyedService<IReplicated<TDatabase>>(name), provider,
             provider.GetRequiredService<ILoggerFactory>().CreateLogger("DEngine.Sqlite")));
     }
 }

@@ -1,12 +1,18 @@
 using DEngine.StateMachines;
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 
 namespace DEngine.Sqlite;
 
-/// <summary>Checks SQLite at startup, and logs failed migrations, because a program that raises the version gets no reply from them.</summary>
-internal sealed partial class DatabaseHostedService(string name, IReplicated<ReplicatedDatabase> database, ILogger logger) : IHostedService
+/// <summary>
+/// Checks SQLite at startup, opens the database to remote callers, and logs failed migrations, because a program that raises the version gets no reply from
+/// them.
+/// </summary>
+internal sealed partial class DatabaseHostedService(string name, IReplicated<ReplicatedDatabase> database, IServiceProvider services, ILogger logger)
+    : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -18,6 +24,8 @@ internal sealed partial class DatabaseHostedService(string name, IReplicated<Rep
         database.Local.Runner.MigrationFailed += (version, failure) => _ = Task.Run(() => LogFailure(logger, name, version, failure), CancellationToken.None);
         database.Local.Files.Warnings.Subscribe(message => LogWarning(logger, name, message));
         if (database is IWriteLockSender sender) database.Local.Files.Lock.Attach(sender);
+        RemoteSqlOptions remote = services.GetService<IOptionsMonitor<RemoteSqlOptions>>()?.Get(name) ?? new();
+        database.Local.Endpoint = SqlExecutor.CreateEndpoint(new DatabaseClient(services, name, database), database.Local, remote);
         return Task.CompletedTask;
     }
 

@@ -6,6 +6,7 @@ using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Replicas;
+using DEngine.RemoteSql;
 using DEngine.Sqlite;
 
 namespace DEngine;
@@ -40,7 +41,8 @@ namespace DEngine;
 /// </example>
 [SuppressMessage("Design", "CA1033", Justification = "Only the engine calls the members of a state machine, and a derived class has no reason to see them.")]
 [SuppressMessage("Design", "CA1063", Justification = "Only the engine disposes of a state machine.")]
-public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateMachine, IThreadedStateMachine, IDeferredWrites, IWriteLockObserver, IDisposable
+public abstract class ReplicatedDatabase
+    : IDurableStateMachine, IDatabaseStateMachine, IThreadedStateMachine, IDeferredWrites, IWriteLockObserver, ISqlDatabase, IDisposable
 {
     private volatile Tuple<int, Exception>? _failedMigration;
 
@@ -119,6 +121,11 @@ public abstract class ReplicatedDatabase : IDurableStateMachine, IDatabaseStateM
     string IDatabaseStateMachine.Library => Files.Settings.Library;
 
     IEnumerable<(string Name, JsonTypeInfo Contract)> IDatabaseStateMachine.CommandContracts => Commands.Contracts;
+
+    SqlEndpoint? ISqlDatabase.Endpoint => Endpoint;
+
+    /// <inheritdoc cref="ISqlDatabase.Endpoint"/>
+    internal SqlEndpoint? Endpoint { get; set; }
 
     internal CommandTable Commands { get; }
 

@@ -48,7 +48,7 @@ public sealed partial class TcpPort
             if (tls.Rejection is { } rejection)
             {
                 _ = Handshake.Parse(tls.Received.Span, out ClientHello? hello, out _);
-                bool isPeer = hello is { Role: not ConnectionRole.Client };
+                bool isPeer = hello is { IsFromNode: true };
                 RejectTls(source, isPeer ? TlsFault.NoMember : TlsFault.Certificate, isPeer ? $"{Sender(hello)}: {rejection}" : rejection);
                 if (tls is { IsHttp2: true, OffersHttp1: true })
                 {

@@ -336,14 +336,14 @@ public sealed partial class TcpPort : IAsyncDisposable
             received += count;
         }
 
-        if (!_services.AdmitsPeers && hello is { Role: not ConnectionRole.Client })
+        if (!_services.AdmitsPeers && hello is { IsFromNode: true })
         {
             Reject(source, $"it claims to be node {hello.Sender.Value}, but this node was started as a single member; start this node with `dengine start` to "
                 + "add other members");
             return;
         }
 
-        if (tls is not null && hello is { Role: not ConnectionRole.Client } && _services.Tls!.CheckPeer(hello.Sender, tls.Certificate) is { } problem)
+        if (tls is not null && hello is { IsFromNode: true } && _services.Tls!.CheckPeer(hello.Sender, tls.Certificate) is { } problem)
         {
             RejectTls(source, TlsFault.NoMember, problem);
             await RespondAsync(tls, TlsRejection.Write(problem), buffer, deadline.Token).ConfigureAwait(false);
@@ -369,9 +369,16 @@ public sealed partial class TcpPort : IAsyncDisposable
 
         deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         await Task.Yield();
-        using Stream stream =
-            _services.Clients.Loop.Adopt(tls?.Stream ?? new NetworkStream(socket, ownsSocket: true), isPeer: hello!.Role != ConnectionRole.Client);
-        string? fault = await RunAcceptedAsync(socket, stream, source, name, hello!, serverHello, buffer.AsMemory(length..received)).ConfigureAwait(false);
+        Stream accepted = tls?.Stream ?? new NetworkStream(socket, ownsSocket: true);
+        if (hello!.Role == ConnectionRole.Sql)
+        {
+            var sql = new SqlSocket(socket, accepted, source.ToString(), name, serverHello.FrameBytesMax);
+            await (_services.SqlConnections?.Invoke(sql) ?? Task.CompletedTask).ConfigureAwait(false);
+            return;
+        }
+
+        using Stream stream = _services.Clients.Loop.Adopt(accepted, isPeer: hello.IsFromNode);
+        string? fault = await RunAcceptedAsync(socket, stream, source, name, hello, serverHello, buffer.AsMemory(length..received)).ConfigureAwait(false);
         if (fault is not null) Reject(source, fault);
     }
 
@@ -380,7 +387,7 @@ public sealed partial class TcpPort : IAsyncDisposable
     private bool TryFindSlot(Socket socket, ClientHello hello, bool isForClient, string? certificateName, ushort version)
     {
         ConnectionAuthentication? authentication = ConnectionAuthentication.Of(socket);
-        if (hello.Role == ConnectionRole.Client)
+        if (!hello.IsFromNode)
         {
             if (!isForClient && !TryKeepConnection(socket)) return false;
 
@@ -398,7 +405,7 @@ public sealed partial class TcpPort : IAsyncDisposable
 
     private Task<string?> RunAcceptedAsync(
         Socket socket, Stream stream, IPAddress source, string? certificateName, ClientHello hello, ServerHello serverHello, ReadOnlyMemory<byte> received) =>
-        hello.Role != ConnectionRole.Client
+        hello.IsFromNode
             ? RunPeerAsync(socket, stream, source, hello, received)
             : new ClientConnection(stream, _clients!, _options, _memory, _readMemory, hello.FrameBytesMax)
             {
@@ -463,7 +470,7 @@ public sealed partial class TcpPort : IAsyncDisposable
         _ => $"its handshake was rejected with status {status}",
     };
 
-    private static string Sender(ClientHello? hello) => hello is { Role: not ConnectionRole.Client } ? $"node {hello.Sender.Value}" : "a client";
+    private static string Sender(ClientHello? hello) => hello is { IsFromNode: true } ? $"node {hello.Sender.Value}" : "a client";
 }
 
 /// <summary>The services to which a <see cref="TcpPort"/> passes its connections.</summary>
@@ -503,6 +510,9 @@ public sealed record TcpPortServices
 
     /// <summary>Like <see cref="HttpConnections"/>, but for HTTP over TLS.</summary>
     internal Func<TlsConnection, bool>? HttpsConnections { get; init; }
+
+    /// <summary>Serves a remote SQL connection until it ends. If it is null, such a connection is closed.</summary>
+    internal Func<SqlSocket, Task>? SqlConnections { get; init; }
 
     /// <summary>Whether HTTPS connections may use HTTP/2.</summary>
     internal bool ServesHttp2 { get; init; }

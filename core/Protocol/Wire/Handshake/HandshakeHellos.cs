@@ -17,6 +17,9 @@ public enum ConnectionRole : byte
 
     /// <summary>A second connection from another node, used only for heartbeats and their responses.</summary>
     Heartbeats = 3,
+
+    /// <summary>A client that sends SQL to one database, in frames of its own. Releases before 0.9.0 reject its hello as invalid.</summary>
+    Sql = 4,
 }
 
 /// <summary>
@@ -83,6 +86,9 @@ public sealed record ClientHello
 
     /// <summary>The directory that the sender runs on, if a peer; default if a client.</summary>
     public DirectoryStamp Directory { get; init; }
+
+    /// <summary>Whether the sender claims to be a node.</summary>
+    internal bool IsFromNode => Role is not (ConnectionRole.Client or ConnectionRole.Sql);
 }
 
 /// <summary>The response to a <see cref="ClientHello"/>.</summary>

@@ -58,8 +58,8 @@ public static class HandshakePolicy
             Status = status,
             ClusterId = own.ClusterId,
             Node = own.Node,
-            FrameBytesMax = hello.Role != ConnectionRole.Client ? own.PeerFrameBytesMax : own.ClientFrameBytesMax,
-            Directory = hello.Role != ConnectionRole.Client ? own.Directory : new DirectoryStamp(own.Directory.Directory, default, own.Directory.History),
+            FrameBytesMax = hello.IsFromNode ? own.PeerFrameBytesMax : own.ClientFrameBytesMax,
+            Directory = hello.IsFromNode ? own.Directory : new DirectoryStamp(own.Directory.Directory, default, own.Directory.History),
         };
     }
 
@@ -75,7 +75,7 @@ public static class HandshakePolicy
 
     private static HandshakeStatus Validate(ClientHello hello, HandshakeIdentity own)
     {
-        bool peer = hello.Role != ConnectionRole.Client;
+        bool peer = hello.IsFromNode;
         if (hello.VersionMin == 0 || hello.VersionMin > hello.VersionMax || peer == hello.Sender.IsNone) return HandshakeStatus.BadHello;
         if (hello.VersionMin > own.VersionMax || hello.VersionMax < own.VersionMin) return HandshakeStatus.UnsupportedVersion;
 

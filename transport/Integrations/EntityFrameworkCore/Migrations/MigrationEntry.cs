@@ -58,16 +58,19 @@ internal sealed class MigrationEntry(DataSourceConnection connection, IEnumerabl
         foreach (string sql in scripts) script.AddScript(sql);
         StatementList list = script.Build();
         if (list.Steps.Count == 0) return true;
-        if (Condition is null) return !script.HasStopped(await AttemptAsync().ConfigureAwait(false));
+
+        // A remote program has no replica that could tell it the outcome of an attempt. It reports an unknown one, and is safe to run again.
+        if (Condition is null || connection.Replicated.Source.Client is not { } client)
+            return !script.HasStopped(await AttemptAsync().ConfigureAwait(false));
 
         // An attempt whose outcome was unknown may have run, and then makes the next one stop. This node's replica sees which one it was.
         bool hasRunEarlier = false;
-        var local = (EntityFrameworkDatabase)session.Client.Database.Local;
+        var local = (EntityFrameworkDatabase)client.Database.Local;
         local.MigrationApplied += Observe;
         try
         {
             // After a halt, a retry would only halt the database again as soon as an operator has skipped the migration.
-            List<object?>[] reply = await session.Client.RetryAsync(AttemptAsync, retriesWhileHalted: false, blocks, cancellationToken).ConfigureAwait(false);
+            List<object?>[] reply = await client.RetryAsync(AttemptAsync, retriesWhileHalted: false, blocks, cancellationToken).ConfigureAwait(false);
             return !script.HasStopped(reply) || Volatile.Read(ref hasRunEarlier);
         }
         finally
@@ -75,7 +78,7 @@ internal sealed class MigrationEntry(DataSourceConnection connection, IEnumerabl
             local.MigrationApplied -= Observe;
         }
 
-        ValueTask<List<object?>[]> AttemptAsync() => session.SendAsync(list, blocks, cancellationToken, lockTimeout);
+        ValueTask<List<object?>[]> AttemptAsync() => session.SendAsync(list, lockTimeout, blocks, cancellationToken);
 
         void Observe(StatementList applied, List<object?>[] reply)
         {

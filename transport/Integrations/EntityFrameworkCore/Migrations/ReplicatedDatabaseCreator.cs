@@ -72,7 +72,7 @@ internal sealed class ReplicatedDatabaseCreator(RelationalDatabaseCreatorDepende
 
     private async Task<bool> DropAllAsync(bool blocks, CancellationToken cancellationToken)
     {
-        if (!connection.Replicated.Session.Client.IsTemporary)
+        if (connection.Replicated.Source.Client is not { IsTemporary: true })
         {
             throw new InvalidOperationException(
                 "A replicated database cannot be deleted while its cluster runs. To start from scratch, stop all nodes and delete their data directories. "

@@ -1,4 +1,3 @@
-using DEngine.Sqlite;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
@@ -11,6 +10,9 @@ namespace DEngine.EntityFrameworkCore;
 internal sealed class SeedingLock(IHistoryRepository history, DataSourceConnection connection) : IMigrationsDatabaseLock
 {
     private KeyLock? _lock;
+
+    /// <summary>The connection that holds the lock for a remote context, whose own connection is closed between its commands.</summary>
+    private DEngineConnection? _remote;
 
     IHistoryRepository IMigrationsDatabaseLock.HistoryRepository => history;
 
@@ -28,21 +30,35 @@ internal sealed class SeedingLock(IHistoryRepository history, DataSourceConnecti
         if (connection.Context.GetService<IDbContextOptions>().FindExtension<CoreOptionsExtension>() is null or { Seeder: null, AsyncSeeder: null }) return;
 
         // A transaction already excludes other writers, and the holder of this lock could be waiting for it.
-        if (_lock is { Lost.IsCancellationRequested: false } || connection.Replicated.IsInTransaction) return;
-        DatabaseClient client = connection.Replicated.Session.Client;
+        if (_lock is { Lost.IsCancellationRequested: false } || _remote?.Remote!.HoldsSeedingLock == true || connection.Replicated.IsInTransaction) return;
         try
         {
-            _lock = await client.RetryAsync(
-                () => client.Engine.Client.LockAsync($"dengine/ef-core/{client.Name}", cancellationToken), retriesWhileHalted: false, blocks, cancellationToken)
-                .ConfigureAwait(false);
+            if (connection.Replicated.Source.Client is { } client)
+            {
+                _lock = await client.RetryAsync(() => client.LockSeedingAsync(cancellationToken), retriesWhileHalted: false, blocks, cancellationToken)
+                    .ConfigureAwait(false);
+                return;
+            }
+
+            await (_remote ??= connection.Replicated.Source.CreateConnection()).OpenAsync(blocks, cancellationToken).ConfigureAwait(false);
+            await _remote.Remote!.LockSeedingAsync(blocks, cancellationToken).ConfigureAwait(false);
         }
         catch (StorageFullException)
         {
             // Continue without the lock: the application must be able to start, so that it can delete rows.
         }
+        catch
+        {
+            _remote?.Close();
+            throw;
+        }
     }
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
-    public ValueTask DisposeAsync() => _lock?.DisposeAsync() ?? ValueTask.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        _remote?.Dispose();
+        return _lock?.DisposeAsync() ?? ValueTask.CompletedTask;
+    }
 }

@@ -12,17 +12,18 @@ internal sealed class DataSourceConnection(RelationalConnectionDependencies depe
     : RelationalConnection(dependencies)
 {
     private const string NotForTools =
-        "The EF Core tools cannot connect to a replicated database. Call Database.MigrateAsync() in the application instead of `dotnet ef database "
-        + "update`. To remove a migration that was never deployed, use `dotnet ef migrations remove --force`.";
+        "The EF Core tools do not start a node. Pass --connection with the running application's nodes, as in HOST:9081,database=NAME, or call "
+        + "Database.MigrateAsync() in the application. To remove a migration that was never deployed, use `dotnet ef migrations remove --force`.";
 
     private readonly List<QueryCommand> _openQueries = [];
+    private DEngineDataSource _source = options.Source;
     private ReadConsistency? _consistency = options.Consistency;
 
     /// <summary>The connection that has this context's consistency, and what it had before. A shared connection outlives the context.</summary>
     private (DEngineConnection Connection, ReadConsistency Consistency)? _toRestore;
 
     /// <summary>Gets the ADO.NET connection, or throws if an interceptor has replaced it with one to another database.</summary>
-    public DEngineConnection Replicated => DatabaseChoice.Validate(DbConnection, options.Source);
+    public DEngineConnection Replicated => DatabaseChoice.Validate(DbConnection, _source);
 
     /// <summary>Gets or sets whether the next transaction is the one that EF Core's migrator begins. Migrations are atomic without it.</summary>
     public bool IgnoresNextTransaction { get; set; }
@@ -44,11 +45,13 @@ internal sealed class DataSourceConnection(RelationalConnectionDependencies depe
 
     public override string? ConnectionString
     {
-        get => options.Source.ConnectionString;
+        get => _source.ConnectionString;
         set
         {
-            if (!string.IsNullOrEmpty(value) && value != ConnectionString)
-                throw DatabaseChoice.Conflict(options.Source.Client.Name, "a connection string", "Do not call SetConnectionString.");
+            if (string.IsNullOrEmpty(value) || value == ConnectionString) return;
+            DEngineDataSource source = DatabaseChoice.Reconnect(options.Source, value);
+            SetDbConnection(value: null, contextOwnsConnection: true);
+            _source = source;
         }
     }
 
@@ -60,10 +63,10 @@ internal sealed class DataSourceConnection(RelationalConnectionDependencies depe
 
     public override void SetDbConnection(DbConnection? value, bool contextOwnsConnection)
     {
-        if (value is not null) DatabaseChoice.Validate(value, options.Source);
-        ReadConsistency? chosen = _consistency;
+        if (value is not null) DatabaseChoice.Validate(value, _source);
+        (ReadConsistency?, DEngineDataSource) chosen = (_consistency, _source);
         base.SetDbConnection(value, contextOwnsConnection);
-        _consistency = chosen;
+        (_consistency, _source) = chosen;
     }
 
     public override bool Open(bool errorsExpected = false)
@@ -106,32 +109,32 @@ internal sealed class DataSourceConnection(RelationalConnectionDependencies depe
 
     protected override DbConnection CreateDbConnection()
     {
-        DEngineConnection connection = options.Source.CreateConnection();
+        DEngineConnection connection = _source.CreateConnection();
         if (CommandTimeout is { } seconds) connection.DefaultTimeout = seconds;
         return connection;
     }
 
     protected override void ResetState(bool disposeDbConnection)
     {
-        base.ResetState(disposeDbConnection);
+        base.ResetState(disposeDbConnection || _source != options.Source);
         Forget();
     }
 
     protected override async ValueTask ResetStateAsync(bool disposeDbConnection)
     {
-        await base.ResetStateAsync(disposeDbConnection).ConfigureAwait(false);
+        await base.ResetStateAsync(disposeDbConnection || _source != options.Source).ConfigureAwait(false);
         Forget();
     }
 
     private void Forget()
     {
         if (_toRestore is var (connection, consistency)) connection.Session.Consistency = consistency;
-        (_toRestore, _consistency) = (null, options.Consistency);
+        (_toRestore, _consistency, _source) = (null, options.Consistency, options.Source);
         _openQueries.Clear();
     }
 
     /// <summary>Every operation opens the connection first, so the EF Core tools never get to start the node.</summary>
-    private void EnsureUsable() => _ = EF.IsDesignTime ? throw new InvalidOperationException(NotForTools) : Replicated;
+    private void EnsureUsable() => _ = EF.IsDesignTime && _source.Remote is null ? throw new InvalidOperationException(NotForTools) : Replicated;
 
     private IgnoredTransaction? TakeIgnoredTransaction()
     {

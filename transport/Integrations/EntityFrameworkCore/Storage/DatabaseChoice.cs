@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace DEngine.EntityFrameworkCore;
@@ -11,20 +12,37 @@ internal static class DatabaseChoice
     /// <summary>Validates the options to which <c>UseDEngine</c> is being added. An earlier <c>UseSqlite</c> is rejected even on a temporary node.</summary>
     public static void ValidateEarlier(IDbContextOptions options, DEngineDataSource source)
     {
-        if (options.FindExtension<ReplicatedOptionsExtension>()?.Source.Client.Name is { } earlier && earlier != source.Client.Name)
-            throw Conflict(earlier, $"the database \"{source.Client.Name}\"", "Register each context type for one database.");
-        if (FindOther(options, source) is { } other) throw Conflict(source.Client.Name, other, RemoveIt);
+        if (options.FindExtension<ReplicatedOptionsExtension>()?.Source is { } earlier && earlier.ConnectionString != source.ConnectionString)
+        {
+            string second = earlier.Name == source.Name ? "another connection string" : $"the database \"{source.Name}\"";
+            throw Conflict(earlier.Name, second, "Register each context type for one database.");
+        }
+
+        if (FindOther(options, source) is { } other) throw Conflict(source.Name, other, RemoveIt);
     }
 
     /// <summary>Validates the final options of a context.</summary>
     /// <returns>False if the node is temporary, and a test has chosen its own database with a later <c>UseSqlite</c>.</returns>
     public static bool IsReplicated(IDbContextOptions options, DEngineDataSource source) =>
-        FindOther(options, source) is not { } other || (source.Client.IsTemporary ? false : throw Conflict(source.Client.Name, other, RemoveIt));
+        FindOther(options, source) is not { } other || (source.Client is { IsTemporary: true } ? false : throw Conflict(source.Name, other, RemoveIt));
+
+    /// <summary>
+    /// Returns the data source for <c>SetConnectionString</c>. That is how the EF Core tools apply <c>--connection</c>, so they can reach the running cluster
+    /// of a context that would otherwise start a node.
+    /// </summary>
+    public static DEngineDataSource Reconnect(DEngineDataSource configured, string connectionString)
+    {
+        if (configured.Remote is not null) return DEngineDataSource.Shared(connectionString);
+        if (!EF.IsDesignTime) throw Conflict(configured.Name, "a connection string", "Do not call SetConnectionString.");
+        DEngineDataSource remote = DEngineDataSource.Shared(connectionString);
+        return remote.Name == configured.Name ? remote
+            : throw Conflict(configured.Name, $"the database \"{remote.Name}\"", $"Write database={configured.Name} in the connection string.");
+    }
 
     /// <summary>Validates a connection from <c>SetDbConnection</c> or from an interceptor.</summary>
     public static DEngineConnection Validate(DbConnection connection, DEngineDataSource source) => BelongsTo(connection, source)
         ? (DEngineConnection)connection
-        : throw Conflict(source.Client.Name, $"this {connection.GetType().Name}", "SetDbConnection and interceptors must use a connection to that database.");
+        : throw Conflict(source.Name, $"this {connection.GetType().Name}", "SetDbConnection and interceptors must use a connection to that database.");
 
     /// <remarks>The message omits the connection string, which can contain a password.</remarks>
     public static InvalidOperationException Conflict(string name, string other, string remedy) => new(
@@ -41,5 +59,5 @@ internal static class DatabaseChoice
         };
 
     private static bool BelongsTo(DbConnection connection, DEngineDataSource source) =>
-        connection is DEngineConnection replicated && replicated.Source.Client.Name == source.Client.Name;
+        connection is DEngineConnection replicated && replicated.ConnectionString == source.ConnectionString;
 }

@@ -26,7 +26,7 @@ internal sealed class ReplicatedOptionsExtension(DEngineDataSource source, ReadC
     {
         public override bool IsDatabaseProvider => false;
 
-        public override string LogFragment => $"DEngine={extension.Source.Client.Name} ";
+        public override string LogFragment => $"DEngine={extension.Source.Name} ";
 
         public override int GetServiceProviderHashCode() => 0;
 

@@ -16,9 +16,9 @@ internal sealed class ReplicatedBatchExecutor(IBatchExecutor inner, DataSourceCo
     {
         if (own.CurrentTransaction is not null || own.Replicated.IsInTransaction) return false;
         if (own.Context.Database.AutoTransactionBehavior != AutoTransactionBehavior.Always) return true;
+        if (own.Replicated.Source.Client is not { } client) return false;
 
         // A replica that is catching up may not know the cluster's feature level yet.
-        DatabaseClient client = own.Replicated.Session.Client;
         if (!HasTransactions(client)) (await client.OpenAsync(Consistency.Linearizable, blocks, cancellationToken).ConfigureAwait(false)).Dispose();
         return !HasTransactions(client);
     }

@@ -90,7 +90,7 @@ internal sealed class SaveEntry(SaveStatements statements, DataSourceConnection 
         StatementList list = statements.BuildList(command.Command, returnsRowid);
         try
         {
-            List<object?>[] reply = await target.Session.SendAsync(list, blocks, cancellationToken, command.LockTimeout).ConfigureAwait(false);
+            List<object?>[] reply = await target.Session.SendAsync(list, command.LockTimeout, blocks, cancellationToken).ConfigureAwait(false);
             _isSaved = true;
             return new BufferedDataReader(statements.ReadReply(list, reply, target.Counters), static () => { });
         }

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using DEngine.RemoteSql;
 using DEngine.Sqlite;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;

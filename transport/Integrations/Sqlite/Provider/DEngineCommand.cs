@@ -1,6 +1,7 @@
 using System.Data;
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
+using DEngine.RemoteSql;
 using DEngine.Sqlite;
 using Microsoft.Data.Sqlite;
 
@@ -17,8 +18,11 @@ public sealed class DEngineCommand : DbCommand
     private DEngineConnection? _connection;
     private List<TextStatement>? _statements;
     private DbDataReader? _reader;
-    private (DatabaseSession Session, ReadSnapshot Snapshot)? _read;
+    private (LocalSession Session, ReadSnapshot Snapshot)? _read;
     private ReadSnapshot? _sharedSnapshot;
+
+    /// <summary>What a remote connection has in place of the two snapshots.</summary>
+    private RemoteCursor? _cursor, _sharedCursor;
     private int? _timeout;
 
     /// <summary>Initializes a command that has no connection yet.</summary>
@@ -87,7 +91,9 @@ public sealed class DEngineCommand : DbCommand
     /// </summary>
     internal bool KeepsSnapshot { get; set; }
 
-    internal bool HoldsSnapshot => _read is { Snapshot.IsOpen: true };
+    internal bool HoldsSnapshot => _read is { Snapshot.IsOpen: true } || _cursor is { IsOpen: true };
+
+    internal List<TextStatement> Statements => _statements ??= TextParser.Parse(CommandText);
 
     /// <inheritdoc/>
     protected override DbConnection? DbConnection
@@ -106,10 +112,10 @@ public sealed class DEngineCommand : DbCommand
     /// <inheritdoc/>
     protected override DbParameterCollection DbParameterCollection => Parameters;
 
-    /// <summary>Does nothing, as in Microsoft.Data.Sqlite. To stop waiting for the write lock or the cluster, pass a cancellation token.</summary>
-    public override void Cancel()
-    {
-    }
+    /// <summary>
+    /// On a remote connection, cancels the command if it is running. Otherwise it does nothing, as in Microsoft.Data.Sqlite, so pass a cancellation token.
+    /// </summary>
+    public override void Cancel() => _connection?.Remote?.Cancel(this);
 
     /// <summary>Only checks that the connection is open, because each execution can use another SQLite connection.</summary>
     public override void Prepare() => GetOpenConnection(nameof(Prepare));
@@ -130,7 +136,63 @@ public sealed class DEngineCommand : DbCommand
     public override Task<object?> ExecuteScalarAsync(CancellationToken cancellationToken) => ExecuteScalarAsync(blocks: false, cancellationToken);
 
     /// <summary>Makes the next query read the state that an earlier command still holds, even after a write or inside a transaction.</summary>
-    internal void ShareSnapshotOf(DEngineCommand earlier) => _sharedSnapshot = earlier._read?.Snapshot;
+    internal void ShareSnapshotOf(DEngineCommand earlier) => (_sharedSnapshot, _sharedCursor) = (earlier._read?.Snapshot, earlier._cursor);
+
+    internal async Task<int> ExecuteNonQueryAsync(bool blocks, CancellationToken cancellationToken)
+    {
+        (DEngineConnection connection, List<TextStatement> statements) = Start(nameof(ExecuteNonQuery), cancellationToken);
+        if (connection.Remote is { } remote)
+            return (await remote.ExecuteAsync(this, cursor: null, snapshotOf: null, blocks, cancellationToken).ConfigureAwait(false)).RecordsAffected;
+        var execution = new TextExecution(connection, this, needsRows: false, blocks, cancellationToken);
+        return BufferedDataReader.CountChanges(await execution.RunAsync(statements).ConfigureAwait(false));
+    }
+
+    internal async Task<DbDataReader> ExecuteReaderAsync(CommandBehavior behavior, string method, bool blocks, CancellationToken cancellationToken)
+    {
+        (DEngineConnection connection, List<TextStatement> statements) = Start(method, cancellationToken);
+        if (connection.Remote is { } remote)
+        {
+            (RemoteCursor? snapshotOf, _sharedCursor, RemoteCursor cursor) = (_sharedCursor, null, remote.CreateCursor(this));
+            SqlResponse first = await remote.ExecuteAsync(this, cursor, snapshotOf, blocks, cancellationToken).ConfigureAwait(false);
+            return Track(new RemoteDataReader(_cursor = cursor, first, OnClosed));
+        }
+
+        ReadSnapshot? given = _sharedSnapshot is { IsOpen: true } ? _sharedSnapshot : connection.Transaction?.Snapshot;
+        _sharedSnapshot = null;
+        if (statements.Count == 0 || !statements.TrueForAll(static statement => statement.IsQuery) || (given is null && connection.IsInTransaction))
+        {
+            var execution = new TextExecution(connection, this, needsRows: true, blocks, cancellationToken);
+            return Track(new BufferedDataReader(await execution.RunAsync(statements).ConfigureAwait(false), OnClosed));
+        }
+
+        ReadSnapshot snapshot = given?.Share() ?? await connection.Local.BeginReadAsync(blocks, cancellationToken).ConfigureAwait(false);
+        _read = (connection.Local, snapshot);
+        try
+        {
+            _query.Connection = snapshot.Prepare(CommandText, connection.Counters);
+            return Track(connection.Local.Limits?.Run(_ => QueryDataReader.Execute(_query, snapshot.Connection, OnClosed))
+                ?? QueryDataReader.Execute(_query, snapshot.Connection, OnClosed));
+        }
+        catch
+        {
+            EndRead();
+            throw;
+        }
+
+        DbDataReader Track(DbDataReader reader)
+        {
+            connection.Readers.Add(reader);
+            return _reader = reader;
+        }
+
+        void OnClosed()
+        {
+            connection.Readers.Remove(_reader!);
+            _reader = null;
+            if (!KeepsSnapshot) EndRead();
+            if (behavior.HasFlag(CommandBehavior.CloseConnection)) connection.Close();
+        }
+    }
 
     /// <inheritdoc/>
     protected override DbParameter CreateDbParameter() => CreateParameter();
@@ -156,56 +218,10 @@ public sealed class DEngineCommand : DbCommand
         base.Dispose(disposing);
     }
 
-    private async Task<int> ExecuteNonQueryAsync(bool blocks, CancellationToken cancellationToken)
-    {
-        (DEngineConnection connection, List<TextStatement> statements) = Start(nameof(ExecuteNonQuery), cancellationToken);
-        var execution = new TextExecution(connection, this, needsRows: false, blocks, cancellationToken);
-        return BufferedDataReader.CountChanges(await execution.RunAsync(statements).ConfigureAwait(false));
-    }
-
     private async Task<object?> ExecuteScalarAsync(bool blocks, CancellationToken cancellationToken)
     {
         using DbDataReader reader = await ExecuteReaderAsync(CommandBehavior.Default, nameof(ExecuteScalar), blocks, cancellationToken).ConfigureAwait(false);
         return reader.Read() ? reader.GetValue(0) : null;
-    }
-
-    private async Task<DbDataReader> ExecuteReaderAsync(CommandBehavior behavior, string method, bool blocks, CancellationToken cancellationToken)
-    {
-        (DEngineConnection connection, List<TextStatement> statements) = Start(method, cancellationToken);
-        ReadSnapshot? given = _sharedSnapshot is { IsOpen: true } ? _sharedSnapshot : connection.Transaction?.Snapshot;
-        _sharedSnapshot = null;
-        if (statements.Count == 0 || !statements.TrueForAll(static statement => statement.IsQuery) || (given is null && connection.IsInTransaction))
-        {
-            var execution = new TextExecution(connection, this, needsRows: true, blocks, cancellationToken);
-            return Track(new BufferedDataReader(await execution.RunAsync(statements).ConfigureAwait(false), OnClosed));
-        }
-
-        ReadSnapshot snapshot = given?.Share() ?? await connection.Session.BeginReadAsync(blocks, cancellationToken).ConfigureAwait(false);
-        _read = (connection.Session, snapshot);
-        try
-        {
-            _query.Connection = snapshot.Prepare(CommandText, connection.Counters);
-            return Track(QueryDataReader.Execute(_query, snapshot.Connection, OnClosed));
-        }
-        catch
-        {
-            EndRead();
-            throw;
-        }
-
-        DbDataReader Track(DbDataReader reader)
-        {
-            connection.Readers.Add(reader);
-            return _reader = reader;
-        }
-
-        void OnClosed()
-        {
-            connection.Readers.Remove(_reader!);
-            _reader = null;
-            if (!KeepsSnapshot) EndRead();
-            if (behavior.HasFlag(CommandBehavior.CloseConnection)) connection.Close();
-        }
     }
 
     private (DEngineConnection Connection, List<TextStatement> Statements) Start(string method, CancellationToken cancellationToken)
@@ -216,7 +232,7 @@ public sealed class DEngineCommand : DbCommand
         if (Transaction is not null && Transaction != connection.Transaction)
             throw new InvalidOperationException("The command's transaction has ended, or belongs to another connection. Set its Transaction property again.");
         EndRead();
-        return (connection, _statements ??= TextParser.Parse(CommandText));
+        return (connection, Statements);
     }
 
     private DEngineConnection GetOpenConnection(string method) => _connection is { State: ConnectionState.Open }
@@ -230,6 +246,8 @@ public sealed class DEngineCommand : DbCommand
 
     private void EndRead()
     {
+        _cursor?.Close();
+        _cursor = null;
         if (_read is not var (session, snapshot)) return;
         (_read, _query.Connection) = (null, null);
         session.EndRead(snapshot);

@@ -2,13 +2,13 @@ using System.Data;
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Sqlite;
-using SQLitePCL;
+using Microsoft.Data.Sqlite;
 
 namespace DEngine;
 
 /// <summary>
-/// An ADO.NET connection to a replicated SQLite database. It reads from this node's replica, and writes through the replicated log. Get one from a
-/// <see cref="DEngineDataSource"/>. Opening it is cheap. It is not thread-safe. See docs/guides/ado-net.md.
+/// An ADO.NET connection to a replicated SQLite database. It reads from a node's replica, and writes through the replicated log. Get one from a
+/// <see cref="DEngineDataSource"/>, or from a connection string. Opening it is cheap. It is not thread-safe. See docs/guides/ado-net.md.
 /// </summary>
 public sealed class DEngineConnection : DbConnection
 {
@@ -19,10 +19,18 @@ public sealed class DEngineConnection : DbConnection
 
     private ConnectionState _state;
 
+    /// <summary>Initializes a connection for a program that has no node. Connections with the same string share a pool.</summary>
+    /// <inheritdoc cref="DEngineDataSource.Create" path="/param|/exception"/>
+    public DEngineConnection(string connectionString)
+        : this(DEngineDataSource.Shared(connectionString))
+    {
+    }
+
     [SuppressMessage("Usage", "CA1816", Justification = "The base class has a finalizer, which has nothing to do here.")]
     internal DEngineConnection(DEngineDataSource source)
     {
-        (Source, Session) = (source, new DatabaseSession(source.Client, Consistency.Linearizable));
+        Source = source;
+        Session = source.Remote is { } remote ? new RemoteSession(remote, this) { Consistency = remote.Consistency } : new LocalSession(source.Client!);
         GC.SuppressFinalize(this);
     }
 
@@ -38,13 +46,13 @@ public sealed class DEngineConnection : DbConnection
     }
 
     /// <summary>Gets the name of the replicated database.</summary>
-    public override string Database => Source.Client.Name;
+    public override string Database => Source.Name;
 
     /// <summary>Gets the text "DEngine".</summary>
     public override string DataSource => "DEngine";
 
-    /// <summary>Gets the version of SQLite.</summary>
-    public override string ServerVersion => raw.sqlite3_libversion().utf8_to_string();
+    /// <summary>Gets the version of the SQLite library of this process.</summary>
+    public override string ServerVersion => new SqliteConnection().ServerVersion;
 
     /// <inheritdoc/>
     public override ConnectionState State => _state;
@@ -67,6 +75,12 @@ public sealed class DEngineConnection : DbConnection
 
     internal DatabaseSession Session { get; }
 
+    /// <summary>Gets the session of a connection that is known to use this process's node.</summary>
+    internal LocalSession Local => (LocalSession)Session;
+
+    /// <summary>Gets the session if the connection uses another process, and otherwise null.</summary>
+    internal RemoteSession? Remote => Session as RemoteSession;
+
     /// <summary>Gets the counters. They outlast <see cref="Close"/>, because Dapper and EF Core close a connection after each command.</summary>
     internal ConnectionCounters Counters { get; } = new();
 
@@ -88,20 +102,15 @@ public sealed class DEngineConnection : DbConnection
     /// <summary>Gets the readers that are open.</summary>
     internal List<DbDataReader> Readers { get; } = [];
 
-    /// <summary>Opens the connection. This does not contact the node, which the first command starts if necessary.</summary>
+    /// <summary>
+    /// Opens the connection. A remote one is taken from the pool, or connects. A local one does not contact its node, which the first command starts.
+    /// </summary>
     /// <exception cref="InvalidOperationException">The caller is inside a <see cref="System.Transactions.TransactionScope"/>.</exception>
-    public override void Open()
-    {
-        if (_state == ConnectionState.Open) return;
-        if (System.Transactions.Transaction.Current is not null)
-        {
-            throw new InvalidOperationException(
-                "A replicated database does not support TransactionScope, so its changes would not be rolled back with the scope. Use BeginTransaction.");
-        }
+    /// <exception cref="DEngineException">No node has accepted a remote connection.</exception>
+    public override void Open() => OpenAsync(blocks: true, CancellationToken.None).GetAwaiter().GetResult();
 
-        _state = ConnectionState.Open;
-        OnStateChange(Opened);
-    }
+    /// <inheritdoc cref="Open"/>
+    public override Task OpenAsync(CancellationToken cancellationToken) => OpenAsync(blocks: false, cancellationToken);
 
     /// <summary>Closes the connection and its readers, and rolls back its transaction.</summary>
     public override void Close()
@@ -110,7 +119,7 @@ public sealed class DEngineConnection : DbConnection
         _state = ConnectionState.Closed;
         Transaction?.End();
         while (Readers is [.., var reader]) reader.Close();
-        Session.EndAllReads();
+        Session.Close();
         OnStateChange(Closed);
     }
 
@@ -126,7 +135,7 @@ public sealed class DEngineConnection : DbConnection
     }
 
     /// <summary>Begins a serializable transaction. It waits for the database's write lock, and holds it until the transaction ends.</summary>
-    /// <exception cref="Microsoft.Data.Sqlite.SqliteException">The lock was not free within <see cref="DefaultTimeout"/> (<c>SQLITE_BUSY</c>).</exception>
+    /// <exception cref="SqliteException">The lock was not free within <see cref="DefaultTimeout"/> (<c>SQLITE_BUSY</c>).</exception>
     public new DEngineTransaction BeginTransaction() => BeginTransaction(IsolationLevel.Unspecified);
 
     /// <summary>Begins a transaction. Unless it is a snapshot, it waits for the database's write lock, and holds it until the transaction ends.</summary>
@@ -137,7 +146,24 @@ public sealed class DEngineConnection : DbConnection
 
     internal static TimeSpan ToTimeout(int seconds) => seconds == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromSeconds(seconds);
 
+    internal static int ToSeconds(TimeSpan timeout) => timeout == Timeout.InfiniteTimeSpan ? 0 : (int)timeout.TotalSeconds;
+
     internal static InvalidOperationException NotOpen(string method) => new($"{method} needs an open connection. Call Open first.");
+
+    internal async Task OpenAsync(bool blocks, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        if (_state == ConnectionState.Open) return;
+        if (System.Transactions.Transaction.Current is not null)
+        {
+            throw new InvalidOperationException(
+                "A replicated database does not support TransactionScope, so its changes would not be rolled back with the scope. Use BeginTransaction.");
+        }
+
+        if (Remote is { } remote) await remote.OpenAsync(blocks, cancellationToken).ConfigureAwait(false);
+        _state = ConnectionState.Open;
+        OnStateChange(Opened);
+    }
 
     /// <inheritdoc/>
     protected override DbCommand CreateDbCommand() => CreateCommand();

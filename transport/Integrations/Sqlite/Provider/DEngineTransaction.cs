@@ -1,5 +1,6 @@
 using System.Data;
 using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
 using DEngine.Sqlite;
 using SQLitePCL;
 
@@ -15,22 +16,22 @@ public sealed class DEngineTransaction : DbTransaction
     private DEngineConnection? _connection;
     private bool _wasRolledBackBySql;
 
-    private DEngineTransaction(DEngineConnection connection, OpenTransaction? writer, ReadSnapshot? snapshot) =>
-        (_connection, Writer, Snapshot) = (connection, writer, snapshot);
+    internal DEngineTransaction(DEngineConnection connection, IsolationLevel isolationLevel) =>
+        (_connection, IsolationLevel) = (connection, isolationLevel == IsolationLevel.Snapshot ? isolationLevel : IsolationLevel.Serializable);
 
     /// <summary>Gets the connection, or null if the transaction has been committed or rolled back.</summary>
     public new DEngineConnection? Connection => _connection;
 
     /// <summary>Gets <see cref="IsolationLevel.Snapshot"/> if the transaction began with it, and otherwise <see cref="IsolationLevel.Serializable"/>.</summary>
-    public override IsolationLevel IsolationLevel => Writer is null ? IsolationLevel.Snapshot : IsolationLevel.Serializable;
+    public override IsolationLevel IsolationLevel { get; }
 
     /// <summary>Gets true.</summary>
     public override bool SupportsSavepoints => true;
 
-    /// <summary>Gets the holder of the write lock, or null if the transaction has a <see cref="Snapshot"/> instead.</summary>
-    internal OpenTransaction? Writer { get; }
+    /// <summary>Gets the holder of the write lock, or null if the transaction has a <see cref="Snapshot"/> instead, or is remote.</summary>
+    internal OpenTransaction? Writer { get; private init; }
 
-    internal ReadSnapshot? Snapshot { get; }
+    internal ReadSnapshot? Snapshot { get; private init; }
 
     /// <summary>Gets or sets the statement that has begun the transaction, or null if the application has this object.</summary>
     internal StatementRole? BegunBy { get; set; }
@@ -56,43 +57,43 @@ public sealed class DEngineTransaction : DbTransaction
     }
 
     /// <inheritdoc/>
-    public override void Save(string savepointName)
-    {
-        ArgumentNullException.ThrowIfNull(savepointName);
-        VerifyActive();
-        Writer?.Save(savepointName);
-        _savepoints.Add(savepointName);
-    }
+    public override void Save(string savepointName) => UseSavepoint(StatementRole.Savepoint, savepointName);
 
     /// <inheritdoc/>
-    public override void Rollback(string savepointName)
-    {
-        ArgumentNullException.ThrowIfNull(savepointName);
-        VerifyActive();
-        Writer?.RollBackTo(savepointName);
-        KeepSavepoints(FindSavepoint(savepointName) + 1);
-    }
+    public override Task SaveAsync(string savepointName, CancellationToken cancellationToken = default) =>
+        UseSavepointAsync(StatementRole.Savepoint, savepointName, blocks: false, cancellationToken);
 
     /// <inheritdoc/>
-    public override void Release(string savepointName)
-    {
-        ArgumentNullException.ThrowIfNull(savepointName);
-        VerifyActive();
-        Writer?.Release(savepointName);
-        KeepSavepoints(FindSavepoint(savepointName));
-    }
+    public override void Rollback(string savepointName) => UseSavepoint(StatementRole.RollbackTo, savepointName);
+
+    /// <inheritdoc/>
+    public override Task RollbackAsync(string savepointName, CancellationToken cancellationToken = default) =>
+        UseSavepointAsync(StatementRole.RollbackTo, savepointName, blocks: false, cancellationToken);
+
+    /// <inheritdoc/>
+    public override void Release(string savepointName) => UseSavepoint(StatementRole.Release, savepointName);
+
+    /// <inheritdoc/>
+    public override Task ReleaseAsync(string savepointName, CancellationToken cancellationToken = default) =>
+        UseSavepointAsync(StatementRole.Release, savepointName, blocks: false, cancellationToken);
 
     internal static async Task<DEngineTransaction> BeginAsync(
         DEngineConnection connection, IsolationLevel isolationLevel, TimeSpan timeout, bool blocks, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         if (connection.IsInTransaction) throw ProviderErrors.Create(raw.SQLITE_ERROR, "cannot start a transaction within a transaction");
-        DatabaseSession session = connection.Session;
+        if (connection.Remote is { } remote)
+        {
+            await remote.ControlAsync(new(StatementRole.Begin, "BEGIN"), blocks, cancellationToken, isolationLevel).ConfigureAwait(false);
+            return connection.Transaction = new(connection, isolationLevel);
+        }
+
+        LocalSession session = connection.Local;
         session.EndSharing();
         connection.ExpectsRollback = false;
-        return connection.Transaction = isolationLevel == IsolationLevel.Snapshot
-            ? new(connection, writer: null, await session.BeginReadAsync(blocks, cancellationToken).ConfigureAwait(false))
-            : new(connection, await session.Client.BeginAsync(timeout, blocks, cancellationToken).ConfigureAwait(false), snapshot: null);
+        return connection.Transaction = isolationLevel == IsolationLevel.Snapshot || session.IsReadOnly
+            ? new(connection, IsolationLevel.Snapshot) { Snapshot = await session.BeginReadAsync(blocks, cancellationToken).ConfigureAwait(false) }
+            : new(connection, isolationLevel) { Writer = await session.Client.BeginAsync(timeout, blocks, cancellationToken).ConfigureAwait(false) };
     }
 
     /// <summary>
@@ -102,7 +103,10 @@ public sealed class DEngineTransaction : DbTransaction
     {
         VerifyActive();
         cancellationToken.ThrowIfCancellationRequested();
-        if (Writer is not null) await _connection!.Session.Client.CommitAsync(Writer, blocks, cancellationToken).ConfigureAwait(false);
+        if (Writer is not null)
+            await _connection.Local.Client.CommitAsync(Writer, blocks, cancellationToken).ConfigureAwait(false);
+        else if (_connection.Remote is { } remote && IsolationLevel != IsolationLevel.Snapshot)
+            await remote.ControlAsync(new(StatementRole.Commit, "COMMIT"), blocks, cancellationToken).ConfigureAwait(false);
         End();
     }
 
@@ -121,8 +125,9 @@ public sealed class DEngineTransaction : DbTransaction
         if (_connection is not { } connection) return;
         (_connection, connection.Transaction) = (null, null);
         Writer?.RollBack();
-        if (Snapshot is not null) connection.Session.EndRead(Snapshot);
-        connection.Session.EndSharing();
+        if (Snapshot is not null) connection.Local.EndRead(Snapshot);
+        if (connection.Remote is { } remote) remote.RollBack();
+        else connection.Local.EndSharing();
     }
 
     /// <inheritdoc/>
@@ -132,6 +137,37 @@ public sealed class DEngineTransaction : DbTransaction
         base.Dispose(disposing);
     }
 
+    private void UseSavepoint(StatementRole action, string savepointName) =>
+        UseSavepointAsync(action, savepointName, blocks: true, CancellationToken.None).GetAwaiter().GetResult();
+
+    private async Task UseSavepointAsync(StatementRole action, string savepointName, bool blocks, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(savepointName);
+        cancellationToken.ThrowIfCancellationRequested();
+        VerifyActive();
+        if (_connection.Remote is { } remote)
+        {
+            string verb = action switch { StatementRole.Savepoint => "SAVEPOINT", StatementRole.Release => "RELEASE", _ => "ROLLBACK TO" };
+            await remote.ControlAsync(new(action, $"{verb} {Connections.Quote(savepointName)}"), blocks, cancellationToken).ConfigureAwait(false);
+        }
+        else if (action == StatementRole.Savepoint)
+        {
+            Writer?.Save(savepointName);
+            _savepoints.Add(savepointName);
+        }
+        else if (action == StatementRole.Release)
+        {
+            Writer?.Release(savepointName);
+            KeepSavepoints(FindSavepoint(savepointName));
+        }
+        else
+        {
+            Writer?.RollBackTo(savepointName);
+            KeepSavepoints(FindSavepoint(savepointName) + 1);
+        }
+    }
+
+    [MemberNotNull(nameof(_connection))]
     private void VerifyActive()
     {
         if (_connection is null) throw new InvalidOperationException("The transaction has been committed or rolled back, and is no longer usable.");

@@ -102,6 +102,9 @@ internal sealed partial class DatabaseClient(IServiceProvider services, string n
         }
     }
 
+    /// <summary>Waits for the lock that lets only one program at a time run an EF Core seeder.</summary>
+    public ValueTask<KeyLock> LockSeedingAsync(CancellationToken cancellationToken) => Engine.Client.LockAsync($"dengine/ef-core/{name}", cancellationToken);
+
     /// <summary>
     /// Retries a request while the cluster cannot serve it. An application that gave up at startup would stop its node, which the cluster may need to form,
     /// to copy the database, or to accept an operator's repair.

@@ -2,14 +2,17 @@ using System.Collections;
 using System.Data;
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
+using DEngine.RemoteSql;
 using Microsoft.Data.Sqlite;
 
 namespace DEngine.Sqlite;
 
 /// <summary>Reads a query's rows, and handles SQLite's errors as <c>QueryAsync</c> does. For example, corruption halts the replica.</summary>
-internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection connection, Action? onClosed) : DbDataReader
+internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection connection, Action? onClosed) : DbDataReader, IStoredRows
 {
     private Action? _onClosed = onClosed;
+
+    public ResultColumn[] Columns => rows.Handle is { } statement ? RowBuffer.ColumnsOf(statement) : [];
 
     public override int Depth => rows.Depth;
 
@@ -29,6 +32,18 @@ internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection con
         new(Guard(connection, command, static query => query.ExecuteReader()), connection, onClosed);
 
     public override bool Read() => Guard(connection, rows, static reader => reader.Read());
+
+    public object?[] ReadRow(SqlMemory? memory)
+    {
+        object?[] values = new object?[rows.FieldCount];
+        for (int i = 0; i < values.Length; i++)
+        {
+            values[i] = RowBuffer.ReadValue(rows.Handle!, i);
+            memory?.Add(RowBuffer.BytesOf(values[i]));
+        }
+
+        return values;
+    }
 
     public override bool NextResult() => Guard(connection, rows, static reader => reader.NextResult());
 

@@ -3,7 +3,9 @@ using System.Data;
 namespace DEngine.Sqlite;
 
 /// <summary>A read transaction on this node's replica, which the open queries of one connection share.</summary>
-internal sealed class ReadSnapshot(QueryConnection connection)
+/// <param name="connection">The open connection.</param>
+/// <param name="isRemote">Whether the caller has a time limit, which cannot interrupt the match of a regular expression.</param>
+internal sealed class ReadSnapshot(QueryConnection connection, bool isRemote)
 {
     private bool _hasFunctions;
 
@@ -13,7 +15,7 @@ internal sealed class ReadSnapshot(QueryConnection connection)
 
     public int Readers { get; set; }
 
-    /// <summary>Adds a reader, which must call <see cref="DatabaseSession.EndRead"/>.</summary>
+    /// <summary>Adds a reader, which must call <see cref="LocalSession.EndRead"/>.</summary>
     public ReadSnapshot Share()
     {
         Readers++;
@@ -25,7 +27,7 @@ internal sealed class ReadSnapshot(QueryConnection connection)
     {
         connection.UseCounters(counters);
         if (_hasFunctions || !ProviderFunctions.MayBeUsedBy(sql)) return connection;
-        ProviderFunctions.RegisterForQueries(connection);
+        ProviderFunctions.RegisterForQueries(connection, limitsMatches: isRemote);
         _hasFunctions = true;
         return connection;
     }

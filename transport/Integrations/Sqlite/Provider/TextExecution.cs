@@ -1,5 +1,6 @@
 using System.Data;
 using System.Diagnostics;
+using DEngine.RemoteSql;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -15,6 +16,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
     private readonly List<StatementResult> _results = [];
     private readonly Func<string, object?> _findValue = StatementListBuilder.ValuesOf(command.Parameters);
     private readonly TimeSpan _timeout = DEngineConnection.ToTimeout(command.CommandTimeout);
+    private readonly CallerLimits? _limits = connection.Local.Limits;
     private bool _hasCommitted;
 
     public async Task<List<StatementResult>> RunAsync(List<TextStatement> statements)
@@ -146,7 +148,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
     private async Task ReadAsync(List<TextStatement> statements)
     {
         ReadSnapshot? snapshot = statements.Exists(static statement => statement.IsQuery)
-            ? await connection.Session.BeginReadAsync(blocks, cancellationToken).ConfigureAwait(false)
+            ? await connection.Local.BeginReadAsync(blocks, cancellationToken).ConfigureAwait(false)
             : null;
         try
         {
@@ -154,7 +156,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         }
         finally
         {
-            if (snapshot is not null) connection.Session.EndRead(snapshot);
+            if (snapshot is not null) connection.Local.EndRead(snapshot);
         }
     }
 
@@ -163,7 +165,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         var script = new ScriptBuilder();
         script.Add(statements, _findValue);
         script.ReturnCounters();
-        List<object?>[] reply = await connection.Session.SendAsync(script.Build(), blocks, cancellationToken, _timeout).ConfigureAwait(false);
+        List<object?>[] reply = await connection.Local.SendAsync(script.Build(), _timeout, blocks, cancellationToken).ConfigureAwait(false);
         script.UpdateCounters(reply, connection.Counters);
         AddChanges(ScriptBuilder.CountChanges(reply));
         _results.AddRange(statements.Where(static statement => statement.Role == StatementRole.IgnoredPragma).Select(connection.Pragmas.Run));
@@ -172,17 +174,17 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
     /// <summary>Tries again if the node has lost the lock, because nothing was written, and the caller has not seen that attempt's results.</summary>
     private async Task RunInImplicitTransactionAsync(List<TextStatement> statements)
     {
-        connection.Session.EndSharing();
+        connection.Local.EndSharing();
         ConnectionCounters counters = connection.Counters;
         (int results, long lastRowid, long changes) = (_results.Count, counters.LastRowid, counters.Changes);
         long start = Stopwatch.GetTimestamp();
         for (TimeSpan? timeout = _timeout; ;)
         {
-            OpenTransaction writer = await connection.Session.Client.BeginAsync(timeout.Value, blocks, cancellationToken).ConfigureAwait(false);
+            OpenTransaction writer = await connection.Local.Client.BeginAsync(timeout.Value, blocks, cancellationToken).ConfigureAwait(false);
             try
             {
                 foreach (TextStatement statement in statements) Run(statement, writer, snapshot: null);
-                await connection.Session.Client.CommitAsync(writer, blocks, cancellationToken).ConfigureAwait(false);
+                await connection.Local.Client.CommitAsync(writer, blocks, cancellationToken).ConfigureAwait(false);
                 return;
             }
             catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_BUSY)
@@ -215,12 +217,14 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         else if (writer is not null)
         {
             var numbered = NumberedSql.From(statement.Sql);
-            StatementResult result = writer.Execute(numbered.Sql, numbered.FindValues(_findValue), connection.Counters, cancellationToken);
+            object?[] values = numbered.FindValues(_findValue);
+            StatementResult result = _limits?.Run(stop => writer.Execute(numbered.Sql, values, connection.Counters, _limits, stop))
+                ?? writer.Execute(numbered.Sql, values, connection.Counters, limits: null, cancellationToken);
             _results.Add(numbered.Names.Count == 0 ? result : result with { Columns = Array.ConvertAll(result.Columns, numbered.RestoreName) });
         }
         else
         {
-            _results.Add(statement.IsQuery ? Read(statement, snapshot!) : throw new SqliteException(
+            _results.Add(statement.IsQuery ? _limits?.Run(_ => Read(statement, snapshot!)) ?? Read(statement, snapshot!) : throw new SqliteException(
                 "A transaction with IsolationLevel.Snapshot cannot write, because it does not hold the write lock. Begin it with another isolation level.",
                 raw.SQLITE_READONLY));
         }
@@ -231,9 +235,9 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         using var select = new SqliteCommand(query.Sql, snapshot.Prepare(query.Sql, connection.Counters));
         select.Parameters.AddRange(command.Parameters.Cast<SqliteParameter>());
         using var reader = QueryDataReader.Execute(select, snapshot.Connection);
-        ResultColumn[] columns = [.. Enumerable.Range(0, reader.FieldCount).Select(i => new ResultColumn(reader.GetName(i), reader.GetDataTypeName(i)))];
+        ResultColumn[] columns = reader.Columns;
         List<object?[]> rows = [];
-        while (needsRows && reader.Read()) rows.Add([.. Enumerable.Range(0, columns.Length).Select(i => reader.IsDBNull(i) ? null : reader.GetValue(i))]);
+        while (needsRows && reader.Read()) rows.Add(reader.ReadRow(_limits?.Memory));
         return new StatementResult(columns, rows, Changes: -1);
     }
 

@@ -40,6 +40,9 @@ internal sealed class QueryConnection(DatabaseFile file) : SqliteConnection(file
     /// <inheritdoc cref="ReadConnection.Counters"/>
     public void UseCounters(ConnectionCounters counters) => _borrowed?.Counters = counters;
 
+    /// <inheritdoc cref="ReadConnection.Limits"/>
+    public void UseLimits(CallerLimits limits) => _borrowed?.Limits = limits;
+
     public override void Open()
     {
         if (State != ConnectionState.Open)

@@ -46,7 +46,7 @@ internal sealed class ReadConnection : IDisposable
         // Without extended codes, a ranked search in an outdated FTS5 index would report plain SQLITE_CORRUPT, and halt the replica.
         raw.sqlite3_extended_result_codes(Handle, 1);
         raw.sqlite3_set_authorizer(Handle, (delegate_authorizer)Authorize, null);
-        raw.sqlite3_progress_handler(Handle, StepsBetweenChecks, _ => _isInterrupted ? 1 : 0, null);
+        raw.sqlite3_progress_handler(Handle, StepsBetweenChecks, _ => MustStop() ? 1 : 0, null);
         AddCounter("last_insert_rowid", static counters => counters.LastRowid);
         AddCounter("changes", static counters => counters.Changes);
         AddCounter("total_changes", read: null);
@@ -61,6 +61,18 @@ internal sealed class ReadConnection : IDisposable
 
     /// <summary>Gets or sets what last_insert_rowid() and changes() return in the current transaction. Without counters, they fail.</summary>
     public ConnectionCounters? Counters { get; set; }
+
+    /// <summary>Gets or sets the limits of the remote caller in the current transaction, or null if the caller is local.</summary>
+    public CallerLimits? Limits
+    {
+        get;
+        set
+        {
+            // SQLite reduces a limit that is too high to its own maximum.
+            if (value != field) raw.sqlite3_limit(Handle, raw.SQLITE_LIMIT_LENGTH, value is null ? int.MaxValue : CallerLimits.ValueBytesMax);
+            field = value;
+        }
+    }
 
     /// <summary>Gets whether a query has used the handle to add or replace a callback.</summary>
     private bool HasForeignCallbacks => _hooks.authorizer != _authorizer || _hooks.progress != _progressHandler
@@ -84,7 +96,11 @@ internal sealed class ReadConnection : IDisposable
     }
 
     /// <returns>False if the connection cannot be used again.</returns>
-    public bool TryEnd() => !_isInterrupted && !HasForeignCallbacks && RunAlone(_commit) == raw.SQLITE_OK;
+    public bool TryEnd()
+    {
+        Limits = null;
+        return !_isInterrupted && !HasForeignCallbacks && RunAlone(_commit) == raw.SQLITE_OK;
+    }
 
     /// <summary>Makes the running statement and all later ones fail. Can be called from any thread.</summary>
     public void Interrupt()
@@ -106,6 +122,12 @@ internal sealed class ReadConnection : IDisposable
         _own.Dispose();
         _connection.Dispose();
         _directory.RemoveUser();
+    }
+
+    private bool MustStop()
+    {
+        while (!_isInterrupted && Limits?.MustPause() == true) Thread.Sleep(CallerLimits.Pause);
+        return _isInterrupted || Limits?.MustStop == true;
     }
 
     /// <summary>Replaces a function that describes a connection's writes. SQLite's own would return 0, because this connection never writes.</summary>
@@ -137,6 +159,9 @@ internal sealed class ReadConnection : IDisposable
         raw.SQLITE_ATTACH or raw.SQLITE_TRANSACTION or raw.SQLITE_SAVEPOINT => raw.SQLITE_DENY,
         raw.SQLITE_INSERT when database.utf8_to_string() == "temp" => raw.SQLITE_DENY,
         raw.SQLITE_PRAGMA when !AllowsPragma(first.utf8_to_string()) => raw.SQLITE_DENY,
+
+        // This function returns an address in the process, and installs any address that it is given as a parameter.
+        raw.SQLITE_FUNCTION when Limits is not null && second.utf8_to_string() == "fts3_tokenizer" => raw.SQLITE_DENY,
         _ => raw.SQLITE_OK,
     };
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using SQLitePCL;
 
@@ -12,6 +13,25 @@ internal static partial class SqlText
     public static void RejectNul(string sql)
     {
         if (sql.Contains('\0', StringComparison.Ordinal)) throw WriteRules.Reject("The SQL contains a NUL character. Pass such text as a parameter.");
+    }
+
+    /// <summary>Returns SQL on one line for an operator to read. It has no comments, and a question mark in place of each literal.</summary>
+    /// <param name="sql">One or more statements.</param>
+    /// <param name="lengthMax">The length at which the text is cut off.</param>
+    public static string WithoutValues(string sql, int lengthMax = 300)
+    {
+        var text = new StringBuilder();
+        SqlToken previous = default;
+        foreach (SqlToken token in SqlTokenizer.Read(sql))
+        {
+            if (text.Length > lengthMax) break;
+            if (text.Length > 0 && token.Start > previous.End) text.Append(' ');
+            if (token.Kind == TokenKind.Text || (token.Kind == TokenKind.Word && char.IsAsciiDigit(token.Span[0]))) text.Append('?');
+            else text.Append(token.Span[..Math.Min(token.Span.Length, lengthMax + 1)]);
+            previous = token;
+        }
+
+        return text.Length > lengthMax ? $"{text.ToString(0, lengthMax - (char.IsLowSurrogate(text[lengthMax]) ? 1 : 0))}…" : text.ToString();
     }
 
     /// <summary>Returns why a statement is rejected if it can roll back SQLite's transaction, and otherwise null.</summary>

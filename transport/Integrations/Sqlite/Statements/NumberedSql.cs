@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using DEngine.RemoteSql;
 
 namespace DEngine.Sqlite;
 

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using DEngine.Protocol.Identity;
 
 namespace DEngine.Sqlite;
@@ -12,6 +13,19 @@ internal sealed class StatementCommandType(ListKind kind, Action<StatementList, 
         Enum.GetValues<ListKind>().Select(kind => new StatementCommandType(kind, onMigrated) { Shrinks = kind == ListKind.Delete });
 
     public static byte[] Write(StatementList list) => CommandFormat.Write(NameOf(list.Kind), StatementListJson.Write(list));
+
+    /// <summary>Reads a command that a remote caller has built.</summary>
+    /// <exception cref="JsonException">The bytes are not a list of statements.</exception>
+    public static StatementList ReadList(ReadOnlySpan<byte> command)
+    {
+        bool isCommand = CommandFormat.TryRead(command, out string name, out ReadOnlySpan<byte> json);
+        foreach (ListKind known in Enum.GetValues<ListKind>())
+        {
+            if (isCommand && NameOf(known) == name) return StatementListJson.Read(known, json);
+        }
+
+        throw new JsonException("The command is not a list of statements.");
+    }
 
     public override byte[] Write(object command) => Write((StatementList)command);
 

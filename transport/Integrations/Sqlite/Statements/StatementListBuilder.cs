@@ -29,11 +29,14 @@ internal sealed class StatementListBuilder
         if (_positions.TryAdd((action, text), _statements.Count))
         {
             _statements.Add(new SqlStatement(action, text, [.. seriesKeys.Select(key => FindSeries(key) ?? (_series[key] = _series.Count))]));
-            _onlyDeletes &= SqlTokenizer.Read(text).FirstOrDefault().IsName("DELETE", "SELECT");
+            _onlyDeletes &= OnlyDeletes(text);
         }
 
         _steps.Add(new StatementStep(_positions[(action, text)], values));
     }
+
+    /// <summary>Returns whether a statement can be part of a <see cref="ListKind.Delete"/> list.</summary>
+    public static bool OnlyDeletes(string sql) => SqlTokenizer.Read(sql).FirstOrDefault().IsName("DELETE", "SELECT");
 
     /// <summary>Returns a function that finds a parameter's value as Microsoft.Data.Sqlite does, which also accepts a name without its prefix.</summary>
     public static Func<string, object?> ValuesOf(SqliteParameterCollection? parameters)

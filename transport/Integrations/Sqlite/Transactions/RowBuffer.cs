@@ -1,11 +1,13 @@
 using System.Text;
+using DEngine.RemoteSql;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
 namespace DEngine.Sqlite;
 
 /// <summary>Collects the rows of a statement in a transaction. They cannot be streamed, because the replica may need the file at any moment.</summary>
-internal sealed class RowBuffer
+/// <param name="limits">The limits of a remote caller, or null for a local one.</param>
+internal sealed class RowBuffer(CallerLimits? limits = null)
 {
     private const int MaxBytes = 64 << 20, BytesPerValue = 32;
 
@@ -22,13 +24,19 @@ internal sealed class RowBuffer
         _ => null,
     };
 
-    /// <summary>Reads the columns. Call it after the statement has run, because SQLite may prepare it again.</summary>
-    public void Describe(sqlite3_stmt statement)
+    /// <summary>Estimates the memory that a value takes in a row.</summary>
+    public static long BytesOf(object? value) => BytesPerValue + value switch { string text => 2L * text.Length, byte[] blob => blob.Length, _ => 0 };
+
+    public static ResultColumn[] ColumnsOf(sqlite3_stmt statement)
     {
-        _columns = new ResultColumn[raw.sqlite3_column_count(statement)];
-        for (int i = 0; i < _columns.Length; i++)
-            _columns[i] = new(raw.sqlite3_column_name(statement, i).utf8_to_string(), raw.sqlite3_column_decltype(statement, i).utf8_to_string());
+        var columns = new ResultColumn[raw.sqlite3_column_count(statement)];
+        for (int i = 0; i < columns.Length; i++)
+            columns[i] = new(raw.sqlite3_column_name(statement, i).utf8_to_string(), raw.sqlite3_column_decltype(statement, i).utf8_to_string());
+        return columns;
     }
+
+    /// <summary>Reads the columns. Call it after the statement has run, because SQLite may prepare it again.</summary>
+    public void Describe(sqlite3_stmt statement) => _columns = ColumnsOf(statement);
 
     /// <exception cref="SqliteException">The result is too large.</exception>
     public void Add(sqlite3_stmt row)
@@ -37,7 +45,8 @@ internal sealed class RowBuffer
         for (int i = 0; i < values.Length; i++)
         {
             values[i] = ReadValue(row, i);
-            _bytes += BytesPerValue + values[i] switch { string text => 2L * text.Length, byte[] blob => blob.Length, _ => 0 };
+            _bytes += BytesOf(values[i]);
+            limits?.Memory.Add(BytesOf(values[i]));
         }
 
         _rows.Add(values);

@@ -1,8 +1,6 @@
-namespace DEngine.Sqlite;
+using DEngine.RemoteSql;
 
-/// <param name="Name">The name of the column in the result.</param>
-/// <param name="DeclaredType">The type in the table's definition, or null for an expression.</param>
-internal sealed record ResultColumn(string Name, string? DeclaredType);
+namespace DEngine.Sqlite;
 
 /// <summary>The buffered result of one statement in a transaction.</summary>
 /// <param name="Columns">The columns, of which a write without RETURNING has none.</param>

@@ -52,13 +52,16 @@ internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSetti
 
     /// <inheritdoc cref="OpenTransaction.Execute"/>
     public StatementResult Execute(
-        PendingTransaction transaction, string sql, object?[] values, ConnectionCounters counters, CancellationToken cancellationToken)
+        PendingTransaction transaction, string sql, object?[] values, ConnectionCounters counters, CallerLimits? limits,
+        CancellationToken cancellationToken)
     {
         // A trigger's changes() is its own, so the connection's value applies only if the statement itself can name the function.
         long changes = sql.Contains("changes", StringComparison.OrdinalIgnoreCase) ? counters.Changes : 0;
         var inputs = new StatementInputs(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Random.Shared.NextInt64(), counters.LastRowid, changes);
         transaction.OnStatement(sql);
-        return Run(transaction, state => state.TryQuery(sql, values, inputs) ?? Write(state, sql, values, inputs, counters), cancellationToken);
+        return Run(
+            transaction, state => state.TryQuery(sql, values, inputs, new(limits)) ?? Write(state, sql, values, inputs, counters, new(limits)),
+            cancellationToken);
     }
 
     public void Save(PendingTransaction transaction, string name)
@@ -109,9 +112,9 @@ internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSetti
         Resume(hasChangedSchema: true);
     }
 
-    private StatementResult Write(TrialState state, string sql, object?[] values, StatementInputs inputs, ConnectionCounters counters)
+    private StatementResult Write(TrialState state, string sql, object?[] values, StatementInputs inputs, ConnectionCounters counters, RowBuffer rows)
     {
-        (PendingTransaction transaction, long start, var rows) = (state.Open!, Stopwatch.GetTimestamp(), new RowBuffer());
+        (PendingTransaction transaction, long start) = (state.Open!, Stopwatch.GetTimestamp());
         _timing = (start, WriteTimeLimit - transaction.WriteTime);
         StatementOutcome result = state.Write(sql, values, inputs, rows);
         if (IsOutOfSpace()) throw TransactionErrors.OutOfSpace();

@@ -79,7 +79,7 @@ internal sealed class TrialState : IDisposable
     }
 
     /// <summary>Runs a statement if it is a query, and otherwise returns null.</summary>
-    public StatementResult? TryQuery(string sql, object?[] values, StatementInputs inputs)
+    public StatementResult? TryQuery(string sql, object?[] values, StatementInputs inputs, RowBuffer rows)
     {
         SqlToken first = SqlTokenizer.Read(sql).FirstOrDefault();
         return !first.IsName("SELECT", "VALUES", "WITH", "PRAGMA", "EXPLAIN") ? null : _handlers.RunQuery(inputs, () =>
@@ -87,7 +87,7 @@ internal sealed class TrialState : IDisposable
             sqlite3_stmt query = _queries.Take(sql) ?? _connection.Prepare(sql);
             try
             {
-                return raw.sqlite3_stmt_readonly(query) == 0 ? null : Read(query, values);
+                return raw.sqlite3_stmt_readonly(query) == 0 ? null : Read(query, values, rows);
             }
             finally
             {
@@ -173,9 +173,8 @@ internal sealed class TrialState : IDisposable
             _connection.Run($"SAVEPOINT application{_savepoints}");
     }
 
-    private StatementResult Read(sqlite3_stmt query, object?[] values)
+    private StatementResult Read(sqlite3_stmt query, object?[] values, RowBuffer rows)
     {
-        var rows = new RowBuffer();
         int result;
         try
         {

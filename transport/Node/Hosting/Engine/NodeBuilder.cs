@@ -18,6 +18,7 @@ using DEngine.Platform;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Greeting;
+using DEngine.RemoteSql;
 using DEngine.Runtime.EventLoop;
 using DEngine.StateMachines;
 using DEngine.Store;
@@ -120,10 +121,12 @@ internal sealed class NodeBuilder
         var migrations = new MigrationWait(service, () => condition.ReachesMajority);
         var machineAdmin = new MachineAdmin(service, calls, _storage.Machines, reader, migrations);
         var gateway = new ServiceGateway(_context, service, _storage.Machines, reader, machineAdmin, released);
+        var sql = new SqlGateway(service.Access, _storage.Machines);
 
         new RequestLog(_context.Log, _context.NodeId, Options.Monitoring, authentication.UserOf).ListenTo(Metrics.Requests);
         authentication.StartAudit(_fatal.Report);
-        TcpPort port = _port.Set(new TcpPort(listener, PortServices(identity, service, gateway, observer, tls), transport));
+        TcpPortServices portServices = PortServices(identity, service, gateway, observer, tls) with { SqlConnections = sql.ServeAsync };
+        TcpPort port = _port.Set(new TcpPort(listener, portServices, transport));
         SetDirectory(loop.Directory);
         ObserveMetrics(store, handlers, transport);
         Metrics.ObserveFirstStart(() => archive?.LeftBehind is not null);
@@ -138,6 +141,7 @@ internal sealed class NodeBuilder
             Members = members,
             Losses = new DataLossAdmin(_context, calls, condition),
             Gateway = gateway,
+            Sql = sql,
             Machines = new MachineClients(
                 service, _storage.Machines, reader, released, migrations, identity.Node, Options.Limits.MaxValueBytes,
                 TimeSpan.FromMilliseconds(Options.Election.ElectionTimeoutMaxMs)),
@@ -155,6 +159,7 @@ internal sealed class NodeBuilder
                 Service = service,
                 Network = network,
                 Port = port,
+                Sql = sql,
                 Directory = new DirectoryWatch(_context, _storage, loop, _fatal, _directoryDue),
                 Authentication = authentication,
                 Handlers = handlers,

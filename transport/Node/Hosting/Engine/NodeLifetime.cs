@@ -8,6 +8,7 @@ using DEngine.Network;
 using DEngine.Network.Peers;
 using DEngine.Network.Service;
 using DEngine.Protocol.Primitives;
+using DEngine.RemoteSql;
 using DEngine.Runtime.EventLoop;
 using DEngine.StateMachines;
 using DEngine.Store;
@@ -38,6 +39,8 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
     public required PeerNetwork Network { get; init; }
 
     public required TcpPort Port { get; init; }
+
+    public required SqlGateway Sql { get; init; }
 
     public required DirectoryWatch Directory { get; init; }
 
@@ -148,7 +151,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         // End the watches first, because draining HTTP would wait for their streams.
         Watches?.Dispose();
         if (Http is not null) await StopAcceptingAsync().ConfigureAwait(false);
-        await RunStopStepAsync(DrainHttpAsync, ComponentStopTimeout).ConfigureAwait(false);
+        await RunStopStepAsync(() => Task.WhenAll(Sql.DrainAsync(), DrainHttpAsync()), ComponentStopTimeout).ConfigureAwait(false);
         board.Close();
         await Task.WhenAny(_dispatching, Task.Delay(context.Services.HandOverTimeout)).ConfigureAwait(false);
         await RunStopStepAsync(Directory.StopAsync, ComponentStopTimeout + DirectoryWatch.RescueTimeout).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using DEngine.Calls;
 using DEngine.Events;
+using DEngine.RemoteSql;
 using DEngine.StateMachines;
 using DEngine.Store;
 
@@ -25,6 +26,8 @@ internal sealed class NodeParts
     public required DataLossAdmin Losses { get; init; }
 
     public required ServiceGateway Gateway { get; init; }
+
+    public required SqlGateway Sql { get; init; }
 
     public required MachineClients Machines { get; init; }
 

@@ -12,7 +12,7 @@ namespace DEngine.Network.Access;
 
 /// <summary>
 /// Records logins, rejections and administrative operations, as one JSON object per line. No line contains a password, a token or a value. Lines wait in a
-/// bounded queue for the reader of <see cref="Lines"/>, and the next line that is queued reports how many were dropped. Thread-safe, and never blocks.
+/// bounded queue for the reader of <see cref="Lines"/>, and the next line that is queued reports how many were dropped. Thread-safe. Adding never blocks.
 /// </summary>
 internal sealed class AuditLog(uint node)
 {
@@ -47,6 +47,21 @@ internal sealed class AuditLog(uint node)
 
     /// <summary>Records that a request that requires the root role was allowed.</summary>
     public void OnAdministration(string origin, string? user, string operation) => AddRequest("administration", origin, user, operation, "allowed");
+
+    /// <summary>Records that a remote caller was allowed to write to a database. The SQL must not contain values.</summary>
+    public void OnSqlWrite(string origin, string? user, string operation, string database, string sql) => Add("sql", user, "allowed", json =>
+    {
+        json.WriteString("from", origin);
+        json.WriteString("operation", operation);
+        json.WriteString("service", database);
+        json.WriteString("sql", sql);
+    });
+
+    /// <summary>Blocks while half of the queue is in use. A caller that waits here loses no lines, and displaces no others.</summary>
+    public void WaitForCapacity(CancellationToken cancellationToken)
+    {
+        for (; _lines.Reader.Count >= QueuedMax / 2; Thread.Sleep(1)) cancellationToken.ThrowIfCancellationRequested();
+    }
 
     /// <summary>
     /// Records a change to users or roles, or to whether authentication is enabled. Every node that stores data writes this record. It may be written again
