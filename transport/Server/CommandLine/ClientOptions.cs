@@ -66,6 +66,8 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
 
     public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
 
+    public bool Waits(ParseResult parsed) => parsed.GetValue(_wait);
+
     /// <inheritdoc cref="CredentialArguments.Read"/>
     public UserCredentials? CredentialsOf(ParseResult parsed) => _credentials.Read(parsed);
 
@@ -74,7 +76,7 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
         _ = ConnectionString.TryParseEndpoints(EndpointsOf(parsed.CommandResult).Text, out IReadOnlyList<NodeAddress>? endpoints, out _);
         return new ClusterClient(endpoints!, TimeoutOf(parsed), terminal.Warn)
         {
-            Waits = parsed.GetValue(_wait),
+            Waits = Waits(parsed),
             Dialing = new ConnectionOptions { Tls = _tls.Certificates is { } certificates ? new TlsDialing(certificates) : null },
         };
     }
@@ -91,9 +93,26 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
     /// <exception cref="CommandFailedException">The credentials are incomplete.</exception>
     public DEngineClient Connect(ParseResult parsed, bool hasLimits = true)
     {
+        DEngineClientOptions options = NativeOptions(parsed);
+        try
+        {
+            return new DEngineClient(hasLimits
+                ? options
+                : options with { KeyBytesMax = int.MaxValue, ValueBytesMax = int.MaxValue, TxnOperationsMax = LimitsOptions.TxnOpsCeiling });
+        }
+        catch (ArgumentException e) when (options.User is not null)
+        {
+            throw new CommandFailedException(ExitCode.UsageError, $"--user: {e.Message}");
+        }
+    }
+
+    /// <summary>Returns the options for a connection to the cluster's native port.</summary>
+    /// <exception cref="CommandFailedException">The credentials are incomplete.</exception>
+    public DEngineClientOptions NativeOptions(ParseResult parsed)
+    {
         UserCredentials? credentials = CredentialsOf(parsed);
         _ = ConnectionString.TryParseEndpoints(EndpointsOf(parsed.CommandResult).Text, out IReadOnlyList<NodeAddress>? endpoints, out _);
-        DEngineClientOptions options = new()
+        return new()
         {
             Endpoints = [.. endpoints!.Select(endpoint => endpoint.ToString())],
             RequestTimeout = TimeoutOf(parsed),
@@ -101,16 +120,6 @@ internal sealed class ClientOptions(Terminal terminal, bool oneNode, bool isLeng
             User = credentials?.User,
             Password = credentials?.Password,
         };
-        try
-        {
-            return new DEngineClient(hasLimits
-                ? options
-                : options with { KeyBytesMax = int.MaxValue, ValueBytesMax = int.MaxValue, TxnOperationsMax = LimitsOptions.TxnOpsCeiling });
-        }
-        catch (ArgumentException e) when (credentials is not null)
-        {
-            throw new CommandFailedException(ExitCode.UsageError, $"--user: {e.Message}");
-        }
     }
 
     private TimeSpan TimeoutOf(ParseResult parsed) => GivenTimeout(parsed) ?? TimeSpan.FromSeconds(isLengthy ? SecondsMax : SecondsDefault);

@@ -17,6 +17,7 @@ using DEngine.Server.CommandLine.Quotas;
 using DEngine.Server.CommandLine.Reverts;
 using DEngine.Server.CommandLine.Shared;
 using DEngine.Server.CommandLine.Snapshots;
+using DEngine.Server.CommandLine.Sql;
 
 namespace DEngine.Server.CommandLine;
 
@@ -63,8 +64,9 @@ internal static class DEngineCommandLine
         if (PrefixStar.WarningOf(parsed) is { } warning)
             terminal.Warn(warning);
 
-        // A node has its own shutdown logic (NodeProcess), and a lock has to outlive the program that it runs. Every other command simply ends.
-        bool handlesSignals = parsed.CommandResult.Command.Name is "start" or "dev" or "lock";
+        // A node has its own shutdown logic (NodeProcess), a lock has to outlive the program that it runs, and the SQL prompt cancels only its
+        // statement. Every other command simply ends.
+        bool handlesSignals = parsed.CommandResult.Command.Name is "start" or "dev" or "lock" or "sql";
         InvocationConfiguration configuration = new()
         {
             Output = terminal.Out,
@@ -99,9 +101,10 @@ internal static class DEngineCommandLine
             new CompactCommand(terminal).Build(),
             new DefragCommand(terminal).Build(),
         ]),
-        new("Work with services",
+        new("Work with services and databases",
         [
             MachineCommand.Build(terminal),
+            new SqlCommand(terminal).Build(),
         ]),
         new("Manage a cluster",
         [

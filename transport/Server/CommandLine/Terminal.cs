@@ -23,6 +23,9 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
     /// <summary>Prompts the user for a password, and returns null if none is entered. The property is null if input is not interactive.</summary>
     public Func<string, string?>? AskSecret { get; init; }
 
+    /// <summary>Whether a person types the input.</summary>
+    public bool IsInteractive => AskSecret is not null;
+
     /// <summary>Whether <see cref="Out"/> goes to a screen. A pipe or a file gets every byte unchanged.</summary>
     public bool IsOutScreen { get; private init; }
 
