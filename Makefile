@@ -168,7 +168,7 @@ bench-sqlite-rates: ## lookups and inserts, also through EF Core, compared with 
 bench-sqlite-large: ## examples/sqlite with 1 GB of rows in heaps of 512 MiB, compared with that of the last release: bytes written, restart, insert rate and CPU; 30 GB of disk; SQLITE_MB=1000
 	@dotnet build examples/sqlite -c $(CONFIGURATION) --nologo -v quiet -p:RunAnalyzers=false >/dev/null
 	@releases=$$(.ci/build-released.sh --sqlite) && dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- \
-		sqlite examples/sqlite/bin/$(CONFIGURATION)/net10.0/replicated-sqlite "$$releases/$(LAST_RELEASE)-sqlite/replicated-sqlite" $(or $(SQLITE_MB),1000)
+		sqlite examples/sqlite/bin/$(CONFIGURATION)/net11.0/replicated-sqlite "$$releases/$(LAST_RELEASE)-sqlite/replicated-sqlite" $(or $(SQLITE_MB),1000)
 
 bench-long-write: ## the slowest put, lost locks and elections while one statement deletes many indexed rows; DELETED_ROWS=1500000
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- long-write $(or $(DELETED_ROWS),1500000)
@@ -197,7 +197,7 @@ bench-tenants: server ## a quiet tenant's p99 alone, and next to a flooding tena
 perf-cluster: ## records three nodes under load: artifacts/profiles/*.speedscope.json; PROFILE_SECONDS=10
 	@dotnet tool restore >/dev/null
 	@dotnet build transport/Server -c $(CONFIGURATION) --nologo -v quiet -p:RunAnalyzers=false >/dev/null
-	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- profile transport/Server/bin/$(CONFIGURATION)/net10.0/dengine artifacts/profiles $(PROFILE_SECONDS)
+	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- profile transport/Server/bin/$(CONFIGURATION)/net11.0/dengine artifacts/profiles $(PROFILE_SECONDS)
 
 console-cluster: ## loop lag, queues, thread pool and GC of the three nodes; starts them if needed
 tokio-console-cluster: console-cluster

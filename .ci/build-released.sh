@@ -22,10 +22,11 @@ trap 'rm -rf "$work"' EXIT
 
 fail() { echo "$*" >&2; exit 1; }
 
-# Publishes only the binaries, without analyzers or documentation: publish PROJECT OUTPUT OPTION ...
+# Publishes only the binaries, without analyzers or documentation, for an SDK and a runtime that may be newer than the release: publish PROJECT OUTPUT OPTION ...
 publish() {
   dotnet publish "$work/sources/$1" -c Release -o "$work/out/$2" --nologo -v quiet "${@:3}" \
-    -p:RunAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:GenerateDocumentationFile=false >&2
+    -p:RunAnalyzers=false -p:EnforceCodeStyleInBuild=false -p:GenerateDocumentationFile=false \
+    -p:TreatWarningsAsErrors=false -p:MSBuildTreatWarningsAsErrors=false -p:RollForward=Major >&2
 }
 
 # Runs the function unless the cache has its output, and links the output: provide LINK NAME_IN_CACHE FUNCTION
@@ -46,7 +47,7 @@ provide() {
 check_out() {
   git cat-file -e "$commit^{commit}" 2>/dev/null || fail "This clone lacks release $version (commit $commit). Run: git fetch --unshallow"
   echo "Building release $version ..." >&2
-  git archive "$commit" | tar -x -C "$work/sources"
+  git archive "$commit" | tar -x -C "$work/sources" --exclude global.json
 }
 
 server_and_libraries() {
@@ -80,7 +81,7 @@ golden_node() {
   cat >"$work/sources/golden-node.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk.Web">
   <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable><NuGetAudit>false</NuGetAudit>
+    <TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable><NuGetAudit>false</NuGetAudit>
     <ServerGarbageCollection>false</ServerGarbageCollection>
     <InvariantGlobalization>true</InvariantGlobalization><UseCurrentRuntimeIdentifier>true</UseCurrentRuntimeIdentifier><SelfContained>false</SelfContained>
   </PropertyGroup>

@@ -7,4 +7,4 @@ echo "Building the server ..."
 # The same settings as in test.sh, so that `make test` reuses what is compiled here.
 export DOTNET_EnableWriteXorExecute=0 DOTNET_TieredPGO=0
 output=$(dotnet build transport/Server -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}") || { echo "$output"; exit 1; }
-exec dotnet transport/Server/bin/Release/net10.0/dengine.dll demo
+exec dotnet transport/Server/bin/Release/net11.0/dengine.dll demo

@@ -33,7 +33,7 @@ build() {
   cat >"$1/$1.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk.Web">
   <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings><NuGetAudit>false</NuGetAudit>
+    <TargetFramework>net11.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings><NuGetAudit>false</NuGetAudit>
     <TreatWarningsAsErrors>true</TreatWarningsAsErrors><ServerGarbageCollection>false</ServerGarbageCollection>
   </PropertyGroup>
   <ItemGroup>$(printf "<PackageReference Include=\"%s\" Version=\"$version\" />" "${@:2}")${references:-}</ItemGroup>
@@ -44,7 +44,7 @@ XML
 
 for name in Caching Configuration DataProtection DistributedLock Orleans; do
   sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Integrations/Extensions/$name/README.md" | build "readme-$name" "DEngine.Extensions.$name"
-  for file in README.md LICENSE "lib/net10.0/DEngine.Extensions.$name.xml"; do must test -s "cache/dengine.extensions.${name,,}/$version/$file"; done
+  for file in README.md LICENSE "lib/net11.0/DEngine.Extensions.$name.xml"; do must test -s "cache/dengine.extensions.${name,,}/$version/$file"; done
 done
 sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Integrations/Aspire/Client/README.md" | build Web DEngine.Aspire.Client
 must test ! -e cache/dengine.core
@@ -56,12 +56,12 @@ sed -n '/^```csharp/,/^```$/{/^```/!p;}' "$root/transport/Integrations/Aspire/Ho
   | sed "s/nodes: 3/&, port: ${ports}21/; s/(\"web\")/&.WithHttpEndpoint(${ports}24, isProxied: false)/; s/CreateBuilder(args)/CreateBuilder(new DistributedApplicationOptions { DisableDashboard = true })/" >apphost/Program.cs
 cat >apphost/apphost.csproj <<XML
 $(head -n 1 "$root/examples/aspire/AppHost/AppHost.csproj")
-  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><NuGetAudit>false</NuGetAudit></PropertyGroup>
+  <PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><NuGetAudit>false</NuGetAudit></PropertyGroup>
   <ItemGroup><PackageReference Include="DEngine.Aspire.Hosting" Version="$version" /><ProjectReference Include="../Web/Web.csproj" /></ItemGroup>
 </Project>
 XML
 dotnet build apphost -c Release --nologo -v quiet >build.log 2>&1 || fail "the app host cannot be built"
-apphost/bin/Release/net10.0/apphost >apphost.log 2>&1 &
+apphost/bin/Release/net11.0/apphost >apphost.log 2>&1 &
 soon answers 1 -X POST "localhost:${ports}24/visit"
 kill $! && wait $!
 say "an app host runs three nodes from the package alone"
@@ -127,7 +127,7 @@ say "the lock of a killed holder became free"
 start_instance $holder
 soon answers Closed "$web$holder/banner"
 
-silo=(dotnet silo/bin/Release/net10.0/silo.dll "${node}1,${node}2,${node}3")
+silo=(dotnet silo/bin/Release/net11.0/silo.dll "${node}1,${node}2,${node}3")
 client_counts() { timeout 120 "${silo[@]}" >client.log 2>&1 && grep -qx "silos: $1" client.log; }
 for n in 1 2 3; do "${silo[@]}" "${ports}2$n" >"silo$n.log" 2>&1 & silos[n]=$!; done
 for n in 1 2 3; do soon grep -sqx 'view: Active Active Active' "silo$n.log"; done

@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
 # Packs the solution and uses the packages as an application would: the programs in their READMEs are built against them outside this tree, and run.
-#     .ci/test-packages.sh [VERSION ...]     versions of Microsoft.Extensions.Hosting to test with DEngine
 #     NATIVE=no .ci/test-packages.sh         leaves out the application that is published with Native AOT, which needs a C toolchain
 #     TRIMMED=1 .ci/test-packages.sh         also publishes and runs a trimmed application, which is too slow for CI
 #     SOLUTION_BUILT=1 .ci/test-packages.sh  packs the existing build output, which contains paths of this machine
@@ -8,10 +7,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
-hostings=("$@")
-[ $# -gt 0 ] || hostings=(8.0.0)
-# The programs with a state machine are built with this version.
-newest_hosting=11.0.0
+hosting=11.0.0
 libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Etcd DEngine.Extensions.Hosting DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
   DEngine.EntityFrameworkCore DEngine.S3 DEngine.Sqlite DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
 # test-extensions.sh uses these.
@@ -77,7 +73,7 @@ program() {
     >"$work/$name/Rivals.cs"
   {
     echo "<Project Sdk=\"$sdk\">"
-    echo '<PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework>'
+    echo '<PropertyGroup><OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework>'
     echo '<Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings><TreatWarningsAsErrors>true</TreatWarningsAsErrors><NuGetAudit>false</NuGetAudit></PropertyGroup>'
     echo "<PropertyGroup><LangVersion>${language:-default}</LangVersion></PropertyGroup>"
     echo '<ItemGroup>'
@@ -89,13 +85,13 @@ program() {
   [ "$sdk" = Microsoft.NET.Sdk.Web ] || ! grep -q AspNetCore "$work/$name/out/$name.runtimeconfig.json" || fail "the program of $page needs ASP.NET Core"
 }
 
-# Builds the host program of embedding.md with a service whose types are already in $work/NAME: in_host NAME HOSTING_VERSION REGISTRATION USE
+# Builds the host program of embedding.md with a service whose types are already in $work/NAME: in_host NAME REGISTRATION USE
 in_host() {
   local directory=$work/$1
-  printf '%s\n' "$3" >"$directory/registration"
-  printf '%s\n' "$4" >"$directory/use"
+  printf '%s\n' "$2" >"$directory/registration"
+  printf '%s\n' "$3" >"$directory/use"
   edit="\\|^// Add your services here|r $directory/registration"$'\n'"\\|^// Use your services here|r $directory/use" \
-    program "$1" docs/guides/embedding.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$2"
+    program "$1" docs/guides/embedding.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$hosting"
 }
 
 # Builds a guide's service in that host program. The guide begins with its blocks of types; the next two register and use it: guide_in_host NAME PAGE BLOCKS_OF_TYPES
@@ -103,7 +99,7 @@ guide_in_host() {
   local number
   mkdir "$work/$1"
   for number in $(seq "$3"); do code_block "$2" "$number"; done >"$work/$1/Types.cs"
-  in_host "$1" "$newest_hosting" "$(code_block "$2" $(($3 + 1)))" "$(code_block "$2" $(($3 + 2)))"
+  in_host "$1" "$(code_block "$2" $(($3 + 1)))" "$(code_block "$2" $(($3 + 2)))"
 }
 
 # Runs a program in a writable directory, and requires a line in its output: says NAME LINE
@@ -144,13 +140,13 @@ publish() {
   cat >"$directory/$name.csproj" <<XML
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
-    <OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings>
+    <OutputType>Exe</OutputType><TargetFramework>net11.0</TargetFramework><Nullable>enable</Nullable><ImplicitUsings>enable</ImplicitUsings>
     <NuGetAudit>false</NuGetAudit><$2>true</$2><TrimmerSingleWarn>false</TrimmerSingleWarn>
     <DebugType>none</DebugType>
   </PropertyGroup>
   <ItemGroup>
     <PackageReference Include="$4" Version="$version" />
-    <PackageReference Include="Microsoft.Extensions.Hosting" Version="10.0.0" />
+    <PackageReference Include="Microsoft.Extensions.Hosting" Version="$hosting" />
   </ItemGroup>
 </Project>
 XML
@@ -174,18 +170,15 @@ set -m
 publisher=$!
 set +m
 
-for hosting in "${hostings[@]}"; do
-  mkdir "$work/beside-$hosting"
-  code_block README.md 1 >"$work/beside-$hosting/Types.cs"
-  # C# 12 ignores OverloadResolutionPriority, as F# does: no call may depend on it.
-  language=12 in_host "beside-$hosting" "$hosting" 'builder.Services.AddDEngineService<SeatHolds>("seats");' \
-    'if (await host.Services.GetRequiredKeyedService<IServiceClient>("seats").SendAsync(new Hold(7))) Console.WriteLine("seat 7 is held");'
-  says "beside-$hosting" hello
-  grep -qx 'seat 7 is held' "$work/beside-$hosting/said" || fail "the service of README.md did not hold the seat"
-  echo "packages: with Microsoft.Extensions.Hosting $hosting: ok"
-done
+mkdir "$work/seats"
+code_block README.md 1 >"$work/seats/Types.cs"
+# C# 12 ignores OverloadResolutionPriority, as F# does: no call may depend on it.
+language=12 in_host seats 'builder.Services.AddDEngineService<SeatHolds>("seats");' \
+  'if (await host.Services.GetRequiredKeyedService<IServiceClient>("seats").SendAsync(new Hold(7))) Console.WriteLine("seat 7 is held");'
+says seats hello
+grep -qx 'seat 7 is held' "$work/seats/said" || fail "the service of README.md did not hold the seat"
 
-types=1 block=2 program readme README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$newest_hosting"
+types=1 block=2 program readme README.md Microsoft.NET.Sdk "DEngine=$version" "Microsoft.Extensions.Hosting=$hosting"
 says readme 'Ada gets seat 7: True'
 diff <(grep ' gets seat 7: [TF]' "$root/README.md") "$work/readme/said" || fail "the program of README.md does not print the output that the README shows"
 says readme 'Ada gets seat 7: False'
@@ -258,7 +251,7 @@ program context transport/Integrations/EntityFrameworkCore/PACKAGE.md Microsoft.
 
 for library in "${libraries[@]}"; do
   unpacked=$NUGET_PACKAGES/${library,,}/$version
-  for file in README.md LICENSE "lib/net10.0/*.dll" "lib/net10.0/*.xml"; do
+  for file in README.md LICENSE "lib/net11.0/*.dll" "lib/net11.0/*.xml"; do
     compgen -G "$unpacked/$file" >/dev/null || fail "$library has no $file"
   done
 done

@@ -16,19 +16,19 @@ fail() { echo "released: $*" >&2; exit 1; }
 mkdir "$work/libraries"
 for project in transport/Integrations/EntityFrameworkCore storage/Testing transport/Server; do
   [ -n "${SOLUTION_BUILT:-}" ] || dotnet build "$project" -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}" >/dev/null
-  cp "$project"/bin/Release/net10.0/*.dll "$work/libraries"
+  cp "$project"/bin/Release/net11.0/*.dll "$work/libraries"
 done
 
 cat >"$work/Directory.Build.props" <<'XML'
 <Project>
   <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable><RunAnalyzers>false</RunAnalyzers>
+    <TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable><RunAnalyzers>false</RunAnalyzers>
     <ServerGarbageCollection>false</ServerGarbageCollection><NuGetAudit>false</NuGetAudit><InvariantGlobalization>true</InvariantGlobalization>
     <UseCurrentRuntimeIdentifier>true</UseCurrentRuntimeIdentifier><SelfContained>false</SelfContained><OutDir>out</OutDir>
   </PropertyGroup>
   <ItemGroup>
     <PackageReference Include="Microsoft.Data.Sqlite" Version="11.0.0" />
-    <PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="10.0.15" />
+    <PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="11.0.0" />
   </ItemGroup>
 </Project>
 XML
@@ -101,7 +101,7 @@ says calls 'order 7 is paid, receipt for invoice/7'
 says machine 'bob: False, seat 7: ada'
 echo "released: the programs of $version on the current libraries: ok"
 
-transport/Server/bin/Release/net10.0/dengine dev --listen 127.0.0.1:0 >"$work/server.out" 2>&1 &
+transport/Server/bin/Release/net11.0/dengine dev --listen 127.0.0.1:0 >"$work/server.out" 2>&1 &
 until endpoint=$(grep -oE -m 1 '127\.0\.0\.1:[1-9][0-9]*' "$work/server.out" | head -n 1); [ -n "$endpoint" ]; do
   kill -0 $! 2>/dev/null || fail "the server exited: $(cat "$work/server.out")"
   sleep 0.1

@@ -125,7 +125,7 @@ jobs:
           name: packages
       - uses: actions/setup-dotnet@v5
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - uses: NuGet/login@v1
         id: login
         with:

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using DEngine.Bench.Cluster;
 using DEngine.Bench.Large;

@@ -1,13 +1,13 @@
 # Run from the repository root: docker build -f examples/deployment/Dockerfile -t dengine:0.9.0 .
 
-FROM mcr.microsoft.com/dotnet/sdk:10.0-noble AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0-resolute AS build
 RUN apt-get update && apt-get install -y --no-install-recommends clang
 WORKDIR /source
 COPY . .
 RUN dotnet publish transport/Server -c Release -o /published -p:NativeFile=true -p:RunAnalyzers=false && mkdir -p /state/dengine && chmod 700 /state/dengine
 
 # This base image contains the C and TLS libraries, but no shell.
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
+FROM mcr.microsoft.com/dotnet/runtime-deps:11.0-resolute-chiseled
 COPY --from=build /published/dengine /opt/dengine/dengine
 COPY --from=build --chown=1654:1654 /state/ /var/lib/
 ENV PATH=/opt/dengine CONFIG_PATH=/etc/dengine/dengine.toml

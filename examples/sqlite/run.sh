@@ -5,7 +5,7 @@ cd "$(dirname "$0")" || exit
 children=
 trap 'trap "" INT TERM HUP; kill $children 2>/dev/null; wait; exit 0' INT TERM HUP
 for node in "$@"; do
-    dotnet bin/Release/net10.0/replicated-sqlite.dll --urls "http://127.0.0.1:808$node" --config "config/n$node.toml" &
+    dotnet bin/Release/net11.0/replicated-sqlite.dll --urls "http://127.0.0.1:808$node" --config "config/n$node.toml" &
     children="$children $!"
     echo "instance $node is process $!"
 done

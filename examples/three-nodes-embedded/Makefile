@@ -1,6 +1,6 @@
 # Runs three instances of an application, each with an embedded node. Run `make help` to list the targets.
 
-APP := bin/Release/net10.0/three-nodes-embedded
+APP := bin/Release/net11.0/three-nodes-embedded
 STAMP := bin/.built
 SOURCES := $(shell find . $(addprefix ../../,core storage transport) \
 	-type d \( -name bin -o -name obj \) -prune -o -type f \( -name '*.cs' -o -name '*.csproj' \) -print)

@@ -95,7 +95,7 @@ public sealed class BackupTests : IDisposable
         await cluster.PutAsync("k", "w");
         Session replaced = await cluster.Run("snapshot", "save", File, "--force", "--json");
         Assert.Equal(0, replaced.ExitCode);
-        Assert.Equal(System.IO.File.ReadAllBytes(File).Length, JsonDocument.Parse(replaced.Out).RootElement.GetProperty("bytes").GetInt64());
+        Assert.Equal(System.IO.File.ReadAllBytes(File).Length, JsonElement.Parse(replaced.Out).GetProperty("bytes").GetInt64());
         Assert.NotEqual(first, await System.IO.File.ReadAllBytesAsync(File));
 
         string missing = Path.Combine(_directory.FullName, "missing", "b.snap");
@@ -151,10 +151,10 @@ public sealed class BackupTests : IDisposable
     {
         Session inspected = await Session.Run("snapshot", "inspect", File, "--json");
         Assert.Equal((0, ""), (inspected.ExitCode, inspected.Error));
-        return JsonDocument.Parse(inspected.Out).RootElement;
+        return JsonElement.Parse(inspected.Out);
     }
 
-    private static async Task<JsonElement> Cluster(RealCluster cluster) => JsonDocument.Parse((await cluster.Run("cluster", "--json")).Out).RootElement;
+    private static async Task<JsonElement> Cluster(RealCluster cluster) => JsonElement.Parse((await cluster.Run("cluster", "--json")).Out);
 
     /// <summary>Waits until a leader has compared digests with both other nodes at the end of the log, and asserts that they match.</summary>
     private static async Task EveryoneHasTheSameAsync(RealCluster cluster)
@@ -168,7 +168,7 @@ public sealed class BackupTests : IDisposable
                 Session session = await Session.Run("cluster", "--json", "--endpoints", address);
                 responses = session.Out;
                 if (session.ExitCode != 0) continue;
-                JsonElement response = JsonDocument.Parse(session.Out).RootElement;
+                JsonElement response = JsonElement.Parse(session.Out);
                 JsonElement[] members = [.. response.GetProperty("members").EnumerateArray()];
                 long applied = response.GetProperty("applied_index").GetInt64();
                 bool isCompared = response.GetProperty("confirmed_digest_index").GetInt64() == applied

@@ -150,7 +150,11 @@ public sealed class MigrationTests
     private static Instances Build(int count, Action<DbContextOptionsBuilder>? configure = null) =>
         new(count, services => services.AddDEngineDbContext<NoteContext>("notes", configure + (options => options.LogTo(_ => { }, LogLevel.Trace))));
 
-    private static int Count(DbContext db, string table) => db.Database.SqlQueryRaw<int>(string.Concat("SELECT count(*) AS Value FROM ", table)).Single();
+    private static int Count(DbContext db, string table)
+    {
+        string sql = $"SELECT count(*) AS Value FROM {table}";
+        return db.Database.SqlQueryRaw<int>(sql).Single();
+    }
 
     private static async Task SeedAsync(DbContext db, bool hasMigrated, CancellationToken cancellationToken)
     {

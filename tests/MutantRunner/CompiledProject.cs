@@ -36,7 +36,7 @@ internal sealed class CompiledProject
     /// <returns>Null if the project has not been built.</returns>
     public static CompiledProject? Load(string projectDirectory)
     {
-        string file = Path.Combine(projectDirectory, "obj/Release/net10.0/compiler-arguments.rsp");
+        string file = Path.Combine(projectDirectory, "obj/Release/net11.0/compiler-arguments.rsp");
         return File.Exists(file) ? new CompiledProject(projectDirectory, File.ReadAllLines(file)) : null;
     }
 

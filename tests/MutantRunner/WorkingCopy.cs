@@ -40,7 +40,7 @@ internal sealed class WorkingCopy : IDisposable
 
     public string ProjectFileOf(string project) => Directory.EnumerateFiles(Path.Combine(Root, project), "*.csproj").Single();
 
-    public string OutputOf(string project) => Path.Combine(Root, project, "bin/Release/net10.0");
+    public string OutputOf(string project) => Path.Combine(Root, project, "bin/Release/net11.0");
 
     /// <summary>Builds the projects as one solution, so that shared dependencies are evaluated once.</summary>
     /// <exception cref="MutantException">One does not compile.</exception>

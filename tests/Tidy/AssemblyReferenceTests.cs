@@ -48,7 +48,7 @@ public sealed class AssemblyReferenceTests
         ["dengine"] =
         [
             "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage",
-            "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.S3",
+            "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.S3", "DEngine.Sqlite",
         ],
         ["dengine-sim"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Simulation"],
     };
@@ -82,7 +82,7 @@ public sealed class AssemblyReferenceTests
         ["dengine"] =
         [
             "System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives",
-            "Spectre.Console", "Google.Protobuf", "Grpc.", "OpenTelemetry",
+            "Spectre.Console", "Google.Protobuf", "Grpc.", "OpenTelemetry", "Microsoft.Data.Sqlite",
         ],
         ["dengine-sim"] = ["System.", "Spectre.Console"],
     };

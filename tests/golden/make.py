@@ -249,11 +249,11 @@ def compile_writer(release, root, sources):
     for source in sources:
         shutil.copy(source, root / "writer")
     (root / "writer" / "writer.csproj").write_text(f"""<Project Sdk="Microsoft.NET.Sdk.Web">
-      <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
+      <PropertyGroup><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
       <ItemGroup>
         <Reference Include="{release}/DEngine.*.dll" />
         <PackageReference Include="Microsoft.Data.Sqlite" Version="11.0.0" />
-        <PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="10.0.15" />
+        <PackageReference Include="Microsoft.EntityFrameworkCore.Sqlite" Version="11.0.0" />
       </ItemGroup>
     </Project>""")
     subprocess.run(["dotnet", "build", "writer", "-o", "out", "--nologo", "-v", "quiet", "-p:RunAnalyzers=false"], cwd=root, check=True)

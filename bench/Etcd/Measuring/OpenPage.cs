@@ -22,8 +22,11 @@ internal sealed class OpenPage(string endpoint) : IDisposable
     public async Task PollDuringAsync(Task turn)
     {
         _clock.Start();
-        while (await Task.WhenAny(turn, Task.Delay(TimeSpan.FromTicks(Math.Max(0, ((_polls * PollInterval) - _clock.Elapsed).Ticks)))) != turn)
+        while (true)
         {
+            await turn.WaitAsync(TimeSpan.FromTicks(Math.Max(0, ((_polls * PollInterval) - _clock.Elapsed).Ticks)))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (turn.IsCompleted) break;
             using var state = JsonDocument.Parse(await _http.GetStringAsync($"state{_known}"));
             _known = $"?run={state.RootElement.GetProperty("run")}&from={state.RootElement.GetProperty("now_ms")}";
             if (_polls++ % PollsPerList == 1) await _http.GetByteArrayAsync("keys");

@@ -13,7 +13,7 @@ internal sealed record Build(string Server)
     /// </summary>
     private const string Hosting = "DEngine.Hosting.dll";
 
-    private const string Compiled = "bin/Release/net10.0";
+    private const string Compiled = "bin/Release/net11.0";
 
     public string Name { get; init; } = Today;
 

@@ -38,7 +38,8 @@ internal sealed class EntityFrameworkNode(ServiceProvider services, EmbeddedEngi
         ItemContext db = scope.ServiceProvider.GetRequiredService<ItemContext>();
 
         // Every node waits for the cluster here, and one of them creates the tables.
-        if (await db.Database.EnsureCreatedAsync()) await db.Database.ExecuteSqlRawAsync(string.Concat("DROP TABLE items; ", ItemsSql.Schema));
+        string replaceTable = $"DROP TABLE items; {ItemsSql.Schema}";
+        if (await db.Database.EnsureCreatedAsync()) await db.Database.ExecuteSqlRawAsync(replaceTable);
         while (!await db.Set<Item>().AnyAsync()) await Task.Delay(50);
         if (engine is null && db.Database.SqlQueryRaw<int>("SELECT synchronous AS Value FROM pragma_synchronous").Single() != 2)
             throw new InvalidOperationException("This build of SQLite does not use synchronous = FULL by default.");

@@ -77,5 +77,5 @@ internal sealed class BoxedDictionaryConverter(Type type) : CollectionConverter<
     private static bool Ascends(List<KeyValuePair<string, object?>> items, IComparer<string> order) =>
         items.Zip(items.Skip(1)).All(pair => order.Compare(pair.First.Key, pair.Second.Key) < 0);
 
-    private static JsonConverter<string> KeysOf(JsonSerializerOptions options) => (JsonConverter<string>)options.InfoOf<string>().Converter;
+    private static JsonConverter<string> KeysOf(JsonSerializerOptions options) => (JsonConverter<string>)options.GetTypeInfo<string>().Converter;
 }

@@ -79,10 +79,10 @@ internal abstract class CollectionConverter<TCollection, TItem> : JsonConverter<
     protected virtual bool Precedes(TCollection collection, TItem first, TItem second) => true;
 
     protected virtual void WriteItem(Utf8JsonWriter writer, TItem item, JsonSerializerOptions options) =>
-        JsonSerializer.Serialize(writer, item, options.InfoOf<TItem>());
+        JsonSerializer.Serialize(writer, item, options.GetTypeInfo<TItem>());
 
     protected virtual TItem ReadItem(ref Utf8JsonReader reader, JsonSerializerOptions options) =>
-        JsonSerializer.Deserialize(ref reader, options.InfoOf<TItem>())!;
+        JsonSerializer.Deserialize(ref reader, options.GetTypeInfo<TItem>())!;
 
     /// <summary>Returns the marker that is written as the first item to name the sort order, or null if none is written.</summary>
     protected virtual string? MarkOf(IComparer<string> order, JsonScope scope)

@@ -120,16 +120,16 @@ internal static class CollectionConverters
         protected override void WriteItem(Utf8JsonWriter writer, KeyValuePair<TKey, TValue> item, JsonSerializerOptions options)
         {
             KeysOf(options).WriteAsPropertyName(writer, item.Key, options);
-            JsonSerializer.Serialize(writer, item.Value, options.InfoOf<TValue>());
+            JsonSerializer.Serialize(writer, item.Value, options.GetTypeInfo<TValue>());
         }
 
         protected override KeyValuePair<TKey, TValue> ReadItem(ref Utf8JsonReader reader, JsonSerializerOptions options)
         {
             TKey key = KeysOf(options).ReadAsPropertyName(ref reader, typeof(TKey), options);
             reader.Read();
-            return new(key, JsonSerializer.Deserialize(ref reader, options.InfoOf<TValue>())!);
+            return new(key, JsonSerializer.Deserialize(ref reader, options.GetTypeInfo<TValue>())!);
         }
 
-        private static JsonConverter<TKey> KeysOf(JsonSerializerOptions options) => (JsonConverter<TKey>)options.InfoOf<TKey>().Converter;
+        private static JsonConverter<TKey> KeysOf(JsonSerializerOptions options) => (JsonConverter<TKey>)options.GetTypeInfo<TKey>().Converter;
     }
 }

@@ -179,9 +179,9 @@ internal sealed record JsonFormat<T>
     private static (JsonTypeInfo<T> First, JsonTypeInfo<T> Exact) Resolve(JsonSerializerOptions? options, JsonStrictness strictness, bool isNative)
     {
         JsonSerializerOptions given = JsonOptions.For(options, strictness);
-        JsonTypeInfo<T> first = JsonOptions.Strict(given).InfoOf<T>();
+        JsonTypeInfo<T> first = JsonOptions.Strict(given).GetTypeInfo<T>();
         JsonSerializerOptions exact = JsonOptions.Exact(given, first, isNative);
-        return (first, (strictness == JsonStrictness.Whole ? JsonOptions.ForBatches(exact) : exact).InfoOf<T>());
+        return (first, (strictness == JsonStrictness.Whole ? JsonOptions.ForBatches(exact) : exact).GetTypeInfo<T>());
     }
 
     private JsonRules RulesOf(bool isStrict, FeatureLevel level)

@@ -61,8 +61,6 @@ internal static class JsonOptions
         return options;
     }
 
-    public static JsonTypeInfo<T> InfoOf<T>(this JsonSerializerOptions options) => (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
-
     /// <summary>
     /// Returns a copy of the options that rejects unknown members and can write every number. Replies at feature level 0.1 are written with these options.
     /// </summary>

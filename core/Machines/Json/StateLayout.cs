@@ -18,7 +18,7 @@ internal sealed class StateLayout(Dictionary<(Type Owner, string Name), StateLay
         if (_contract is JsonTypeInfo<T> known) return known;
         var options = new JsonSerializerOptions(state.Options) { TypeInfoResolver = state.Options.TypeInfoResolver!.WithAddedModifier(Arrange) };
         options.MakeReadOnly();
-        return (JsonTypeInfo<T>)(_contract = options.InfoOf<T>());
+        return (JsonTypeInfo<T>)(_contract = options.GetTypeInfo<T>());
     }
 
     private void Arrange(JsonTypeInfo type)

@@ -66,9 +66,9 @@ internal sealed class MessageFormat<T>(JsonFormat<T> stored, JsonSerializerOptio
 
     public override JsonTypeInfo Contract => stored.First;
 
-    private JsonTypeInfo<T> Plain => field ??= JsonOptions.Plain(given).InfoOf<T>();
+    private JsonTypeInfo<T> Plain => field ??= JsonOptions.Plain(given).GetTypeInfo<T>();
 
-    private JsonTypeInfo<T> AnyCase => field ??= JsonOptions.InAnyCase(stored.Exact.Options).InfoOf<T>();
+    private JsonTypeInfo<T> AnyCase => field ??= JsonOptions.InAnyCase(stored.Exact.Options).GetTypeInfo<T>();
 
     public override byte[] Write(object? message, string what, bool isStrict = true, FeatureLevel? level = null)
     {

@@ -26,7 +26,7 @@ internal static class ReplyJsonReader
         if (Ascii.IsValid(json) && !json.Contains((byte)'\\')) return JsonSerializer.Deserialize(json, contract);
         try
         {
-            return JsonSerializer.Deserialize(json, (JsonTypeInfo<T>)ExactOptions.GetValue(contract.Options, MakeExact).GetTypeInfo(typeof(T)));
+            return JsonSerializer.Deserialize(json, ExactOptions.GetValue(contract.Options, MakeExact).GetTypeInfo<T>());
         }
         catch (Exception unfit) when (unfit is JsonException or InvalidOperationException or NotSupportedException or ArgumentException)
         {
@@ -71,7 +71,7 @@ internal static class ReplyJsonReader
         public override ImmutableSortedSet<string> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
             if (reader.TokenType != JsonTokenType.StartArray) throw new JsonException();
-            var texts = (JsonTypeInfo<string>)options.GetTypeInfo(typeof(string));
+            var texts = options.GetTypeInfo<string>();
             List<string> items = [];
             while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
             {
@@ -98,7 +98,7 @@ internal static class ReplyJsonReader
         public override IDictionary Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
             if (reader.TokenType != JsonTokenType.StartObject) throw new JsonException();
-            var keys = (JsonConverter<string>)options.GetTypeInfo(typeof(string)).Converter;
+            var keys = (JsonConverter<string>)options.GetTypeInfo<string>().Converter;
             JsonTypeInfo values = options.GetTypeInfo(type.GenericTypeArguments[1]);
             List<KeyValuePair<string, object?>> items = [];
             while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)

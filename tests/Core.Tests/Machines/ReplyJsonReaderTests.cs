@@ -46,12 +46,12 @@ public sealed class ReplyJsonReaderTests
 
     [Fact]
     public void The_number_handling_of_a_property_stays_in_force() =>
-        Assert.Equal(1, ReplyJsonReader.Read("""{"Counts":{"\u00E9":"1"}}"""u8, Caller.InfoOf<Quoted>())!.Counts["\u00e9"]);
+        Assert.Equal(1, ReplyJsonReader.Read("""{"Counts":{"\u00E9":"1"}}"""u8, Caller.GetTypeInfo<Quoted>())!.Counts["\u00e9"]);
 
     private static T Received<T>(T reply, int version = 1)
     {
         var format = new JsonFormat<T>(null, Documents.Format(0, version).Rules);
-        return ReplyJsonReader.Read(format.WriteStored(reply, "reply", FeatureLevel.Newest, isStrict: version > 0), Caller.InfoOf<T>())!;
+        return ReplyJsonReader.Read(format.WriteStored(reply, "reply", FeatureLevel.Newest, isStrict: version > 0), Caller.GetTypeInfo<T>())!;
     }
 
     private sealed record Link(Link? Next, int Number = 0);

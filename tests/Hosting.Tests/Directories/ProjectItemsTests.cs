@@ -24,7 +24,7 @@ public sealed class ProjectItemsTests
         place.Write("data/logs/1/d.log.1", "");
         string project = place.Write("App.csproj", $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
               <Import Project="{Path.Combine(AppContext.BaseDirectory, "DEngine.targets")}" />
             </Project>
             """);

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using DEngine.Server.Tests.Page;
 using DEngine.Server.Tests.Processes;

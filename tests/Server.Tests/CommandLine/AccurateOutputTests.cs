@@ -91,7 +91,7 @@ public sealed class AccurateOutputTests
             RealCluster.UntilAsync(async () => (await http.GetStringAsync(UriOf(node, "metrics"))).Contains(line, StringComparison.Ordinal));
 
         Task UntilThirdAsync(Func<JsonElement, bool> isSo) => RealCluster.UntilAsync(async () =>
-            JsonDocument.Parse(await http.GetStringAsync(UriOf(1, "cluster"))).RootElement is var view
+            JsonElement.Parse(await http.GetStringAsync(UriOf(1, "cluster"))) is var view
             && view.GetProperty("members_seen_by").GetInt32() == 2 && isSo(view.GetProperty("members")[2]));
     }
 

@@ -94,7 +94,7 @@ public sealed class AdviceTests
             put.Error);
     }
 
-    private static string? CodeOf(Session session) => JsonDocument.Parse(session.Out).RootElement.GetProperty("error").GetString();
+    private static string? CodeOf(Session session) => JsonElement.Parse(session.Out).GetProperty("error").GetString();
 
     private static async Task<RealCluster> StartAsync()
     {

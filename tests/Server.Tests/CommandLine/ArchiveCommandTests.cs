@@ -63,7 +63,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         await UntilArchivedAsync(await _node.Put("b", "2"));
         Session saved = await Session.Run("snapshot", "save", PathOf("point.snap"), "--from", Archive, "--revision", $"{revision}");
         Assert.Equal((0, ""), (saved.ExitCode, saved.Error));
-        JsonElement content = JsonDocument.Parse((await Session.Run("snapshot", "inspect", PathOf("point.snap"), "--json")).Out).RootElement;
+        JsonElement content = JsonElement.Parse((await Session.Run("snapshot", "inspect", PathOf("point.snap"), "--json")).Out);
         Assert.Equal((revision, 1), (content.GetProperty("index").GetInt64(), content.GetProperty("keys").GetInt32()));
 
         Session rejected = await Session.Run("snapshot", "save", PathOf("old.snap"), "--from", Archive, "--at", "1d");
@@ -96,7 +96,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         Assert.Contains($"MISSING: the file {Path.GetFileName(run)[..12]}-*.log",
             (await Session.Run("backup", "list", "--from", Archive)).Out, StringComparison.Ordinal);
         File.Delete(Directory.GetFiles(Archive, "*.snap", SearchOption.AllDirectories).Single());
-        JsonElement listed = JsonDocument.Parse((await Session.Run("backup", "list", "--from", Archive, "--json")).Out).RootElement;
+        JsonElement listed = JsonElement.Parse((await Session.Run("backup", "list", "--from", Archive, "--json")).Out);
         Assert.Equal((0, "no_full_backup"), (listed.GetProperty("spans").GetArrayLength(), listed.GetProperty("holes")[0].GetProperty("kind").GetString()));
     }
 
@@ -120,7 +120,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime, IDisposable
         Assert.Contains("-\taccess\tgrants readwrite on prefix jobs/ to the role jobs", lines);
         Assert.Equal(["-\taccess\tenables authentication", "ada\tput\t$'jobs/\\x1b[2J\\n'", "root\tdelete\t$'jobs/\\x1b[2J\\n'"], lines[^3..]);
         Session json = await Session.Run("backup", "log", "--from", Archive, "--prefix", "jobs/", "--until", "2999-01-01T00:00:00Z", "--json");
-        JsonElement[] changes = [.. json.Out.Trim().Split('\n').Select(static line => JsonDocument.Parse(line).RootElement)];
+        JsonElement[] changes = [.. json.Out.Trim().Split('\n').Select(static line => JsonElement.Parse(line))];
         Assert.Equal(["ada put jobs/\e[2J\n", "root delete jobs/\e[2J\n"],
             changes.Select(static one => $"{one.GetProperty("user")} {one.GetProperty("kind")} {one.GetProperty("key")}"));
         Assert.DoesNotContain("secret", log.Out + json.Out, StringComparison.Ordinal);

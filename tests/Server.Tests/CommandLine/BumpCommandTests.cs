@@ -22,7 +22,7 @@ public sealed class BumpCommandTests : IDisposable
         Assert.Equal((0, ""), (restored.ExitCode, restored.Error));
         Assert.Contains($"Revisions continue from {index + 1000}", restored.Out, StringComparison.Ordinal);
         Session inspected = await Session.Run("snapshot", "inspect", Directory.GetFiles(Restored, "*.snap").Single(), "--json");
-        JsonElement json = JsonDocument.Parse(inspected.Out).RootElement;
+        JsonElement json = JsonElement.Parse(inspected.Out);
         string[] names = ["index", "revision", "compact_revision", "history_bytes", "keys", "leases"];
         Assert.Equal([index + 1000, index + 1000, index + 1000, 0, 1, 1], names.Select(name => json.GetProperty(name).GetInt64()));
     }

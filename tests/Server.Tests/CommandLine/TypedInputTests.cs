@@ -203,7 +203,7 @@ public sealed class TypedInputTests(ServedNode node) : IClassFixture<ServedNode>
         await Run("put", "json", Text);
         string json = (await OnScreen("get", "json", "--json")).Out;
         Assert.True(Ascii.IsValid(json), json);
-        Assert.Equal(Text, JsonDocument.Parse(json).RootElement.GetProperty("value").GetString());
+        Assert.Equal(Text, JsonElement.Parse(json).GetProperty("value").GetString());
 
         string error = (await OnScreen("put", "k", "--file", $"{Text}\ndengine: written")).Error;
         Assert.Matches(@"^dengine: [ -~]*a\\u001b]0;title[ -~]*\n  dengine: written[ -~]*\n$", error);

@@ -104,5 +104,5 @@ public sealed record CallResponse(HttpStatusCode Status, string Body)
     public static async Task<CallResponse> Of(HttpResponseMessage response) => new(response.StatusCode, await response.Content.ReadAsStringAsync());
 
     /// <summary>Returns the named property of the JSON body.</summary>
-    public System.Text.Json.JsonElement Field(string name) => System.Text.Json.JsonDocument.Parse(Body).RootElement.GetProperty(name);
+    public System.Text.Json.JsonElement Field(string name) => System.Text.Json.JsonElement.Parse(Body).GetProperty(name);
 }

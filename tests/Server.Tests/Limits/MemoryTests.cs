@@ -201,7 +201,7 @@ public sealed class MemoryTests(ITestOutputHelper output) : IDisposable
         if (response.StatusCode == HttpStatusCode.TooManyRequests) Assert.NotNull(response.Headers.RetryAfter);
         return response.IsSuccessStatusCode
             ? "ok"
-            : JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement.GetProperty("error").GetString()!;
+            : JsonElement.Parse(await response.Content.ReadAsStringAsync()).GetProperty("error").GetString()!;
     }
 
     private async Task CheckAsync(RealCluster cluster, string what)

@@ -88,5 +88,5 @@ public sealed class NativeClientTests
         new() { Endpoints = cluster.Addresses, RequestTimeout = RealCluster.WaitLimit, SilenceTimeout = RealCluster.WaitLimit };
 
     private static Task UntilAsync(RealCluster cluster, string number, Func<long, bool> isSo) => RealCluster.UntilAsync(
-        async () => isSo(JsonDocument.Parse((await cluster.Run("cluster", "--json")).Out).RootElement.GetProperty(number).GetInt64()));
+        async () => isSo(JsonElement.Parse((await cluster.Run("cluster", "--json")).Out).GetProperty(number).GetInt64()));
 }

@@ -64,7 +64,7 @@ public sealed class RejectionTests
             while (lines.LastOrDefault()?.StartsWith("{\"error", StringComparison.Ordinal) != true && await response.ReadLineAsync() is { } line)
                 lines.Add(line);
             Assert.Contains(lines, line => line.StartsWith($"HTTP/1.1 {status}", StringComparison.Ordinal));
-            Assert.NotEmpty(JsonDocument.Parse(lines[^1]).RootElement.GetProperty("message").GetString()!);
+            Assert.NotEmpty(JsonElement.Parse(lines[^1]).GetProperty("message").GetString()!);
         }
     }
 

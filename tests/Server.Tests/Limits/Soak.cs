@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Http.Json;
 using DEngine.Server.Tests.Processes;
 
 namespace DEngine.Server.Tests.Limits;

@@ -47,7 +47,7 @@ public sealed class AcceptedLossTests
         Session saved = await Session.Run("snapshot", "save", backup, "--data-dir", cluster.DataOf(3));
         Assert.Equal((0, ""), (saved.ExitCode, saved.Error));
         Session inspected = await Session.Run("snapshot", "inspect", backup, "--json");
-        Assert.Equal(2, JsonDocument.Parse(inspected.Out).RootElement.GetProperty("keys").GetInt64());
+        Assert.Equal(2, JsonElement.Parse(inspected.Out).GetProperty("keys").GetInt64());
 
         Assert.Equal(0, (await Session.Run("reset", "--config", cluster.Configure(3), "--yes")).ExitCode);
         cluster.Start(3);

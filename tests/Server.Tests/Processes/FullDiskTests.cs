@@ -36,7 +36,7 @@ public sealed class FullDiskTests : IDisposable
 
         disk.Fill(cluster[1], leftBytes: 1 << 20);
         (HttpStatusCode Status, string Body) rejected = await PutUntilAsync(cluster, acknowledged, HttpStatusCode.InsufficientStorage);
-        JsonElement error = JsonDocument.Parse(rejected.Body).RootElement;
+        JsonElement error = JsonElement.Parse(rejected.Body);
         Assert.Equal("storage_full", error.GetProperty("error").GetString());
         Assert.Contains("free space on the volume", error.GetProperty("message").GetString(), StringComparison.OrdinalIgnoreCase);
         await cluster.UntilLoggedAsync(1, "The disk is full");

@@ -151,7 +151,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
         return leader!.Value;
 
         async Task<int?> AskAsync() => await Run("cluster", "--json") is { ExitCode: 0 } cluster
-            && JsonDocument.Parse(cluster.Out).RootElement.GetProperty("leader") is { ValueKind: JsonValueKind.Object } known
+            && JsonElement.Parse(cluster.Out).GetProperty("leader") is { ValueKind: JsonValueKind.Object } known
             ? known.GetProperty("id").GetInt32()
             : null;
     }
@@ -160,7 +160,7 @@ internal sealed class RealCluster(string settings = "", int nodes = 3) : IDispos
     public async Task<JsonElement> ViewOfAsync(int node)
     {
         using HttpClient http = new(new SocketsHttpHandler { UseProxy = false });
-        return JsonDocument.Parse(await http.GetStringAsync(new Uri($"http://{Addresses[node - 1]}/cluster"))).RootElement;
+        return JsonElement.Parse(await http.GetStringAsync(new Uri($"http://{Addresses[node - 1]}/cluster")));
     }
 
     /// <summary>Returns a node's term, which stays the same as long as there is no election.</summary>

@@ -137,7 +137,7 @@ public sealed class RescueTests
             nodes: 1, $"[storage]\nlog = '{log}'\nstate_machine = '{state}'\n[raft.snapshot]\nmax_log_entries_before_snapshot = 20\nretained_log_entries = 5");
         for (int i = 0; i < 30; i++) await cluster.PutAsync("count", $"{i}");
         await RealCluster.UntilAsync(async () =>
-            JsonDocument.Parse((await cluster.Run("cluster", "--json")).Out).RootElement.GetProperty("first_index").GetInt64() > 1);
+            JsonElement.Parse((await cluster.Run("cluster", "--json")).Out).GetProperty("first_index").GetInt64() > 1);
         await cluster[1].TerminateAsync();
         return cluster;
     }

@@ -52,7 +52,7 @@ internal sealed class MixedCluster(string settings = "") : IDisposable
         string? response = null;
         await RealCluster.UntilAsync(
             async () => (response = await TrySendAsync(1, "login", $$"""{"user":"{{user}}","password":"{{password}}"}""")) is not null);
-        _token = JsonDocument.Parse(response!).RootElement.GetProperty("token").GetString();
+        _token = JsonElement.Parse(response!).GetProperty("token").GetString();
         _credentials = ["--user", $"{user}:{password}"];
     }
 
@@ -88,7 +88,7 @@ internal sealed class MixedCluster(string settings = "") : IDisposable
     {
         string? view = null;
         await RealCluster.UntilAsync(async () => (view = await TrySendAsync(node, "cluster")) is not null);
-        return JsonDocument.Parse(view!).RootElement;
+        return JsonElement.Parse(view!);
     }
 
     public async Task<string?> LevelAtAsync(int node) => (await ViewOfAsync(node)).GetProperty("feature_level").GetString();
@@ -148,7 +148,7 @@ internal sealed class MixedCluster(string settings = "") : IDisposable
         var held = new HashSet<string?>();
         for (string after = ""; await TrySendAsync(node, $"scan?prefix={Prefix}&limit=500&consistency=eventual{after}") is { } body;)
         {
-            JsonElement page = JsonDocument.Parse(body).RootElement;
+            JsonElement page = JsonElement.Parse(body);
             string?[] values = [.. page.GetProperty("entries").EnumerateArray().Select(entry => entry.GetProperty("value").GetString())];
             held.UnionWith(values);
             if (!page.GetProperty("more").GetBoolean()) return held.IsSupersetOf(_acknowledged);

@@ -33,7 +33,7 @@ internal sealed class EventSource(HttpResponseMessage response, IAsyncEnumerator
     }
 
     public async Task<JsonElement[]> NextEventsAsync() =>
-        [.. JsonDocument.Parse((await NextChangeAsync()).Data).RootElement.GetProperty("events").EnumerateArray()];
+        [.. JsonElement.Parse((await NextChangeAsync()).Data).GetProperty("events").EnumerateArray()];
 
     public void Dispose() => response.Dispose();
 }

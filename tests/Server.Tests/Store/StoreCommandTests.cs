@@ -27,7 +27,7 @@ public sealed class StoreCommandTests(ServedNode node)
         foreach (string[] command in new[] { new[] { "get", "c/a", "--revision" }, ["watch", "c/a", "--from-revision"] })
         {
             (int exitCode, string json) = await Run([.. command, $"{first}", "--json"]);
-            Assert.Equal((1, last), (exitCode, JsonDocument.Parse(json).RootElement.GetProperty("compact_revision").GetInt64()));
+            Assert.Equal((1, last), (exitCode, JsonElement.Parse(json).GetProperty("compact_revision").GetInt64()));
         }
 
         Assert.Equal((2, ""), await Run("delete", "", "--prefix"));
@@ -42,7 +42,7 @@ public sealed class StoreCommandTests(ServedNode node)
         string value = new('v', 1 << 20);
         for (int i = 0; i < 5; i++) await node.Put($"pages/{i}", value);
 
-        JsonElement all = JsonDocument.Parse((await Run("get", "pages/", "--prefix", "--json")).Out).RootElement;
+        JsonElement all = JsonElement.Parse((await Run("get", "pages/", "--prefix", "--json")).Out);
 
         Assert.Equal(Enumerable.Range(0, 5).Select(i => $"pages/{i}"),
             all.GetProperty("entries").EnumerateArray().Select(entry => entry.GetProperty("key").GetString()));
@@ -57,7 +57,7 @@ public sealed class StoreCommandTests(ServedNode node)
 
         int exitCode = await DEngineCommandLine.RunAsync(["get", "cut/", "--prefix", "--json", "--endpoints", Address], new Terminal(output, TextWriter.Null));
 
-        JsonElement[] lines = [.. output.ToString().TrimEnd().Split('\n').Select(static line => JsonDocument.Parse(line).RootElement)];
+        JsonElement[] lines = [.. output.ToString().TrimEnd().Split('\n').Select(static line => JsonElement.Parse(line))];
         Assert.Equal((1, 2), (exitCode, lines.Length));
         Assert.Equal((true, "compacted"), (lines[0].GetProperty("more").GetBoolean(), lines[1].GetProperty("error").GetString()));
     }

@@ -36,7 +36,7 @@ public sealed class CheckCommandTests
     public void The_JSON_output_reports_the_verdict_and_the_violation()
     {
         (int code, string output, _) = Run(Stale, "check", "--history", "-", "--model", "kv", "--json");
-        JsonElement json = JsonDocument.Parse(output).RootElement;
+        JsonElement json = JsonElement.Parse(output);
         Assert.Equal(1, code);
         Assert.Equal("not_linearizable", json.GetProperty("verdict").GetString());
         Assert.Equal(2, json.GetProperty("violation").GetProperty("process").GetInt64());

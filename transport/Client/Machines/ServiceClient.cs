@@ -83,7 +83,7 @@ internal sealed class ServiceClient(IServiceChannel channel, JsonSerializerOptio
         }
     }
 
-    private JsonTypeInfo<T> ContractOf<T>() => (JsonTypeInfo<T>)Json.GetTypeInfo(typeof(T));
+    private JsonTypeInfo<T> ContractOf<T>() => Json.GetTypeInfo<T>();
 
     private async ValueTask<TReply> SendOnceAsync<TReply>(ICommand<TReply> command, string? idempotencyKey, CancellationToken cancellationToken)
     {

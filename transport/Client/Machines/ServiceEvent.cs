@@ -36,7 +36,7 @@ public sealed class ServiceEvent
         where TEvent : IEvent
     {
         bool isOfType = Name == (NameOf<TEvent>.Value ??= NamePrefix.OfMessage(typeof(TEvent)));
-        happened = isOfType ? ReplyJsonReader.Read(Json.Span, (JsonTypeInfo<TEvent>)_json.GetTypeInfo(typeof(TEvent))) : default;
+        happened = isOfType ? ReplyJsonReader.Read(Json.Span, _json.GetTypeInfo<TEvent>()) : default;
         return isOfType && happened is not null;
     }
 

@@ -19,6 +19,6 @@ internal static class JsonTypes
         if (!JsonSerializer.IsReflectionEnabledByDefault && (json.TypeInfoResolver is null || json == JsonSerializerOptions.Default))
             throw new NotSupportedException($"{typeof(T).Name} cannot be read or written as JSON, because reflection is off. {NeedsReflection}");
         json.MakeReadOnly(populateMissingResolver: true);
-        return (JsonTypeInfo<T>)json.GetTypeInfo(typeof(T));
+        return json.GetTypeInfo<T>();
     }
 }

@@ -75,7 +75,7 @@ public sealed class RoundTripTests
     [Fact]
     public void A_database_detects_a_lost_get_only_property_where_Native_AOT_hides_fields()
     {
-        JsonTypeInfo contract = JsonSerializerOptions.Default.GetTypeInfo(typeof(Order));
+        JsonTypeInfo contract = JsonSerializerOptions.Default.GetTypeInfo<Order>();
         JsonRules rules = MessageTolerance.RulesFor(contract, actsNative: true);
         RoundTrip.Verify(new Order(), """{"Lines":[]}"""u8, contract, "command", rules);
         NotSupportedException error = Assert.Throws<NotSupportedException>(
@@ -91,7 +91,7 @@ public sealed class RoundTripTests
     private static byte[] Write(object? written, object? read)
     {
         JsonSerializerOptions options = JsonOptions.Strict(new JsonSerializerOptions { Converters = { new ComesBackAs(new Link(read)) } });
-        return RoundTrip.Write(new Link(written), (JsonTypeInfo<Link>)options.GetTypeInfo(typeof(Link)), "state");
+        return RoundTrip.Write(new Link(written), options.GetTypeInfo<Link>(), "state");
     }
 
     private sealed class Order

@@ -62,7 +62,7 @@ public sealed class StateShapeTests
     {
         Assert.True(_options.IsReadOnly);
         Assert.Equal("\"NaN\"", JsonSerializer.Serialize(double.NaN, _options));
-        var json = (JsonTypeInfo<Box<int>>)_options.GetTypeInfo(typeof(Box<int>));
+        var json = _options.GetTypeInfo<Box<int>>();
         var rejected = Assert.Throws<InvalidDataException>(() => StateShape.Read("""{"Value":1,"More":2}"""u8, json, "A snapshot"));
         Assert.StartsWith("A snapshot cannot be read as Box", rejected.Message, StringComparison.Ordinal);
     }

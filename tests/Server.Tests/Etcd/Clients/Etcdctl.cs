@@ -30,7 +30,7 @@ internal sealed class Etcdctl(params IEnumerable<string> endpoints)
         }
     }
 
-    public async Task<JsonElement> JsonAsync(string command) => JsonDocument.Parse(await RunAsync($"{command} -w json")).RootElement;
+    public async Task<JsonElement> JsonAsync(string command) => JsonElement.Parse(await RunAsync($"{command} -w json"));
 
     /// <returns>The error that etcdctl has printed.</returns>
     public async Task<string> FailAsync(string command)

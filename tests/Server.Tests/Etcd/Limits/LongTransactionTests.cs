@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using DEngine.Etcd.Rpc;
 using DEngine.Server.Tests.Etcd.Services;
 using Grpc.Core;

@@ -50,7 +50,8 @@ internal sealed class Tool : IDisposable
     {
         In.Close();
         Task exit = _process.WaitForExitAsync();
-        Assert.True(await Task.WhenAny(exit, Task.Delay(3 * RealCluster.WaitLimit)) == exit, $"no end of {this}");
+        await exit.WaitAsync(3 * RealCluster.WaitLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Assert.True(exit.IsCompleted, $"no end of {this}");
         return _process.ExitCode;
     }
 

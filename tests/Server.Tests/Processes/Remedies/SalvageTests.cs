@@ -101,7 +101,7 @@ public sealed class SalvageTests : IDisposable
         Session salvaged = await SaveAsync("--salvage", "--json");
 
         Assert.Equal((0, ""), (salvaged.ExitCode, salvaged.Error));
-        JsonElement report = JsonDocument.Parse(salvaged.Out).RootElement.GetProperty("salvage");
+        JsonElement report = JsonElement.Parse(salvaged.Out).GetProperty("salvage");
         Assert.Equal([Path.GetFileName(page)], Texts("damaged_pages"));
         Assert.Contains(KeyOf(Keys - 1), Texts("may_be_old"));
         Assert.InRange(report.GetProperty("unnamed_versions").GetInt32(), inPage.Length, Keys);

@@ -69,7 +69,7 @@ internal sealed class TortureCluster : IDisposable
     public async Task<TortureNode?> FindLeaderAsync()
     {
         Task<JsonNode?>[] views = [.. Nodes.Select(node => node.AskAsync("/cluster?view=own"))];
-        await Task.WhenAny(Task.WhenAll(views), Task.Delay(500));
+        await ((Task)Task.WhenAll(views)).WaitAsync(TimeSpan.FromMilliseconds(500)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return Nodes.Where((_, i) => views[i].IsCompletedSuccessfully && (string?)views[i].Result?["role"] == "leader").FirstOrDefault();
     }
 

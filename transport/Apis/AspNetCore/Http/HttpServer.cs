@@ -1,5 +1,6 @@
 using System.Net;
 using DEngine.Network.Limits;
+using DEngine.Threads;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
 
@@ -44,7 +45,7 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>
     /// Stops accepting requests, and waits briefly for those in progress. The remaining ones stay connected, and get their responses when the engine stops.
     /// </summary>
-    public Task DrainAsync() => Task.WhenAny(Stopping, Task.Delay(DrainTime));
+    public Task DrainAsync() => Stopping.EndsWithinAsync(DrainTime);
 
     /// <summary>Stops the server, and aborts the connections that remain after a short wait.</summary>
     public async ValueTask DisposeAsync()

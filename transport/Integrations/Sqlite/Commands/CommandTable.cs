@@ -25,7 +25,7 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
             throw new NotSupportedException(
                 $"\"{name}\" is not a valid command name. Give the type a [MessageName] of 1 to 64 letters, digits, '_', '-' and '.'.");
 
-        var type = new JsonCommandType(name, _commandJson.GetTypeInfo(typeof(TCommand)), _replyJson.GetTypeInfo(typeof(TReply)),
+        var type = new JsonCommandType(name, _commandJson.GetTypeInfo<TCommand>(), _replyJson.GetTypeInfo<TReply>(),
             (database, command, context) => handler(database, (TCommand)command, context));
         if (!_byName.TryAdd(name, type)) throw new ArgumentException($"A command with the name \"{name}\" is already registered.", nameof(handler));
         return _byType[typeof(TCommand)] = type;
@@ -61,7 +61,7 @@ internal sealed class CommandTable(JsonSerializerOptions? json)
     public TReply ReadReply<TReply>(ReadOnlySpan<byte> reply)
     {
         using var culture = new InvariantCultureScope(isWanted: true);
-        return (TReply)ReplyReader.Read(reply, _replyJson.GetTypeInfo(typeof(TReply)))!;
+        return (TReply)ReplyReader.Read(reply, _replyJson.GetTypeInfo<TReply>())!;
     }
 
     public bool CanRead(ReadOnlySpan<byte> command)

@@ -153,7 +153,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         if (Http is not null) await StopAcceptingAsync().ConfigureAwait(false);
         await RunStopStepAsync(() => Task.WhenAll(Sql.DrainAsync(), DrainHttpAsync()), ComponentStopTimeout).ConfigureAwait(false);
         board.Close();
-        await Task.WhenAny(_dispatching, Task.Delay(context.Services.HandOverTimeout)).ConfigureAwait(false);
+        await _dispatching.EndsWithinAsync(context.Services.HandOverTimeout).ConfigureAwait(false);
         await RunStopStepAsync(Directory.StopAsync, ComponentStopTimeout + DirectoryWatch.RescueTimeout).ConfigureAwait(false);
         await StopAcceptingAsync().ConfigureAwait(false);
 
@@ -174,7 +174,7 @@ internal sealed class NodeLifetime(NodeContext context, StopState stop, FatalErr
         await RunStopStepAsync(() => Network.DisposeAsync().AsTask(), ComponentStopTimeout).ConfigureAwait(false);
         await RunStopStepAsync(Authentication.CloseAuditAsync, ComponentStopTimeout).ConfigureAwait(false);
         Task closing = RunStopStepAsync(CloseStorageAsync, Timeout.InfiniteTimeSpan);
-        if (await Task.WhenAny(closing, Task.Delay(Loop.StorageReleased.IsCompleted ? ComponentStopTimeout : TimeSpan.Zero)).ConfigureAwait(false) != closing)
+        if (!await closing.EndsWithinAsync(Loop.StorageReleased.IsCompleted ? ComponentStopTimeout : TimeSpan.Zero).ConfigureAwait(false))
             LogAbandonedThread();
         EngineLog.Stopped(context.Log, context.NodeId, context.Metrics.LastIndex, context.Metrics.DurableIndex);
         await RunStopStepAsync(() => Task.Run(context.Metrics.Dispose), ComponentStopTimeout).ConfigureAwait(false);

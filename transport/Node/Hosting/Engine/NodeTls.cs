@@ -95,7 +95,7 @@ internal sealed partial class NodeTls
 
     private async Task WatchAsync(Task stopped)
     {
-        while (await Task.WhenAny(stopped, Task.Delay(CheckInterval)).ConfigureAwait(false) != stopped)
+        while (!await stopped.EndsWithinAsync(CheckInterval).ConfigureAwait(false))
         {
             // Report a problem only after seeing it twice, because a certificate and its key are not replaced at the same instant.
             string? trouble = _certificates.Refresh();

@@ -30,7 +30,7 @@ internal sealed class CriticalAlerts(NodeContext context, ClusterView view, Loop
     public void Start(Task stopped, Action<Exception> onFatal) => _ = VitalTask.RunAsync(
         async () =>
         {
-            while (await Task.WhenAny(stopped, Task.Delay(SampleInterval)).ConfigureAwait(false) != stopped) Sample(context.Clock.Now);
+            while (!await stopped.EndsWithinAsync(SampleInterval).ConfigureAwait(false)) Sample(context.Clock.Now);
         },
         onFatal);
 

@@ -51,7 +51,7 @@ internal sealed class SqlSessions
         lock (_lock)
         {
             _isStopping = true;
-            return _watching is null ? Task.CompletedTask : Task.WhenAny(_watching, Task.Delay(DrainTime));
+            return _watching?.EndsWithinAsync(DrainTime) ?? Task.CompletedTask;
         }
     }
 

@@ -1,6 +1,7 @@
 using DEngine.Core.EventLoop;
 using DEngine.Core.Stopping;
 using DEngine.Runtime.Threads;
+using DEngine.Threads;
 
 namespace DEngine.Runtime.EventLoop;
 
@@ -48,7 +49,7 @@ public sealed partial class NodeLoop
         }
 
         _databases.Stop();
-        await Task.WhenAny(ReleaseStorageAsync(), Task.Delay(_options.ThreadsEnd)).ConfigureAwait(false);
+        await ReleaseStorageAsync().EndsWithinAsync(_options.ThreadsEnd).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -41,7 +41,7 @@ internal static class ScreenText
             if (rune.Value is '\n' or '\r' or '\t' or '\\' or '\'')
                 text.Append('\\').Append(rune.Value switch { '\n' => 'n', '\r' => 'r', '\t' => 't', _ => (char)rune.Value });
             else if (isText && !IsControl(rune))
-                text.Append(rune.ToString());
+                text.Append(rune);
             else
                 foreach (byte part in bytes[..length]) text.Append(CultureInfo.InvariantCulture, $"\\x{part:x2}");
             bytes = bytes[length..];

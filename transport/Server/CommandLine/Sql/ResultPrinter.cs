@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
@@ -20,6 +21,8 @@ internal sealed class ResultPrinter(TextWriter output)
     private const int MeasuredRowsMax = 1000, MeasuredCharactersMax = 1 << 20, WidthMax = 60;
 
     private readonly StringBuilder _text = new();
+
+    private static readonly SearchValues<char> Delimiters = SearchValues.Create(",;\"\t\r\n");
 
     public ResultFormat Format { get; set; }
 
@@ -61,7 +64,7 @@ internal sealed class ResultPrinter(TextWriter output)
     {
         if (value is not string text) return value is DBNull ? "" : TableText(value);
         if (text is ['\t' or '\r' or '\n', ..] || text.AsSpan().TrimStart() is ['=' or '+' or '-' or '@', ..]) text = $"'{text}";
-        return text.Length == 0 || text.AsSpan().ContainsAny(",;\"\t\r\n") ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
+        return text.Length == 0 || text.AsSpan().ContainsAny(Delimiters) ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
     }
 
     private static string JsonText(object value) => value switch

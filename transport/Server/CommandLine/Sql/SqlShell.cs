@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using System.Text;
 using DEngine.Server.CommandLine.Shared;
@@ -9,6 +10,7 @@ using SQLitePCL;
 namespace DEngine.Server.CommandLine.Sql;
 
 /// <summary>Runs the statements of an argument, a script or a prompt on one connection. A script stops at its first error.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "A signal handler may still be using the source, which has no timer.")]
 internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, ResultPrinter printer)
 {
     private const string KeysOn = "PRAGMA foreign_keys = ON";
@@ -70,7 +72,6 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
 
     private int Try(int line, Action work)
     {
-        // The source is not disposed of, because a signal handler may still be using it.
         _running = new CancellationTokenSource();
         try
         {

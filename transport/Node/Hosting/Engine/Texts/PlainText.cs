@@ -19,7 +19,7 @@ internal static class PlainText
             // Emoji and several scripts need the two joiners.
             bool acts = rune.Value is not ('\u200C' or '\u200D') && Rune.GetUnicodeCategory(rune) is UnicodeCategory.Control or UnicodeCategory.Format;
             if (acts) line.Append(CultureInfo.InvariantCulture, $"\\u{rune.Value:x4}");
-            else line.Append(rune.ToString());
+            else line.Append(rune);
         }
 
         return line.ToString();
