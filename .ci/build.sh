@@ -98,7 +98,7 @@ build_server() {
   if [[ $satisfied = yes* ]]; then
     publish "$server" "compiling the Native AOT binary, the longest step; NATIVE=no leaves it out" -o artifacts/native -p:NativeFile=true
     rm -f dist/dengine dist/dengine.{dbg,dll}
-    cp -R artifacts/native/dengine* dist/
+    cp -R artifacts/native/{dengine*,*e_sqlite3*} dist/
   else
     rm -rf dist/server dist/dengine dist/dengine.{dbg,dll}
     publish_for_runtime "$server" dist/server

@@ -8,7 +8,7 @@ RUN dotnet publish transport/Server -c Release -o /published -p:NativeFile=true 
 
 # This base image contains the C and TLS libraries, but no shell.
 FROM mcr.microsoft.com/dotnet/runtime-deps:11.0-resolute-chiseled
-COPY --from=build /published/dengine /opt/dengine/dengine
+COPY --from=build /published/dengine /published/libe_sqlite3.so /opt/dengine/
 COPY --from=build --chown=1654:1654 /state/ /var/lib/
 ENV PATH=/opt/dengine CONFIG_PATH=/etc/dengine/dengine.toml
 # The base image's "app" user, as a numeric ID so that Kubernetes can verify runAsNonRoot.

@@ -42,6 +42,10 @@ internal static class SetPieces
         }
     }
 
+    /// <param name="piece">A piece that starts with <see cref="Steps"/>.</param>
+    public static IReadOnlyList<MachineStep> ReadSteps(ReadOnlySpan<byte> piece) =>
+        Fields.Read(piece[Steps.Length..], static reader => reader.ReadList(() => MachineStep.Read(reader)));
+
     public static (ImageHeader Header, bool HasSteps) ReadHeader(ReadOnlySpan<byte> bytes) => Fields.Read(bytes, reader =>
     {
         (ImageHeader header, bool hasSteps) = (ImageHeader.Read(reader), reader.ReadBoolean());

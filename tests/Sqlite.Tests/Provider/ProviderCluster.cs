@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Globalization;
 using System.Reflection;
 using Dapper;
+using DEngine.Configuration;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -16,11 +17,12 @@ internal sealed class ProviderCluster(EmbeddedTestCluster nodes) : IAsyncDisposa
 
     public EmbeddedTestCluster Nodes => nodes;
 
-    public static async Task<ProviderCluster> StartAsync(string schema, int count = 1, EngineServices? services = null)
+    public static async Task<ProviderCluster> StartAsync(
+        string schema, int count = 1, EngineServices? services = null, Action<DEngineOptions>? configure = null)
     {
         services ??= new();
         services.StateMachines[Name] = () => new EntityFrameworkDatabase();
-        var cluster = new ProviderCluster(await SteadyCluster.StartAsync(count, services with { RequestTimeout = Waiting.Limit }));
+        var cluster = new ProviderCluster(await SteadyCluster.StartAsync(count, services with { RequestTimeout = Waiting.Limit }, configure));
         await cluster.Open().ExecuteAsync(schema);
         return cluster;
     }

@@ -27,9 +27,9 @@ public sealed class RemotePermissionTests
     ];
 
     [Theory]
-    [InlineData(RemoteSqlAccess.AdministratorsRead, "q", "anonymous: reader: writer: migrator: root:q")]
-    [InlineData(RemoteSqlAccess.Read, "q", "anonymous: reader:q writer:q migrator:q root:q")]
-    [InlineData(RemoteSqlAccess.ReadWrite, "qws", "anonymous: reader:q writer:qw migrator:qws root:qws")]
+    [InlineData(RemoteSqlAccess.AdministratorsRead, "qe", "anonymous: reader: writer: migrator: root:qe")]
+    [InlineData(RemoteSqlAccess.Read, "qe", "anonymous: reader:q writer:q migrator:q root:qe")]
+    [InlineData(RemoteSqlAccess.ReadWrite, "qwse", "anonymous: reader:q writer:qw migrator:qws root:qwse")]
     public async Task Each_caller_may_do_what_the_database_and_its_roles_allow(RemoteSqlAccess access, string withoutAuthentication, string expected)
     {
         await using ProviderCluster cluster = await StartAsync(Schema);
@@ -40,15 +40,20 @@ public sealed class RemotePermissionTests
         Assert.Throws<UnauthenticatedException>(() => cluster.Connect(options: ",user=root,password=wrong"));
 
         string AllowedFor(string user) => string.Concat(Operations
+            .Append((Kind: 'e', Run: _ => Export(OptionsOf(user))))
             .GroupBy(operation => operation.Kind, operation => IsAllowed(user, operation.Run))
             .Where(outcomes => Assert.Single(outcomes.Distinct()))
             .Select(outcomes => outcomes.Key));
+
+        static string OptionsOf(string user) => user == "anonymous" ? "" : $",user={user},password=secret";
+
+        void Export(string options) => Assert.NotEmpty(RemoteExport.Read(SqlExportTests.Reach(cluster, options), CancellationToken.None));
 
         bool IsAllowed(string user, Action<DEngineConnection> run)
         {
             try
             {
-                using DEngineConnection db = cluster.Connect(options: user == "anonymous" ? "" : $",user={user},password=secret");
+                using DEngineConnection db = cluster.Connect(options: OptionsOf(user));
                 run(db);
                 return true;
             }

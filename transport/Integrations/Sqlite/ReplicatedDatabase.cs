@@ -167,7 +167,7 @@ public abstract class ReplicatedDatabase
 
     TimeSpan? IThreadedStateMachine.TimeLimitOf(bool isMigration) => Files.Settings.TimeLimitOf(isMigration);
 
-    IStateRestore IStateMachine.BeginRestore() => new DatabaseSnapshotReader(DatabaseDirectory.CreateScratch());
+    IStateRestore IStateMachine.BeginRestore() => new DatabaseSnapshotReader(DatabaseDirectory.CreateScratch(Files.Settings.ScratchDirectory));
 
     IStateRestore IDurableStateMachine.BeginRestore(string directory) => new DatabaseSnapshotReader(new DatabaseDirectory(directory));
 

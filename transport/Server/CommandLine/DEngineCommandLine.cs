@@ -64,9 +64,9 @@ internal static class DEngineCommandLine
         if (PrefixStar.WarningOf(parsed) is { } warning)
             terminal.Warn(warning);
 
-        // A node has its own shutdown logic (NodeProcess), a lock has to outlive the program that it runs, and the SQL prompt cancels only its
-        // statement. Every other command simply ends.
-        bool handlesSignals = parsed.CommandResult.Command.Name is "start" or "dev" or "lock" or "sql";
+        // A node has its own shutdown logic (NodeProcess), a lock has to outlive the program that it runs, the SQL prompt cancels only its
+        // statement, and an export removes its temporary files. Every other command simply ends.
+        bool handlesSignals = parsed.CommandResult.Command.Name is "start" or "dev" or "lock" or "sql" or "export";
         InvocationConfiguration configuration = new()
         {
             Output = terminal.Out,

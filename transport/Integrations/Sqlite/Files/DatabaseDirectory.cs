@@ -13,7 +13,10 @@ internal sealed class DatabaseDirectory(string path, bool isScratch = false)
 
     public bool IsScratch => isScratch;
 
-    public static DatabaseDirectory CreateScratch() => new(Directory.CreateTempSubdirectory("dengine-sqlite-").FullName, isScratch: true);
+    /// <param name="within">The parent directory, or null for the system's temporary directory.</param>
+    public static DatabaseDirectory CreateScratch(string? within) => new(
+        (within is null ? Directory.CreateTempSubdirectory("dengine-sqlite-") : new DirectoryInfo(within).CreateSubdirectory($"{Guid.NewGuid()}")).FullName,
+        isScratch: true);
 
     public void AddUser() => Interlocked.Increment(ref _users);
 

@@ -30,7 +30,7 @@ internal sealed class FileSlot : IDisposable
     public DatabaseFile? Existing => _file;
 
     /// <summary>Gets the file. If the engine has not provided a directory, an empty database is created in a temporary one.</summary>
-    public DatabaseFile Current => _file ?? SwitchTo(DatabaseSnapshotReader.CreateEmpty(DatabaseDirectory.CreateScratch()));
+    public DatabaseFile Current => _file ?? SwitchTo(DatabaseSnapshotReader.CreateEmpty(DatabaseDirectory.CreateScratch(Settings.ScratchDirectory)));
 
     /// <summary>Discards uncommitted changes, and opens a directory that an earlier process may have written. It may be the current one.</summary>
     public DatabaseFile Open(DatabaseDirectory directory)

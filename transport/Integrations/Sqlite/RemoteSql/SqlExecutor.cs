@@ -14,12 +14,14 @@ internal sealed class SqlExecutor : ISqlExecutor
     private readonly SqlPermissions _permissions;
     private readonly CallerLimits _limits;
     private readonly Dictionary<int, ServedCursor> _cursors = [];
+    private readonly ServedExport _export;
     private KeyLock? _seeding;
 
     private SqlExecutor(DatabaseClient client, SqlPermissions permissions, CallerLimits limits)
     {
         (_connection, _permissions, _limits) = (client.Source.CreateConnection(), permissions, limits);
         _connection.Local.Limits = limits;
+        _export = new ServedExport(client, limits.TimeLimit);
     }
 
     /// <exception cref="InvalidOperationException">The options are invalid.</exception>
@@ -58,13 +60,18 @@ internal sealed class SqlExecutor : ISqlExecutor
         return response with { State = new(_connection.IsInTransaction, _connection.Counters.LastRowid, _connection.Counters.Changes) };
     }
 
-    public void Tick() => _limits.Tick();
+    public void Tick()
+    {
+        _limits.Tick();
+        _export.Tick();
+    }
 
     public void Dispose()
     {
         _connection.Transaction?.End();
         foreach (ServedCursor cursor in _cursors.Values) cursor.Dispose();
         _connection.Dispose();
+        _export.Dispose();
         _ = _seeding?.DisposeAsync().AsTask();
     }
 
@@ -86,6 +93,9 @@ internal sealed class SqlExecutor : ISqlExecutor
                 return Find(fetch.Cursor).Fetch(fetch.MovesToNextResult);
             case SqlRequest.Propose propose:
                 return Propose(propose, cancellationToken);
+            case SqlRequest.Export export:
+                _permissions.DemandExport();
+                return new SqlResponse { Reply = _export.ReadNext(export.Consistency, cancellationToken) };
             case SqlRequest.LockSeeding:
                 _permissions.DemandWrite(changesSchema: false);
                 _seeding ??= _connection.Local.Client.LockSeedingAsync(cancellationToken).AsTask().GetAwaiter().GetResult();

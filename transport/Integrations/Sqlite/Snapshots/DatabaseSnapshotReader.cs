@@ -66,10 +66,15 @@ internal sealed class DatabaseSnapshotReader(DatabaseDirectory directory) : ISta
         }
     }
 
+    public void VerifyComplete()
+    {
+        if (!_isComplete) throw new InvalidDataException("The snapshot is incomplete.");
+    }
+
     /// <summary>Transfers ownership of the complete database to the caller.</summary>
     public DatabaseDirectory TakeDirectory()
     {
-        if (!_isComplete) throw new InvalidDataException("The snapshot is incomplete.");
+        VerifyComplete();
         _ownsDirectory = false;
         return directory;
     }

@@ -37,7 +37,7 @@ internal sealed class MachineSurvey
     {
         if (piece.StartsWith(SetPieces.Registry)) _registry = Fields.Read(piece[SetPieces.Registry.Length..], MachineRegistry.Read);
         else if (_registry is null || MachineName.Of(piece) is not { } name) return;
-        else if (piece.StartsWith(SetPieces.Steps)) _parts.LastOrDefault()?.ReadSteps(piece[SetPieces.Steps.Length..]);
+        else if (piece.StartsWith(SetPieces.Steps)) _parts.LastOrDefault()?.ReadSteps(piece);
         else if (_parts is [.., var last] && last.Name == name) last.ReadState(piece[NamePrefix.LengthOf(name)..]);
         else _parts.Add(new Part(name, _registry.RecordOf(name).Code.Version));
     }
@@ -96,7 +96,7 @@ internal sealed class MachineSurvey
 
         public void ReadSteps(ReadOnlySpan<byte> piece)
         {
-            foreach (MachineStep step in Fields.Read(piece, static reader => reader.ReadList(() => MachineStep.Read(reader))))
+            foreach (MachineStep step in SetPieces.ReadSteps(piece))
             {
                 _hasServiceSteps |= step.Kind == StepKind.Service && !step.IsBatch;
                 if (step.Kind == StepKind.Adopt) _adoptedAt = step.Index;

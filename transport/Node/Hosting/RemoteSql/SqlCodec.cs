@@ -23,6 +23,7 @@ internal static class SqlCodec
         CloseCursor,
         RollBack,
         Cancel,
+        Export,
     }
 
     private enum ValueKind : byte
@@ -79,6 +80,10 @@ internal static class SqlCodec
                 WriteBytes(writer, propose.Command);
                 writer.Write7BitEncodedInt(propose.LockTimeoutSeconds);
                 break;
+            case SqlRequest.Export export:
+                writer.Write((byte)RequestKind.Export);
+                writer.Write((byte)export.Consistency);
+                break;
             case SqlRequest.CloseCursor close:
                 writer.Write((byte)RequestKind.CloseCursor);
                 writer.Write(close.Cursor);
@@ -104,6 +109,7 @@ internal static class SqlCodec
         RequestKind.CloseCursor => new SqlRequest.CloseCursor(reader.ReadInt32()),
         RequestKind.RollBack => new SqlRequest.RollBack(),
         RequestKind.Cancel => new SqlRequest.Cancel(),
+        RequestKind.Export => new SqlRequest.Export(ReadConsistencyOf(reader)),
         _ => throw Invalid(),
     };
 
@@ -131,11 +137,14 @@ internal static class SqlCodec
         {
             Cursor = reader.ReadInt32(),
             SnapshotOf = reader.ReadInt32(),
-            Consistency = (ReadConsistency)reader.ReadByte() is var consistency && Enum.IsDefined(consistency) ? consistency : throw Invalid(),
+            Consistency = ReadConsistencyOf(reader),
             IsReadOnly = reader.ReadBoolean(),
             LockTimeoutSeconds = ReadNumber(reader),
             Counters = (reader.ReadInt64(), reader.ReadInt64()),
         };
+
+    private static ReadConsistency ReadConsistencyOf(BinaryReader reader) =>
+        (ReadConsistency)reader.ReadByte() is var consistency && Enum.IsDefined(consistency) ? consistency : throw Invalid();
 
     private static void WriteResponse(BinaryWriter writer, SqlResponse response)
     {

@@ -32,6 +32,8 @@ internal sealed class SqlPermissions(AccessGate access, Caller caller, string da
     /// <summary>Authorizes a query. Call it again after the query has its snapshot, so that the permissions are never older than the rows.</summary>
     public void DemandRead() => _ = access.Demand(caller, _read);
 
+    public void DemandExport() => _ = access.Demand(caller, StoreRequest.OfRoot($"an export of the database \"{database}\""));
+
     /// <summary>
     /// Waits until this node knows every change of permissions that has been committed. The log does not check a SQL write again, so every write outside a
     /// transaction begins with this call. A transaction's commit fails by itself on a node that is cut off.

@@ -46,6 +46,9 @@ internal abstract record SqlRequest
     /// <summary>Waits for the lock that EF Core's seeders take. It is held until the connection ends.</summary>
     internal sealed record LockSeeding : SqlRequest;
 
+    /// <summary>Returns the next bytes of the database's snapshot as the reply, or none at its end. The first such request takes the snapshot.</summary>
+    internal sealed record Export(ReadConsistency Consistency) : SqlRequest;
+
     internal sealed record CloseCursor(int Cursor) : SqlRequest;
 
     /// <summary>Rolls back the open transaction, if there is one.</summary>

@@ -33,7 +33,7 @@ internal sealed record SqlResponse
     /// <summary>Gets the number of changed rows, or -1 if there were only queries.</summary>
     public int RecordsAffected { get; init; } = -1;
 
-    /// <summary>Gets the reply to a proposed command.</summary>
+    /// <summary>Gets the reply to a proposed command, or a part of an export.</summary>
     public byte[] Reply { get; init; } = [];
 
     /// <summary>Gets the error that occurred after the rows, or null if there was none.</summary>

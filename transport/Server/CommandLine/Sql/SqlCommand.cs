@@ -22,6 +22,7 @@ internal sealed class SqlCommand(Terminal terminal)
     {
         var command = new Command("sql", "Run SQL on an application's database") { _name, _sql, _write, _csv, _noHeader };
         _client.AddTo(command);
+        command.Add(new SqlExportCommand(terminal).Build());
         command.SetAction(Run);
         return command;
     }
@@ -37,14 +38,12 @@ internal sealed class SqlCommand(Terminal terminal)
         _ => null,
     };
 
-    /// <summary>Creates the data source for a command's options.</summary>
+    /// <summary>Returns the options for a connection. Without --wait or --timeout, a node that is down is not waited for, but an election is.</summary>
     /// <exception cref="CommandFailedException">The credentials are incomplete.</exception>
-    public static DEngineDataSource Connect(ClientOptions client, ParseResult parsed, string name, bool isReadOnly)
+    public static DEngineClientOptions OptionsOf(ClientOptions client, ParseResult parsed)
     {
-        // Without --wait or --timeout, a node that is down is not waited for, but an election is.
         DEngineClientOptions options = client.NativeOptions(parsed);
-        if (!client.Waits(parsed) && client.GivenTimeout(parsed) is null) options = options with { RequestTimeout = TimeSpan.FromSeconds(1) };
-        return new DEngineDataSource(new RemoteDatabase(options, name) { IsReadOnly = isReadOnly }, name);
+        return client.Waits(parsed) || client.GivenTimeout(parsed) is not null ? options : options with { RequestTimeout = TimeSpan.FromSeconds(1) };
     }
 
     private int Run(ParseResult parsed)
@@ -53,7 +52,7 @@ internal sealed class SqlCommand(Terminal terminal)
         if (parsed.GetValue(_csv) && _client.IsJson(parsed)) return terminal.Fail(ExitCode.UsageError, "sql: specify only one of --csv and --json");
         try
         {
-            using DEngineDataSource source = Connect(_client, parsed, name, isReadOnly: !parsed.GetValue(_write));
+            using var source = new DEngineDataSource(new RemoteDatabase(OptionsOf(_client, parsed), name) { IsReadOnly = !parsed.GetValue(_write) }, name);
             using DEngineConnection connection = source.OpenConnection();
             var printer = new ResultPrinter(terminal.NoticingClosedPipe().Out)
             {

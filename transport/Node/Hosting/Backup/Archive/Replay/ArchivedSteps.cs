@@ -11,7 +11,7 @@ internal readonly record struct ArchivedStep(MachineStep Step, bool IsSkipped);
 /// Reads one state machine's saved state and its later steps from an archive. It replays the log without any of the application's code, so the steps are those
 /// that the cluster's replicas received. They exclude duplicates and rejected commands, and include their callers and versions.
 /// </summary>
-internal sealed class ArchivedSteps
+internal sealed class ArchivedSteps : IStoredMachine
 {
     private const int BatchEntries = 1024;
 
@@ -27,22 +27,24 @@ internal sealed class ArchivedSteps
     /// <param name="name">The name of the state machine.</param>
     public ArchivedSteps(ScratchReplay scratch, ArchiveFile full, FoundPoint end, string name)
     {
-        (_scratch, _end, _name) = (scratch, end, name);
+        (_scratch, _end, _name, FullBackupIndex) = (scratch, end, name, full.Last.Index);
         scratch.Replay.Load(full);
         scratch.Replay.ReloadMachines();
         Saved = !Record.IsUsed ? MachineImage.Initial(full.Last.Index)
             : scratch.Machines.Find(name)?.LastGoodState ?? throw new IOException($"The state of \"{name}\" cannot be read back from the temporary folder.");
     }
 
-    /// <summary>The state that the steps follow. It is older than the backup if the state machine was halted then.</summary>
     public MachineImage Saved { get; }
 
+    public long FullBackupIndex { get; }
+
     public long LastIndex => _end.Index;
+
+    public long AdoptedIndex { get; private set; }
 
     /// <summary>What the log has recorded about the state machine so far, which may be ahead of the steps that have been returned.</summary>
     public MachineRecord Record => _scratch.Machines.Registry.RecordOf(_name);
 
-    /// <summary>Enumerates the steps. Call it only once.</summary>
     /// <exception cref="ArgumentException">No entry has named the state machine.</exception>
     public IEnumerable<ArchivedStep> Read()
     {
@@ -76,7 +78,9 @@ internal sealed class ArchivedSteps
             foreach (MachineStep step in replica.TakeJournal().Where(_ => replica.Name == _name))
             {
                 if (step.Kind == StepKind.Skip) _skipped.Add(step.Subject);
-                else if (step.Kind != StepKind.Adopt && !step.EndsArchive && step.Index <= _end.Index) _waiting.Enqueue(step);
+                else if (step.Index > _end.Index || step.EndsArchive) continue;
+                else if (step.Kind == StepKind.Adopt) AdoptedIndex = step.Index;
+                else _waiting.Enqueue(step);
             }
         }
     }
