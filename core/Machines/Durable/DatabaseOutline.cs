@@ -9,4 +9,8 @@ internal sealed record DatabaseOutline(IReadOnlyList<TableOutline> Tables, IRead
 /// <param name="Name">The name.</param>
 /// <param name="Type">SQLite's word for the type: "table", "view" or "virtual".</param>
 /// <param name="Columns">The names of the columns of an ordinary table. The list is empty for the other types.</param>
-internal sealed record TableOutline(string Name, string Type, IReadOnlyList<string> Columns);
+internal sealed record TableOutline(string Name, string Type, IReadOnlyList<string> Columns)
+{
+    /// <summary>Gets the number of rows and the total length of their values as of a recent scan, or null if no scan has measured the table.</summary>
+    public (long Rows, long Bytes)? Size { get; init; }
+}

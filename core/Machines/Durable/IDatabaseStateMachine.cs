@@ -24,6 +24,9 @@ internal interface IDatabaseStateMachine
     /// <summary>Describes the write lock, even if the replica has halted. Thread-safe.</summary>
     LockStatus DescribeLock();
 
+    /// <summary>Returns the running writes, and then the slowest recent statements. Thread-safe.</summary>
+    IReadOnlyList<StatementTime> DescribeStatements() => [];
+
     /// <summary>Reads the schema. Returns null if there is none yet, or it cannot be read now. Never call it on the event loop.</summary>
     DatabaseOutline? TryReadOutline();
 

@@ -38,6 +38,8 @@ internal static class Operations
         ["/ui/leases"] = (Login, ""),
         ["/ui/locks"] = (Login, ""),
         ["/ui/services"] = (Login, ""),
+        ["/ui/replica"] = (Login, "?name=none"),
+        ["/ui/query"] = (Login, "{'name':'none','sql':'SELECT 1'}"),
         ["/ui/history"] = (Keys, "?key=$KEY"),
         ["/ui/watch"] = (Keys, "?key=$KEY"),
         ["/put"] = (Keys, "{'key':'$KEY','value':'v'}"),

@@ -30,7 +30,8 @@ internal sealed class BrowserTab(IPlaywright driver, IBrowser browser, IPage pag
         };
         page.Request += (_, request) =>
         {
-            bool isFine = request.Method == "GET" ? request.Url.StartsWith($"{origin}/", StringComparison.Ordinal) : request.Url == $"{origin}/login";
+            bool isFine = request.Method == "GET" ? request.Url.StartsWith($"{origin}/", StringComparison.Ordinal)
+                : request.Url == $"{origin}/login" || request.Url == $"{origin}/ui/query";
             if (!isFine) tab._faults.Enqueue($"{request.Method} {request.Url}");
         };
         await page.GotoAsync($"{origin}/ui");

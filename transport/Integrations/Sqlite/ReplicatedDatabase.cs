@@ -44,6 +44,7 @@ namespace DEngine;
 public abstract class ReplicatedDatabase
     : IDurableStateMachine, IDatabaseStateMachine, IThreadedStateMachine, IDeferredWrites, IWriteLockObserver, ISqlDatabase, IDisposable
 {
+    private readonly OutlineReader _outline = new();
     private volatile Tuple<int, Exception>? _failedMigration;
 
     /// <summary>Initializes a database that has no migrations and no commands yet.</summary>
@@ -181,7 +182,9 @@ public abstract class ReplicatedDatabase
 
     LockStatus IDatabaseStateMachine.DescribeLock() => Files.Lock.Describe();
 
-    DatabaseOutline? IDatabaseStateMachine.TryReadOutline() => OutlineReader.TryRead(Files.Existing);
+    IReadOnlyList<StatementTime> IDatabaseStateMachine.DescribeStatements() => Files.Settings.Statements.Describe();
+
+    DatabaseOutline? IDatabaseStateMachine.TryReadOutline() => _outline.TryRead(Files.Existing);
 
     bool IDatabaseStateMachine.TryReadResult(ReadOnlySpan<byte> reply, out ReadOnlySpan<byte> json) => Reply.TryReadResult(reply, out json);
 

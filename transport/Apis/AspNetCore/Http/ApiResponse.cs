@@ -24,6 +24,20 @@ internal static class ApiResponse
     [ThreadStatic]
     private static Utf8JsonWriter? _threadWriter;
 
+    /// <summary>Builds a JSON object that will be a part of a response.</summary>
+    public static JsonElement ToElement(Action<Utf8JsonWriter> writeFields)
+    {
+        ArrayBufferWriter<byte> buffer = new();
+        using (Utf8JsonWriter json = new(buffer, WriterOptions))
+        {
+            json.WriteStartObject();
+            writeFields(json);
+            json.WriteEndObject();
+        }
+
+        return JsonElement.Parse(buffer.WrittenSpan, new JsonDocumentOptions { MaxDepth = ExcerptJson.ResponseDepthMax });
+    }
+
     public static Task WriteAsync<TState>(HttpContext context, TState state, Action<Utf8JsonWriter, TState> write) =>
         WriteAsync(context, StatusCodes.Status200OK, state, write);
 

@@ -50,7 +50,7 @@ internal sealed class HttpCounting(NodeHandle node, IEnumerable<string> routes)
         "/watch" or "/ui/watch" => MethodKind.Waiting,
         "/metrics" or "/healthz" or "/readyz" or "/primary" or "/replica" or "/health" or "/livez" or "/version" or "/cluster" or TopApi.Path =>
             MethodKind.Probe,
-        "/ui/keys" or "/ui/history" or "/ui/leases" or "/ui/locks" => MethodKind.Timed,
+        "/ui/keys" or "/ui/history" or "/ui/leases" or "/ui/locks" or "/ui/query" => MethodKind.Timed,
         ['/', 'u', 'i'] or ['/', 'u', 'i', '/', ..] => MethodKind.Probe,
         "/snapshot" or "/backup" or "/defrag" or "/transfer" or "/accept-loss" or "/replace" or "/upgrade" or "/join" or "/promote" or "/remove" =>
             MethodKind.Lengthy,

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using DEngine.Network.Access;
+using DEngine.Server.Page;
 using DEngine.Tracing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -102,7 +103,7 @@ internal sealed partial class HttpDispatcher(
         if (!IsEtcdPath(request.Path.Value)) Callers.DemandConnectionSlot(context, etcdAuthentication: null);
 
         // A browser lets any page send a simple POST without a CORS preflight.
-        if (request.Headers.Origin.Count > 0 && HttpMethods.IsPost(request.Method) && !IsLoginOfOwnPage(request))
+        if (request.Headers.Origin.Count > 0 && HttpMethods.IsPost(request.Method) && !IsFromOwnPage(request))
             throw new ApiException(ApiError.InvalidRequest("POST requests from web pages are not allowed; omit the Origin header"));
         if (routes.TryGetValue(RouteOf(request) ?? "", out HttpRoute? route) && route.Allows(request.Method))
             return route.Handler(context);
@@ -129,10 +130,10 @@ internal sealed partial class HttpDispatcher(
     private static string? RouteOf(HttpRequest request) => ServiceApi.RouteOf(request) ?? request.Path.Value;
 
     /// <summary>
-    /// Returns whether the request is a login from the node's own web UI. A page from another origin needs CORS permission to send this header, and never gets
-    /// it. Unlike a comparison with Host, this also works behind a proxy.
+    /// Returns whether the request is a login or a query from the node's own web UI. A page from another origin needs CORS permission to send this header, and
+    /// never gets it. Unlike a comparison with Host, this also works behind a proxy.
     /// </summary>
-    private static bool IsLoginOfOwnPage(HttpRequest request) => request.Path.Value == "/login" && request.Headers.ContainsKey("DEngine-Page");
+    private static bool IsFromOwnPage(HttpRequest request) => request.Path.Value is "/login" or QueryApi.Path && request.Headers.ContainsKey("DEngine-Page");
 
     /// <summary>Returns whether a path belongs to the etcd API, including /v3beta and /v3alpha.</summary>
     private static bool IsEtcdPath(string? path) => path is "/version" or "/health" or "/livez" or ['/', 'v', '3', ..];

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using DEngine.Connection;
 using DEngine.Engine;
 
 namespace DEngine.Server.Http;
@@ -18,21 +17,13 @@ internal static class LeaderView
     /// </summary>
     public static async Task<JsonElement?> AskAsync(HttpContext context, ClusterView view, LeaderInfo leader, string path)
     {
-        if (!NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
-        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        timeoutSource.CancelAfter(ResponseTimeout);
+        if (await MemberRequest.TryGetAsync(context, view, leader.Address, path, ResponseTimeout).ConfigureAwait(false) is not { } root) return null;
         try
         {
-            using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, path));
-            Callers.ForwardIdentity(context, request);
-            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, timeoutSource.Token).ConfigureAwait(false);
-            byte[] body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(timeoutSource.Token).ConfigureAwait(false);
-            JsonElement root = JsonElement.Parse(body);
             bool leads = root.GetProperty("role").ValueEquals("leader"u8) && root.GetProperty("node_id").GetUInt32() == leader.NodeId;
             return leads && root.TryGetProperty("members", out _) ? root : null;
         }
-        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException or FormatException or KeyNotFoundException
-            or InvalidOperationException)
+        catch (Exception e) when (e is FormatException or KeyNotFoundException or InvalidOperationException)
         {
             return null;
         }

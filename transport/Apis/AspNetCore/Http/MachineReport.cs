@@ -1,6 +1,4 @@
-using System.Net;
 using System.Text.Json;
-using DEngine.Connection;
 using DEngine.Engine;
 
 namespace DEngine.Server.Http;
@@ -48,24 +46,7 @@ internal sealed class MachineReport(StateMachineDetails details, NodeParts parts
     /// Gets the handler lists from the leader, because handlers run there and only the leader knows their failures. Returns null if this node is the leader, or
     /// if no leader responds.
     /// </summary>
-    private static async Task<JsonElement?> AskLeaderAsync(HttpContext context, ClusterView view, string path)
-    {
-        if (view.Leader is not { } leader || leader.NodeId == view.NodeId || !NodeAddress.TryParse(leader.Address, out NodeAddress address)) return null;
-        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        timeoutSource.CancelAfter(LeaderTimeout);
-        try
-        {
-            using HttpRequestMessage request = new(HttpMethod.Get, TcpDialer.UrlOf(address, path));
-            Callers.ForwardIdentity(context, request);
-            using HttpResponseMessage response = await NodeCalls.Of(view).SendAsync(request, timeoutSource.Token).ConfigureAwait(false);
-            if (response.StatusCode != HttpStatusCode.OK) return null;
-            byte[] body = await response.Content.ReadAsByteArrayAsync(timeoutSource.Token).ConfigureAwait(false);
-            JsonElement lists = JsonElement.Parse(body, new JsonDocumentOptions { MaxDepth = ExcerptJson.ResponseDepthMax });
-            return lists.ValueKind == JsonValueKind.Object ? lists : null;
-        }
-        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException or JsonException)
-        {
-            return null;
-        }
-    }
+    private static async Task<JsonElement?> AskLeaderAsync(HttpContext context, ClusterView view, string path) =>
+        view.Leader is not { } leader || leader.NodeId == view.NodeId ? null
+            : await MemberRequest.TryGetAsync(context, view, leader.Address, path, LeaderTimeout).ConfigureAwait(false);
 }

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text.Json;
 using DEngine.Engine;
 using DEngine.Server.Http;
@@ -39,25 +38,23 @@ internal sealed class ServicesApi(NodeHandle node)
     private static async Task<JsonElement> GatherAsync(HttpContext context, NodeParts parts, string name)
     {
         MachineReport report = await MachineReport.GatherAsync(context, parts, name, RowsMax, withState: false).ConfigureAwait(false);
-        RecentLog? log = parts.Databases.Names.Contains(name)
-            ? await parts.Inspector.GetRecentLogAsync(Callers.Of(context), name, context.RequestAborted).ConfigureAwait(false)
-            : null;
-        ArrayBufferWriter<byte> buffer = new();
-        using (Utf8JsonWriter json = new(buffer, ApiResponse.WriterOptions))
+        if (!parts.Databases.Names.Contains(name)) return ApiResponse.ToElement(report.WriteFields);
+        RecentLog log = await parts.Inspector.GetRecentLogAsync(Callers.Of(context), name, context.RequestAborted).ConfigureAwait(false);
+        (uint Id, JsonElement? Report)[] replicas = await ReplicasApi.GatherAsync(context, parts, name).ConfigureAwait(false);
+        return ApiResponse.ToElement(json =>
         {
-            json.WriteStartObject();
             report.WriteFields(json);
-            if (log is not null)
+            parts.Databases.WriteOutlineOf(name, json);
+            json.WriteStartArray("commands"u8);
+            foreach (StateMachineCommand command in log.Commands.TakeLast(CommandsMax)) MachineJson.WriteCommand(json, command);
+            json.WriteEndArray();
+            MachineJson.WriteList(json, "replicas", replicas, static (json, replica) =>
             {
-                parts.Databases.WriteOutlineOf(name, json);
-                json.WriteStartArray("commands"u8);
-                foreach (StateMachineCommand command in log.Commands.TakeLast(CommandsMax)) MachineJson.WriteCommand(json, command);
-                json.WriteEndArray();
-            }
-
-            json.WriteEndObject();
-        }
-
-        return JsonElement.Parse(buffer.WrittenSpan, new JsonDocumentOptions { MaxDepth = ExcerptJson.ResponseDepthMax });
+                json.WriteNumber("id"u8, replica.Id);
+                if (replica.Report is not { } own) return;
+                json.WritePropertyName("report"u8);
+                own.WriteTo(json);
+            });
+        });
     }
 }

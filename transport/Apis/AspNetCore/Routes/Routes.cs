@@ -116,6 +116,8 @@ internal static class Routes
         routes.ForUsers("/ui/leases", Get(browse.LeasesAsync));
         routes.ForUsers("/ui/locks", Get(browse.LocksAsync));
         routes.ForUsers("/ui/services", Get(new ServicesApi(node).ListAsync));
+        routes.ForUsers(ReplicasApi.Path, Get(new ReplicasApi(node).ShowAsync));
+        routes.ForUsers(QueryApi.Path, Post(new QueryApi(node, limits).RunAsync));
     }
 
     /// <summary>

@@ -17,6 +17,9 @@ internal sealed class DatabaseSettings
     /// <summary>Gets or sets where a database that has no node keeps its files, or null for the system's temporary directory.</summary>
     public string? ScratchDirectory { get; set; }
 
+    /// <summary>Gets the log that receives the times of statements.</summary>
+    public StatementLog Statements { get; } = new();
+
     /// <summary>Gets or sets the identity of the SQLite library. Only a test sets it, because a process can load only one.</summary>
     public string Library { get; set; } = SqliteLibrary.Identity;
 

@@ -29,13 +29,14 @@ internal sealed class SqlHandlerRunner : IDisposable
     private bool _isFullTextStateLoaded;
     private int _schemaChanges;
 
-    public SqlHandlerRunner(SqliteConnection connection, OwnStatements own, DatabaseSettings settings, Func<bool>? isInterrupted = null)
+    public SqlHandlerRunner(
+        SqliteConnection connection, OwnStatements own, DatabaseSettings settings, StatementLog.Timer timer, Func<bool>? isInterrupted = null)
     {
         CurrentTimeGuard timeGuard = _timeGuard = new(connection, own);
         (_connection, _own, _addFunctions) = (connection, own, settings.AddFunctions);
         (_rules, _functions, _timeLimit) = (new WriteRules(timeGuard), new SqlFunctions(timeGuard), new TimeLimit(settings, isInterrupted));
         _deferredKeys = new DeferredKeys(connection, own);
-        _runner = new SqlRunner(connection, own, _rules, timeGuard, _timeLimit);
+        _runner = new SqlRunner(connection, own, _rules, timeGuard, _timeLimit, timer);
         _legacyRunner = new LegacySqlRunner(connection, own, _rules);
     }
 

@@ -59,7 +59,7 @@ internal sealed class WriteConnection : IDisposable
         }
 
         _own = new OwnStatements(_connection);
-        _handlers = new SqlHandlerRunner(_connection, _own, settings);
+        _handlers = new SqlHandlerRunner(_connection, _own, settings, settings.Statements.Writer);
         _transactions = new TransactionRunner(_connection, _handlers);
         Space = new SpaceGuard(_connection, directory, temporaryFiles);
         try

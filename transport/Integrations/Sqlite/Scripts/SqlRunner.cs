@@ -4,7 +4,8 @@ using SQLitePCL;
 namespace DEngine.Sqlite;
 
 /// <summary>Runs the application's SQL under the current rules, one statement at a time, and caches the prepared statements.</summary>
-internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, WriteRules rules, CurrentTimeGuard timeGuard, TimeLimit timeLimit) : ISqlRunner
+internal sealed class SqlRunner(
+    SqliteConnection connection, OwnStatements own, WriteRules rules, CurrentTimeGuard timeGuard, TimeLimit timeLimit, StatementLog.Timer timer) : ISqlRunner
 {
     private readonly StatementCache<SqlScript> _scripts = new(static script => script.Measure());
     private readonly ParameterValues _values = new();
@@ -56,10 +57,12 @@ internal sealed class SqlRunner(SqliteConnection connection, OwnStatements own, 
             try
             {
                 _values.Load(statement.Parameters, arguments, namedValues);
+                timer.Start(statement.Sql);
                 changes += RunStatement(statement, rows, scope);
             }
             finally
             {
+                timer.Stop();
                 _values.Clear();
                 if (!script.IsReusable) statement.Release();
             }

@@ -38,7 +38,7 @@ internal sealed class TrialState : IDisposable
         _directory = directory;
         _connection = Connections.Open(directory.DatabasePath, SqliteOpenMode.ReadWrite);
         _own = new OwnStatements(_connection);
-        _handlers = new SqlHandlerRunner(_connection, _own, settings, isInterrupted);
+        _handlers = new SqlHandlerRunner(_connection, _own, settings, settings.Statements.Trial, isInterrupted);
         _runner = new TransactionRunner(_connection, _handlers);
         try
         {

@@ -53,6 +53,12 @@ internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases
             json.WriteString("name"u8, table.Name);
             json.WriteString("type"u8, table.Type);
             WriteTexts("columns", table.Columns);
+            if (table.Size is var (rows, bytes))
+            {
+                json.WriteNumber("rows"u8, rows);
+                json.WriteNumber("bytes"u8, bytes);
+            }
+
             json.WriteEndObject();
         }
 
@@ -66,6 +72,22 @@ internal sealed class HostedDatabases(IReadOnlyList<NamedStateMachine> databases
             foreach (string text in texts) json.WriteStringValue(text);
             json.WriteEndArray();
         }
+    }
+
+    /// <summary>Writes the running writes and the slowest recent statements of a database as the property "statements".</summary>
+    public void WriteStatementsOf(string name, Utf8JsonWriter json)
+    {
+        json.WriteStartArray("statements"u8);
+        foreach (StatementTime statement in databases.First(database => database.Name == name).Database!.DescribeStatements())
+        {
+            json.WriteStartObject();
+            json.WriteString("sql"u8, statement.Sql);
+            json.WriteNumber("ms"u8, (long)statement.Duration.TotalMilliseconds);
+            if (statement.Age is { } age) json.WriteNumber("age_ms"u8, (long)age.TotalMilliseconds);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
     }
 
     /// <summary>Returns the databases whose schema is older than the cluster's version.</summary>

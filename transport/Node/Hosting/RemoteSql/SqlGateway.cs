@@ -12,6 +12,8 @@ internal sealed class SqlGateway(AccessGate access, HostedMachines machines)
     /// <summary>The limits for a connection that has not authenticated yet, and has no thread.</summary>
     private const int OpenBytesMax = 8 << 10;
 
+    private const int QueryBatchesMax = 8;
+
     private static readonly TimeSpan OpenTimeout = TimeSpan.FromSeconds(10);
 
     private readonly SqlSessions _sessions = new();
@@ -28,14 +30,24 @@ internal sealed class SqlGateway(AccessGate access, HostedMachines machines)
         }).ConfigureAwait(false);
     }
 
-    /// <summary>Runs a read-only query, and returns the first rows of its first result.</summary>
+    /// <summary>Runs a read-only query, and returns the first batches of its first result, until they have the wanted number of rows or are large.</summary>
     /// <exception cref="DEngineException">The query has failed. An error in the SQL is an <see cref="InvalidRequestException"/>.</exception>
-    public async Task<SqlResponse> QueryAsync(Caller caller, string database, string sql, CancellationToken cancellationToken)
+    public async Task<SqlResponse> QueryAsync(Caller caller, string database, string sql, int wantedRows, CancellationToken cancellationToken)
     {
         SqlSession session = await OpenAsync(caller, database, cancellationToken).ConfigureAwait(false);
         SqlResponse response = await DedicatedThread.RunAsync(() =>
         {
-            using (session) return session.Run(new SqlRequest.Execute(sql, []) { Cursor = 1, IsReadOnly = true }, cancellationToken);
+            using (session)
+            {
+                SqlResponse all = session.Run(new SqlRequest.Execute(sql, []) { Cursor = 1, IsReadOnly = true }, cancellationToken);
+                for (int count = 1; count < QueryBatchesMax && all is { Failure: null, Remainder: SqlRemainder.Rows } && all.Rows.Count < wantedRows; count++)
+                {
+                    SqlResponse next = session.Run(new SqlRequest.Fetch(Cursor: 1, MovesToNextResult: false), cancellationToken);
+                    all = next with { Rows = [.. all.Rows, .. next.Rows] };
+                }
+
+                return all;
+            }
         }).ConfigureAwait(false);
         cancellationToken.ThrowIfCancellationRequested();
         return response.Failure is { } failure ? throw failure.ToEngineException() : response;

@@ -44,10 +44,10 @@ export async function request(path, parameters, options) {
 
 export const get = async (path, parameters, timeoutMs = 30000) => (await request(path, parameters, { signal: AbortSignal.timeout(timeoutMs) })).json();
 
-export async function logIn(user, password) {
-  const response = await request('login', {}, { method: 'POST', headers: { 'DEngine-Page': '1' }, body: JSON.stringify({ user, password }) });
-  sessionStorage.setItem(TOKEN, (await response.json()).token);
-}
+export const post = async (path, body, signal) =>
+  (await request(path, {}, { method: 'POST', headers: { 'DEngine-Page': '1' }, body: JSON.stringify(body), signal })).json();
+
+export const logIn = async (user, password) => sessionStorage.setItem(TOKEN, (await post('login', { user, password })).token);
 
 /** Exchanges the token for a new one at a third of its time, also while the tab is hidden. */
 export async function renewToken() {

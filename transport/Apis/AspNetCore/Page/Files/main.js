@@ -6,6 +6,7 @@ import { byId, el, show } from './dom.js';
 import { openKeys } from './keys.js';
 import { openLeases, openLocks } from './leases.js';
 import { addSamples, missingSamples, showActivity } from './plots.js';
+import { clearQuery } from './query.js';
 import { openServices } from './services.js';
 import { openTop } from './top.js';
 import { judge, judgeFailure } from './verdict.js';
@@ -26,6 +27,7 @@ const offered = () => [...VIEWS.keys()].filter(name => state?.[{ services: 'show
 /** Values can be secrets, so they are fetched only after the user has asked, and only until the user goes to another address. */
 function setValuesShown(isShown) {
   if (showsValues) document.querySelectorAll('[data-has-values]').forEach(list => show(list));
+  if (!isShown) clearQuery();
   showsValues = isShown;
 }
 

@@ -1,38 +1,17 @@
 // The application's services and databases: what each has under way, and what has failed.
 
-import { asText, ofText } from './bytes.js';
-import { byId, el, empty, prose, table } from './dom.js';
-import { count, duration, size, whole } from './format.js';
+import { dateOf, figures, jsonOf, messageOf, none, part, span, text } from './cards.js';
+import { databaseOf } from './database.js';
+import { byId, el, empty, prose } from './dom.js';
+import { count, size, whole } from './format.js';
 import { keepShowing } from './lists.js';
+import { offerQueries } from './query.js';
 
 const NEVER_MS = 1000 * 365 * 86400e3;
-const MIGRATIONS_MAX = 10;
-
-const text = (string, max = 120) => asText(ofText(string), { max });
-
-const span = ms => duration(Math.max(1, Math.round(ms / 1000)));
-
-const dateOf = date => `${date.slice(0, 19).replace('T', ' ')} UTC`;
-
-const none = () => el('span.muted', '–');
-
-/** The application's JSON in a field, which comes as text if it is cut. A number that a browser would round is marked, since it may be an id. */
-function jsonOf(row, field) {
-  if (!(field in row)) return row[`${field}_text`] ?? '';
-  return JSON.stringify(row[field], (_, value) => Number.isInteger(value) && !Number.isSafeInteger(value) ? `≈${value}` : value);
-}
-
-const messageOf = (row, field) => [row.message && [row.message, ' '], el('span.muted', text(jsonOf(row, field)))];
 
 const failureOf = row => row.last_failure
   ? [el('p.warn', row.has_outcome ? 'outcome not yet stored: do not give up this call' : count(row.failures, 'failure')), text(row.last_failure, 200)]
   : none();
-
-/** A table with a title, and below it what to do. */
-const part = (title, total, columns, rows, advice) => rows.length > 0 && el('div.part',
-  el('div.row', el('h3', title), total > rows.length && el('span.muted', `${rows.length} of ${whole(total)}`)),
-  table(columns, rows),
-  advice && el('p.note', prose(advice)));
 
 const failedPart = service => part('Failed', service.failed_count, ['Key', 'Command', 'Index', 'Error'], service.failed.map(row => [
   text(row.key),
@@ -82,8 +61,6 @@ function handlersPart(service, handlers) {
   ]), advice);
 }
 
-const figures = named => el('dl', Object.entries(named).map(([name, value]) => el('div', el('dt', name), el('dd', value))));
-
 function workOf(service) {
   const [handlers, pending] = [handlersOf(service), service.call_handlers.reduce((sum, handler) => sum + handler.pending, 0)];
   const needsOperator = service.failed_count > 0 || handlers.some(handler => handler.trouble) || service.timers.some(timer => timer.is_overdue);
@@ -100,40 +77,6 @@ function workOf(service) {
   ]];
 }
 
-const tablesPart = ({ tables }) => part('Tables', tables.length, ['Name', 'Columns'],
-  tables.map(({ name, type, columns }) => [text(name), type === 'table' ? text(columns.join(', '), 1000) : el('span.muted', type === 'view' ? 'view' : 'virtual table')]));
-
-/** EF Core lists its migrations in the database. Those of any other database are its versions, of which a node's code may know more than the cluster uses. */
-function migrationsOf({ outline, schema_version: applied = 0, version, members }) {
-  if (outline.migrations.length) return outline.migrations.map(id => [text(id), 'Applied']);
-  const known = Math.max(version, ...members.map(member => member.version ?? 0));
-  const stateOf = number => number <= applied ? 'Applied' : number <= version ? el('span.warn', 'Not applied') : el('span.muted', 'Waits for the version to be raised');
-  return Array.from({ length: known }, (_, at) => [`Version ${at + 1}`, stateOf(at + 1)]);
-}
-
-function migrationsPart(database) {
-  const rows = migrationsOf(database).reverse();
-  return part('Migrations', rows.length, ['Migration', 'State'], rows.slice(0, MIGRATIONS_MAX));
-}
-
-const commandsPart = ({ commands }) => part('Recent commands', commands.length, ['Date', 'Command', 'Index', 'Result'], commands.toReversed().map(row => [
-  row.date ? dateOf(row.date) : none(),
-  row.kind === 'version' ? 'Migration' : messageOf(row, 'command'),
-  el('code.whole', row.index),
-  row.outcome === 'applied' ? ['Applied ', el('span.muted', text(jsonOf(row, 'reply')))] : el('span.bad', text(row.failure ?? row.outcome, 200)),
-]));
-
-const databaseOf = database => [Boolean(database.migration_problem), [
-  database.migration_problem && el('p.title.warn', text(database.migration_problem, 2000)),
-  figures({
-    Size: size(database.bytes ?? 0),
-    'Write-ahead log': size(database.wal_bytes),
-    'Schema version': 'schema_version' in database ? el(database.migration_problem ? 'span.warn' : 'span', whole(database.schema_version)) : none(),
-  }),
-  database.outline && [tablesPart(database.outline), migrationsPart(database)],
-  commandsPart(database),
-]];
-
 function cardOf(service) {
   const halt = service.problem ?? service.members.find(member => member.problem)?.problem;
   const [needsOperator, work] = service.events ? workOf(service)
@@ -148,5 +91,7 @@ function cardOf(service) {
 }
 
 // A leader that does not answer makes the request slow without any work, so the view keeps its pace.
-export const openServices = ({ values }, signal) => keepShowing(byId('service-list'), signal, 'ui/services', { values }, ({ services }) =>
-  services.length ? services.map(cardOf) : el('div.card', empty('Your roles do not have the `inspect` permission on any service.')), 0);
+export const openServices = ({ values }, signal) => keepShowing(byId('service-list'), signal, 'ui/services', { values }, ({ services }) => {
+  offerQueries(services.filter(service => 'wal_bytes' in service).map(database => database.name));
+  return services.length ? services.map(cardOf) : el('div.card', empty('Your roles do not have the `inspect` permission on any service.'));
+}, 0);
