@@ -43,6 +43,9 @@ public sealed class AccessTableTests(SecuredNode node) : IClassFixture<SecuredNo
                     401 when line.Contains(ErrorCodes.Unauthenticated, StringComparison.Ordinal) => ErrorCodes.Unauthenticated,
                     403 when line.Contains(ErrorCodes.PermissionDenied, StringComparison.Ordinal) => ErrorCodes.PermissionDenied,
                     404 when path.StartsWith("/machines/NAME/", StringComparison.Ordinal) => Failed,
+
+                    // The standalone server has no database.
+                    400 or 404 when path is "/ui/replica" or "/ui/query" && line.Contains(ErrorCodes.NotFound, StringComparison.Ordinal) => Done,
                     409 when line.Contains(ErrorCodes.TimeUnavailable, StringComparison.Ordinal) => Done,
                     400 or 409 or 501 or 503 => Failed,
                     _ => line,

@@ -249,7 +249,7 @@ public sealed class HandshakeTests
         Assert.Equal(HelloStatus.Invalid, Handshake.Parse(Sealed(fields.AsSpan(0, fields.Length - 1)), out ClientHello? _, out int _));
         Assert.Equal(HelloStatus.Invalid, Handshake.Parse(Sealed(name), out ClientHello? _, out int _));
         byte[] role = [.. fields];
-        role[11] = 4;
+        role[11] = 5;
         Assert.Equal(HelloStatus.Invalid, Handshake.Parse(Sealed(role), out ClientHello? _, out int _));
         byte[] frame = [.. fields];
         frame.AsSpan(20, 4).Clear();
