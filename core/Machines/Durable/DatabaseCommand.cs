@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using System.Globalization;
 using System.IO.Hashing;
 using System.Text;
@@ -17,12 +16,7 @@ internal static class DatabaseCommand
     /// <summary>Starts a comment in a migration's SQL that identifies the sender. A GUID of 32 digits follows.</summary>
     public const string SenderMark = "/* sender ";
 
-    /// <summary>Starts a comment before the first statement of a write, which limits how long it may run. A number of milliseconds follows.</summary>
-    public const string TimeLimitMark = "/* dengine:time-limit=";
-
-    private const int ChecksumLength = 8, NameLengthMax = 64, SenderLength = 32, HeadLength = 80;
-
-    private static readonly byte[] TimeLimitBytes = Encoding.ASCII.GetBytes(TimeLimitMark);
+    private const int ChecksumLength = 8, NameLengthMax = 64, SenderLength = 32;
 
     public static byte[] Migrate { get; } = Write(MigrateName, "{}"u8);
 
@@ -45,13 +39,6 @@ internal static class DatabaseCommand
 
     /// <summary>Returns whether a command is built in and contains its SQL, so that its effect does not depend on the application's code.</summary>
     public static bool ContainsSql(ReadOnlySpan<byte> command) => command is [(byte)'$', ..] && !command.SequenceEqual(Migrate);
-
-    /// <summary>Returns the time limit that the sender has given a command, or null if it has none. It applies even if the sender has stopped.</summary>
-    public static TimeSpan? TimeLimitOf(ReadOnlySpan<byte> command) =>
-        ContainsSql(command) && command[..Math.Min(command.Length, HeadLength)].IndexOf(TimeLimitBytes) is >= 0 and var mark
-        && Utf8Parser.TryParse(command[(mark + TimeLimitBytes.Length)..], out int milliseconds, out _)
-            ? TimeSpan.FromMilliseconds(milliseconds)
-            : null;
 
     public static byte[] Write(string name, ReadOnlySpan<byte> json)
     {

@@ -60,8 +60,7 @@ internal sealed class BacklogWatch(Replica replica, StepBacklog backlog, StateMa
         return isFull == isReported ? null : new MachineControl.ReportBacklog(replica.Name, set.Node, isFull);
     }
 
-    private bool IsLate(in MachineStep step, TimeSpan time) =>
-        time >= replica.Code!.Threaded!.TimeLimitOf(IsMigration(step)) || time >= DatabaseCommand.TimeLimitOf(step.Bytes.Span);
+    private bool IsLate(in MachineStep step, TimeSpan time) => time >= replica.Code!.Threaded!.TimeLimitOf(IsMigration(step));
 
     private static bool IsMigration(in MachineStep step) => step.Kind == StepKind.Version || DatabaseCommand.IsMigration(step.Bytes.Span);
 }

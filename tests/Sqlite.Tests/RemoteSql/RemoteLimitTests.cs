@@ -25,6 +25,19 @@ public sealed class RemoteLimitTests
     }
 
     [Fact]
+    public async Task An_endless_write_fails_alone_while_a_member_is_down()
+    {
+        await using ProviderCluster cluster = await StartAsync(Schema, count: 3);
+        uint leader = (await cluster.Nodes.WaitForLeaderAsync()).NodeId;
+        cluster.Serve(timeLimit: TimeSpan.FromMilliseconds(300));
+        await cluster.Nodes.StopNodeAsync((leader % 3) + 1);
+        DEngineConnection db = cluster.Connect((int)leader);
+        const string Endless = $"{Numbers} INSERT INTO notes (text) SELECT count(*) FROM n";
+        Assert.Equal(raw.SQLITE_INTERRUPT, (await Assert.ThrowsAsync<SqliteException>(() => db.ExecuteAsync(Endless))).SqliteErrorCode);
+        Assert.Equal(1, await cluster.Open(leader).ExecuteAsync("INSERT INTO notes (text) VALUES ('next')"));
+    }
+
+    [Fact]
     public async Task Values_rows_and_buffered_results_that_need_too_much_memory_fail_alone()
     {
         await using ProviderCluster cluster = await StartAsync(Schema);

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Text.Json;
 using Dapper;
 using DEngine.Sqlite.Tests.Provider;
@@ -94,6 +95,10 @@ public sealed class RemotePermissionTests
         Assert.Equal(
             ["writer", "db", "sql_write", "INSERT INTO notes VALUES (?, ?), (NULL, @text)"],
             ((string[])["user", "service", "operation", "sql"]).Select(name => record.GetProperty(name).GetString()));
+        await Assert.ThrowsAnyAsync<DbException>(
+            () => db.ExecuteAsync("""UPDATE "notes" SET "text" = "private", "id" = "notes"."id" WHERE id IN ("private")"""));
+        await Waiting.UntilAsync(() => Records().Count() == 2);
+        Assert.Equal("""UPDATE "notes" SET "text" = ?, "id" = "notes"."id" WHERE id IN (?)""", Records().Last().GetProperty("sql").GetString());
 
         await cluster.Nodes[1].Client.Auth.RevokeRoleAsync("writer", "writer");
         await Assert.ThrowsAsync<PermissionDeniedException>(() => db.ExecuteAsync("COMMIT"));

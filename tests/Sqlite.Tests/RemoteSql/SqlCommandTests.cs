@@ -28,6 +28,7 @@ public sealed class SqlCommandTests
         Assert.Equal("n,r,'@f,t,e,z,b\n-1,2.0,'=1+2,\"\e[2J\na,\"\"b\",\"\",,x'00ff'\n", await OutputAsync(cluster, Sql, "--csv"));
         Assert.Equal(
             """[{"n":-1,"r":2.0,"@f":"=1+2","t":"\u001B[2J\na,\"b","e":"","z":null,"b":"AP8="}]""", (await OutputAsync(cluster, Sql, "--json")).Trim());
+        Assert.Equal("-12.50,'-1+A1\n", await OutputAsync(cluster, "SELECT '-12.50', '-1+A1'", "--csv", "--no-header"));
         Assert.Equal(5000, JsonElement.Parse(await OutputAsync(cluster, $"{Numbers} SELECT i FROM n LIMIT 5000", "--json")).GetArrayLength());
         Session screen = await Session.RunWith(["sql", "db", Sql, "--csv"], cluster.Nodes.Endpoints[0], isScreen: true);
         Assert.DoesNotContain('\e', screen.Out);

@@ -53,14 +53,15 @@ public sealed class SqlExportTests : IDisposable
         List<(long Revision, string Rows)> points = [];
         await using (ProviderCluster cluster = await StartAsync(Schema, configure: options => options.Backup.To = Archive))
         {
-            cluster.Serve(timeLimit: TimeSpan.FromMilliseconds(500));
             DEngineConnection db = cluster.Open();
             await cluster.Nodes[1].BackUpNowAsync();
             await WriteAsync("INSERT INTO notes (text) VALUES (hex(randomblob(8))), (datetime('now'))");
             await WriteAsync("BEGIN IMMEDIATE; ALTER TABLE notes ADD extra; UPDATE notes SET extra = random(); COMMIT");
             await Assert.ThrowsAsync<SqliteException>(() => db.ExecuteAsync("INSERT INTO notes (id) VALUES (9), (9)"));
-            await Assert.ThrowsAsync<SqliteException>(
-                () => cluster.Connect().ExecuteAsync($"{Numbers} INSERT INTO notes (text) SELECT i FROM n WHERE i < 0"));
+            DatabaseSettings settings = cluster.Nodes[1].StateMachine<EntityFrameworkDatabase>("db").Local.Files.Settings;
+            settings.CommandTimeout = TimeSpan.FromMilliseconds(100);
+            await Assert.ThrowsAsync<SqliteException>(() => db.ExecuteAsync($"{Numbers} INSERT INTO notes (text) SELECT i FROM n WHERE i < 0"));
+            settings.CommandTimeout = Timeout.InfiniteTimeSpan;
             await WriteAsync("DELETE FROM notes WHERE id = 1");
             await cluster.Nodes[1].BackUpNowAsync();
             await WriteAsync("CREATE INDEX by_extra ON notes (extra); DELETE FROM notes");

@@ -24,7 +24,7 @@ public sealed class RemoteSqlOptions
 
     /// <summary>
     /// Gets or sets how long the node runs one remote command, not counting its waits for the cluster, the write lock or the client. It must be between a
-    /// millisecond and a day, and the default is 30 seconds. It does not apply to a schema change outside a transaction.
+    /// millisecond and a day, and the default is 30 seconds. Outside a transaction, it does not apply to a schema change or to EF Core's saves.
     /// </summary>
     public TimeSpan TimeLimit { get; set; } = TimeSpan.FromSeconds(30);
 }

@@ -12,9 +12,6 @@ internal static class CommandFormat
     /// <inheritdoc cref="DatabaseCommand.SenderMark"/>
     public const string SenderMark = DatabaseCommand.SenderMark;
 
-    /// <inheritdoc cref="DatabaseCommand.TimeLimitMark"/>
-    public const string TimeLimitMark = DatabaseCommand.TimeLimitMark;
-
     public static byte[] Migrate => DatabaseCommand.Migrate;
 
     public static byte[] Write(string name, ReadOnlySpan<byte> json) => DatabaseCommand.Write(name, json);

@@ -66,7 +66,6 @@ internal sealed class LocalSession(DatabaseClient client) : DatabaseSession
     public override ValueTask<List<object?>[]> SendAsync(StatementList list, TimeSpan lockTimeout, bool blocks, CancellationToken cancellationToken)
     {
         EndSharing();
-        if (Limits is not null && list.Kind != ListKind.Schema) list = list.WithTimeLimit(Limits.TimeLimit);
         return client.SendAsync(list, blocks, cancellationToken, lockTimeout);
     }
 

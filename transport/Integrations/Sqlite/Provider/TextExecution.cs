@@ -129,7 +129,10 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         bool returnsRows = needsRows && statements.Exists(static statement => statement.IsQuery || statement.HasReturningClause);
         if (returnsRows && keysOff >= 0)
             throw new InvalidOperationException("A command that turns foreign keys off cannot return rows on a replicated database. Use ExecuteNonQuery.");
-        if (returnsRows || (keysOff < 0 && statements.Exists(static statement => statement.ReadsCounters)))
+
+        // In a transaction, a remote caller's limits stop a statement before it reaches the log. Canceling it on the replicas would need all members.
+        bool isLimited = _limits is not null && statements.TrueForAll(static statement => statement.Role != StatementRole.Write || statement.ChangesRows);
+        if (returnsRows || (keysOff < 0 && (isLimited || statements.Exists(static statement => statement.ReadsCounters))))
         {
             try
             {
@@ -138,7 +141,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
             }
             catch (InvalidRequestException failure) when (!returnsRows && failure.Code == ErrorCodes.UpgradeRequired)
             {
-                // Until the cluster has transactions, the counters start at 0 in each command.
+                // Until the cluster has transactions, the counters start at 0 in each command, and a remote write has only the database's own limit.
             }
         }
 

@@ -93,7 +93,8 @@ internal sealed class CallerLimits(TimeSpan timeLimit, SqlMemory memory)
     }
 
     private static SqliteException TooLarge() =>
-        new($"The statement was stopped, because SQLite's memory grew by more than {SqliteGrowthMax >> 20} MiB while it ran.", raw.SQLITE_NOMEM);
+        new($"The statement was stopped, because SQLite's memory on this node grew by more than {SqliteGrowthMax >> 20} MiB while it ran. "
+            + "If the statement is small, another one was the cause, so run it again.", raw.SQLITE_NOMEM);
 
     private SqliteException TooSlow() => new(
         string.Create(

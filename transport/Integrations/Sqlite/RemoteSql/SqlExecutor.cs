@@ -165,7 +165,7 @@ internal sealed class SqlExecutor : ISqlExecutor
     private void AuthorizeWrite(IEnumerable<string> statements, bool changesSchema, CancellationToken cancellationToken)
     {
         _permissions.DemandWrite(changesSchema);
-        foreach (string sql in statements.Select(static sql => SqlText.WithoutValues(sql)).Where(static sql => sql.Length > 0).Distinct())
+        foreach (string sql in statements.Select(static sql => SqlText.WithoutValues(sql, isUnchecked: true)).Where(static sql => sql.Length > 0).Distinct())
             _permissions.Audit(sql, changesSchema, cancellationToken);
     }
 

@@ -18,15 +18,20 @@ internal static partial class SqlText
     /// <summary>Returns SQL on one line for an operator to read. It has no comments, and a question mark in place of each literal.</summary>
     /// <param name="sql">One or more statements.</param>
     /// <param name="lengthMax">The length at which the text is cut off.</param>
-    public static string WithoutValues(string sql, int lengthMax = 300)
+    /// <param name="isUnchecked">Whether SQLite has not accepted the SQL yet, so that it may have a value in double quotes, as MySQL allows.</param>
+    public static string WithoutValues(string sql, int lengthMax = 300, bool isUnchecked = false)
     {
         var text = new StringBuilder();
+        bool mayHaveQuotedValues = false;
         SqlToken previous = default;
         foreach (SqlToken token in SqlTokenizer.Read(sql))
         {
             if (text.Length > lengthMax) break;
             if (text.Length > 0 && token.Start > previous.End) text.Append(' ');
-            if (token.Kind == TokenKind.Text || (token.Kind == TokenKind.Word && char.IsAsciiDigit(token.Span[0]))) text.Append('?');
+            mayHaveQuotedValues |= isUnchecked && (token.Is('=') || token.Is("VALUES") || token.Is("WHERE") || token.Is("SELECT") || token.Is("DEFAULT"));
+            bool isValue = token.Kind == TokenKind.Text || (token.Kind == TokenKind.Word && char.IsAsciiDigit(token.Span[0]))
+                || (mayHaveQuotedValues && token.Span[0] == '"' && !IsCertainlyName(token, previous));
+            if (isValue) text.Append('?');
             else text.Append(token.Span[..Math.Min(token.Span.Length, lengthMax + 1)]);
             previous = token;
         }
@@ -116,4 +121,7 @@ internal static partial class SqlText
 
     [GeneratedRegex(@"(?:^|;)\s*(PRAGMA|EXPLAIN|ANALYZE|VACUUM)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex LocalStatement();
+
+    private static bool IsCertainlyName(SqlToken token, SqlToken previous) =>
+        token.Sql.AsSpan(token.End).TrimStart() is ['.' or '=', ..] || previous.Is('.') || previous.Is("FROM") || previous.Is("JOIN") || previous.Is("AS");
 }

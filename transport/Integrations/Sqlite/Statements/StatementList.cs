@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace DEngine.Sqlite;
 
 /// <summary>The only command of an <see cref="EntityFrameworkDatabase"/>: statements that run in order, and atomically.</summary>
@@ -10,13 +8,6 @@ internal sealed record StatementList(ListKind Kind, IReadOnlyList<SqlStatement> 
 {
     /// <summary>Gets the number of series in the reply. A series holds the values that the steps have returned for one column, in order.</summary>
     public int SeriesCount => Statements.SelectMany(static statement => statement.Series).DefaultIfEmpty(-1).Max() + 1;
-
-    /// <summary>Returns a list that every replica cancels once it has run for the given time.</summary>
-    public StatementList WithTimeLimit(TimeSpan limit)
-    {
-        string mark = string.Create(CultureInfo.InvariantCulture, $"{CommandFormat.TimeLimitMark}{(int)limit.TotalMilliseconds} */");
-        return this with { Statements = [.. Statements.Select((statement, i) => i > 0 ? statement : statement with { Sql = mark + statement.Sql })] };
-    }
 }
 
 internal enum ListKind

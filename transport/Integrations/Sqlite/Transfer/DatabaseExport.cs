@@ -93,7 +93,8 @@ internal static class DatabaseExport
         catch (IOException full) when (full is DiskFullException || RealDisk.IsFull(full))
         {
             throw new DiskFullException(
-                $"Nothing was exported, because the disk is full. The volume of {path} needs twice the size of the database free.", full);
+                $"Nothing was exported, because the disk is full. The volume of {path} needs twice the size of the database free, "
+                + "and up to four times for a backup or an archive.", full);
         }
     }
 

@@ -15,7 +15,7 @@ namespace DEngine.Sqlite;
 /// <param name="name">The name of the database.</param>
 /// <param name="path">The full path of the new file.</param>
 /// <param name="scratch">A directory for temporary files, on the same volume.</param>
-/// <param name="cancellationToken">Cancels the export, except during a replayed write.</param>
+/// <param name="cancellationToken">Cancels the export.</param>
 internal sealed class StoredExport(string name, string path, string scratch, CancellationToken cancellationToken)
 {
     private const string Remedy = "Restore it with `dengine snapshot restore`, start the application on the restored directory with handlers.hold = true, "
@@ -67,7 +67,6 @@ internal sealed class StoredExport(string name, string path, string scratch, Can
             long migrationIndex = 0;
             foreach (ArchivedStep archived in stored.Read())
             {
-                cancellationToken.ThrowIfCancellationRequested();
                 MachineStep step = archived.Step;
 
                 // The replies are still compared with the cluster's. Comparing the state would read the whole database each time.
@@ -82,6 +81,7 @@ internal sealed class StoredExport(string name, string path, string scratch, Can
                 }
 
                 while (code is { Halt: null } && waiting.TryDequeue(out ArchivedStep next)) code.Take(next);
+                cancellationToken.ThrowIfCancellationRequested();
                 if (code?.Halt is { } halt) throw Rejection($"its writes cannot be replayed here: {halt.TrimEnd('.')}", remedy);
             }
 
@@ -101,6 +101,9 @@ internal sealed class StoredExport(string name, string path, string scratch, Can
     {
         var database = new EntityFrameworkDatabase();
         database.Files.Settings.ScratchDirectory = scratch;
+
+        // As on a node, a write then has no time limit.
+        database.Files.Settings.IsInterrupted = () => cancellationToken.IsCancellationRequested;
         return new ReplayedCode(name, database, stored.Saved);
     }
 

@@ -63,6 +63,10 @@ internal sealed class ResultPrinter(TextWriter output)
     private static string CsvText(object value)
     {
         if (value is not string text) return value is DBNull ? "" : TableText(value);
+
+        // EF Core stores a decimal as text, and a spreadsheet must still add up the negative ones.
+        bool isNumber = decimal.TryParse(text, NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out _);
+        if (isNumber && text is ['-', ..]) return text;
         if (text is ['\t' or '\r' or '\n', ..] || text.AsSpan().TrimStart() is ['=' or '+' or '-' or '@', ..]) text = $"'{text}";
         return text.Length == 0 || text.AsSpan().ContainsAny(Delimiters) ? $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"" : text;
     }

@@ -86,6 +86,7 @@ internal sealed class SqlExportCommand(Terminal terminal)
     private long? Export(ParseResult parsed, string name, string path)
     {
         using var task = new ArchiveTask(terminal);
+        using var exclusive = new FileStream($"{path}.dengine-lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None, 0, FileOptions.DeleteOnClose);
         using var scratch = new ScratchFolder(path);
         var stored = new StoredExport(name, path, scratch.Path, task.Interrupted);
         if (parsed.GetValue(_backup) is { } backup) return task.Wait(BackupArchive.RunAsync(() => stored.FromBackup(backup)));

@@ -19,6 +19,7 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
     private readonly List<string> _withoutKeys = [];
 
     private volatile CancellationTokenSource? _running;
+    private volatile bool _wasInterrupted;
     private bool _reportsChanges = true, _hasQuit;
 
     public bool IsReadOnly { get; init; }
@@ -41,10 +42,12 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
         {
             exitCode = Try(line = isInteractive ? 0 : part.Line, () => RunPart(part.Text));
             if (isInteractive) exitCode = ExitCode.Done;
+            else if (exitCode == ExitCode.Done && _wasInterrupted) exitCode = terminal.Fail(ExitCode.Unreachable, $"interrupted after line {line}");
             if (_hasQuit || exitCode != ExitCode.Done) break;
         }
 
-        if (exitCode == ExitCode.Done && _withoutKeys.Count > 0) exitCode = Try(line, () => RunPart(KeysOn));
+        if (_withoutKeys.Count > 0 && isInteractive) terminal.Warn($"the statements that were waiting for {KeysOn} were discarded");
+        else if (_withoutKeys.Count > 0 && exitCode == ExitCode.Done) exitCode = Try(line, () => RunPart(KeysOn));
         return Finish(exitCode);
 
         void DiscardInput()
@@ -63,6 +66,7 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
     {
         CancellationTokenSource? running = _running;
         signal.Cancel = running is null ? onIdle is not null : !running.IsCancellationRequested;
+        _wasInterrupted = true;
         if (running is null) onIdle?.Invoke();
         else running.Cancel();
     });
@@ -84,7 +88,7 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
             {
                 SqliteException { SqliteErrorCode: raw.SQLITE_READONLY } when IsReadOnly => "this statement writes, so it needs --write. Nothing was written",
                 OperationCanceledException when IsReadOnly || connection.IsInTransaction => "the statement was canceled",
-                OperationCanceledException => "the statement was canceled. A write may still be applied; `dengine machine cancel` stops a running one",
+                OperationCanceledException => "the statement was canceled. If it was already committing or changing the schema, it may still be applied",
                 _ => error.Message,
             };
 
@@ -107,6 +111,7 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
             return;
         }
 
+        if (_withoutKeys.Count == 0 && terminal.IsInteractive) terminal.Warn($"the next statements wait, and run together at {KeysOn}");
         _withoutKeys.Add(text);
         if (role != StatementRole.ForeignKeysOn) return;
         string together = string.Join(";\n", _withoutKeys);
