@@ -38,6 +38,9 @@ internal sealed class ReplicaCancellation(Replica replica, StateMachineSet set)
     public bool IsUndecidedAfterFinishing => Pending is { Index: var index } && replica.Backlog is { } backlog
         && (backlog.CompletedIndex >= index || (replica.IsRunning && !backlog.Holds(index)));
 
+    /// <summary>The state that the replica had published when it stopped, or null unless it <see cref="HasStopped"/>.</summary>
+    public StoppedState? StoppedState { get => HasStopped ? field : null; private set; }
+
     /// <summary>Whether the replica is out of service only until the votes have arrived.</summary>
     public bool IsBeingDecided => IsUndecidedAfterFinishing || (HasStopped && !IsStuck);
 
@@ -57,10 +60,10 @@ internal sealed class ReplicaCancellation(Replica replica, StateMachineSet set)
     private Cancellation? Pending => replica.Record.Cancellation;
 
     /// <summary>Halts the replica at a step that it has interrupted, or must not start.</summary>
-    public void Halt(in PendingStep pending)
+    public void Halt(in PendingStep pending, StoppedState state)
     {
         MachineStep step = pending.Step;
-        _isHalted = true;
+        (_isHalted, StoppedState) = (true, state);
         _stoppedCommit = pending.CatchUp is null && step.Kind == StepKind.Command ? CommitCommand.FindRequest(step.Bytes.Span) : null;
         replica.Halt(HaltKind.Canceled, step.Index, $"the command{replica.CommandNameOf(step)} at entry {step.Index} was canceled");
         ResumeIfDecided();
@@ -88,7 +91,7 @@ internal sealed class ReplicaCancellation(Replica replica, StateMachineSet set)
     {
         if (!_isHalted || HasStopped || replica.Fault is not { } fault) return;
         if (_stoppedCommit is { } commit && replica.Record.Skipped.Contains(fault.Index)) replica.Code?.LockObserver?.OnCommitSkipped(commit);
-        (_stoppedCommit, _isHalted) = (null, false);
+        (_stoppedCommit, _isHalted, StoppedState) = (null, false, null);
         replica.Rebuild();
     }
 }

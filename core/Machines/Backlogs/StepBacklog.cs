@@ -144,16 +144,25 @@ internal sealed class StepBacklog(Replica replica, NamedStateMachine code, StepE
             Remove(1);
             replica.ExecutePending(next);
         }
-        else if (next.Step.Index == replica.Cancellation.IndexToStop)
-        {
-            replica.Cancellation.Halt(next);
-        }
         else if (executor.TryPrepareBatch(next.Step))
         {
-            Submit(CollectBatch());
+            if (next.Step.Index == replica.Cancellation.IndexToStop) replica.Cancellation.Halt(next, StateBefore(next, code.StateDigest));
+            else Submit(CollectBatch());
         }
 
         return true;
+    }
+
+    private StoppedState StateBefore(in PendingStep next, ulong digest) =>
+        new(new ImageHeader(next.Step.Index - 1, replica.ReplyHash, digest), code.Durable!.DescribePublished(code.Bytes), next);
+
+    /// <summary>Describes what a batch that has failed on a step has published. Call it before the replica has the batch's results.</summary>
+    private StoppedState StateAfterFailure(StepBatch batch)
+    {
+        StoppedState start = StateBefore(batch.Steps[0], BatchStart.StateDigest);
+        return code.Durable!.DescribeBatchReceipt(start.Files.Receipt) is { } later
+            ? start with { Header = later, Next = batch.Steps.Skip(1).FirstOrDefault(pending => pending.Step.Index > later.Index, batch.Steps[batch.Position]) }
+            : start;
     }
 
     private PendingStep[] CollectBatch()
@@ -186,6 +195,7 @@ internal sealed class StepBacklog(Replica replica, NamedStateMachine code, StepE
     {
         StepBatch batch = _batch!;
         (_batch, IsStalled) = (null, false);
+        StoppedState? published = batch is { Failure: not null, Stage: BatchStage.Executing, WasCanceled: true } ? StateAfterFailure(batch) : null;
         code.Durable!.EndBatch(hasFailed: batch.Failure is not null);
         if (batch.Position > 0) CompletedIndex = Math.Max(CompletedIndex, batch.Steps[batch.Position - 1].Step.Index);
         set.NeedsAttention |= batch.IsAborted;
@@ -193,7 +203,7 @@ internal sealed class StepBacklog(Replica replica, NamedStateMachine code, StepE
         Replies.Trim();
         for (int i = 0; i < batch.Position && !replica.IsProvisional; i++) Replies.Add(batch.Steps[i].Step, batch.Replies[i].Kept);
         Remove(batch.Position);
-        executor.OnBatchDone(batch);
+        executor.OnBatchDone(batch, published);
     }
 
     private void Remove(int count)

@@ -197,8 +197,11 @@ internal sealed class DurableState(IDurableStateMachine machine, IStateDirectori
     {
         Invariant.Holds(_receipt.WrittenCount == 0, "a checkpoint references a published state (U15)", _receipt.WrittenCount, _newest.Number);
         Invariant.Holds(Replay?.Next is null, "a checkpoint references no step that comes after it (U15)", Replay?.Next?.Index, _newest.Number);
-        return new StateReference(Directories.Current!.Id, _newest.Number, _newest.Checksum, bytes);
+        return DescribePublished(bytes);
     }
+
+    /// <summary>Identifies the published state, whatever has been executed since.</summary>
+    public StateReference DescribePublished(long bytes) => new(Directories.Current!.Id, _newest.Number, _newest.Checksum, bytes);
 
     /// <summary>Called before the state machine's thread takes over. Returns a reference to the state from which it starts.</summary>
     public StateReference BeginBatch(long bytes)

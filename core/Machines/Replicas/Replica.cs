@@ -492,6 +492,7 @@ internal sealed class Replica
     {
         if (IsRunning) Backlog?.Drain(_set.CapturePatience, CaptureBatchesMax);
         if (IsRunning && !(KeepsSavedState && purpose.IsOwnSave) && _captures?.CapturePart(purpose) is { } part) return part;
+        if (purpose is CapturePurpose.Offer && _recovery is { IsHalted: true } && _captures?.CaptureStopped() is { } stopped) return stopped;
         return (History.Image ?? History.InitialImageIfNeverSaved(Record)) is { } image
             ? HaltedPartCapture.OfImage(this, image, [.. History.StepsAfter(image.Index)], purpose)
             : HaltedPartCapture.OfSnapshot(this, _set.Images.Files, History.BaseIndex, History.Journal.ToArray(), purpose);

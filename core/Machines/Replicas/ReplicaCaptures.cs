@@ -41,6 +41,26 @@ internal sealed class ReplicaCaptures(Replica replica, NamedStateMachine code, S
         return part;
     }
 
+    /// <summary>Captures the part of a replica that has halted for a cancellation. Returns null if its files no longer have that state.</summary>
+    public PartCapture? CaptureStopped()
+    {
+        if (replica.Cancellation.StoppedState is not { } stopped || replica.Backlog is { IsBusy: true } || code.Durable is not { IsOpen: true } durable
+            || durable.DescribePublished(stopped.Files.Bytes) != stopped.Files || stopped.FindSteps(replica.History) is not { } steps) return null;
+        try
+        {
+            IStateCapture capture = code.CaptureDuringBatch(out long receipt);
+            ImageHeader header = stopped.Header with { IsProvisional = replica.IsProvisional };
+            if (receipt == stopped.Files.Receipt) return new PartCapture(replica.Name, replica.Prefix, header, capture, steps);
+            capture.Dispose();
+            return null;
+        }
+        catch (Exception) when (set.IsIsolating)
+        {
+            // The replica finds the failure again when it reopens its files.
+            return null;
+        }
+    }
+
     /// <inheritdoc cref="Replica.OnSaveEnded"/>
     public bool OnSaveEnded(bool isSaved)
     {

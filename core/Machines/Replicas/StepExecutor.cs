@@ -100,7 +100,9 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
     }
 
     /// <summary>Does for the steps of a batch whatever the thread could not, and halts the replica if the batch has failed.</summary>
-    public void OnBatchDone(StepBatch batch)
+    /// <param name="batch">The batch.</param>
+    /// <param name="canceled">The published state if a cancellation has stopped the batch, and otherwise null.</param>
+    public void OnBatchDone(StepBatch batch, StoppedState? canceled)
     {
         replica.ReplyHash = batch.ReplyHash;
         code.Bytes = batch.Bytes ?? code.Bytes;
@@ -130,7 +132,7 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
         {
             PendingStep failed = batch.Steps[batch.Position];
             replica.Recent.OnExecuting(failed.Step, code.Service, code.Database);
-            if (batch.WasCanceled) replica.Cancellation.Halt(failed);
+            if (canceled is not null) replica.Cancellation.Halt(failed, canceled);
             else Halt(failed.Step, failure);
         }
     }

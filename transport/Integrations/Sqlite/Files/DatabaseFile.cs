@@ -23,7 +23,7 @@ internal sealed class DatabaseFile : IDisposable
         DatabaseDirectory directory, DatabaseSettings settings, DatabaseWarnings warnings, FailedAttempt failedAttempt, JsonIndexRepair jsonIndexRepair,
         DatabaseLock writeLock)
     {
-        (Directory, _warnings, Pool) = (directory, warnings, new ConnectionPool(directory, settings.Statements));
+        (Directory, _warnings, Pool) = (directory, warnings, new ConnectionPool(directory));
         if (!File.Exists(directory.DatabasePath)) throw new StorageDamagedException($"The database {directory.DatabasePath} is missing.");
         Trial = new TrialConnection(directory, settings, writeLock, isDiskLow: () => Writer!.Space.IsReserveReached());
         _truncator = new WalTruncator(directory, Readers, Trial, settings.MaxWalBytes, Fail, warnings);

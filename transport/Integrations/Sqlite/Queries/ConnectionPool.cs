@@ -3,7 +3,7 @@ using Microsoft.Data.Sqlite;
 namespace DEngine.Sqlite;
 
 /// <summary>Keeps the idle read connections of one database, because opening one and parsing the schema costs as much as 50 lookups. Thread-safe.</summary>
-internal sealed class ConnectionPool(DatabaseDirectory directory, StatementLog statements)
+internal sealed class ConnectionPool(DatabaseDirectory directory)
 {
     /// <summary>Each connection holds a page cache of up to 2 MB, so those of a past burst are closed.</summary>
     private const int IdleLimitMs = 30_000;
@@ -21,7 +21,7 @@ internal sealed class ConnectionPool(DatabaseDirectory directory, StatementLog s
     {
         while (true)
         {
-            ReadConnection connection = TakeIdle() ?? new ReadConnection(directory, statements);
+            ReadConnection connection = TakeIdle() ?? new ReadConnection(directory);
             try
             {
                 if (connection.TryBegin()) return connection;

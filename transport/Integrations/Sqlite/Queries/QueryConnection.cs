@@ -43,9 +43,6 @@ internal sealed class QueryConnection(DatabaseFile file) : SqliteConnection(file
     /// <inheritdoc cref="ReadConnection.Limits"/>
     public void UseLimits(CallerLimits limits) => _borrowed?.Limits = limits;
 
-    /// <summary>Keeps the statements out of the list of slow ones, because they are not the application's.</summary>
-    public void HideFromOperators() => _borrowed?.IsLogged = false;
-
     public override void Open()
     {
         if (State != ConnectionState.Open)
