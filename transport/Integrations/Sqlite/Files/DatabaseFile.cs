@@ -23,7 +23,7 @@ internal sealed class DatabaseFile : IDisposable
         DatabaseDirectory directory, DatabaseSettings settings, DatabaseWarnings warnings, FailedAttempt failedAttempt, JsonIndexRepair jsonIndexRepair,
         DatabaseLock writeLock)
     {
-        (Directory, _warnings, Pool) = (directory, warnings, new ConnectionPool(directory));
+        (Directory, _warnings, Pool, Statements) = (directory, warnings, new ConnectionPool(directory), settings.Statements);
         if (!File.Exists(directory.DatabasePath)) throw new StorageDamagedException($"The database {directory.DatabasePath} is missing.");
         Trial = new TrialConnection(directory, settings, writeLock, isDiskLow: () => Writer!.Space.IsReserveReached());
         _truncator = new WalTruncator(directory, Readers, Trial, settings.MaxWalBytes, Fail, warnings);
@@ -41,6 +41,8 @@ internal sealed class DatabaseFile : IDisposable
     public ReaderSet Readers { get; } = new();
 
     public ConnectionPool Pool { get; }
+
+    public StatementLog Statements { get; }
 
     /// <summary>Gets the first failure that was detected by a query or a background thread.</summary>
     public IOException? Failure => Volatile.Read(ref _failure);

@@ -6,11 +6,9 @@ namespace DEngine.Sqlite;
 /// <summary>Keeps the running writes and the slowest recent statements of one replica, for operators. It keeps no values. Thread-safe.</summary>
 internal sealed class StatementLog
 {
-    public static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(20);
-
     private const int SlowestMax = 10, SqlLengthMax = 1000;
 
-    private static readonly TimeSpan Recent = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(20), Recent = TimeSpan.FromMinutes(15);
 
     private readonly Lock _lock = new();
     private readonly List<(string Sql, TimeSpan Duration, long EndedAt)> _slowest = [];
@@ -23,9 +21,11 @@ internal sealed class StatementLog
     /// <summary>Gets the timer of the connection that runs this node's open transaction.</summary>
     public Timer Trial { get; }
 
-    /// <summary>Records a statement that has been <see cref="Slow"/>. Each statement is listed once, with its slowest run.</summary>
-    public void OnSlow(string sql, TimeSpan duration)
+    /// <summary>Records a statement if it was slow. Each statement is listed once, with its slowest run.</summary>
+    public void OnEnded(string sql, long startedAt)
     {
+        TimeSpan duration = Stopwatch.GetElapsedTime(startedAt);
+        if (duration < Slow) return;
         string shown = SqlText.WithoutValues(sql, SqlLengthMax);
         lock (_lock)
         {
@@ -65,7 +65,7 @@ internal sealed class StatementLog
         public void Stop()
         {
             (string? sql, _sql) = (_sql, null);
-            if (sql is not null && Stopwatch.GetElapsedTime(_startedAt) is var duration && duration >= Slow) log.OnSlow(sql, duration);
+            if (sql is not null) log.OnEnded(sql, _startedAt);
         }
 
         public StatementTime? Describe()

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Data;
 using System.Data.Common;
+using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.RemoteSql;
 using Microsoft.Data.Sqlite;
@@ -8,7 +9,8 @@ using Microsoft.Data.Sqlite;
 namespace DEngine.Sqlite;
 
 /// <summary>Reads a query's rows, and handles SQLite's errors as <c>QueryAsync</c> does. For example, corruption halts the replica.</summary>
-internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection connection, Action? onClosed) : DbDataReader, IStoredRows
+internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection connection, string sql, long startedAt, Action? onClosed)
+    : DbDataReader, IStoredRows
 {
     private Action? _onClosed = onClosed;
 
@@ -28,8 +30,11 @@ internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection con
 
     public override object this[string name] => rows[name];
 
-    public static QueryDataReader Execute(SqliteCommand command, QueryConnection connection, Action? onClosed = null) =>
-        new(Guard(connection, command, static query => query.ExecuteReader()), connection, onClosed);
+    public static QueryDataReader Execute(SqliteCommand command, QueryConnection connection, Action? onClosed = null)
+    {
+        long startedAt = Stopwatch.GetTimestamp();
+        return new(Guard(connection, command, static query => query.ExecuteReader()), connection, command.CommandText, startedAt, onClosed);
+    }
 
     public override bool Read() => Guard(connection, rows, static reader => reader.Read());
 
@@ -51,6 +56,7 @@ internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection con
     {
         try
         {
+            if (!rows.IsClosed) connection.File.Statements.OnEnded(sql, startedAt);
             rows.Close();
         }
         finally

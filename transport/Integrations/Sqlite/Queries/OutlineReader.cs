@@ -42,9 +42,7 @@ internal sealed class OutlineReader
         QueryConnection? connection = null;
         try
         {
-            if (file is null || QueryRunner.TryOpen(file, out connection) is not null || connection is null) return default;
-            connection.HideFromOperators();
-            return query(connection);
+            return file is not null && QueryRunner.TryOpen(file, out connection) is null && connection is not null ? query(connection) : default;
         }
         catch (Exception failure) when (failure is SqliteException or DEngineException)
         {

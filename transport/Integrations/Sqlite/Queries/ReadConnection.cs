@@ -19,13 +19,13 @@ internal sealed class ReadConnection : IDisposable
     private readonly OwnStatements _own;
     private readonly sqlite3_stmt _begin, _commit;
     private readonly hook_handles _hooks;
-    private readonly IDisposable _authorizer, _progressHandler, _profiler;
+    private readonly IDisposable _authorizer, _progressHandler;
 
     /// <summary>The thread that is beginning or ending the transaction, which a query itself must not do.</summary>
     private volatile Thread? _controllingThread;
     private volatile bool _isInterrupted;
 
-    public ReadConnection(DatabaseDirectory directory, StatementLog statements)
+    public ReadConnection(DatabaseDirectory directory)
     {
         _directory = directory;
         directory.AddUser();
@@ -47,16 +47,11 @@ internal sealed class ReadConnection : IDisposable
         raw.sqlite3_extended_result_codes(Handle, 1);
         raw.sqlite3_set_authorizer(Handle, (delegate_authorizer)Authorize, null);
         raw.sqlite3_progress_handler(Handle, StepsBetweenChecks, _ => MustStop() ? 1 : 0, null);
-        raw.sqlite3_profile(Handle, (delegate_profile)((_, sql, nanoseconds) =>
-        {
-            var duration = TimeSpan.FromTicks(nanoseconds / TimeSpan.NanosecondsPerTick);
-            if (duration >= StatementLog.Slow && IsLogged) statements.OnSlow(sql.utf8_to_string(), duration);
-        }), null);
         AddCounter("last_insert_rowid", static counters => counters.LastRowid);
         AddCounter("changes", static counters => counters.Changes);
         AddCounter("total_changes", read: null);
         _hooks = Handle.GetOrCreateExtra<hook_handles>(static () => throw new InvalidOperationException("SQLitePCLRaw has not recorded the callbacks."));
-        (_authorizer, _progressHandler, _profiler) = (_hooks.authorizer, _hooks.progress, _hooks.profile);
+        (_authorizer, _progressHandler) = (_hooks.authorizer, _hooks.progress);
     }
 
     public sqlite3 Handle { get; }
@@ -66,9 +61,6 @@ internal sealed class ReadConnection : IDisposable
 
     /// <summary>Gets or sets what last_insert_rowid() and changes() return in the current transaction. Without counters, they fail.</summary>
     public ConnectionCounters? Counters { get; set; }
-
-    /// <summary>Gets or sets whether the slow statements of the current transaction are shown to operators.</summary>
-    public bool IsLogged { get; set; }
 
     /// <summary>Gets or sets the limits of the remote caller in the current transaction, or null if the caller is local.</summary>
     public CallerLimits? Limits
@@ -83,8 +75,8 @@ internal sealed class ReadConnection : IDisposable
     }
 
     /// <summary>Gets whether a query has used the handle to add or replace a callback.</summary>
-    private bool HasForeignCallbacks => _hooks.authorizer != _authorizer || _hooks.progress != _progressHandler || _hooks.profile != _profiler
-        || (_hooks.trace ?? _hooks.commit ?? _hooks.rollback) is not null;
+    private bool HasForeignCallbacks => _hooks.authorizer != _authorizer || _hooks.progress != _progressHandler
+        || (_hooks.trace ?? _hooks.profile ?? _hooks.commit ?? _hooks.rollback) is not null;
 
     public static bool AllowsPragma(string name) => AllowedPragmas.Contains(name, StringComparer.OrdinalIgnoreCase);
 
@@ -92,7 +84,7 @@ internal sealed class ReadConnection : IDisposable
     /// <returns>False if a statement of an earlier query is still active.</returns>
     public bool TryBegin()
     {
-        (Counters, IsLogged) = (null, false);
+        Counters = null;
         int result = RunAlone(_begin);
         if (result == raw.SQLITE_INTERRUPT) return false;
         _connection.Check(result);
@@ -100,14 +92,13 @@ internal sealed class ReadConnection : IDisposable
         // The first read fixes the view. Unlike a pragma, this one also makes SQLite reload a schema that has changed.
         _own.SelectNumber("SELECT 0 FROM sqlite_schema LIMIT 0");
         HasSchema = HasSchema || _own.SelectNumber("PRAGMA user_version") > 0;
-        IsLogged = true;
         return true;
     }
 
     /// <returns>False if the connection cannot be used again.</returns>
     public bool TryEnd()
     {
-        (Limits, IsLogged) = (null, false);
+        Limits = null;
         return !_isInterrupted && !HasForeignCallbacks && RunAlone(_commit) == raw.SQLITE_OK;
     }
 
