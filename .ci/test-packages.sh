@@ -316,7 +316,7 @@ while read -r framework number folder; do
   # ASP.NET Core requires the runtime of its own version.
   settings=$framework.runtimeconfig.json
   if [ -e "$later/$settings" ]; then rm "$later/$settings"; sed 's/"version": *"[^"]*"/"version": "99.0.0"/' "$folder/$number/$settings" >"$later/$settings"; fi
-done < <(dotnet --list-runtimes | grep -F ' 10.' | tr -d '[]')
+done < <(dotnet --list-runtimes | grep -F ' 11.' | tr -d '[]')
 for package in DEngine.Server DEngine.Aspire.Hosting; do
   unzip -q "$work/packages/$package.$version.nupkg" 'tools/*' -d "$work/$package"
   env -u DOTNET_ROLL_FORWARD "$work/later/dotnet" "$(find "$work/$package" -name dengine.dll)" --version >/dev/null || fail "the server in $package does not run on a later .NET"

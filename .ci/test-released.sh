@@ -102,7 +102,7 @@ says machine 'bob: False, seat 7: ada'
 echo "released: the programs of $version on the current libraries: ok"
 
 transport/Server/bin/Release/net11.0/dengine dev --listen 127.0.0.1:0 >"$work/server.out" 2>&1 &
-until endpoint=$(grep -oE -m 1 '127\.0\.0\.1:[1-9][0-9]*' "$work/server.out" | head -n 1); [ -n "$endpoint" ]; do
+until endpoint=$(grep -soE -m 1 '127\.0\.0\.1:[1-9][0-9]*' "$work/server.out" | head -n 1); [ -n "$endpoint" ]; do
   kill -0 $! 2>/dev/null || fail "the server exited: $(cat "$work/server.out")"
   sleep 0.1
 done

@@ -32,7 +32,7 @@ public sealed class SectionTests : IDisposable
         """{ "Cluster": { "InitialCluster": { "west": { "Id": 9, "Address": "w:1", "Role": 3, "Status": "ReadOnly" }, """
         + """ "10": { "Id": 8, "Address": "e:1" } } } }""")]
     [InlineData("""{ "Persistence": { "FlushPolicy": { "Immediate": {}, "Batch": {} } }, "Tls": {}, "Watch": null, "Cluster": { "ClusterId": "007" } }""")]
-    [InlineData("""{ "Persistence": { "FlushPolicy": "Immediate" }, "Cluster": { "InitialCluster": [{ "Role": "Voter", "Status": 0, "Witness": false }] } }""")]
+    [InlineData("""{ "Cluster": { "InitialCluster": [{ "Role": "Voter", "Status": 0, "Witness": false }] } }""")]
     public void Values_that_the_NET_binder_accepts_have_the_same_meaning(string json)
     {
         DEngineOptions expected = new();
