@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
+using Microsoft.EntityFrameworkCore.Query;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.EntityFrameworkCore.Update;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,6 +42,8 @@ internal sealed class ReplicatedServices
         Wrap<IHistoryRepository>(services, static (_, connection, original) => new ReplicatedHistoryRepository(original(), connection, isForMigrator: false));
         Wrap<IRelationalDatabaseCreator>(services, static (provider, connection, _) =>
             new ReplicatedDatabaseCreator(provider.GetRequiredService<RelationalDatabaseCreatorDependencies>(), connection));
+        Wrap<IRelationalParameterBasedSqlProcessorFactory>(services, static (provider, _, original) =>
+            new FlatteningSqlProcessor.Factory(original(), provider.GetRequiredService<RelationalParameterBasedSqlProcessorDependencies>()));
 
         // The history repository can be the application's own, so it is wrapped here too.
         Wrap<IMigrator>(services, static (provider, connection, original) => new ReplicatedMigrator(

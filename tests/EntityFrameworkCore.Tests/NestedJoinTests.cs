@@ -1,0 +1,121 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Dapper;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
+
+namespace DEngine.EntityFrameworkCore.Tests;
+
+/// <summary>Compares nested includes and joins with plain SQLite, on rows that are missing, optional or hidden by a filter at every level.</summary>
+public sealed class NestedJoinTests
+{
+    private static readonly JsonSerializerOptions Json = new() { ReferenceHandler = ReferenceHandler.IgnoreCycles, MaxDepth = 200 };
+
+    private static readonly Func<IQueryable<Buyer>, IQueryable<object>>[] Indexed =
+    [
+        buyers => buyers.Include(b => b.Carts).ThenInclude(c => c.Items),
+        buyers => buyers.Include(b => b.Carts).ThenInclude(c => c.Items).ThenInclude(i => i.Article),
+        buyers => buyers.Include(b => b.Carts).ThenInclude(c => c.Items).ThenInclude(i => i.Article).ThenInclude(a => a.Maker),
+        buyers => buyers.Include(b => b.Carts).ThenInclude(c => c.Gift).ThenInclude(a => a!.Maker),
+        buyers => buyers.Include(b => b.Carts.Where(c => c.Id % 3 > 0)).ThenInclude(c => c.Items.Where(i => i.Count > 1).OrderByDescending(i => i.Count)),
+        buyers => buyers.Include(b => b.Wishes),
+        buyers => buyers.Include(b => b.Wishes).ThenInclude(a => a.Maker).Include(b => b.Carts).ThenInclude(c => c.Items),
+        buyers => buyers.Select(b => new { b.Id, Makers = b.Wishes.Where(a => a.Maker.Id > 1).Select(a => new { a.Id, MakerId = a.Maker.Id }).ToList() }),
+    ];
+
+    private static readonly Func<IQueryable<Buyer>, IQueryable<object>>[] Others =
+    [
+        buyers => buyers.Include(b => b.Carts).ThenInclude(c => c.Items.OrderBy(i => i.Id).Take(1)),
+        buyers => buyers.Include(b => b.Carts.Where(c => c.Gift == null || c.Gift.Id > 3)).ThenInclude(c => c.Items),
+        buyers => buyers.Select(b => b.Carts.Select(c => new { c.Id, Fixed = 7, HasGift = c.Gift != null, Items = c.Items.Select(i => i.Count + 1) })),
+        buyers => buyers.SelectMany(b => b.Carts.SelectMany(c => c.Items).DefaultIfEmpty(), (b, i) => new { b.Id, Item = (int?)i!.Id })
+            .OrderBy(pair => pair.Id).ThenBy(pair => pair.Item),
+        buyers => buyers.Select(b => b.Carts.SelectMany(c => c.Items).OrderBy(i => i.Id).Select(i => i.ArticleId).ToList()),
+    ];
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task They_give_the_same_objects_in_the_same_order_and_read_no_whole_table(int seed)
+    {
+        await using Instances app = await Instances.StartAsync<Market>();
+        await using var file = new SqliteConnection("Data Source=:memory:");
+        await file.OpenAsync();
+        await using var plain = new Market(new DbContextOptionsBuilder<Market>().UseSqlite(file).Options);
+        await plain.Database.EnsureCreatedAsync();
+        Market replicated = app.Open<Market>();
+        foreach (Market db in (Market[])[plain, replicated]) Fill(db, new Random(seed));
+
+        foreach (Func<IQueryable<Buyer>, IQueryable<object>> query in Indexed.Concat(Others))
+            Assert.Equal(Describe(plain, query), Describe(replicated, query));
+        foreach (Func<IQueryable<Buyer>, IQueryable<object>> query in Indexed)
+        {
+            string sql = query(replicated.Set<Buyer>().Where(b => b.Id == 1)).ToQueryString();
+            string[] plan = [.. file.Query($"EXPLAIN QUERY PLAN {sql}").Select(step => (string)step.detail)];
+            Assert.False(plan.Any(step => step.StartsWith("SCAN", StringComparison.Ordinal)), $"{sql}\n{string.Join('\n', plan)}");
+        }
+
+        static string Describe(Market db, Func<IQueryable<Buyer>, IQueryable<object>> query) =>
+            JsonSerializer.Serialize(query(db.Set<Buyer>().AsNoTracking().OrderBy(b => b.Id)).ToList(), Json);
+    }
+
+    private static void Fill(Market db, Random random)
+    {
+        Maker[] makers = [.. Enumerable.Range(1, 4).Select(id => new Maker { Id = id, IsHidden = random.Next(3) == 0 })];
+        Article[] articles = [.. Enumerable.Range(1, 9).Select(id => new Article { Id = id, Maker = Any(makers), IsHidden = random.Next(4) == 0 })];
+        Buyer[] buyers = [.. Enumerable.Range(1, 12).Select(id => new Buyer { Id = id, Wishes = [.. articles.Where(_ => random.Next(5) == 0)] })];
+        Cart[] carts = [.. Enumerable.Range(1, 20).Select(id => new Cart { Id = id, Gift = random.Next(2) == 0 ? null : Any(articles) })];
+        foreach (Cart cart in carts) Any(buyers).Carts.Add(cart);
+        for (int id = 1; id <= 35; id++) Any(carts).Items.Add(new Item { Id = id, Article = Any(articles), Count = id % 2 == 0 ? id : -id });
+        db.AddRange([.. articles, .. buyers]);
+        db.SaveChanges();
+
+        T Any<T>(T[] all) => all[random.Next(all.Length)];
+    }
+
+    private sealed class Market(DbContextOptions<Market> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder)
+        {
+            modelBuilder.Entity<Buyer>().HasMany(b => b.Wishes).WithMany();
+            modelBuilder.Entity<Article>().HasQueryFilter(a => !a.IsHidden);
+            modelBuilder.Entity<Maker>().HasQueryFilter(m => !m.IsHidden);
+        }
+    }
+
+    private sealed class Buyer
+    {
+        public int Id { get; set; }
+        public List<Cart> Carts { get; } = [];
+        public List<Article> Wishes { get; init; } = [];
+    }
+
+    private sealed class Cart
+    {
+        public int Id { get; set; }
+        public Article? Gift { get; set; }
+        public List<Item> Items { get; } = [];
+    }
+
+    private sealed class Item
+    {
+        public int Id { get; set; }
+        public int Count { get; set; }
+        public int ArticleId { get; set; }
+        public required Article Article { get; set; }
+    }
+
+    private sealed class Article
+    {
+        public int Id { get; set; }
+        public bool IsHidden { get; set; }
+        public required Maker Maker { get; set; }
+    }
+
+    private sealed class Maker
+    {
+        public int Id { get; set; }
+        public bool IsHidden { get; set; }
+    }
+}

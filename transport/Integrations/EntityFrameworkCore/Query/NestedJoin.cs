@@ -1,0 +1,138 @@
+using System.Linq.Expressions;
+using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Query.SqlExpressions;
+
+namespace DEngine.EntityFrameworkCore;
+
+/// <summary>The tables of a subquery on the right side of a left join, and their conversion to left joins of the outer query that give the same rows.</summary>
+/// <remarks>
+/// Each table must be joined by an equality with a column of an earlier one, so that all of them are null if the first has no matching row. An inner join
+/// also removes the rows of its parent that have no partner, so it adds an EXISTS to the parent's condition.
+/// </remarks>
+internal sealed class NestedJoin
+{
+    private readonly SelectExpression _subquery;
+    private readonly List<string?> _aliases;
+
+    /// <summary>The conditions of each table's join, all of which must hold.</summary>
+    private readonly List<SqlExpression>[] _conditions;
+
+    private NestedJoin(SelectExpression subquery, SqlExpression outerCondition)
+    {
+        (_subquery, _aliases) = (subquery, [.. subquery.Tables.Select(static table => SourceOf(table).Alias)]);
+        _conditions = [.. subquery.Tables.Select(table => Split((table as PredicateJoinExpressionBase)?.JoinPredicate ?? outerCondition).ToList())];
+    }
+
+    /// <param name="subquery">A query that only joins and filters.</param>
+    /// <param name="outerCondition">The condition of its join, in terms of its tables' columns.</param>
+    /// <returns>Null if the joins might give other rows, or be slower.</returns>
+    public static IEnumerable<LeftJoinExpression>? TryFlatten(SelectExpression subquery, SqlExpression outerCondition)
+    {
+        var nested = new NestedJoin(subquery, outerCondition);
+        return nested.IsChained() && nested.TryMoveFilter() && nested.TryMoveInnerJoins()
+            ? subquery.Tables.Select((table, i) => new LeftJoinExpression(SourceOf(table), Combine(nested._conditions[i])))
+            : null;
+    }
+
+    /// <summary>Returns the table or subquery of a join, or else the argument.</summary>
+    public static TableExpressionBase SourceOf(TableExpressionBase table) => (table as JoinExpressionBase)?.Table ?? table;
+
+    private static IEnumerable<SqlExpression> Split(SqlExpression? condition) => condition switch
+    {
+        null => [],
+        SqlBinaryExpression { OperatorType: ExpressionType.AndAlso } both => Split(both.Left).Concat(Split(both.Right)),
+        _ => [condition],
+    };
+
+    private static SqlExpression Combine(IEnumerable<SqlExpression> conditions) =>
+        conditions.Aggregate(static (left, right) => new SqlBinaryExpression(ExpressionType.AndAlso, left, right, typeof(bool), left.TypeMapping));
+
+    /// <summary>Returns whether a lookup by a column needs no scan. SQLite builds no temporary index for a subquery that runs once for each row.</summary>
+    private static bool IsIndexed(TableExpressionBase source, string column) => source switch
+    {
+        TableExpression { Table: ITable table } => table.UniqueConstraints.Select(static key => key.Columns)
+            .Concat(table.Indexes.Where(static index => index.Filter is null).Select(static index => index.Columns))
+            .Any(columns => columns[0].Name == column),
+        SelectExpression { Tables: [var only], IsDistinct: false, GroupBy: [], Offset: null, Limit: null } filtered =>
+            filtered.Projection.All(static projection => projection.Expression is ColumnExpression)
+            && IsIndexed(only, ((ColumnExpression)filtered.Projection.First(projection => projection.Alias == column).Expression).Name),
+        _ => false,
+    };
+
+    private bool IsChained() => _subquery.Tables.All(static table => SourceOf(table) is not TableValuedFunctionExpression)
+        && TablesIn(_conditions[0]).All(static table => table == 0)
+        && _subquery.Tables.Index().Skip(1).All(join => join.Item is InnerJoinExpression or LeftJoinExpression && JoinColumnsOf(join.Index).Any());
+
+    /// <summary>Moves each part of the WHERE clause to the join of its last table. That is the same only if all its tables must have a row.</summary>
+    private bool TryMoveFilter()
+    {
+        foreach (SqlExpression condition in Split(_subquery.Predicate))
+        {
+            int[] tables = TablesIn([condition]);
+            if (!Array.TrueForAll(tables, IsRequired) || Usage.Of([condition]).IsRandom) return false;
+            _conditions[tables.DefaultIfEmpty().Max()].Add(condition);
+        }
+
+        return true;
+    }
+
+    /// <summary>Begins with the last table, so that a parent's EXISTS contains those of its children.</summary>
+    private bool TryMoveInnerJoins()
+    {
+        for (int i = _conditions.Length - 1; i > 0; i--)
+        {
+            if (!IsRequired(i)) continue;
+            TableExpressionBase table = SourceOf(_subquery.Tables[i]);
+            if (TablesIn(_conditions[i]).Except([i]).ToArray() is not [int parent] || !IsRequired(parent)
+                || !JoinColumnsOf(i).Any(column => IsIndexed(table, column)) || Usage.Of([table, .. _conditions[i]]).IsRandom) return false;
+
+            // Inside the EXISTS, the table's alias hides that of the join.
+            SelectExpression partners = _subquery.Update([table], Combine(_conditions[i]), [], null, [], [], null, null).WithAlias(null!);
+            _conditions[parent].Add(new ExistsExpression(partners, _conditions[i][0].TypeMapping));
+        }
+
+        return true;
+    }
+
+    private bool IsRequired(int table) => _subquery.Tables[table] is not LeftJoinExpression;
+
+    /// <summary>Returns the columns of a table that must equal a column of an earlier table.</summary>
+    private IEnumerable<string> JoinColumnsOf(int table) =>
+        from condition in _conditions[table].OfType<SqlBinaryExpression>()
+        where condition is { OperatorType: ExpressionType.Equal, Left: ColumnExpression, Right: ColumnExpression }
+        let columns = new[] { (ColumnExpression)condition.Left, (ColumnExpression)condition.Right }
+        where columns.Any(column => _aliases.Take(table).Contains(column.TableAlias))
+        from own in columns
+        where own.TableAlias == _aliases[table]
+        select own.Name;
+
+    private int[] TablesIn(IEnumerable<SqlExpression> conditions) =>
+        [.. Usage.Of(conditions).Aliases.Select(alias => _aliases.IndexOf(alias)).Where(static table => table >= 0)];
+
+    /// <summary>Finds what expressions depend on.</summary>
+    private sealed class Usage : ExpressionVisitor
+    {
+        /// <summary>Gets the aliases of the tables whose columns they read, apart from those of their own subqueries.</summary>
+        public HashSet<string?> Aliases { get; } = [];
+
+        /// <summary>Gets whether evaluating them again could give another result.</summary>
+        public bool IsRandom { get; private set; }
+
+        public static Usage Of(IEnumerable<Expression> expressions)
+        {
+            var usage = new Usage();
+            foreach (Expression expression in expressions) usage.Visit(expression);
+            return usage;
+        }
+
+        protected override Expression VisitExtension(Expression node)
+        {
+            IsRandom |= node is SqlFunctionExpression { Name: "random" or "randomblob" };
+            if (node is ColumnExpression column) Aliases.Add(column.TableAlias);
+            string?[] declared = node is SelectExpression select ? [.. select.Tables.Select(static table => SourceOf(table).Alias).Except(Aliases)] : [];
+            base.VisitExtension(node);
+            Aliases.ExceptWith(declared);
+            return node;
+        }
+    }
+}
