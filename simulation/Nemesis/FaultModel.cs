@@ -92,6 +92,9 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
             ? changes.Contains(new MemberChange(node.Position, MembershipTarget.Voter))
             : world.Members.IsVoter(node.Id);
         SimulatedNode[] voters = Array.FindAll(Nodes, WillVote);
+
+        // A power loss under MemFirst can leave a witness ahead of every other voter. The others must then be able to elect a leader without it.
+        if (plan.Disk.Flush is not null && voters.Count(node => !node.IsWitness) < Membership.MajorityOf(voters.Length)) return false;
         return !MayHaltFiles && voters.Count(IsSound) >= Membership.MajorityOf(voters.Length);
     }
 

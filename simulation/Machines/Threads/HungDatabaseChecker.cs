@@ -37,6 +37,9 @@ internal sealed class HungDatabaseChecker(SimulatedWorld world, RunPlan plan, Re
         Flood(host, plan.Node.OwnSession.OperationsMax);
         WriteToStore(host);
         world.Backups.Take(host.Node, isOfDirectory: false);
+
+        // A backup that is still open would keep its pages.
+        host.Node.Pages?.FinishBackups();
         thread.HangsUntil = TimeSpan.Zero;
         AwaitOutcomes(host);
         if (host.IsAlive) CancelEndless(host);
