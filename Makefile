@@ -36,7 +36,7 @@ export PATH := $(PATH):$(CURDIR)/artifacts/tools/usr/bin:$(CURDIR)/artifacts/too
 .DEFAULT_GOAL := build
 # Two targets would compile the same libraries concurrently.
 .NOTPARALLEL:
-.PHONY: build server simulator dist packages docs demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-library bench-check bench-check-store bench-check-library bench-services bench-sqlite bench-sqlite-rates bench-sqlite-large bench-long-write bench-calls bench-archive bench-large bench-flat bench-tenants sweep sweep-coverage bit-flips search mutants torture limits soak fuzz clean help
+.PHONY: build server simulator dist packages docs demo test test-all test-unit release-check coverage tidy api format bench bench-etcd bench-distance bench-library bench-check bench-check-store bench-check-library bench-services bench-sqlite bench-sqlite-rates bench-sqlite-large bench-long-write bench-postgres bench-calls bench-archive bench-large bench-flat bench-tenants sweep sweep-coverage bit-flips search mutants torture limits soak fuzz clean help
 .PHONY: start-cluster start-node1 start-node2 start-node3 join-node4 join-node5 promote clean-log-db perf-cluster console-cluster tokio-console-cluster
 
 build: ## the server and the simulator: dist/dengine, dist/dengine-sim; NATIVE=no is quicker, and needs the runtime
@@ -172,6 +172,9 @@ bench-sqlite-large: ## examples/sqlite with 1 GB of rows in heaps of 512 MiB, co
 
 bench-long-write: ## the slowest put, lost locks and elections while one statement deletes many indexed rows; DELETED_ROWS=1500000
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- long-write $(or $(DELETED_ROWS),1500000)
+
+bench-postgres: ## EF Core compared with PostgreSQL and two synchronous standbys, which it starts (Debian: postgresql); seven minutes; POSTGRES_BENCH="--rtt 2"
+	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- postgres $(POSTGRES_BENCH)
 
 bench-calls: ## a service's external calls: their rate, and the idle cost of 100,000 pending ones; three minutes
 	@dotnet run --project bench -c $(CONFIGURATION) -p:RunAnalyzers=false -- calls

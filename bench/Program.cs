@@ -10,6 +10,7 @@ using DEngine.Bench.Large;
 using DEngine.Bench.Library;
 using DEngine.Bench.Library.Nodes;
 using DEngine.Bench.Micro;
+using DEngine.Bench.Postgres;
 using DEngine.Bench.Services;
 using DEngine.Bench.Sqlite;
 using DEngine.Bench.Tenants;
@@ -46,6 +47,10 @@ switch (args)
         return await ClusterBenchCommand.UntilInterruptedAsync(stop => LongWriteCommand.RunAsync(count, stop));
     case [LongWriteNode.Command, string setup]:
         return Worker.Guarded(() => LongWriteNode.Serve(setup));
+    case ["postgres", .. string[] options]:
+        return await ClusterBenchCommand.UntilInterruptedAsync(stop => PostgresCommand.RunAsync(options, stop));
+    case [StoreWorker.Command, string setup]:
+        return Worker.Guarded(() => StoreWorker.Serve(setup));
     case ["flat", string executable, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration >= 3:
         return await ClusterBenchCommand.UntilInterruptedAsync(stop => FlatCommand.RunAsync(executable, TimeSpan.FromSeconds(duration), stop));
     case ["profile", string executable, string directory, string seconds] when ushort.TryParse(seconds, out ushort duration) && duration > 0:
@@ -97,6 +102,8 @@ switch (args)
                                           a custom state machine in three processes, compared with a release and with dotNext: rate, latency and CPU
             long-write ROWS               three processes delete that many indexed rows in one statement: the slowest put, lost locks and elections;
                                           fails if a put fails, a lock is lost or there is an election
+            postgres [--cases A,B] [--callers N,M] [--rounds N] [--window SECONDS] [--warm-up SECONDS] [--rtt MILLISECONDS] [--reads lease] [--security secret]
+                                          EF Core and Dapper on three nodes, compared with PostgreSQL with two synchronous standbys
             flat EXECUTABLE SECONDS       puts at full speed over 20,000 keys, for 3 s or more; fails if a node's memory or disk usage grows
             profile EXECUTABLE DIRECTORY SECONDS
                                           records three servers under load with dotnet-trace, as speedscope files

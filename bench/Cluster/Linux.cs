@@ -28,6 +28,25 @@ internal static class Linux
         ? TimeSpan.FromTicks((time.Seconds * TimeSpan.TicksPerSecond) + (time.Nanoseconds / TimeSpan.NanosecondsPerTick))
         : throw new IOException($"Process {processId} exited while it was being measured.");
 
+    /// <summary>Returns the processor time of a single-threaded process and of its children, including those that have ended.</summary>
+    public static TimeSpan FamilyProcessorTime(int processId)
+    {
+        TimeSpan time = ProcessorTime(processId) + Ticks(File.ReadAllText($"/proc/{processId}/stat").Split(')')[^1], 13, 14);
+        foreach (string child in File.ReadAllText($"/proc/{processId}/task/{processId}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        {
+            try
+            {
+                time += ProcessorTime(int.Parse(child, CultureInfo.InvariantCulture));
+            }
+            catch (IOException)
+            {
+                // A child exited during the enumeration.
+            }
+        }
+
+        return time;
+    }
+
     /// <summary>Returns the processor time of the threads whose names start with the given prefix.</summary>
     public static TimeSpan ThreadTime(int processId, string name)
     {

@@ -81,6 +81,13 @@ internal sealed class ServerProcess : IDisposable
 
     public void Continue() => Signal("CONT", OperatingSystem.IsLinux() ? 18 : 19);
 
+    /// <summary>Sends SIGQUIT, unless the process has ended, and waits for its end.</summary>
+    public void Quit()
+    {
+        if (!_process.HasExited) _ = kill(_process.Id, 3);
+        _process.WaitForExit();
+    }
+
     /// <summary>Writes a line to the process, and returns the line that it writes in response.</summary>
     public async Task<string> AskAsync(string line, CancellationToken cancellationToken)
     {
