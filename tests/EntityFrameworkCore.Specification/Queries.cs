@@ -31,6 +31,27 @@ public sealed class GroupByQueries(Northwind fixture) : NorthwindGroupByQueryRel
 
 public sealed class OtherQueries(Northwind fixture) : NorthwindMiscellaneousQueryRelationalTestBase<Northwind>(fixture);
 
+public sealed class IncludeQueries(Northwind fixture) : NorthwindIncludeQueryRelationalTestBase<Northwind>(fixture);
+
+public sealed class JoinQueries(Northwind fixture) : NorthwindJoinQueryRelationalTestBase<Northwind>(fixture);
+
+public sealed class NestedCollectionQueries(NestedCollectionQueries.Data fixture)
+    : ComplexNavigationsCollectionsQueryRelationalTestBase<NestedCollectionQueries.Data>(fixture)
+{
+    public sealed class Data : ComplexNavigationsQueryRelationalFixtureBase
+    {
+        protected override ITestStoreFactory TestStoreFactory => StoreFactory.Instance;
+    }
+}
+
+public sealed class ManyToManyQueries(ManyToManyQueries.Data fixture) : ManyToManyQueryRelationalTestBase<ManyToManyQueries.Data>(fixture)
+{
+    public sealed class Data : ManyToManyQueryRelationalFixture
+    {
+        protected override ITestStoreFactory TestStoreFactory => StoreFactory.Instance;
+    }
+}
+
 public sealed class SplitQueries(Northwind fixture) : NorthwindSplitIncludeQueryTestBase<Northwind>(fixture);
 
 public sealed class FromSqlQueries(Northwind fixture) : FromSqlQueryTestBase<Northwind>(fixture)
@@ -53,6 +74,9 @@ public sealed class ByteArrayFunctions(BasicTypes fixture) : ByteArrayTranslatio
 
 public sealed class CollectionQueries(CollectionQueries.Data fixture) : PrimitiveCollectionsQueryRelationalTestBase<CollectionQueries.Data>(fixture)
 {
+    protected override DbContextOptionsBuilder SetParameterizedCollectionMode(DbContextOptionsBuilder optionsBuilder, ParameterTranslationMode mode) =>
+        optionsBuilder.UseSqlite(sqlite => sqlite.UseParameterizedCollectionMode(mode));
+
     public sealed class Data : PrimitiveCollectionsQueryFixtureBase
     {
         protected override ITestStoreFactory TestStoreFactory => StoreFactory.Instance;

@@ -9,12 +9,12 @@ internal sealed class Store(string name, IDatabaseUnderTest database) : Relation
 
     public DbContextOptionsBuilder WithSeparateConnection(DbContextOptionsBuilder builder) => WithDefaults(database.Configure(builder, null));
 
-    public override async Task CleanAsync(DbContext context)
+    public override async Task CleanAsync(DbContext context, bool createTables = true)
     {
         // An open connection would keep using a deleted file.
         CloseConnection();
         await context.Database.EnsureDeletedAsync();
-        await context.Database.EnsureCreatedAsync();
+        if (createTables) await context.Database.EnsureCreatedAsync();
         await OpenConnectionAsync();
     }
 

@@ -2,7 +2,6 @@ using Microsoft.EntityFrameworkCore.BulkUpdates;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.EntityFrameworkCore.Update;
-using Xunit.Abstractions;
 
 namespace DEngine.EntityFrameworkCore.Specification;
 
@@ -23,7 +22,7 @@ public sealed class Updates(Updates.Data fixture) : UpdatesRelationalTestBase<Up
 
 public sealed class UpdatesOfOtherModels(NonSharedFixture fixture) : NonSharedModelUpdatesTestBase(fixture)
 {
-    protected override ITestStoreFactory TestStoreFactory => StoreFactory.Instance;
+    protected override ITestStoreFactory NonSharedTestStoreFactory => StoreFactory.Instance;
 }
 
 public sealed class BulkUpdates(BulkUpdates.Data fixture, ITestOutputHelper output) : NorthwindBulkUpdatesRelationalTestBase<BulkUpdates.Data>(fixture, output)
@@ -38,7 +37,7 @@ public sealed class BulkUpdates(BulkUpdates.Data fixture, ITestOutputHelper outp
 
 public sealed class BulkUpdatesOfOtherModels(NonSharedFixture fixture) : NonSharedModelBulkUpdatesRelationalTestBase(fixture)
 {
-    protected override ITestStoreFactory TestStoreFactory => StoreFactory.Instance;
+    protected override ITestStoreFactory NonSharedTestStoreFactory => StoreFactory.Instance;
 }
 
 public sealed class GraphUpdates(GraphUpdates.Data fixture) : GraphUpdatesTestBase<GraphUpdates.Data>(fixture)
