@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using DEngine.Protocol.Identity;
 using DEngine.Sqlite;
 using Microsoft.Extensions.Options;
@@ -10,9 +12,13 @@ namespace DEngine;
 /// </summary>
 public sealed class EntityFrameworkDatabase : ReplicatedDatabase
 {
+    /// <summary>The commands write their own JSON, and the default options would need reflection, which Native AOT lacks.</summary>
+    private static readonly JsonSerializerOptions WithoutContracts = new() { TypeInfoResolver = JsonTypeInfoResolver.Combine() };
+
     /// <summary>Initializes a database. The engine calls this constructor.</summary>
     /// <param name="options">The limits of the database, or null for the defaults.</param>
     public EntityFrameworkDatabase(IOptions<EntityFrameworkDatabaseOptions>? options = null)
+        : base(WithoutContracts)
     {
         if (options?.Value.CommandTimeout is { } commandTimeout) CommandTimeout = commandTimeout;
         if (options?.Value.MigrationTimeout is { } migrationTimeout) MigrationTimeout = migrationTimeout;
