@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Dapper;
+using DEngine.Server.CommandLine.Sql;
 using DEngine.Server.Tests.CommandLine;
 using DEngine.Sqlite.Tests.Provider;
 using static DEngine.Sqlite.Tests.Provider.ProviderCluster;
@@ -44,12 +45,13 @@ public sealed class SqlCommandTests
         cluster.Serve(RemoteSqlAccess.Read);
         await AssertFailsAsync(2, "does not accept remote writes", "db", Insert, "--write");
         cluster.Serve();
-        await AssertFailsAsync(1, "needs --write", "db", Insert);
+        await AssertFailsAsync(1, "without --write", "db", Insert);
         await AssertFailsAsync(1, "no such table", "db", "SELECT * FROM missing");
         await AssertFailsAsync(1, "UNIQUE", "db", $"{Insert}; {Insert}", "--write");
         await AssertFailsAsync(1, "rolled back", "db", $"BEGIN; {Insert}", "--write");
         await AssertFailsAsync(2, "no database named", "other", "SELECT 1");
         await AssertFailsAsync(2, "NAME");
+        await AssertFailsAsync(2, "no option -c", "db", "-c", "SELECT 1");
         Assert.Equal("1\n", await OutputAsync(cluster, $"{Insert} RETURNING id", "--write", "--no-header"));
         await cluster.Nodes.StopNodeAsync(1);
         await AssertFailsAsync(3, "No node can serve", "db", "SELECT 1");
@@ -99,9 +101,19 @@ public sealed class SqlCommandTests
         Assert.Equal((1, "logged\n2\n"), (session.ExitCode, session.Out.ReplaceLineEndings("\n")));
         Assert.Equal(["é;\n.quit", "b"], await cluster.Open().QueryAsync<string>("SELECT text FROM notes JOIN log ON note = id ORDER BY id"));
 
+        session = await Session.RunWith(["sql", "db", "--write"], cluster.Nodes.Endpoints[0], input: [.. "PRAGMA foreign_keys=0; BEGIN; DELETE FROM log"u8]);
+        Assert.Contains("has no COMMIT", session.Error, StringComparison.Ordinal);
+
         session = await Session.RunWith(["sql", "db", "--write"], cluster.Nodes.Endpoints[0], input: Encoding.Latin1.GetBytes("DELETE FROM log; -- é\n"));
         Assert.Contains("not valid UTF-8", session.Error, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("SELECT 1;\nDELETE FROM notes\n")]
+    [InlineData("SELECT 1;\nDELETE FROM notes\n\\q\n;\n")]
+    [InlineData("SELECT 1;\nexit\nDELETE FROM notes;\n")]
+    public void Leaving_the_prompt_runs_nothing_more(string typed) =>
+        Assert.Equal(["SELECT 1"], new ScriptReader(new StringReader(typed), prompt: _ => { }).Read().Select(part => part.Text));
 
     private static async Task<string> OutputAsync(ProviderCluster cluster, params string[] arguments)
     {

@@ -46,18 +46,20 @@ internal static class ArgumentErrors
     /// <summary>Detects an unknown option, which the parser would treat as a key or a value.</summary>
     private static string? UnknownOption(ParseResult parsed)
     {
+        Command command = parsed.CommandResult.Command;
         Token? unknown = parsed.Tokens.TakeWhile(token => token.Type != TokenType.DoubleDash)
-            .FirstOrDefault(token => token is { Type: TokenType.Argument, Value: ['-', '-', >= 'a' and <= 'z', ..] } && !IsOptionValue(parsed, token));
+            .FirstOrDefault(token => token.Type == TokenType.Argument && LooksLikeOption(command, token.Value) && !IsOptionValue(parsed, token));
         if (unknown is null)
             return null;
 
-        Command command = parsed.CommandResult.Command;
         string name = unknown.Value.Split('=')[0];
         string reason = (command.Name, name) switch
         {
             ("cas", "--ttl" or "--lease") => ": use 'dengine txn' to compare and write a key that expires",
             ("get", "--rev") => " (did you mean --revision?)",
             ("watch", "--rev" or "--revision") => " (did you mean --from-revision?)",
+            ("sql", "-c" or "--command") => ": use 'dengine sql NAME SQL'",
+            ("sql", "-f" or "--file") => ": use 'dengine sql NAME < FILE'",
             ("scan", "--prefix") => ": use 'dengine scan PREFIX'",
             _ when command is RootCommand && parsed.Tokens.Count > 1 => ": options must come after the command",
             (_, "--write-out") => " (did you mean --json?)",
@@ -74,6 +76,10 @@ internal static class ArgumentErrors
         };
         return $"{NameOf(parsed)} has no option {ScreenText.Show(System.Text.Encoding.UTF8.GetBytes(name))}{reason}{escape}";
     }
+
+    /// <summary>A key or a value may start with one dash, but a statement cannot.</summary>
+    private static bool LooksLikeOption(Command command, string word) =>
+        word is ['-', '-', >= 'a' and <= 'z', ..] || (command.Name == "sql" && word is ['-', not '-', ..]);
 
     /// <summary>Detects a value that is attached to a flag. The parser would read <c>scan --json=1</c> as a scan of the prefix 1.</summary>
     private static string? FlagWithValue(Command command, IReadOnlyList<string> arguments) => arguments.TakeWhile(argument => argument != "--")

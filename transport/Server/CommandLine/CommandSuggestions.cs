@@ -48,6 +48,7 @@ internal static class CommandSuggestions
                 continue;
             }
 
+            if (command is { Arguments.Count: > 0, Subcommands.Count: > 0 }) return null;
             string[] names = [.. command.Subcommands.Select(static known => known.Name)];
             string? meant = Find(string.Join(' ', arguments.Take(2))) ?? Find(arguments[0]) ?? (Nearest(word, names) is { } near ? path + near : null);
             if (meant is null && names.Length == 0) return null;

@@ -71,6 +71,9 @@ internal sealed record Terminal(TextWriter Out, TextWriter Error)
         return pipe.CanSeek ? this : this with { Out = new StreamWriter(pipe) { AutoFlush = true }, RawOut = pipe };
     }
 
+    /// <summary>Returns whether an error is EPIPE. That is not a failure: a reader such as head has read all that it wants.</summary>
+    public static bool IsClosedPipe(IOException error) => error.HResult == 32;
+
     /// <summary>Writes a key or a value, either unchanged or, on a screen, formatted by <see cref="ScreenText.Show"/>.</summary>
     public void Write(byte[] bytes, string end, bool keepsLines = false)
     {

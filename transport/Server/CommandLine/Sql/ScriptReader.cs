@@ -10,7 +10,7 @@ internal readonly record struct ScriptPart(string Text, int Line);
 
 /// <summary>Splits input into statements as it arrives, so that a script can have any length, and a prompt runs each statement when it is complete.</summary>
 /// <param name="input">The input.</param>
-/// <param name="prompt">Called before each line, with whether a statement is incomplete.</param>
+/// <param name="prompt">Told before each line whether a statement is incomplete. Null for a script, whose last statement needs no semicolon.</param>
 internal sealed class ScriptReader(TextReader input, Action<bool>? prompt = null)
 {
     /// <summary>No node accepts a statement of this length, so more input means that a quote or a comment is not closed.</summary>
@@ -32,6 +32,9 @@ internal sealed class ScriptReader(TextReader input, Action<bool>? prompt = null
             _discards = false;
             prompt?.Invoke(_pending.Length > 0);
             string? line = ReadLine(number);
+
+            // An unfinished statement must not run because its author leaves, since it may still lack its WHERE clause.
+            if (prompt is not null && (line is null || IsQuit(line, isContinuation: _pending.Length > 0))) yield break;
             if (_discards) _pending.Clear();
             if (_pending.Length == 0) start = number;
             if (line is not null && _pending.Length == 0 && IsShellCommand(line))
@@ -59,6 +62,9 @@ internal sealed class ScriptReader(TextReader input, Action<bool>? prompt = null
             if (line is null) yield break;
         }
     }
+
+    private static bool IsQuit(string line, bool isContinuation) =>
+        line.Trim().TrimEnd(';') is var word && (word is @"\q" || (!isContinuation && word is "quit" or "exit"));
 
     /// <summary>Checking the whole pending text after every line would take quadratic time. A line without tokens may be, or may end, a comment.</summary>
     private static bool MayEndStatement(string line, bool isFirst) =>

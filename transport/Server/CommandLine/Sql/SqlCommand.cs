@@ -66,6 +66,10 @@ internal sealed class SqlCommand(Terminal terminal)
         {
             return terminal.Fail(exitCode, error.Message);
         }
+        catch (IOException error) when (Terminal.IsClosedPipe(error) && !parsed.GetValue(_write))
+        {
+            return ExitCode.Done;
+        }
         catch (IOException error)
         {
             return terminal.Fail(ExitCode.Unreachable, $"the input cannot be read, or the rows cannot be printed: {error.Message}");

@@ -48,7 +48,8 @@ internal sealed class SqlExportCommand(Terminal terminal)
         catch (Exception error) when (error.GetBaseException() is DllNotFoundException)
         {
             throw new CommandFailedException(
-                ExitCode.UsageError, $"export needs the e_sqlite3 library that comes with dengine. Copy it to {AppContext.BaseDirectory}");
+                ExitCode.UsageError,
+                $"export needs the SQLite library that comes with dengine (libe_sqlite3.so on Linux). Copy it to {AppContext.BaseDirectory}");
         }
     }
 
@@ -72,7 +73,11 @@ internal sealed class SqlExportCommand(Terminal terminal)
         {
             return terminal.Fail(ExitCode.Unreachable, "interrupted, and nothing was exported");
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
+        catch (UnauthorizedAccessException error)
+        {
+            return terminal.Fail(ExitCode.UsageError, $"nothing was exported, because the source cannot be read or {file} cannot be written: {error.Message}");
+        }
+        catch (Exception error) when (error is IOException or ArgumentException)
         {
             return terminal.Fail(ExitCode.UsageError, error.Message);
         }

@@ -20,7 +20,7 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
 
     private volatile CancellationTokenSource? _running;
     private volatile bool _wasInterrupted;
-    private bool _reportsChanges = true, _hasQuit;
+    private bool _reportsChanges = true, _hasQuit, _isWriting;
 
     public bool IsReadOnly { get; init; }
 
@@ -46,6 +46,7 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
             if (_hasQuit || exitCode != ExitCode.Done) break;
         }
 
+        if (isInteractive && !_hasQuit) terminal.Error.WriteLine();
         if (_withoutKeys.Count > 0 && isInteractive) terminal.Warn($"the statements that were waiting for {KeysOn} were discarded");
         else if (_withoutKeys.Count > 0 && exitCode == ExitCode.Done) exitCode = Try(line, () => RunPart(KeysOn));
         return Finish(exitCode);
@@ -86,8 +87,8 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
         {
             string message = error switch
             {
-                SqliteException { SqliteErrorCode: raw.SQLITE_READONLY } when IsReadOnly => "this statement writes, so it needs --write. Nothing was written",
-                OperationCanceledException when IsReadOnly || connection.IsInTransaction => "the statement was canceled",
+                SqliteException { SqliteErrorCode: raw.SQLITE_READONLY } when IsReadOnly => "only queries can run without --write. Nothing was written",
+                OperationCanceledException when IsReadOnly || connection.IsInTransaction || !_isWriting => "the statement was canceled",
                 OperationCanceledException => "the statement was canceled. If it was already committing or changing the schema, it may still be applied",
                 _ => error.Message,
             };
@@ -116,6 +117,9 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
         if (role != StatementRole.ForeignKeysOn) return;
         string together = string.Join(";\n", _withoutKeys);
         _withoutKeys.Clear();
+        if (TextParser.Parse(together).FindLast(static part => part.Role is StatementRole.Begin or StatementRole.Commit or StatementRole.Rollback)
+            is { Role: StatementRole.Begin })
+            throw new CommandFailedException(ExitCode.No, "a transaction has no COMMIT, and has not run. Check that the script is complete");
         Run(together);
     }
 
@@ -169,6 +173,7 @@ internal sealed class SqlShell(Terminal terminal, DEngineConnection connection, 
         CancellationToken interrupted = _running!.Token;
         using DEngineCommand command = connection.CreateCommand();
         command.CommandText = sql;
+        _isWriting = !command.Statements.TrueForAll(static statement => statement.IsQuery);
         using CancellationTokenRegistration canceling = interrupted.Register(command.Cancel);
         using DbDataReader reader = command.ExecuteReader();
         do

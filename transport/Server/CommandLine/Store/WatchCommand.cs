@@ -16,9 +16,6 @@ internal sealed record EventResponseBody(string Type, string Key, string? Value,
 /// </summary>
 internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
 {
-    /// <summary>EPIPE.</summary>
-    private const int ClosedPipe = 32;
-
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
     private readonly Argument<string> _key = new("KEY") { Description = "The key" };
@@ -121,8 +118,7 @@ internal sealed class WatchCommand(Terminal terminal) : ClusterCommand(terminal)
         }
         catch (IOException e)
         {
-            // A closed pipe is not a failure: a reader such as head has read all that it wants.
-            throw new CommandFailedException(e.HResult == ClosedPipe ? ExitCode.Done : ExitCode.Unreachable,
+            throw new CommandFailedException(CommandLine.Terminal.IsClosedPipe(e) ? ExitCode.Done : ExitCode.Unreachable,
                 $"revision {revision.Revision} cannot be printed: {e.Message}");
         }
     }
