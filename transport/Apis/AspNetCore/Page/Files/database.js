@@ -55,8 +55,8 @@ function replicasPart({ replicas }) {
 function slowestPart({ replicas }) {
   const all = replicas.flatMap(({ id, report }) => (report?.statements ?? []).filter(statement => 'age_ms' in statement).map(statement => ({ ...statement, id })));
   const slowest = Map.groupBy(all.toSorted((first, second) => second.ms - first.ms), ({ sql }) => sql).values().map(([run]) => run).take(STATEMENTS_MAX).toArray();
-  return part('Slowest recent statements', slowest.length, ['Time', 'Statement', 'Node', 'Ended'],
-    slowest.map(({ ms, sql, id, age_ms }) => [timeOf(ms), text(sql, 1000), `Node ${id}`, `${span(age_ms)} ago`]));
+  return part('Slowest recent statements', slowest.length, ['Statement', 'Time'],
+    slowest.map(({ ms, sql, id, age_ms }) => [text(sql, 1000), `${timeOf(ms)} on node ${id}, ${span(age_ms)} ago`]));
 }
 
 const lockOf = ({ holder, held_ms, queue }) => holder === undefined ? el('span.muted', 'free')
