@@ -98,7 +98,7 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
             (ServiceAccess.All, _) => "a schema change",
             _ => $"the {ServiceAccessText.Of(needed.Access)}",
         };
-        return $"{use} of the service \"{CertificateChecks.Show(needed.Service)}\"";
+        return $"{use} of the {(needed.Access == ServiceAccess.All ? "database" : "service")} \"{CertificateChecks.Show(needed.Service)}\"";
     }
 
     private static IEnumerable<KeyRange> KeysOf(TxnOperation operation) => operation switch

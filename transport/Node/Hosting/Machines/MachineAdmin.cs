@@ -71,9 +71,9 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
             if (isSkipped || pending?.Index != index) return isSkipped;
             if (service.Now < deadline) continue;
             throw new UnknownOutcomeException(
-                $"The write at entry {index} is not canceled yet, because these nodes have not confirmed that they never finished it: "
-                + $"{string.Join(", ", pending.Awaited.Select(static node => node.Value))}. A node cannot confirm that if it is down, or if it has restarted "
-                + "or the members have changed since the write was sent. "
+                $"The write at entry {index} is not canceled yet, because it may have finished on "
+                + $"{string.Join(", ", pending.Awaited.Select(static node => $"node {node.Value}"))}. A node cannot rule that out if it is down, or if it has "
+                + "restarted or the members have changed since the write was sent. "
                 + $"To discard the write anyway: `dengine machine skip {name} {index}` (SkipCommandAsync).");
         }
 

@@ -43,7 +43,7 @@ internal sealed class MachineView
         else if (replica.Code.Service is { } service)
             (_data, _registered, _state) = (service.Applied, service.Setup.Handlers, service.CaptureJson());
         else if (replica.Code.Database is not null)
-            _whyNoState = $"\"{replica.Name}\" is a database, so only the application can query its rows.";
+            _whyNoState = $"\"{replica.Name}\" is a database. To query its rows, use `dengine sql {replica.Name}`.";
         else
             _whyNoState = $"\"{replica.Name}\" is a custom IStateMachine, so only the application can read its state.";
     }
