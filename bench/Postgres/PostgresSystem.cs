@@ -41,7 +41,7 @@ internal sealed class PostgresSystem(PostgresOptions options, CancellationToken 
     {
         _directory = Directory.CreateDirectory(directory).FullName;
         await File.WriteAllTextAsync(Path.Combine(directory, "password"), _password, Stop);
-        if (Environment.IsPrivilegedProcess)
+        if (OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess)
         {
             File.SetUnixFileMode(Path.GetDirectoryName(directory)!, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
                 | UnixFileMode.OtherExecute);

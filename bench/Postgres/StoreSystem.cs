@@ -88,8 +88,8 @@ internal abstract class StoreSystem(PostgresOptions options, CancellationToken s
         return _relays[^1].Endpoint;
     }
 
-    protected async Task<StoreStatus> AskAsync(ServerProcess worker, StoreCommand command) =>
-        JsonSerializer.Deserialize<StoreStatus>(await worker.AskAsync(JsonSerializer.Serialize(command), stop))!;
+    protected async Task<StoreWorkerReply> AskAsync(ServerProcess worker, StoreWorkerRequest command) =>
+        JsonSerializer.Deserialize<StoreWorkerReply>(await worker.AskAsync(JsonSerializer.Serialize(command), stop))!;
 
     protected async Task UntilAsync(Func<Task<bool>> isDone)
     {

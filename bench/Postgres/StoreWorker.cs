@@ -16,13 +16,13 @@ internal sealed record StoreSetup(NodeSetup? Node = null, string? Secret = null,
 internal sealed record StoreLoad(string Workload, int Callers, double Seconds);
 
 /// <summary>A request to a <see cref="StoreWorker"/>. An empty one only asks for its status.</summary>
-internal sealed record StoreCommand(StoreLoad? Load = null, bool Fill = false, bool Reset = false, bool HandOver = false);
+internal sealed record StoreWorkerRequest(StoreLoad? Load = null, bool Fill = false, bool Reset = false, bool HandOver = false);
 
 internal sealed record StoreTurn(long Operations, double Seconds, int[] Latencies, double CpuSeconds = 0);
 
-internal sealed record StoreStatus(bool IsLeader, double JitSeconds, StoreTurn? Turn, WrittenRows Written);
+internal sealed record StoreWorkerReply(bool IsLeader, double JitSeconds, StoreTurn? Turn, WrittenRows Written);
 
-/// <summary>A child process with an EF Core application. It responds to each <see cref="StoreCommand"/> with one line. Any failure ends it.</summary>
+/// <summary>A child process with an EF Core application. It responds to each request with one line. Any failure ends it.</summary>
 internal static class StoreWorker
 {
     public const string Command = "store-worker", Database = "shop";
@@ -35,17 +35,17 @@ internal static class StoreWorker
         EmbeddedEngine? engine = host.Services.GetService<EmbeddedEngine>();
         var contexts = host.Services.GetRequiredService<IDbContextFactory<StoreContext>>();
         while (Console.ReadLine() is { } line)
-            Console.WriteLine(JsonSerializer.Serialize(ExecuteAsync(JsonSerializer.Deserialize<StoreCommand>(line)!).GetAwaiter().GetResult()));
+            Console.WriteLine(JsonSerializer.Serialize(ExecuteAsync(JsonSerializer.Deserialize<StoreWorkerRequest>(line)!).GetAwaiter().GetResult()));
         return 0;
 
-        async Task<StoreStatus> ExecuteAsync(StoreCommand command)
+        async Task<StoreWorkerReply> ExecuteAsync(StoreWorkerRequest command)
         {
             if (command.HandOver) await ((Task)engine!.TransferLeadershipAsync(1)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             StoreTurn? turn = command.Load is { } load ? await RunAsync(contexts, load) : null;
             await using StoreContext db = await contexts.CreateDbContextAsync();
             if (command.Fill) await StoreRows.FillAsync(db);
             WrittenRows written = command.Reset ? await StoreRows.ResetAsync(db) : default;
-            return new StoreStatus(engine?.IsLeader == true, JitInfo.GetCompilationTime().TotalSeconds, turn, written);
+            return new StoreWorkerReply(engine?.IsLeader == true, JitInfo.GetCompilationTime().TotalSeconds, turn, written);
         }
     }
 
