@@ -20,6 +20,7 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
     private long _ordinal;
     private long _faults;
     private int _leftAfterFaults;
+    private int _leftOfLagging = 2;
 
     private bool MixesDirectories => plan.Faults.WeightOf(FaultKind.Directory) > 0;
 
@@ -29,6 +30,11 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
     /// </summary>
     private bool MakesExternalCalls => plan.Machine is { Responders.IsEmpty: false, CreateOld: null };
 
+    /// <summary>A node whose database's thread has unfinished steps. That lasts so briefly that a backup at a random time rarely meets it.</summary>
+    private SimulatedNode? Lagging => Array.Find(
+        world.Nodes.ToArray(),
+        node => node.OwnReplica is { IsRunning: true, Backlog.Count: > 0 } && world.Backups.FindObstacle(node, isOfDirectory: false) is null);
+
     public void Begin()
     {
         DeterministicRandom random = _streams.Of(Concern.Backups);
@@ -37,10 +43,18 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
         ScheduleNext(ref random);
     }
 
-    /// <summary>Performs a drill that is due, and sometimes backs up a directory that has just lost data, before a startup has seen it.</summary>
+    /// <summary>
+    /// Performs a drill that is due, and backs up a lagging database. Sometimes backs up a directory that has just lost data, before a startup has seen it.
+    /// </summary>
     public void AfterFault()
     {
         _drills.AfterFault();
+        if (plan.Application.HasDatabaseThread && _leftOfLagging > 0 && Lagging is { } lagging)
+        {
+            _leftOfLagging--;
+            world.Perform(new BackupStep(lagging.Position, IsOfDirectory: false));
+        }
+
         if (_leftAfterFaults == 0) return;
         DeterministicRandom random = _streams.Of(Concern.Backups, 0, ++_faults);
         if (!random.Chance(0.3) || Array.Find(world.Nodes.ToArray(), node => node is { Node: null, IsMissingAcknowledgedData: true }) is not { } corrupted)
@@ -56,7 +70,7 @@ internal sealed class BackupGenerator(RunPlan plan, SimulatedWorld world)
         ScheduleNext(ref random);
 
         SimulatedNode node = world.Nodes[(int)random.Next(plan.NodeCount)];
-        SimulatedNode? lagging = Array.Find(world.Nodes.ToArray(), other => other.OwnReplica is { IsRunning: true, Backlog.Count: > 0 });
+        SimulatedNode? lagging = Lagging;
         world.Perform(new BackupStep((lagging ?? node).Position, IsOfDirectory: lagging is null && random.Chance(0.4)));
 
         bool mayRestore = MixesDirectories && world.Checker.CommittedMembership is not null && node is { HasOwnDirectory: true, IsWitness: false };
