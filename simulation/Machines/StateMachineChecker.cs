@@ -381,7 +381,7 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
         ILookup<bool, MachineStep> byIsSkipped = branch.Positions.Where(_steps.ContainsKey).Select(position => _steps[position])
             .ToLookup(step => Array.Exists(skips, skip => skip.Index == step.Index));
         Action<Applied<IStateMachine, byte[], byte[]>> model = skips.Length == 0 ? own.CreateModel()
-            : new SerialModel { Skips = skips, IsMigrationSkipped = byIsSkipped[true].Any(step => step.Kind == StepKind.Version) }.Check;
+            : new SerialModel { Skips = skips, IsMigrationSkipped = byIsSkipped[true].Any(SerialModel.IsMigration) }.Check;
         _replicas.Add(branch, replica = new ReferenceReplica(Create(), model, _keys, ExternalSystem));
         foreach (MachineStep step in byIsSkipped[false]) _ = replica.ApplyStep(step);
         return replica;

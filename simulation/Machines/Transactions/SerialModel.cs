@@ -1,4 +1,5 @@
 using DEngine.Core.StateMachine;
+using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Locks;
 using DEngine.Simulation.Machines.Threads;
 
@@ -18,6 +19,9 @@ internal sealed class SerialModel
     public SkippedStep[] Skips { private get; init; } = [];
 
     public bool IsMigrationSkipped { private get; init; }
+
+    /// <summary>Only the upgrade to version 2 changes the rows. Skipping the upgrade to version 1 does not prevent it.</summary>
+    public static bool IsMigration(MachineStep step) => step is { Kind: StepKind.Version, Context.Version: 2 };
 
     /// <exception cref="InvalidOperationException">The command has no place in a serial order, or its reply is wrong.</exception>
     public void Check(Applied<IStateMachine, byte[], byte[]> applied)
