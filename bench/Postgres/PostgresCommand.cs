@@ -8,10 +8,11 @@ internal static class PostgresCommand
 {
     public static async Task<int> RunAsync(string[] arguments, CancellationToken stop)
     {
-        PostgresOptions options = PostgresOptions.Parse(arguments);
         DirectoryInfo data = Directory.CreateTempSubdirectory("dengine-postgres-");
         try
         {
+            if (!OperatingSystem.IsLinux()) throw new ArgumentException("The comparison with PostgreSQL runs only on Linux, because it reads /proc.");
+            PostgresOptions options = PostgresOptions.Parse(arguments);
             using var postgres = new PostgresSystem(options, stop);
             using var dengine = new DEngineSystem(options, stop);
             StoreCase[] cases = [.. options.Cases];
@@ -41,6 +42,11 @@ internal static class PostgresCommand
                 ["case", "callers", "ratio", "per second: DEngine / PostgreSQL", "p99, ms", "CPU per operation, µs"],
                 [.. cases.Select(line => Row(line, rounds[line]))], textColumns: 1);
             return 0;
+        }
+        catch (Exception error) when (error is ArgumentException or IOException && !stop.IsCancellationRequested)
+        {
+            Console.Error.WriteLine(error.Message);
+            return 2;
         }
         finally
         {
