@@ -65,6 +65,8 @@ server_for_benchmarks() {
 
 native_server_for_benchmarks() {
   check_out
+  # A native binary contains its runtime. With the same one on both sides, a ratio compares only DEngine.
+  git show "$commit:Directory.Build.props" | sed 's/net10\.0/net11.0/' >"$work/sources/Directory.Build.props"
   publish transport/Server dist -p:NativeFile=true
   publish transport/Server bench
 }
