@@ -15,6 +15,8 @@ public sealed class RemoteLimitTests
     [InlineData($"PRAGMA cache_size = 1; {Numbers} SELECT count(*) FROM n")]
     [InlineData($"{Numbers} INSERT INTO notes (text) SELECT count(*) FROM n")]
     [InlineData($"{Numbers} INSERT INTO notes (text) SELECT count(*) FROM n RETURNING id")]
+    [InlineData($"CREATE TABLE copy AS {Numbers} SELECT count(*) FROM n")]
+    [InlineData($"PRAGMA foreign_keys = OFF; {Numbers} INSERT INTO notes (text) SELECT count(*) FROM n; PRAGMA foreign_keys = ON")]
     public async Task An_endless_command_ends_at_the_time_limit_and_the_database_continues(string sql)
     {
         await using ProviderCluster cluster = await StartAsync(Schema);
@@ -25,7 +27,7 @@ public sealed class RemoteLimitTests
     }
 
     [Fact]
-    public async Task An_endless_write_fails_alone_while_a_member_is_down()
+    public async Task An_endless_write_or_save_fails_alone_while_a_member_is_down()
     {
         await using ProviderCluster cluster = await StartAsync(Schema, count: 3);
         uint leader = (await cluster.Nodes.WaitForLeaderAsync()).NodeId;
@@ -34,7 +36,26 @@ public sealed class RemoteLimitTests
         DEngineConnection db = cluster.Connect((int)leader);
         const string Endless = $"{Numbers} INSERT INTO notes (text) SELECT count(*) FROM n";
         Assert.Equal(raw.SQLITE_INTERRUPT, (await Assert.ThrowsAsync<SqliteException>(() => db.ExecuteAsync(Endless))).SqliteErrorCode);
+        Assert.Equal(raw.SQLITE_INTERRUPT, Assert.Throws<SqliteException>(() => RemotePermissionTests.Propose(db, Endless)).SqliteErrorCode);
         Assert.Equal(1, await cluster.Open(leader).ExecuteAsync("INSERT INTO notes (text) VALUES ('next')"));
+    }
+
+    [Fact]
+    public async Task A_remote_table_rebuild_keeps_the_dependent_rows_on_every_replica_and_cannot_orphan_them()
+    {
+        await using ProviderCluster cluster = await StartAsync(
+            "CREATE TABLE parents (id INTEGER PRIMARY KEY); CREATE TABLE children (parent REFERENCES parents ON DELETE CASCADE); "
+            + "INSERT INTO parents VALUES (1), (2); INSERT INTO children VALUES (1), (2)", count: 3);
+        cluster.Serve();
+        DEngineConnection db = cluster.Connect();
+        await db.ExecuteAsync("""
+            PRAGMA foreign_keys = OFF; CREATE TABLE rebuilt (id INTEGER PRIMARY KEY, name); INSERT INTO rebuilt (id) SELECT id FROM parents;
+            DROP TABLE parents; ALTER TABLE rebuilt RENAME TO parents; PRAGMA foreign_keys = ON
+            """);
+        const string Orphan = "PRAGMA foreign_keys = OFF; DELETE FROM parents; PRAGMA foreign_keys = ON";
+        Assert.Equal(raw.SQLITE_CONSTRAINT, (await Assert.ThrowsAsync<SqliteException>(() => db.ExecuteAsync(Orphan))).SqliteErrorCode);
+        await db.ExecuteAsync("DELETE FROM parents WHERE id = 1");
+        Assert.All((uint[])[1, 2, 3], node => Assert.Equal([2], cluster.Open(node).Query<int>("SELECT parent FROM children")));
     }
 
     [Fact]

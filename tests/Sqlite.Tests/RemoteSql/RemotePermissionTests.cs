@@ -133,7 +133,7 @@ public sealed class RemotePermissionTests
         transaction.Commit();
     }
 
-    private static void Propose(DEngineConnection db, string sql)
+    internal static void Propose(DEngineConnection db, string sql)
     {
         var script = new ScriptBuilder();
         script.AddScript(sql);

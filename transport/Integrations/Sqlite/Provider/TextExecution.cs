@@ -1,5 +1,4 @@
 using System.Data;
-using System.Diagnostics;
 using DEngine.RemoteSql;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -112,7 +111,6 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
 
     private async Task RunAtomicallyAsync(List<TextStatement> statements)
     {
-        // Only a log entry can turn foreign keys off, and its reply has no rows.
         int keysOff = statements.FindLastIndex(static statement => statement.Role == StatementRole.ForeignKeysOff);
         if (keysOff > statements.FindLastIndex(static statement => statement.Role == StatementRole.ForeignKeysOn))
         {
@@ -127,21 +125,19 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         }
 
         bool returnsRows = needsRows && statements.Exists(static statement => statement.IsQuery || statement.HasReturningClause);
-        if (returnsRows && keysOff >= 0)
-            throw new InvalidOperationException("A command that turns foreign keys off cannot return rows on a replicated database. Use ExecuteNonQuery.");
 
         // In a transaction, a remote caller's limits stop a statement before it reaches the log. Canceling it on the replicas would need all members.
-        bool isLimited = _limits is not null && statements.TrueForAll(static statement => statement.Role != StatementRole.Write || statement.ChangesRows);
-        if (returnsRows || (keysOff < 0 && (isLimited || statements.Exists(static statement => statement.ReadsCounters))))
+        bool needsTransaction = returnsRows || _limits is not null;
+        if (needsTransaction || statements.Exists(static statement => statement.ReadsCounters))
         {
             try
             {
                 await RunInImplicitTransactionAsync(statements).ConfigureAwait(false);
                 return;
             }
-            catch (InvalidRequestException failure) when (!returnsRows && failure.Code == ErrorCodes.UpgradeRequired)
+            catch (InvalidRequestException failure) when (!needsTransaction && failure.Code == ErrorCodes.UpgradeRequired)
             {
-                // Until the cluster has transactions, the counters start at 0 in each command, and a remote write has only the database's own limit.
+                // Until the cluster has transactions, the counters start at 0 in each command.
             }
         }
 
@@ -174,37 +170,31 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         _results.AddRange(statements.Where(static statement => statement.Role == StatementRole.IgnoredPragma).Select(connection.Pragmas.Run));
     }
 
-    /// <summary>Tries again if the node has lost the lock, because nothing was written, and the caller has not seen that attempt's results.</summary>
-    private async Task RunInImplicitTransactionAsync(List<TextStatement> statements)
+    private Task<bool> RunInImplicitTransactionAsync(List<TextStatement> statements)
     {
-        connection.Local.EndSharing();
         ConnectionCounters counters = connection.Counters;
         (int results, long lastRowid, long changes) = (_results.Count, counters.LastRowid, counters.Changes);
-        long start = Stopwatch.GetTimestamp();
-        for (TimeSpan? timeout = _timeout; ;)
+        return ImplicitTransaction.RunAsync(connection.Local, _timeout, Attempt, blocks, cancellationToken);
+
+        bool Attempt(OpenTransaction writer)
         {
-            OpenTransaction writer = await connection.Local.Client.BeginAsync(timeout.Value, blocks, cancellationToken).ConfigureAwait(false);
-            try
+            (counters.LastRowid, counters.Changes) = (lastRowid, changes);
+            _results.RemoveRange(results, _results.Count - results);
+            bool areKeysOff = false;
+            foreach (TextStatement statement in statements)
             {
-                foreach (TextStatement statement in statements) Run(statement, writer, snapshot: null);
-                await connection.Local.Client.CommitAsync(writer, blocks, cancellationToken).ConfigureAwait(false);
-                return;
+                if (statement.Role == (areKeysOff ? StatementRole.ForeignKeysOn : StatementRole.ForeignKeysOff))
+                {
+                    areKeysOff = !areKeysOff;
+                    _ = writer.Execute(areKeysOff ? TransactionRunner.KeysOff : TransactionRunner.KeysOn, [], counters, _limits, cancellationToken);
+                }
+
+                Run(statement, writer, snapshot: null);
             }
-            catch (SqliteException failure) when (failure.SqliteErrorCode == raw.SQLITE_BUSY)
-            {
-                (counters.LastRowid, counters.Changes) = (lastRowid, changes);
-                _results.RemoveRange(results, _results.Count - results);
-                if ((timeout = TimeLeft(start)) is null) throw;
-            }
-            finally
-            {
-                writer.RollBack();
-            }
+
+            return true;
         }
     }
-
-    private TimeSpan? TimeLeft(long start) =>
-        _timeout == Timeout.InfiniteTimeSpan ? _timeout : _timeout - Stopwatch.GetElapsedTime(start) is { Ticks: > 0 } left ? left : null;
 
     private void Run(TextStatement statement, OpenTransaction? writer, ReadSnapshot? snapshot)
     {
@@ -214,7 +204,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         }
         else if (statement.Role is StatementRole.ForeignKeysOn or StatementRole.ForeignKeysOff)
         {
-            // SQLite ignores this pragma inside a transaction too.
+            // SQLite ignores this pragma inside a transaction too. An implicit transaction has already applied it.
             AddChanges(0);
         }
         else if (writer is not null)

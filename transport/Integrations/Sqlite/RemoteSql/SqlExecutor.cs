@@ -169,17 +169,20 @@ internal sealed class SqlExecutor : ISqlExecutor
             _permissions.Audit(sql, changesSchema, cancellationToken);
     }
 
-    /// <summary>The replicas reject a schema change in a list of another kind, so the kind decides the permission.</summary>
+    /// <summary>
+    /// Runs a save or a migration of EF Core. A migration becomes one log entry, like the application's own, because it may take longer than the time limit.
+    /// </summary>
     private SqlResponse Propose(SqlRequest.Propose request, CancellationToken cancellationToken)
     {
         if (_connection.IsInTransaction) throw new InvalidOperationException("A command of its own cannot be proposed inside a transaction.");
         StatementList list = StatementCommandType.ReadList(request.Command);
-        if (list.Kind == ListKind.Delete && !list.Statements.All(static statement => StatementListBuilder.OnlyDeletes(statement.Sql)))
-            list = list with { Kind = ListKind.Write };
         _permissions.CatchUp(cancellationToken);
         AuthorizeWrite(list.Statements.Select(static statement => statement.Sql), list.Kind == ListKind.Schema, cancellationToken);
-        List<object?>[] reply = _connection.Local.SendAsync(list, DEngineConnection.ToTimeout(request.LockTimeoutSeconds), blocks: true, cancellationToken)
-            .AsTask().GetAwaiter().GetResult();
-        return new SqlResponse { Reply = SeriesJson.Write(reply) };
+        TimeSpan lockTimeout = DEngineConnection.ToTimeout(request.LockTimeoutSeconds);
+        Task<List<object?>[]> running = list.Kind == ListKind.Schema
+            ? _connection.Local.SendAsync(list, lockTimeout, blocks: true, cancellationToken).AsTask()
+            : ImplicitTransaction.RunAsync(
+                _connection.Local, lockTimeout, writer => new RemoteSave(list, writer, _limits).Run(), blocks: true, cancellationToken);
+        return new SqlResponse { Reply = SeriesJson.Write(running.GetAwaiter().GetResult()) };
     }
 }

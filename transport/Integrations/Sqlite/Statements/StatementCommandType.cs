@@ -43,20 +43,9 @@ internal sealed class StatementCommandType(ListKind kind, Action<StatementList, 
 
         // As on plain SQLite, foreign keys are enforced until the script turns them off, which EF Core does to rebuild a table.
         if (kind == ListKind.Schema) database.EnforceForeignKeys(true);
-        var run = new StatementRun(database, list);
-        int position = 0;
-        try
-        {
-            while (position < list.Steps.Count && run.RunStep(position)) position++;
-        }
-        catch (Exception failure)
-        {
-            failure.Data[StepKey] = position;
-            throw;
-        }
-
-        if (kind == ListKind.Schema) onMigrated(list, run.Series);
-        return SeriesJson.Write(run.Series);
+        List<object?>[] series = new ReplicaRun(list, database).Run();
+        if (kind == ListKind.Schema) onMigrated(list, series);
+        return SeriesJson.Write(series);
     }
 
     private static string NameOf(ListKind kind) => kind switch

@@ -22,26 +22,27 @@ internal sealed class StatementListBuilder
     /// <param name="sql">The SQL, with parameters as Microsoft.Data.Sqlite takes them.</param>
     /// <param name="findValue">Returns the value of a parameter, given its name with the prefix.</param>
     /// <param name="seriesKeys">Identifies the series of each value of the result.</param>
-    public void Add(StatementAction action, string sql, Func<string, object?> findValue, params IEnumerable<object> seriesKeys)
+    public void Add(StatementAction action, string sql, Func<string, object?> findValue, params IEnumerable<object> seriesKeys) =>
+        Add(action, NumberedSql.From(sql), findValue, seriesKeys);
+
+    /// <summary>Adds a step whose parameters have already been numbered.</summary>
+    public void Add(StatementAction action, NumberedSql numbered, Func<string, object?> findValue, IEnumerable<object> seriesKeys)
     {
-        var numbered = NumberedSql.From(sql);
         (string text, object?[] values) = (numbered.Sql, numbered.FindValues(findValue));
-        if (_positions.TryAdd((action, text), _statements.Count))
+        if (!_positions.TryGetValue((action, text), out int position))
         {
+            _positions[(action, text)] = position = _statements.Count;
             _statements.Add(new SqlStatement(action, text, [.. seriesKeys.Select(key => FindSeries(key) ?? (_series[key] = _series.Count))]));
-            _onlyDeletes &= OnlyDeletes(text);
+            _onlyDeletes &= SqlTokenizer.Read(text).FirstOrDefault().IsName("DELETE", "SELECT");
         }
 
-        _steps.Add(new StatementStep(_positions[(action, text)], values));
+        _steps.Add(new StatementStep(position, values));
     }
-
-    /// <summary>Returns whether a statement can be part of a <see cref="ListKind.Delete"/> list.</summary>
-    public static bool OnlyDeletes(string sql) => SqlTokenizer.Read(sql).FirstOrDefault().IsName("DELETE", "SELECT");
 
     /// <summary>Returns a function that finds a parameter's value as Microsoft.Data.Sqlite does, which also accepts a name without its prefix.</summary>
     public static Func<string, object?> ValuesOf(SqliteParameterCollection? parameters)
     {
-        Dictionary<string, SqliteParameter> byName = new(StringComparer.Ordinal);
+        Dictionary<string, SqliteParameter> byName = new(parameters?.Count ?? 0, StringComparer.Ordinal);
         for (int i = 0; i < parameters?.Count; i++) byName[parameters[i].ParameterName] = parameters[i];
         return name => ValueConversion.ToStored(byName.GetValueOrDefault(name) ?? byName.GetValueOrDefault(name[1..])
             ?? throw new InvalidOperationException($"The parameter {name} has no value."));

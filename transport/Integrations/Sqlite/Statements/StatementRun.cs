@@ -1,70 +1,70 @@
-using Microsoft.Data.Sqlite;
-using SQLitePCL;
-
 namespace DEngine.Sqlite;
 
-/// <summary>The execution of one <see cref="StatementList"/> on a replica.</summary>
-internal sealed class StatementRun(DatabaseWriter database, StatementList list)
+/// <summary>One execution of a <see cref="StatementList"/>. A derived class runs the SQL.</summary>
+internal abstract class StatementRun(StatementList list)
 {
     /// <summary>The row of each step that has returned one.</summary>
     private readonly object?[]?[] _rows = new object?[]?[list.Steps.Count];
+    private readonly List<object?>[] _series = [.. Enumerable.Range(0, list.SeriesCount).Select(static _ => new List<object?>())];
 
-    public List<object?>[] Series { get; } = [.. Enumerable.Range(0, list.SeriesCount).Select(static _ => new List<object?>())];
+    /// <summary>Runs the steps, and returns the series of the reply. An exception has the failed step in its data.</summary>
+    /// <exception cref="RowCountException">A statement has not affected its row.</exception>
+    public List<object?>[] Run()
+    {
+        int position = 0;
+        try
+        {
+            while (position < list.Steps.Count && RunStep(position)) position++;
+            return _series;
+        }
+        catch (Exception failure)
+        {
+            failure.Data[StatementCommandType.StepKey] = position;
+            throw;
+        }
+    }
+
+    /// <returns>The number of changed rows.</returns>
+    protected abstract int Execute(string sql, object?[] values);
+
+    /// <returns>Null if there is no row.</returns>
+    protected abstract object?[]? ReadFirstRow(string sql, object?[] values, int columns);
+
+    /// <summary>Only a list of the kind <see cref="ListKind.Schema"/> calls it.</summary>
+    protected virtual void EnforceForeignKeys(bool isEnforced) => throw new NotSupportedException("Only a migration can turn foreign keys off.");
 
     /// <returns>False if the remaining steps must be skipped.</returns>
-    /// <exception cref="RowCountException">The statement has not affected its row.</exception>
-    public bool RunStep(int position)
+    private bool RunStep(int position)
     {
         StatementStep step = list.Steps[position];
         (StatementAction action, string sql, int[] series) = list.Statements[step.Statement];
-        object?[] values = Array.ConvertAll(step.Values, value => value is ReturnedValue returned ? _rows[returned.Step]![returned.Column] : value);
+        object?[] values = Array.Exists(step.Values, static value => value is ReturnedValue) ? Array.ConvertAll(step.Values, Resolve) : step.Values;
         switch (action)
         {
             case StatementAction.Run:
-                database.Execute(sql, values);
+                Execute(sql, values);
                 break;
             case StatementAction.Count:
-                Series[series[0]] = [(Series[series[0]] is [long total] ? total : 0) + database.Execute(sql, values)];
+                _series[series[0]] = [(_series[series[0]] is [long total] ? total : 0) + Execute(sql, values)];
                 break;
             case StatementAction.Check:
                 if (ReadFirstRow(sql, values, columns: 1) is not [1L]) throw new RowCountException(position);
                 break;
             case StatementAction.Return:
                 object?[] row = _rows[position] = ReadFirstRow(sql, values, series.Length) ?? throw new RowCountException(position);
-                for (int column = 0; column < row.Length; column++) Series[series[column]].Add(row[column]);
+                for (int column = 0; column < row.Length; column++) _series[series[column]].Add(row[column]);
                 break;
             case StatementAction.Stop:
                 if (ReadFirstRow(sql, values, columns: 0) is null) break;
-                Series[series[0]].Add(1L);
+                _series[series[0]].Add(1L);
                 return false;
             default:
-                database.EnforceForeignKeys(action == StatementAction.ForeignKeysOn);
+                EnforceForeignKeys(action == StatementAction.ForeignKeysOn);
                 break;
         }
 
         return true;
     }
 
-    private object?[]? ReadFirstRow(string sql, object?[] values, int columns)
-    {
-        var first = new FirstRow(columns);
-        database.Run(sql, values, first);
-        return first.Values;
-    }
-
-    private sealed class FirstRow(int columns) : RowHandler
-    {
-        public object?[]? Values { get; private set; }
-
-        public override bool NeedsReader => false;
-
-        public override void Read(SqliteDataReader row) => Read(row.Handle!);
-
-        public override void Read(sqlite3_stmt row)
-        {
-            if (Values is not null) return;
-            Values = new object?[columns];
-            for (int i = 0; i < columns; i++) Values[i] = RowBuffer.ReadValue(row, i);
-        }
-    }
+    private object? Resolve(object? value) => value is ReturnedValue returned ? _rows[returned.Step]![returned.Column] : value;
 }

@@ -37,8 +37,8 @@ internal static class TransactionErrors
         Busy($"The transaction was rolled back, because a write had another result when it ran again. {SafeToRetry}");
 
     public static InvalidRequestException NeedsUpgrade() => new(
-        "Transactions, and writes that return rows, require feature level 0.9 (the cluster's data format version). Update every node, then run "
-        + "`dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
+        "Transactions, remote writes, and writes that return rows require feature level 0.9 (the cluster's data format version). Update every node, "
+        + "then run `dengine upgrade` (UpgradeAsync).", ErrorCodes.UpgradeRequired);
 
     public static SqliteException TooLarge(int commandBytesMax) => new(
         $"The statement failed, because the writes of its transaction would exceed {commandBytesMax} bytes (raft.limits.max_value_bytes). Split the work into "

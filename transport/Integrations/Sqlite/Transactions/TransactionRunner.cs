@@ -20,6 +20,9 @@ internal readonly record struct StatementOutcome(LoggedStatement Statement, int?
 /// </summary>
 internal sealed class TransactionRunner(SqliteConnection connection, SqlHandlerRunner handlers)
 {
+    /// <summary>These exact texts are writes that turn foreign keys off and on. They count as schema changes, so the commit verifies the keys.</summary>
+    public const string KeysOff = "PRAGMA foreign_keys = OFF", KeysOn = "PRAGMA foreign_keys = ON";
+
     private readonly HashedRows _rows = new();
     private SqlScope _scope;
 
@@ -37,11 +40,17 @@ internal sealed class TransactionRunner(SqliteConnection connection, SqlHandlerR
     public StatementOutcome Run(string sql, object?[] values, StatementInputs inputs, RowBuffer? rows)
     {
         SqlToken first = SqlTokenizer.Read(sql).FirstOrDefault();
-        bool changesSchema = first.IsName("CREATE", "ALTER", "DROP", "REINDEX");
+        bool changesSchema = first.IsName("CREATE", "ALTER", "DROP", "REINDEX") || sql is KeysOff or KeysOn;
         if (_scope == SqlScope.Command && (changesSchema || sql.Contains("sqlite_sequence", StringComparison.OrdinalIgnoreCase)))
         {
             _scope = SqlScope.Migration;
             handlers.BeginSchemaChanges();
+        }
+
+        if (sql is KeysOff or KeysOn)
+        {
+            connection.Configure(raw.SQLITE_DBCONFIG_ENABLE_FKEY, isEnabled: sql == KeysOn);
+            return new StatementOutcome(new LoggedStatement(sql, [], Inputs: default, Hash: 0), Changes: null, LastRowid: 0, Violation: null);
         }
 
         SqliteException? violation = null;

@@ -81,6 +81,7 @@ internal sealed class TrialState : IDisposable
     /// <summary>Runs a statement if it is a query, and otherwise returns null.</summary>
     public StatementResult? TryQuery(string sql, object?[] values, StatementInputs inputs, RowBuffer rows)
     {
+        if (sql is TransactionRunner.KeysOff or TransactionRunner.KeysOn) return null;
         SqlToken first = SqlTokenizer.Read(sql).FirstOrDefault();
         return !first.IsName("SELECT", "VALUES", "WITH", "PRAGMA", "EXPLAIN") ? null : _handlers.RunQuery(inputs, () =>
         {
