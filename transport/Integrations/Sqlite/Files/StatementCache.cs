@@ -6,13 +6,14 @@ namespace DEngine.Sqlite;
 /// </summary>
 /// <typeparam name="T">The prepared form of one text.</typeparam>
 /// <param name="measure">Returns the bytes that SQLite holds for an item.</param>
-internal sealed class StatementCache<T>(Func<T, long> measure)
+/// <param name="maxBytes">The limit for all items.</param>
+internal sealed class StatementCache<T>(Func<T, long> measure, int maxBytes = 8 << 20)
     where T : class, IDisposable
 {
-    private const int MaxBytes = 8 << 20, MaxItemBytes = 256 << 10;
+    private const int MaxItemBytes = 256 << 10;
 
-    /// <summary>Limits the number of items too, because Microsoft.Data.Sqlite searches all commands of a connection to dispose of one.</summary>
-    private const int MinItemBytes = 16 << 10;
+    /// <summary>Microsoft.Data.Sqlite searches all commands of a connection to dispose of one.</summary>
+    private const int MaxItems = 512;
 
     /// <summary>An item has its text in UTF-16 up to three times: as the key, split into statements, and with renumbered parameters.</summary>
     private const int BytesPerCharacter = 3 * sizeof(char);
@@ -28,17 +29,17 @@ internal sealed class StatementCache<T>(Func<T, long> measure)
         return entry.Item;
     }
 
-    /// <summary>Keeps an item for the next execution, or disposes of it if it is large.</summary>
+    /// <summary>Keeps an item for the next execution, or disposes of it if it is large, or the same SQL has run twice at the same time.</summary>
     public void Return(string sql, T item)
     {
-        long bytes = Math.Max(MinItemBytes, ((long)sql.Length * BytesPerCharacter) + measure(item));
-        if (bytes > MaxItemBytes)
+        long bytes = Math.Max(maxBytes / MaxItems, ((long)sql.Length * BytesPerCharacter) + measure(item));
+        if (bytes > MaxItemBytes || _items.ContainsKey(sql))
         {
             item.Dispose();
             return;
         }
 
-        if (_bytes + bytes > MaxBytes) Clear();
+        if (_bytes + bytes > maxBytes) Clear();
         _items.Add(sql, (item, bytes));
         _bytes += bytes;
     }

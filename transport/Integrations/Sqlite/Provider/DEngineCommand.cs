@@ -13,7 +13,7 @@ namespace DEngine;
 /// </summary>
 public sealed class DEngineCommand : DbCommand
 {
-    /// <summary>Holds the text and the parameters, and runs a text that consists of queries.</summary>
+    /// <summary>Holds the text and the parameters.</summary>
     private readonly SqliteCommand _query = new();
     private DEngineConnection? _connection;
     private List<TextStatement>? _statements;
@@ -169,9 +169,8 @@ public sealed class DEngineCommand : DbCommand
         _read = (connection.Local, snapshot);
         try
         {
-            _query.Connection = snapshot.Prepare(CommandText, connection.Counters);
-            return Track(connection.Local.Limits?.Run(_ => QueryDataReader.Execute(_query, snapshot.Connection, OnClosed))
-                ?? QueryDataReader.Execute(_query, snapshot.Connection, OnClosed));
+            return Track(connection.Local.Limits?.Run(_ => QueryDataReader.Execute(CommandText, this, snapshot.Connection, OnClosed))
+                ?? QueryDataReader.Execute(CommandText, this, snapshot.Connection, OnClosed));
         }
         catch
         {
@@ -249,7 +248,7 @@ public sealed class DEngineCommand : DbCommand
         _cursor?.Close();
         _cursor = null;
         if (_read is not var (session, snapshot)) return;
-        (_read, _query.Connection) = (null, null);
+        _read = null;
         session.EndRead(snapshot);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class LocalSession(DatabaseClient client) : DatabaseSession
             ValueTask<QueryConnection> opening = IsMigrating
                 ? OpenWithRetriesAsync(blocks, cancellationToken)
                 : client.OpenAsync(Consistency, blocks, cancellationToken);
-            _snapshots.Add(_shared = new ReadSnapshot(await opening.ConfigureAwait(false), isRemote: Limits is not null));
+            _snapshots.Add(_shared = new ReadSnapshot(await opening.ConfigureAwait(false)));
             if (Limits is not null) _shared.Connection.UseLimits(Limits);
         }
 

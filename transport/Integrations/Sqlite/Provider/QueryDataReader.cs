@@ -9,8 +9,7 @@ using Microsoft.Data.Sqlite;
 namespace DEngine.Sqlite;
 
 /// <summary>Reads a query's rows, and handles SQLite's errors as <c>QueryAsync</c> does. For example, corruption halts the replica.</summary>
-internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection connection, string sql, long startedAt, Action? onClosed)
-    : DbDataReader, IStoredRows
+internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection connection, Action onClosed) : DbDataReader, IStoredRows
 {
     private Action? _onClosed = onClosed;
 
@@ -30,10 +29,31 @@ internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection con
 
     public override object this[string name] => rows[name];
 
-    public static QueryDataReader Execute(SqliteCommand command, QueryConnection connection, Action? onClosed = null)
+    /// <summary>Runs queries with the parameters and the counters of a command.</summary>
+    public static QueryDataReader Execute(string sql, DEngineCommand source, QueryConnection connection, Action? onClosed = null)
     {
-        long startedAt = Stopwatch.GetTimestamp();
-        return new(Guard(connection, command, static query => query.ExecuteReader()), connection, command.CommandText, startedAt, onClosed);
+        (PreparedQueries queries, long startedAt) = (connection.Queries, Stopwatch.GetTimestamp());
+        connection.UseCounters(source.Connection!.Counters);
+
+        // SQLite does not prepare an EXPLAIN again after a schema change.
+        bool isReusable = source.Statements is [{ Role: StatementRole.Query }];
+        SqliteCommand command = queries.Rent(sql, source.Parameters);
+        try
+        {
+            return new(Guard(connection, command, static query => query.ExecuteReader()), connection, OnClosed);
+        }
+        catch
+        {
+            queries.Return(command, isReusable: false);
+            throw;
+        }
+
+        void OnClosed()
+        {
+            queries.Return(command, isReusable);
+            connection.File.Statements.OnEnded(sql, startedAt);
+            onClosed?.Invoke();
+        }
     }
 
     public override bool Read() => Guard(connection, rows, static reader => reader.Read());
@@ -56,7 +76,6 @@ internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection con
     {
         try
         {
-            if (!rows.IsClosed) connection.File.Statements.OnEnded(sql, startedAt);
             rows.Close();
         }
         finally

@@ -225,9 +225,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
 
     private StatementResult Read(TextStatement query, ReadSnapshot snapshot)
     {
-        using var select = new SqliteCommand(query.Sql, snapshot.Prepare(query.Sql, connection.Counters));
-        select.Parameters.AddRange(command.Parameters.Cast<SqliteParameter>());
-        using var reader = QueryDataReader.Execute(select, snapshot.Connection);
+        using var reader = QueryDataReader.Execute(query.Sql, command, snapshot.Connection);
         ResultColumn[] columns = reader.Columns;
         List<object?[]> rows = [];
         while (needsRows && reader.Read()) rows.Add(reader.ReadRow(_limits?.Memory));

@@ -17,11 +17,12 @@ internal sealed class ConnectionPool(DatabaseDirectory directory)
     public string ConnectionString { get; } = Connections.ConnectionString(directory.DatabasePath, SqliteOpenMode.ReadOnly);
 
     /// <summary>Returns a connection whose read transaction has begun.</summary>
-    public ReadConnection Rent()
+    /// <inheritdoc cref="ReadConnection(DatabaseDirectory, bool)" path="/param[@name='isForProvider']"/>
+    public ReadConnection Rent(bool isForProvider)
     {
         while (true)
         {
-            ReadConnection connection = TakeIdle() ?? new ReadConnection(directory);
+            ReadConnection connection = TakeIdle(isForProvider) ?? new ReadConnection(directory, isForProvider);
             try
             {
                 if (connection.TryBegin()) return connection;
@@ -64,13 +65,19 @@ internal sealed class ConnectionPool(DatabaseDirectory directory)
         CloseIdle(long.MaxValue);
     }
 
-    private ReadConnection? TakeIdle()
+    private ReadConnection? TakeIdle(bool isForProvider)
     {
         lock (_lock)
         {
-            if (_idle is not [.., (ReadConnection newest, _)]) return null;
-            _idle.RemoveAt(_idle.Count - 1);
-            return newest;
+            for (int i = _idle.Count - 1; i >= 0; i--)
+            {
+                ReadConnection connection = _idle[i].Connection;
+                if (connection.Queries is not null != isForProvider) continue;
+                _idle.RemoveAt(i);
+                return connection;
+            }
+
+            return null;
         }
     }
 

@@ -42,7 +42,9 @@ internal sealed class OutlineReader
         QueryConnection? connection = null;
         try
         {
-            return file is not null && QueryRunner.TryOpen(file, out connection) is null && connection is not null ? query(connection) : default;
+            return file is not null && QueryRunner.TryOpen(file, isForProvider: false, out connection) is null && connection is not null
+                ? query(connection)
+                : default;
         }
         catch (Exception failure) when (failure is SqliteException or DEngineException)
         {

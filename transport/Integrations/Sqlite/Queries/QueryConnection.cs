@@ -8,7 +8,9 @@ namespace DEngine.Sqlite;
 /// The connection that one query sees. It borrows a <see cref="ReadConnection"/>, stays in one read transaction, and cannot be opened again once it is
 /// closed. A reference that outlives the query therefore cannot reach a later one.
 /// </summary>
-internal sealed class QueryConnection(DatabaseFile file) : SqliteConnection(file.Pool.ConnectionString)
+/// <param name="file">The database.</param>
+/// <param name="isForProvider">Whether ADO.NET's commands use it. It then needs no connection string, because the application never sees it.</param>
+internal sealed class QueryConnection(DatabaseFile file, bool isForProvider = false) : SqliteConnection(isForProvider ? null : file.Pool.ConnectionString)
 {
     private static readonly StateChangeEventArgs Closed = new(ConnectionState.Open, ConnectionState.Closed);
 
@@ -18,6 +20,9 @@ internal sealed class QueryConnection(DatabaseFile file) : SqliteConnection(file
     private bool _hasExtensions;
 
     public DatabaseFile File => file;
+
+    /// <summary>Gets the prepared queries of an open connection that ADO.NET's commands use.</summary>
+    public PreparedQueries Queries => _borrowed?.Queries ?? throw new InvalidOperationException("The query has ended, and its connection is closed.");
 
     public override sqlite3? Handle => _borrowed?.Handle;
 
@@ -35,7 +40,7 @@ internal sealed class QueryConnection(DatabaseFile file) : SqliteConnection(file
 
     /// <summary>Opens the connection, and fixes its view of the database.</summary>
     /// <returns>False if the first migration has not run yet.</returns>
-    public bool Begin() => (_borrowed = file.Pool.Rent()).HasSchema;
+    public bool Begin() => (_borrowed = file.Pool.Rent(isForProvider)).HasSchema;
 
     /// <inheritdoc cref="ReadConnection.Counters"/>
     public void UseCounters(ConnectionCounters counters) => _borrowed?.Counters = counters;

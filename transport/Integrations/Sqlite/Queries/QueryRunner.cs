@@ -37,7 +37,7 @@ internal static class QueryRunner
                     }
 
                     cancellationToken.ThrowIfCancellationRequested();
-                    obstacle = TryOpen(file, out connection);
+                    obstacle = TryOpen(file, isForProvider: false, out connection);
                 }
 
                 if (obstacle is not null)
@@ -72,7 +72,7 @@ internal static class QueryRunner
         {
             QueryConnection? connection = null;
             DatabaseFile? file = await database.ReadAsync(consistency, FindFile, blocks, cancellationToken).ConfigureAwait(false);
-            if (file is not null && TryOpen(file, out connection) is { } obstacle)
+            if (file is not null && TryOpen(file, isForProvider: true, out connection) is { } obstacle)
             {
                 await (timeout ??= new QueryTimeout(cancellationToken)).WaitForAsync(obstacle, blocks).ConfigureAwait(false);
                 continue;
@@ -137,12 +137,12 @@ internal static class QueryRunner
         local.Files.IsDisposed ? throw new NotReadyException("The database is closed, because the node has stopped.") : local.Files.Existing;
 
     /// <returns>What to wait for before trying again. It is null if there is a connection, or if the database has no schema yet.</returns>
-    public static QueryObstacle? TryOpen(DatabaseFile file, out QueryConnection? connection)
+    public static QueryObstacle? TryOpen(DatabaseFile file, bool isForProvider, out QueryConnection? connection)
     {
         connection = null;
         if (file.Failure is StorageDamagedException && !file.Readers.IsClosed) throw Halted(file);
 
-        var candidate = new QueryConnection(file);
+        var candidate = new QueryConnection(file, isForProvider);
         try
         {
             if (file.Readers.TryAdd(candidate) is { } obstacle) return obstacle;

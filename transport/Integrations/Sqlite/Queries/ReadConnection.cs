@@ -25,7 +25,9 @@ internal sealed class ReadConnection : IDisposable
     private volatile Thread? _controllingThread;
     private volatile bool _isInterrupted;
 
-    public ReadConnection(DatabaseDirectory directory)
+    /// <param name="directory">The directory of the database.</param>
+    /// <param name="isForProvider">Whether it serves ADO.NET's connections, whose callers never get its handle, instead of <c>QueryAsync</c>.</param>
+    public ReadConnection(DatabaseDirectory directory, bool isForProvider)
     {
         _directory = directory;
         directory.AddUser();
@@ -50,11 +52,16 @@ internal sealed class ReadConnection : IDisposable
         AddCounter("last_insert_rowid", static counters => counters.LastRowid);
         AddCounter("changes", static counters => counters.Changes);
         AddCounter("total_changes", read: null);
+        if (isForProvider) ProviderFunctions.RegisterForQueries(_connection, hasTimeLimit: () => Limits is not null);
+        Queries = isForProvider ? new PreparedQueries(_connection) : null;
         _hooks = Handle.GetOrCreateExtra<hook_handles>(static () => throw new InvalidOperationException("SQLitePCLRaw has not recorded the callbacks."));
         (_authorizer, _progressHandler) = (_hooks.authorizer, _hooks.progress);
     }
 
     public sqlite3 Handle { get; }
+
+    /// <summary>Gets the prepared queries, or null if the connection serves <c>QueryAsync</c>.</summary>
+    public PreparedQueries? Queries { get; }
 
     /// <summary>Gets whether the first migration is visible in the current transaction.</summary>
     public bool HasSchema { get; private set; }
@@ -99,7 +106,7 @@ internal sealed class ReadConnection : IDisposable
     public bool TryEnd()
     {
         Limits = null;
-        return !_isInterrupted && !HasForeignCallbacks && RunAlone(_commit) == raw.SQLITE_OK;
+        return !_isInterrupted && !HasForeignCallbacks && Queries is not { IsInUse: true } && RunAlone(_commit) == raw.SQLITE_OK;
     }
 
     /// <summary>Makes the running statement and all later ones fail. Can be called from any thread.</summary>
@@ -119,6 +126,7 @@ internal sealed class ReadConnection : IDisposable
 
     public void Dispose()
     {
+        Queries?.Dispose();
         _own.Dispose();
         _connection.Dispose();
         _directory.RemoveUser();
@@ -161,7 +169,7 @@ internal sealed class ReadConnection : IDisposable
         raw.SQLITE_PRAGMA when !AllowsPragma(first.utf8_to_string()) => raw.SQLITE_DENY,
 
         // This function returns an address in the process, and installs any address that it is given as a parameter.
-        raw.SQLITE_FUNCTION when Limits is not null && second.utf8_to_string() == "fts3_tokenizer" => raw.SQLITE_DENY,
+        raw.SQLITE_FUNCTION when Queries is not null && second.utf8_to_string() == "fts3_tokenizer" => raw.SQLITE_DENY,
         _ => raw.SQLITE_OK,
     };
 }

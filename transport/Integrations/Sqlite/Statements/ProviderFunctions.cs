@@ -16,15 +16,11 @@ internal static class ProviderFunctions
     /// <summary>Nothing can interrupt a match, but the replica may be waiting for a query in a transaction, and a remote query has a time limit.</summary>
     private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>Returns false if the SQL itself names none of the functions, which saves a query the cost of registering them.</summary>
-    public static bool MayBeUsedBy(string sql) => sql.Contains("ef_", StringComparison.OrdinalIgnoreCase)
-        || sql.Contains("regexp", StringComparison.OrdinalIgnoreCase);
-
     public static void RegisterForCommands(SqliteConnection connection, Func<bool> isQuery) => Register(
         connection, (text, pattern) => isQuery() ? IsMatchInTime(text, pattern) : IsMatchInCommand(text, pattern));
 
-    public static void RegisterForQueries(SqliteConnection connection, bool limitsMatches = false) =>
-        Register(connection, limitsMatches ? IsMatchInTime : Regex.IsMatch);
+    public static void RegisterForQueries(SqliteConnection connection, Func<bool> hasTimeLimit) =>
+        Register(connection, (text, pattern) => hasTimeLimit() ? IsMatchInTime(text, pattern) : Regex.IsMatch(text, pattern));
 
     private static bool IsMatchInTime(string text, string pattern) => Regex.IsMatch(text, pattern, RegexOptions.None, MatchTimeout);
 
