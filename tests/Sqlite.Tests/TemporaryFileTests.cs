@@ -77,11 +77,30 @@ public sealed class TemporaryFileTests : IDisposable
         Assert.Equal([path], Directory.GetFiles(_directory));
     }
 
+    /// <summary>The journal of a savepoint is in memory up to 4 MiB, and continues in a file.</summary>
+    [Theory]
+    [InlineData(100)]
+    [InlineData(2000)]
+    public void A_rollback_to_a_savepoint_restores_every_row_and_only_a_large_one_needs_disk_space(int rowBytes)
+    {
+        const string Update = "UPDATE t SET a = zeroblob(length(a))";
+        string path = Path.Combine(_directory, "a.db");
+        bool hasSpace = true;
+        using SqliteConnection db = Connections.Open(path, SqliteOpenMode.ReadWriteCreate, new TemporaryFiles(path, () => hasSpace));
+        db.Run($"PRAGMA journal_mode = WAL; CREATE TABLE t (a); {Numbers} INSERT INTO t SELECT randomblob({rowBytes}) FROM n");
+        byte[][] rows = [.. db.Query<byte[]>("SELECT a FROM t")];
+        db.Run($"BEGIN; SAVEPOINT a; {Update}; ROLLBACK TO a; COMMIT");
+        Assert.Equal(rows, db.Query<byte[]>("SELECT a FROM t"));
+
+        hasSpace = false;
+        Assert.Equal(rowBytes > 1000 ? 13 : null, (Record.Exception(() => db.Run($"BEGIN; SAVEPOINT a; {Update}")) as SqliteException)?.SqliteErrorCode);
+    }
+
     /// <summary>Only Linux lists the open files of a process that have been deleted, and only there can a small disk be mounted.</summary>
     [SmallDiskFact]
     public async Task A_trial_keeps_its_temporary_files_next_to_the_database()
     {
-        await using ProviderCluster cluster = await ProviderCluster.StartAsync($"CREATE TABLE t (a); {Numbers} INSERT INTO t SELECT zeroblob(100) FROM n");
+        await using ProviderCluster cluster = await ProviderCluster.StartAsync($"CREATE TABLE t (a); {Numbers} INSERT INTO t SELECT zeroblob(2000) FROM n");
         DEngineConnection connection = cluster.Open();
         string directory = await cluster.DirectoryAsync();
         await using DbTransaction transaction = await connection.BeginTransactionAsync();

@@ -77,12 +77,21 @@ internal sealed unsafe partial class TemporaryFileVfs
     private static int Open(NativeVfs* vfs, byte* name, FileMethods** file, int flags, int* resultFlags)
     {
         var original = (NativeVfs*)Original.Value;
+        return name is not null ? original->Open(original, name, file, flags, resultFlags)
+            : (flags & raw.SQLITE_OPEN_SUBJOURNAL) != 0 ? BufferedJournal.Open(vfs, file, flags)
+            : OpenTemporary(vfs, file, flags, resultFlags);
+    }
+
+    /// <returns>SQLite's result code.</returns>
+    public static int OpenTemporary(NativeVfs* vfs, FileMethods** file, int flags, int* resultFlags)
+    {
+        var original = (NativeVfs*)Original.Value;
         GCHandle<TemporaryFileVfs> owner = ((ExtendedVfs*)vfs)->Owner;
-        if (name is not null || owner.Target._files is not { } files) return original->Open(original, name, file, flags, resultFlags);
+        if (owner.Target._files is not { } files) return original->Open(original, null, file, flags, resultFlags);
 
         var extension = (FileExtension*)((byte*)file + ExtensionOffset);
         *extension = new FileExtension { Owner = owner };
-        name = extension->Name + NamePadding;
+        byte* name = extension->Name + NamePadding;
         files.IsOnDataVolume = TryWritePath(files, new Span<byte>(name, NameBytes - (2 * NamePadding)))
             && original->Open(original, name, file, flags, resultFlags) == raw.SQLITE_OK;
 
@@ -147,7 +156,7 @@ internal sealed unsafe partial class TemporaryFileVfs
 
     /// <summary>Version 3 of sqlite3_vfs.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    private struct NativeVfs
+    internal struct NativeVfs
     {
         public int Version, FileBytes, MaxPathBytes;
         public nint Next, Name, AppData;
@@ -164,11 +173,11 @@ internal sealed unsafe partial class TemporaryFileVfs
 
     /// <summary>Version 1 of sqlite3_io_methods. An open file begins with a pointer to them.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    private struct FileMethods
+    internal struct FileMethods
     {
         public int Version;
-        public nint Close, Read;
-        public delegate* unmanaged[Cdecl]<FileMethods**, byte*, int, long, int> Write;
+        public delegate* unmanaged[Cdecl]<FileMethods**, int> Close;
+        public delegate* unmanaged[Cdecl]<FileMethods**, byte*, int, long, int> Read, Write;
         public InlineArray9<nint> OtherFunctions;
     }
 
