@@ -28,6 +28,9 @@ internal sealed class DataSourceConnection(RelationalConnectionDependencies depe
     /// <summary>Gets or sets whether the next transaction is the one that EF Core's migrator begins. Migrations are atomic without it.</summary>
     public bool IgnoresNextTransaction { get; set; }
 
+    /// <summary>Gets or sets whether EF Core is preparing a save that becomes one log entry, so that it needs only a <see cref="CollectingBatch"/>.</summary>
+    public bool IsCollectingRows { get; set; }
+
     [AllowNull]
     public override DbConnection DbConnection
     {

@@ -38,6 +38,7 @@ internal sealed class ReplicatedServices
 
         Wrap<IExecutionStrategyFactory>(services, static (_, _, original) => new UnknownOutcomeStrategy.Factory(original()));
         Wrap<IBatchExecutor>(services, static (_, connection, original) => new ReplicatedBatchExecutor(original(), connection));
+        Wrap<IModificationCommandBatchFactory>(services, static (_, connection, original) => new CollectingBatch.Factory(original(), connection));
         Wrap<IMigrationCommandExecutor>(services, static (_, connection, original) => new ReplicatedMigrationExecutor(original(), connection));
         Wrap<IHistoryRepository>(services, static (_, connection, original) => new ReplicatedHistoryRepository(original(), connection, isForMigrator: false));
         Wrap<IRelationalDatabaseCreator>(services, static (provider, connection, _) =>

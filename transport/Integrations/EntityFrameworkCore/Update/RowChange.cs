@@ -1,4 +1,3 @@
-using System.Text;
 using DEngine.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -9,8 +8,9 @@ namespace DEngine.EntityFrameworkCore;
 /// <summary>The statement that inserts, updates or deletes one row of a save.</summary>
 internal sealed class RowChange
 {
-    /// <summary>The columns that receive a key that an earlier step generates, by the names of their parameters.</summary>
-    private readonly Dictionary<string, (IColumnModification Column, ReturnedValue Value)> _references = new(StringComparer.Ordinal);
+    /// <summary>The columns that receive a key that an earlier step generates, by the names of their parameters, or null if there are none.</summary>
+    private readonly Dictionary<string, (IColumnModification Column, ReturnedValue Value)>? _references;
+    private readonly RowSql _sql;
 
     /// <param name="source">EF Core's description of the change.</param>
     /// <param name="generator">The provider's SQL generator.</param>
@@ -25,26 +25,17 @@ internal sealed class RowChange
             // EF Core lets the database generate the key of an entity's second table, or a foreign key with a default, while its value is temporary.
             // Such a column must be written with the key that the earlier step generates.
             (column.IsRead, column.IsWrite) = (false, true);
-            _references["@" + column.ParameterName] = (column, key);
+            (_references ??= new(StringComparer.Ordinal))["@" + column.ParameterName] = (column, key);
         }
 
-        var sql = new StringBuilder();
-        ResultSetMapping result = source.EntityState switch
-        {
-            EntityState.Added => generator.AppendInsertOperation(sql, source, 0, out _),
-            EntityState.Modified => generator.AppendUpdateOperation(sql, source, 0, out _),
-            _ => generator.AppendDeleteOperation(sql, source, 0, out _),
-        };
-        Sql = sql.ToString().TrimEnd().TrimEnd(';');
-        Action = !result.HasFlag(ResultSetMapping.HasResultRow) ? StatementAction.Run
-            : result.HasFlag(ResultSetMapping.ResultSetWithRowsAffectedOnly) ? StatementAction.Check
-            : StatementAction.Return;
+        _sql = RowShape.SqlOf(source, generator);
+        Action = _sql.Action;
     }
 
     public IReadOnlyModificationCommand Source { get; }
 
     /// <summary>Gets the SQL, without its last semicolon.</summary>
-    public string Sql { get; }
+    public string Sql => _sql.Text;
 
     /// <summary>Gets or sets the action. It becomes <see cref="StatementAction.Run"/> if the application has chosen to ignore a conflict on the row.</summary>
     public StatementAction Action { get; set; }
@@ -54,7 +45,7 @@ internal sealed class RowChange
         Action == StatementAction.Return ? Source.ColumnModifications.Where(static column => column.IsRead) : [];
 
     /// <summary>Gets the columns that receive a key that an earlier step generates.</summary>
-    public IEnumerable<(IColumnModification Column, ReturnedValue Value)> References => _references.Values;
+    public IEnumerable<(IColumnModification Column, ReturnedValue Value)> References => _references?.Values.AsEnumerable() ?? [];
 
     public void AddParameters(IRelationalCommandBuilder builder, Dictionary<string, object?> values)
     {
@@ -72,8 +63,12 @@ internal sealed class RowChange
     }
 
     /// <summary>Adds the row's step. All inserts into a table share a series, even if their SQL differs, so that their keys stay consecutive.</summary>
+    /// <param name="list">The save's steps.</param>
+    /// <param name="changedSql">The SQL as an interceptor has changed it, or null if none has.</param>
+    /// <param name="findValue">Returns the value of a parameter.</param>
     /// <exception cref="InvalidOperationException">SQLite cannot store one of the values, such as NaN.</exception>
-    public void AddTo(StatementListBuilder list, string sql, Func<string, object?> findValue) => list.Add(
-        Action, sql, name => _references.GetValueOrDefault(name).Value ?? findValue(name),
+    public void AddTo(StatementListBuilder list, string? changedSql, Func<string, object?> findValue) => list.Add(
+        Action, changedSql is null ? _sql.Numbered : NumberedSql.From(changedSql),
+        _references is null ? findValue : name => _references.GetValueOrDefault(name).Value ?? findValue(name),
         ReturnedColumns.Select(object (column) => (Source.TableName, column.ColumnName)));
 }

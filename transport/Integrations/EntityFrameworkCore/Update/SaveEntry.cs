@@ -26,7 +26,7 @@ internal sealed class SaveEntry(SaveStatements statements, DataSourceConnection 
     public static async Task<int> RunAsync(
         IEnumerable<ModificationCommandBatch> batches, DataSourceConnection connection, bool blocks, CancellationToken cancellationToken)
     {
-        List<IReadOnlyModificationCommand> rows = [.. batches.SelectMany(static batch => batch.ModificationCommands)];
+        List<IReadOnlyModificationCommand> rows = Collect(batches, connection);
         if (rows.Count == 0) return 0;
         bool staysOpen = !await connection.OpenAsync(blocks, cancellationToken).ConfigureAwait(false);
         try
@@ -39,6 +39,20 @@ internal sealed class SaveEntry(SaveStatements statements, DataSourceConnection 
         finally
         {
             await connection.CloseAsync(blocks).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>EF Core creates the batches while they are enumerated.</summary>
+    private static List<IReadOnlyModificationCommand> Collect(IEnumerable<ModificationCommandBatch> batches, DataSourceConnection connection)
+    {
+        connection.IsCollectingRows = true;
+        try
+        {
+            return [.. batches.SelectMany(static batch => batch.ModificationCommands)];
+        }
+        finally
+        {
+            connection.IsCollectingRows = false;
         }
     }
 

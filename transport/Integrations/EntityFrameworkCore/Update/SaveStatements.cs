@@ -23,7 +23,7 @@ internal sealed class SaveStatements
 
     public SaveStatements(List<IReadOnlyModificationCommand> rows, DbContext context)
     {
-        // EF Core numbers the parameters of each row from 0.
+        // EF Core numbers the parameters of each batch from 0.
         if (rows.Count > 1)
         {
             foreach (IColumnModification column in rows.SelectMany(static row => row.ColumnModifications)) column.ResetParameterNames();
@@ -65,7 +65,7 @@ internal sealed class SaveStatements
         int step = 0;
         try
         {
-            for (; step < Changes.Count; step++) Changes[step].AddTo(list, changed?[step] ?? Changes[step].Sql, values);
+            for (; step < Changes.Count; step++) Changes[step].AddTo(list, changed?[step], values);
         }
         catch (InvalidOperationException failure)
         {
@@ -82,13 +82,17 @@ internal sealed class SaveStatements
     {
         int[] next = new int[reply.Length];
         List<StatementResult> results = new(Changes.Count);
+        var columns = new ResultColumn[]?[list.Statements.Count];
         foreach ((RowChange change, StatementStep step) in Changes.Zip(list.Steps))
         {
-            object?[] row = Array.ConvertAll(list.Statements[step.Statement].Series, series => reply[series][next[series]++]);
+            int[] series = list.Statements[step.Statement].Series;
+            object?[] row = new object?[series.Length];
+            for (int i = 0; i < row.Length; i++) row[i] = reply[series[i]][next[series[i]]++];
             results.Add(change.Action switch
             {
                 StatementAction.Check => OneRowChanged,
-                StatementAction.Return => new([.. change.ReturnedColumns.Select(static column => new ResultColumn(column.ColumnName, null))], [row], 1),
+                StatementAction.Return => new(
+                    columns[step.Statement] ??= [.. change.ReturnedColumns.Select(static column => new ResultColumn(column.ColumnName, null))], [row], 1),
                 _ => new([], [], change.Source.EntityState == EntityState.Added ? 1 : 0),
             });
         }

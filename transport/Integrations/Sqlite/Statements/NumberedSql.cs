@@ -21,7 +21,12 @@ internal readonly record struct NumberedSql(string Sql, List<string> Names)
         return new(numbered, names);
     }
 
-    public object?[] FindValues(Func<string, object?> findValue) => [.. Names.Select(findValue)];
+    public object?[] FindValues(Func<string, object?> findValue)
+    {
+        object?[] values = new object?[Names.Count];
+        for (int i = 0; i < values.Length; i++) values[i] = findValue(Names[i]);
+        return values;
+    }
 
     /// <summary>Restores the parameters in a column's name. SQLite names a column without an alias after its expression.</summary>
     public ResultColumn RestoreName(ResultColumn column)

@@ -29,6 +29,8 @@ internal sealed class ValueConversion : IDisposable
         bool flag => flag ? 1L : 0L,
         string text when parameter.Size >= text.Length => text,
         byte[] bytes when parameter.Size >= bytes.Length && bytes.GetType() == typeof(byte[]) => bytes,
+        double real when !double.IsNaN(real) => parameter.Value,
+        var other when parameter is { SqliteType: SqliteType.Text, Size: 0 } && ValueBinder.TryFormat(other) is { } text => text,
         _ => Convert(parameter),
     };
 
