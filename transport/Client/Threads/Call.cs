@@ -34,11 +34,31 @@ internal readonly struct Call<T> : ICriticalNotifyCompletion
     /// <summary>Blocks until the result is available.</summary>
     public T GetResult() => _source is null ? _result : _source.Task.GetAwaiter().GetResult();
 
+    /// <summary>Like <see cref="GetResult"/>, but without spinning first. It suits a wait for a round trip by one of many threads.</summary>
+    public T SleepUntilCompleted()
+    {
+        if (IsCompleted) return GetResult();
+        object gate = new();
+        ContinueInline(() =>
+        {
+            lock (gate) Monitor.Pulse(gate);
+        });
+        lock (gate)
+        {
+            while (!IsCompleted) Monitor.Wait(gate);
+        }
+
+        return GetResult();
+    }
+
+    /// <inheritdoc cref="CallSource{T}.ContinueWith"/>
+    public void ContinueInline(Action continuation) => _source!.ContinueWith(continuation);
+
     public void OnCompleted(Action continuation) => AsTask().ConfigureAwait(false).GetAwaiter().OnCompleted(continuation);
 
     public void UnsafeOnCompleted(Action continuation)
     {
-        if (continuation.Target is ICallMethod) _source!.ContinueWith(continuation);
+        if (continuation.Target is ICallMethod) ContinueInline(continuation);
         else AsTask().ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(continuation);
     }
 }

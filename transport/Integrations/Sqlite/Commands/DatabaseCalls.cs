@@ -2,6 +2,7 @@ using DEngine.Core.StateMachine.Durable;
 using DEngine.Extensions;
 using DEngine.Protocol.Messages;
 using DEngine.StateMachines;
+using DEngine.Threads;
 
 namespace DEngine.Sqlite;
 
@@ -26,7 +27,7 @@ internal static class DatabaseCalls
             if (waiter is not null) await writeLock.EnterAsync(waiter, blocks, cancellationToken).ConfigureAwait(false);
             try
             {
-                ReadOnlyMemory<byte> reply = await database.ProposeBytesAsync(command, cancellationToken).WaitIf(blocks).ConfigureAwait(false);
+                ReadOnlyMemory<byte> reply = await Call.Of(database.ProposeBytesAsync(command, cancellationToken).WaitIf(blocks)).ContinueDirectly();
                 if ((rejection = Reply.ReadRejection(reply.Span)) is null) return Reply.ResultOf(reply);
             }
             finally

@@ -91,7 +91,7 @@ internal sealed class Replicated<TMachine>(
         {
             ReadConsistency level = service.Reads.Of(consistency);
             Call<bool> confirmation = service.ConfirmAsync(level, cancellationToken);
-            _ = blocks ? confirmation.GetResult() : await confirmation.ConfigureAwait(false);
+            _ = blocks ? confirmation.SleepUntilCompleted() : await confirmation.ContinueDirectly();
             if (level != ReadConsistency.Eventual) await reader.WaitForBacklogAsync(hosted, hasTimeout: true, blocks, cancellationToken).ConfigureAwait(false);
             return await reader.ReadPublishedAsync(hosted, () => query(Local), cancellationToken).ConfigureAwait(false);
         }

@@ -63,13 +63,20 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
     {
         // This is a full fence, so a response that is added from here on is either found below, or gets its own thread.
         Interlocked.Exchange(ref _isThreadRequested, 0);
-        DeliverResponses();
+        DeliverResponses(isOnPool: true);
     }
 
-    private void DeliverResponses()
+    private void DeliverResponses(bool isOnPool)
     {
         for (int left = ResponsesPerTurnMax; left > 0 && _responses.TryDequeue(out IDecidedResponse? response); left--)
         {
+            if (isOnPool && _responses.IsEmpty)
+            {
+                // Any later response requests its own thread.
+                DirectContinuation.Offer(response, static last => last.Run());
+                return;
+            }
+
             // This response may involve a long read, which must not delay the others.
             if (Volatile.Read(ref _isThreadRequested) == 0 && !_responses.IsEmpty) RequestThread();
             response.Run();
@@ -103,7 +110,7 @@ internal sealed class ResponseQueue : IThreadPoolWorkItem
         bool hasWork = true;
         while (hasWork)
         {
-            DeliverResponses();
+            DeliverResponses(isOnPool: false);
             lock (_fallbackGate) hasWork = Volatile.Read(ref _isThreadRequested) == 1 && (!_responses.IsEmpty || Monitor.Wait(_fallbackGate, FallbackIdleTime));
         }
 
