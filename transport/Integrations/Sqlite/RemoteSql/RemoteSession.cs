@@ -245,8 +245,9 @@ internal sealed class RemoteSession(RemoteDatabase database, DEngineConnection c
     private void Post(SqlRequest request)
     {
         // The node would take any message during a request for a cancellation, and a pooled channel must have nothing left open.
-        if (!_isBusy) _channel?.Post(request);
-        else _channel?.Dispose();
+        if (_isBusy) _channel?.Dispose();
+        else if (request is SqlRequest.CloseCursor) _channel?.PostSoon(request);
+        else _channel?.Post(request);
     }
 
     private void Drop()

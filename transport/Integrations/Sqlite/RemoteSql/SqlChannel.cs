@@ -25,6 +25,9 @@ internal sealed class SqlChannel : IDisposable
     private readonly Lock _lock = new();
     private bool _isWaiting, _isCanceled, _blocks;
 
+    /// <summary>The frames that precede the next request. The lock guards them.</summary>
+    private byte[] _deferred = [];
+
     private SqlChannel(NodeAddress node, EstablishedConnection connection) => (Node, _connection, _frames) = (node, connection, new(ReceiveAsync));
 
     public NodeAddress Node { get; }
@@ -78,6 +81,7 @@ internal sealed class SqlChannel : IDisposable
                 + $"{_connection.ServerHello.FrameBytesMax}. Split the work.", raw.SQLITE_TOOBIG);
         }
 
+        lock (_lock) frame = WithDeferred(frame);
         _blocks = blocks;
         if (blocks) _connection.Stream.Write(frame.Span);
         else await _connection.Stream.WriteAsync(frame, CancellationToken.None).ConfigureAwait(false);
@@ -101,7 +105,26 @@ internal sealed class SqlChannel : IDisposable
     }
 
     /// <summary>Sends a short request that has no response. A failure is left for the next request to find.</summary>
-    public void Post(SqlRequest request) => TryWrite(SqlCodec.Write(request));
+    public void Post(SqlRequest request)
+    {
+        lock (_lock) TryWrite(WithDeferred(SqlCodec.Write(request)));
+    }
+
+    /// <summary>Like <see cref="Post"/>, but waits briefly for the next request, so that a busy connection wakes the node only once for both.</summary>
+    public void PostSoon(SqlRequest request)
+    {
+        lock (_lock) _deferred = [.. _deferred, .. SqlCodec.Write(request).Span];
+        DeferredPosts.Add(this);
+    }
+
+    /// <summary>Sends what <see cref="PostSoon"/> has held back. The node has read all earlier requests, so the write does not block.</summary>
+    public void SendDeferred()
+    {
+        lock (_lock)
+        {
+            if (_deferred.Length > 0) TryWrite(WithDeferred(frame: default));
+        }
+    }
 
     /// <summary>Asks the node to cancel the request whose response is awaited, if there is one.</summary>
     public void Cancel()
@@ -114,6 +137,12 @@ internal sealed class SqlChannel : IDisposable
     }
 
     public void Dispose() => _connection.Stream.Dispose();
+
+    private ReadOnlyMemory<byte> WithDeferred(ReadOnlyMemory<byte> frame)
+    {
+        (byte[] deferred, _deferred) = (_deferred, []);
+        return deferred.Length == 0 ? frame : (byte[])[.. deferred, .. frame.Span];
+    }
 
     private void TryWrite(ReadOnlyMemory<byte> frame)
     {
