@@ -48,8 +48,8 @@ public sealed partial class DEngineClient
         for (var position = new WatchPosition(request); ;)
         {
             TimeSpan openedAt = _clock.Now;
-            WatchStream stream = OpenStream(position.Next, endsWhenStaleFrom);
             var credit = new WatchCredit(_watchWindows);
+            WatchStream stream = OpenStream(position.Next, endsWhenStaleFrom, request.Options.FromRevision > 0 && !position.HasBegun ? credit : null);
             request.Options.Handle?.RequestProgress = stream.RequestProgress;
             try
             {
@@ -108,14 +108,14 @@ public sealed partial class DEngineClient
                 + $"Check the cluster with 'dengine cluster', and watch again. {EndpointOutcomes}.";
     }
 
-    private WatchStream OpenStream(WatchRequest request, TimeSpan? endsWhenStaleFrom)
+    private WatchStream OpenStream(WatchRequest request, TimeSpan? endsWhenStaleFrom, WatchCredit? historyCredit)
     {
         ReadOnlyMemory<byte> bytes = StoreCodec.Encode(request);
         lock (_gate)
         {
             if (_isDisposed) throw Disposed();
             ThrowIfUnusable();
-            var stream = new WatchStream(++_nextId, bytes) { EndsWhenStaleFrom = endsWhenStaleFrom };
+            var stream = new WatchStream(++_nextId, bytes) { EndsWhenStaleFrom = endsWhenStaleFrom, InitialCredit = historyCredit?.OpenForHistory() ?? 0 };
             _streams.Add(stream.Id, stream);
             _probing ??= VitalTask.RunAsync(ProbeAsync, Fail);
             if (_wires.GetValueOrDefault(_router.Connection)?.Connection is { } connection) stream.SendOver(connection);
@@ -237,6 +237,9 @@ public sealed partial class DEngineClient
         /// <summary>When the watch started, if it has <see cref="KeyWatchOptions.EndWhenStale"/>.</summary>
         public TimeSpan? EndsWhenStaleFrom { get; init; }
 
+        /// <summary>The flow-control credit that follows the request.</summary>
+        public int InitialCredit { get; init; }
+
         /// <summary>Sends the watch request over the connection. The caller must hold the lock.</summary>
         public void SendOver(NativeConnection connection)
         {
@@ -250,6 +253,7 @@ public sealed partial class DEngineClient
             // Set this before sending, because the reader grants credit without holding the lock.
             Connection = connection;
             if (!connection.TrySend(new ClientWatch(id), request.Span)) End(wasRejected: true);
+            else if (InitialCredit > 0) GiveCredit(InitialCredit);
         }
 
         /// <summary>Ends the stream. Only the first call has an effect. The caller must hold the lock.</summary>
@@ -268,7 +272,7 @@ public sealed partial class DEngineClient
             return true;
         }
 
-        /// <summary>Grants the node more flow-control credit. Called by the reader.</summary>
+        /// <summary>Grants the node more flow-control credit.</summary>
         public void GiveCredit(int weight) => Connection?.Send(new ClientWatchCredit(id, weight));
     }
 

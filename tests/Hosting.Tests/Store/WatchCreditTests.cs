@@ -27,6 +27,14 @@ public sealed class WatchCreditTests
         Assert.Equal(4 << 20, WindowAfter(new WatchCredit(_pool), TimeSpan.Zero));
     }
 
+    [Fact]
+    public void Watches_of_history_begin_with_the_whole_window_until_they_would_keep_a_fast_reader_from_growing_its_own()
+    {
+        int[] windows = [.. Enumerable.Range(0, 100).Select(_ => WatchWindow.Weight + new WatchCredit(_pool).OpenForHistory())];
+        Assert.Equal((4 << 20, 256 << 10), (windows[0], windows[^1]));
+        Assert.Equal(4 << 20, WindowAfter(new WatchCredit(_pool), TimeSpan.Zero));
+    }
+
     private static int WindowAfter(WatchCredit credit, TimeSpan timeForBatch) =>
         WatchWindow.Weight + Enumerable.Range(0, 1000).Sum(taken => credit.OnTaken(Batch, taken * timeForBatch) - Batch);
 }

@@ -17,6 +17,18 @@ internal sealed class WatchCredit(WatchCredit.Pool pool)
     private int _unsentCredit;
     private (TimeSpan BeganAt, int Taken) _currentWindow;
 
+    /// <summary>
+    /// Opens the whole window for a watch that begins in the past, which would otherwise need two round trips to grow it. Such a watch may have little to
+    /// read, so it leaves half of the pool to readers that have shown their need.
+    /// </summary>
+    /// <returns>The credit to send with the request, or 0 if there is none.</returns>
+    public int OpenForHistory()
+    {
+        if (!pool.TryTake(WatchWindow.WeightMax - _window, reserve: Pool.WeightMax / 2)) return 0;
+        (int credit, _window) = (WatchWindow.WeightMax - _window, WatchWindow.WeightMax);
+        return credit;
+    }
+
     /// <summary>Records that the reader has taken a batch.</summary>
     /// <returns>
     /// The credit to send now, or 0 if none is to be sent yet. Credit is returned once it reaches half of the initial window, so the node never waits for a
@@ -52,13 +64,13 @@ internal sealed class WatchCredit(WatchCredit.Pool pool)
     /// <summary>The budget by which the windows of one client may exceed their initial size. Thread-safe.</summary>
     internal sealed class Pool
     {
-        private const int WeightMax = 16 << 20;
+        public const int WeightMax = 16 << 20;
 
         private int _left = WeightMax;
 
-        public bool TryTake(int weight)
+        public bool TryTake(int weight, int reserve = 0)
         {
-            if (Interlocked.Add(ref _left, -weight) >= 0) return true;
+            if (Interlocked.Add(ref _left, -weight) >= reserve) return true;
             Return(weight);
             return false;
         }
