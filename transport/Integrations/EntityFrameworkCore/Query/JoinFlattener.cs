@@ -22,9 +22,7 @@ internal sealed class JoinFlattener : ExpressionVisitor
                 || select.Tables.Count + subquery.Tables.Count > TablesMax || !OnlyJoins(subquery)) continue;
             var inliner = new ColumnInliner(subquery);
             if (NestedJoin.TryFlatten(subquery, (SqlExpression)inliner.Visit(join.JoinPredicate)) is not { } joins) continue;
-            select = (SelectExpression)inliner.Visit(select.Update(
-                [.. select.Tables.Take(i), .. joins, .. select.Tables.Skip(i + 1)],
-                select.Predicate, select.GroupBy, select.Having, select.Projection, select.Orderings, select.Offset, select.Limit));
+            select = (SelectExpression)inliner.Visit(select.With([.. select.Tables.Take(i), .. joins, .. select.Tables.Skip(i + 1)], select.Predicate));
         }
 
         return select;
@@ -32,9 +30,9 @@ internal sealed class JoinFlattener : ExpressionVisitor
 
     /// <summary>A computed column is excluded, because it need not be null where the outer join has found no row.</summary>
     private static bool OnlyJoins(SelectExpression subquery) =>
-        subquery is { IsDistinct: false, GroupBy: [], Having: null, Orderings: [], Offset: null, Limit: null }
+        subquery is { KeepsRows: true, Orderings: [], Offset: null, Limit: null }
         && subquery.Projection.All(projection => projection.Expression is ColumnExpression column
-            && subquery.Tables.Any(table => NestedJoin.SourceOf(table).Alias == column.TableAlias));
+            && subquery.Tables.Any(table => table.Source.Alias == column.TableAlias));
 
     /// <summary>Replaces each column of a subquery with the column that the subquery selects. EF Core's aliases are unique in a query.</summary>
     private sealed class ColumnInliner(SelectExpression subquery) : ExpressionVisitor
@@ -42,7 +40,7 @@ internal sealed class JoinFlattener : ExpressionVisitor
         protected override Expression VisitExtension(Expression node)
         {
             if (node is not ColumnExpression column || column.TableAlias != subquery.Alias) return base.VisitExtension(node);
-            var source = (ColumnExpression)subquery.Projection.First(projection => projection.Alias == column.Name).Expression;
+            var source = (ColumnExpression)subquery.Projected(column.Name);
             return new ColumnExpression(source.Name, source.TableAlias, column.Type, column.TypeMapping, column.IsNullable);
         }
     }

@@ -1,6 +1,6 @@
 using System.Linq.Expressions;
-using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Query.SqlExpressions;
+using static DEngine.EntityFrameworkCore.SqlTree;
 
 namespace DEngine.EntityFrameworkCore;
 
@@ -19,7 +19,7 @@ internal sealed class NestedJoin
 
     private NestedJoin(SelectExpression subquery, SqlExpression outerCondition)
     {
-        (_subquery, _aliases) = (subquery, [.. subquery.Tables.Select(static table => SourceOf(table).Alias)]);
+        (_subquery, _aliases) = (subquery, [.. subquery.Tables.Select(static table => table.Source.Alias)]);
         _conditions = [.. subquery.Tables.Select(table => Split((table as PredicateJoinExpressionBase)?.JoinPredicate ?? outerCondition).ToList())];
     }
 
@@ -30,36 +30,11 @@ internal sealed class NestedJoin
     {
         var nested = new NestedJoin(subquery, outerCondition);
         return nested.IsChained() && nested.TryMoveFilter() && nested.TryMoveInnerJoins()
-            ? subquery.Tables.Select((table, i) => new LeftJoinExpression(SourceOf(table), Combine(nested._conditions[i])))
+            ? subquery.Tables.Select((table, i) => new LeftJoinExpression(table.Source, Combine(nested._conditions[i])!))
             : null;
     }
 
-    /// <summary>Returns the table or subquery of a join, or else the argument.</summary>
-    public static TableExpressionBase SourceOf(TableExpressionBase table) => (table as JoinExpressionBase)?.Table ?? table;
-
-    private static IEnumerable<SqlExpression> Split(SqlExpression? condition) => condition switch
-    {
-        null => [],
-        SqlBinaryExpression { OperatorType: ExpressionType.AndAlso } both => Split(both.Left).Concat(Split(both.Right)),
-        _ => [condition],
-    };
-
-    private static SqlExpression Combine(IEnumerable<SqlExpression> conditions) =>
-        conditions.Aggregate(static (left, right) => new SqlBinaryExpression(ExpressionType.AndAlso, left, right, typeof(bool), left.TypeMapping));
-
-    /// <summary>Returns whether a lookup by a column needs no scan. SQLite builds no temporary index for a subquery that runs once for each row.</summary>
-    private static bool IsIndexed(TableExpressionBase source, string column) => source switch
-    {
-        TableExpression { Table: ITable table } => table.UniqueConstraints.Select(static key => key.Columns)
-            .Concat(table.Indexes.Where(static index => index.Filter is null).Select(static index => index.Columns))
-            .Any(columns => columns[0].Name == column),
-        SelectExpression { Tables: [var only], IsDistinct: false, GroupBy: [], Offset: null, Limit: null } filtered =>
-            filtered.Projection.All(static projection => projection.Expression is ColumnExpression)
-            && IsIndexed(only, ((ColumnExpression)filtered.Projection.First(projection => projection.Alias == column).Expression).Name),
-        _ => false,
-    };
-
-    private bool IsChained() => _subquery.Tables.All(static table => SourceOf(table) is not TableValuedFunctionExpression)
+    private bool IsChained() => _subquery.Tables.All(static table => table.Source is not TableValuedFunctionExpression)
         && TablesIn(_conditions[0]).All(static table => table == 0)
         && _subquery.Tables.Index().Skip(1).All(join => join.Item is InnerJoinExpression or LeftJoinExpression && JoinColumnsOf(join.Index).Any());
 
@@ -69,7 +44,7 @@ internal sealed class NestedJoin
         foreach (SqlExpression condition in Split(_subquery.Predicate))
         {
             int[] tables = TablesIn([condition]);
-            if (!Array.TrueForAll(tables, IsRequired) || Usage.Of([condition]).IsRandom) return false;
+            if (!Array.TrueForAll(tables, IsRequired) || SqlUsage.Of([condition]).IsVolatile) return false;
             _conditions[tables.DefaultIfEmpty().Max()].Add(condition);
         }
 
@@ -82,9 +57,11 @@ internal sealed class NestedJoin
         for (int i = _conditions.Length - 1; i > 0; i--)
         {
             if (!IsRequired(i)) continue;
-            TableExpressionBase table = SourceOf(_subquery.Tables[i]);
+
+            // SQLite builds no temporary index for a subquery that runs once for each row.
+            TableExpressionBase table = _subquery.Tables[i].Source;
             if (TablesIn(_conditions[i]).Except([i]).ToArray() is not [int parent] || !IsRequired(parent)
-                || !JoinColumnsOf(i).Any(column => IsIndexed(table, column)) || Usage.Of([table, .. _conditions[i]]).IsRandom) return false;
+                || !JoinColumnsOf(i).Any(table.IsIndexedBy) || SqlUsage.Of([table, .. _conditions[i]]).IsVolatile) return false;
 
             // Inside the EXISTS, the table's alias hides that of the join.
             SelectExpression partners = _subquery.Update([table], Combine(_conditions[i]), [], null, [], [], null, null).WithAlias(null!);
@@ -107,32 +84,5 @@ internal sealed class NestedJoin
         select own.Name;
 
     private int[] TablesIn(IEnumerable<SqlExpression> conditions) =>
-        [.. Usage.Of(conditions).Aliases.Select(alias => _aliases.IndexOf(alias)).Where(static table => table >= 0)];
-
-    /// <summary>Finds what expressions depend on.</summary>
-    private sealed class Usage : ExpressionVisitor
-    {
-        /// <summary>Gets the aliases of the tables whose columns they read, apart from those of their own subqueries.</summary>
-        public HashSet<string?> Aliases { get; } = [];
-
-        /// <summary>Gets whether evaluating them again could give another result.</summary>
-        public bool IsRandom { get; private set; }
-
-        public static Usage Of(IEnumerable<Expression> expressions)
-        {
-            var usage = new Usage();
-            foreach (Expression expression in expressions) usage.Visit(expression);
-            return usage;
-        }
-
-        protected override Expression VisitExtension(Expression node)
-        {
-            IsRandom |= node is SqlFunctionExpression { Name: "random" or "randomblob" };
-            if (node is ColumnExpression column) Aliases.Add(column.TableAlias);
-            string?[] declared = node is SelectExpression select ? [.. select.Tables.Select(static table => SourceOf(table).Alias).Except(Aliases)] : [];
-            base.VisitExtension(node);
-            Aliases.ExceptWith(declared);
-            return node;
-        }
-    }
+        [.. SqlUsage.Of(conditions).Aliases.Select(alias => _aliases.IndexOf(alias)).Where(static table => table >= 0)];
 }

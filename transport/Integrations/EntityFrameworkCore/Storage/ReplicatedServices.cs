@@ -44,7 +44,7 @@ internal sealed class ReplicatedServices
         Wrap<IRelationalDatabaseCreator>(services, static (provider, connection, _) =>
             new ReplicatedDatabaseCreator(provider.GetRequiredService<RelationalDatabaseCreatorDependencies>(), connection));
         Wrap<IRelationalParameterBasedSqlProcessorFactory>(services, static (provider, _, original) =>
-            new FlatteningSqlProcessor.Factory(original(), provider.GetRequiredService<RelationalParameterBasedSqlProcessorDependencies>()));
+            new RewritingSqlProcessor.Factory(original(), provider.GetRequiredService<RelationalParameterBasedSqlProcessorDependencies>()));
 
         // The history repository can be the application's own, so it is wrapped here too.
         Wrap<IMigrator>(services, static (provider, connection, original) => new ReplicatedMigrator(

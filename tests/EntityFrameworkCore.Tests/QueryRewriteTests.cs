@@ -1,13 +1,15 @@
+using System.Data.Common;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
 using Dapper;
 using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 
 namespace DEngine.EntityFrameworkCore.Tests;
 
-/// <summary>Compares nested includes and joins with plain SQLite, on rows that are missing, optional or hidden by a filter at every level.</summary>
-public sealed class NestedJoinTests
+/// <summary>Compares the queries that DEngine rewrites with plain SQLite, on rows that are missing, optional or hidden by a filter at every level.</summary>
+public sealed partial class QueryRewriteTests
 {
     private static readonly JsonSerializerOptions Json = new() { ReferenceHandler = ReferenceHandler.IgnoreCycles, MaxDepth = 200 };
 
@@ -23,6 +25,18 @@ public sealed class NestedJoinTests
         buyers => buyers.Select(b => new { b.Id, Makers = b.Wishes.Where(a => a.Maker.Id > 1).Select(a => new { a.Id, MakerId = a.Maker.Id }).ToList() }),
     ];
 
+    /// <summary>They select the first children of each parent, or parents by their children.</summary>
+    private static readonly Func<IQueryable<Buyer>, IQueryable<object>>[] Selective =
+    [
+        buyers => buyers.Where(b => b.Id == 2).Select(b => b.Carts.OrderByDescending(c => c.Id).Select(c => new { c.Id }).FirstOrDefault()!),
+        buyers => buyers.Where(b => b.Id > 2).Skip(1).Take(4).Include(b => b.Carts.OrderByDescending(c => c.Id).Take(1)),
+        buyers => buyers.Where(b => b.Id == 3).Include(b => b.Carts.OrderBy(c => c.Id).Skip(1).Take(2)),
+        buyers => buyers.Where(b => b.Carts.Any(c => c.Items.Any(i => i.ArticleId == 3))),
+        buyers => buyers.Where(b => b.Wishes.Any(a => a.Id == 2)).Include(b => b.Carts),
+        buyers => buyers.Where(b => b.Carts.Any(c => new[] { 2, 3, 5 }.Contains(c.Id) && c.Gift == null)),
+        buyers => buyers.Where(b => b.Carts.Any(c => c.Id == 7)).Take(1),
+    ];
+
     private static readonly Func<IQueryable<Buyer>, IQueryable<object>>[] Others =
     [
         buyers => buyers.Include(b => b.Carts).ThenInclude(c => c.Items.OrderBy(i => i.Id).Take(1)),
@@ -31,6 +45,11 @@ public sealed class NestedJoinTests
         buyers => buyers.SelectMany(b => b.Carts.SelectMany(c => c.Items).DefaultIfEmpty(), (b, i) => new { b.Id, Item = (int?)i!.Id })
             .OrderBy(pair => pair.Id).ThenBy(pair => pair.Item),
         buyers => buyers.Select(b => b.Carts.SelectMany(c => c.Items).OrderBy(i => i.Id).Select(i => i.ArticleId).ToList()),
+        buyers => buyers.Where(b => !b.Carts.Any(c => c.Id == 3)),
+        buyers => buyers.Where(b => b.Carts.Any(c => c.Id == 3) || b.Id == 5),
+        buyers => buyers.Where(b => b.Carts.Any(c => c.Items.Any(i => i.ArticleId == 3 && i.Count > b.Id))),
+        buyers => buyers.OrderBy(b => b.Id % 3).Take(5).Include(b => b.Carts.OrderBy(c => c.Id).Take(1)),
+        buyers => buyers.Where(b => b.Carts.Count > 1).Take(3).Select(b => b.Wishes.OrderByDescending(a => a.Id).Take(2).ToList()),
     ];
 
     [Theory]
@@ -47,18 +66,27 @@ public sealed class NestedJoinTests
         Market replicated = app.Open<Market>();
         foreach (Market db in (Market[])[plain, replicated]) Fill(db, new Random(seed));
 
-        foreach (Func<IQueryable<Buyer>, IQueryable<object>> query in Indexed.Concat(Others))
+        foreach (Func<IQueryable<Buyer>, IQueryable<object>> query in Indexed.Concat(Selective).Concat(Others))
             Assert.Equal(Describe(plain, query), Describe(replicated, query));
-        foreach (Func<IQueryable<Buyer>, IQueryable<object>> query in Indexed)
+        foreach (IQueryable<object> query in Indexed.Select(query => query(replicated.Set<Buyer>().Where(b => b.Id == 1)))
+            .Concat(Selective.Select(query => query(replicated.Set<Buyer>().OrderBy(b => b.Id)))))
         {
-            string sql = query(replicated.Set<Buyer>().Where(b => b.Id == 1)).ToQueryString();
-            string[] plan = [.. file.Query($"EXPLAIN QUERY PLAN {sql}").Select(step => (string)step.detail)];
-            Assert.False(plan.Any(step => step.StartsWith("SCAN", StringComparison.Ordinal)), $"{sql}\n{string.Join('\n', plan)}");
+            await using DbCommand command = query.CreateDbCommand();
+            var values = command.Parameters.Cast<DbParameter>().ToDictionary(parameter => parameter.ParameterName, parameter => parameter.Value);
+            string[] plan = [.. file.Query($"EXPLAIN QUERY PLAN {command.CommandText}", values).Select(step => (string)step.detail)];
+
+            // The rows of a subquery are always scanned.
+            string[] tables = [.. TableAlias().Matches(command.CommandText).Select(match => match.Groups[1].Value)];
+            Assert.False(
+                plan.Any(step => step.Split(' ') is ["SCAN", var alias, ..] && tables.Contains(alias)), $"{command.CommandText}\n{string.Join('\n', plan)}");
         }
 
         static string Describe(Market db, Func<IQueryable<Buyer>, IQueryable<object>> query) =>
             JsonSerializer.Serialize(query(db.Set<Buyer>().AsNoTracking().OrderBy(b => b.Id)).ToList(), Json);
     }
+
+    [GeneratedRegex("""(?:FROM|JOIN) "\w+" AS "(\w+)(?=")""")]
+    private static partial Regex TableAlias();
 
     private static void Fill(Market db, Random random)
     {
