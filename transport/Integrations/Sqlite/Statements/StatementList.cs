@@ -7,7 +7,7 @@ namespace DEngine.Sqlite;
 internal sealed record StatementList(ListKind Kind, IReadOnlyList<SqlStatement> Statements, IReadOnlyList<StatementStep> Steps) : ICommand<List<object?>[]>
 {
     /// <summary>Gets the number of series in the reply. A series holds the values that the steps have returned for one column, in order.</summary>
-    public int SeriesCount => Statements.SelectMany(static statement => statement.Series).DefaultIfEmpty(-1).Max() + 1;
+    public int SeriesCount => Statements.Count == 0 ? 0 : Statements.Max(static statement => statement.Series is [] ? 0 : statement.Series.Max() + 1);
 }
 
 internal enum ListKind

@@ -34,18 +34,19 @@ internal static class StatementListJson
     public static StatementList Read(ListKind kind, ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json);
-        using var document = JsonDocument.ParseValue(ref reader);
         try
         {
-            Require(document.RootElement.GetPropertyCount() == 2);
+            Require(Next(ref reader) == JsonTokenType.StartObject);
             List<SqlStatement> statements = [];
             List<StatementStep> steps = [];
+            List<object?> values = [];
             int seriesCount = 0;
-            foreach (JsonElement item in document.RootElement.GetProperty("sql"u8).EnumerateArray()) statements.Add(ReadStatement(item, kind, ref seriesCount));
-            foreach (JsonElement item in document.RootElement.GetProperty("run"u8).EnumerateArray()) steps.Add(ReadStep(item, statements, steps));
+            for (BeginArray(ref reader, "sql"u8); HasItem(ref reader);) statements.Add(ReadStatement(ref reader, kind, ref seriesCount));
+            for (BeginArray(ref reader, "run"u8); HasItem(ref reader);) steps.Add(ReadStep(ref reader, statements, steps, values));
+            Require(Next(ref reader) == JsonTokenType.EndObject);
             return new StatementList(kind, statements, steps);
         }
-        catch (Exception failure) when (failure is InvalidOperationException or FormatException or KeyNotFoundException)
+        catch (Exception failure) when (failure is InvalidOperationException or FormatException)
         {
             throw new JsonException($"The command is not a list of statements: {failure.Message}", failure);
         }
@@ -82,44 +83,58 @@ internal static class StatementListJson
     }
 
     /// <summary>The series must be numbered in the order of their first use, which bounds their number by the size of the command.</summary>
-    private static SqlStatement ReadStatement(JsonElement item, ListKind kind, ref int seriesCount)
+    private static SqlStatement ReadStatement(ref Utf8JsonReader reader, ListKind kind, ref int seriesCount)
     {
-        Require(item.GetArrayLength() >= 2);
-        Require(Enum.TryParse(item[0].GetString(), out StatementAction action) && Enum.IsDefined(action));
-        int[] series = [.. item.EnumerateArray().Skip(2).Select(static number => number.GetInt32())];
-        foreach (int number in series)
+        Require(reader.TokenType == JsonTokenType.StartArray && HasItem(ref reader));
+        Require(Enum.TryParse(reader.GetString(), out StatementAction action) && Enum.IsDefined(action) && HasItem(ref reader));
+        string sql = reader.GetString() ?? "";
+        List<int> series = [];
+        while (HasItem(ref reader))
         {
-            Require(number >= 0 && number <= seriesCount);
-            if (number == seriesCount) seriesCount++;
+            series.Add(reader.GetInt32());
+            Require(series[^1] >= 0 && series[^1] <= seriesCount);
+            if (series[^1] == seriesCount) seriesCount++;
         }
 
-        Require(action is not (StatementAction.Count or StatementAction.Stop) || series.Length == 1);
+        Require(action is not (StatementAction.Count or StatementAction.Stop) || series.Count == 1);
         Require(action is not (StatementAction.ForeignKeysOn or StatementAction.ForeignKeysOff) || kind == ListKind.Schema);
-        return new SqlStatement(action, item[1].GetString() ?? "", series);
+        return new SqlStatement(action, sql, [.. series]);
     }
 
-    private static StatementStep ReadStep(JsonElement item, List<SqlStatement> statements, List<StatementStep> earlier)
+    private static StatementStep ReadStep(ref Utf8JsonReader reader, List<SqlStatement> statements, List<StatementStep> earlier, List<object?> values)
     {
-        JsonElement.ArrayEnumerator parts = item.EnumerateArray();
-        Require(parts.MoveNext());
-        var step = new StatementStep(parts.Current.GetInt32(), new object?[item.GetArrayLength() - 1]);
-        Require((uint)step.Statement < statements.Count);
-        for (int i = 0; parts.MoveNext(); i++)
-        {
-            JsonElement value = parts.Current;
-            step.Values[i] = value.ValueKind == JsonValueKind.Array ? ReadReturnedValue(value, statements, earlier) : ValueJson.Read(value);
-        }
-
-        return step;
+        Require(reader.TokenType == JsonTokenType.StartArray);
+        int statement = NextNumber(ref reader);
+        Require((uint)statement < statements.Count);
+        for (values.Clear(); HasItem(ref reader);)
+            values.Add(reader.TokenType == JsonTokenType.StartArray ? ReadReturnedValue(ref reader, statements, earlier) : ValueJson.Read(ref reader));
+        return new StatementStep(statement, [.. values]);
     }
 
-    private static ReturnedValue ReadReturnedValue(JsonElement item, List<SqlStatement> statements, List<StatementStep> earlier)
+    private static ReturnedValue ReadReturnedValue(ref Utf8JsonReader reader, List<SqlStatement> statements, List<StatementStep> earlier)
     {
-        Require(item.GetArrayLength() == 2);
-        var value = new ReturnedValue(item[0].GetInt32(), item[1].GetInt32());
-        Require((uint)value.Step < earlier.Count);
+        var value = new ReturnedValue(NextNumber(ref reader), NextNumber(ref reader));
+        Require(!HasItem(ref reader) && (uint)value.Step < earlier.Count);
         Require(statements[earlier[value.Step].Statement] is { Action: StatementAction.Return } source && (uint)value.Column < source.Series.Length);
         return value;
+    }
+
+    private static void BeginArray(ref Utf8JsonReader reader, ReadOnlySpan<byte> name) =>
+        Require(Next(ref reader) == JsonTokenType.PropertyName && reader.ValueTextEquals(name) && Next(ref reader) == JsonTokenType.StartArray);
+
+    /// <summary>Moves to the next item of an array, or to its end.</summary>
+    private static bool HasItem(ref Utf8JsonReader reader) => Next(ref reader) != JsonTokenType.EndArray;
+
+    private static int NextNumber(ref Utf8JsonReader reader)
+    {
+        Require(Next(ref reader) == JsonTokenType.Number);
+        return reader.GetInt32();
+    }
+
+    private static JsonTokenType Next(ref Utf8JsonReader reader)
+    {
+        Require(reader.Read());
+        return reader.TokenType;
     }
 
     private static void Require(bool condition)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 
 namespace DEngine.Sqlite;
@@ -31,13 +32,26 @@ internal static class ValueJson
         }
     }
 
-    public static object? Read(JsonElement value) => value.ValueKind switch
+    /// <summary>Reads the value that begins at the reader's token, and leaves the reader at its last token.</summary>
+    /// <exception cref="InvalidOperationException">The JSON is not a value.</exception>
+    /// <exception cref="FormatException">A number or a blob is invalid.</exception>
+    public static object? Read(ref Utf8JsonReader json)
     {
-        JsonValueKind.Null => null,
-        JsonValueKind.Number => value.GetInt64(),
-        JsonValueKind.String => value.GetString(),
-        _ when value.TryGetProperty("blob"u8, out JsonElement blob) => blob.GetBytesFromBase64(),
-        _ => double.Parse(value.GetProperty("real"u8).GetString() ?? "", CultureInfo.InvariantCulture) is not double.NaN and var real ? real
-            : throw new JsonException("SQLite cannot store NaN."),
-    };
+        if (json.TokenType == JsonTokenType.Number) return json.GetInt64();
+        if (json.TokenType != JsonTokenType.StartObject) return json.GetString();
+        json.Read();
+        (bool isBlob, bool isReal) = (json.ValueTextEquals("blob"u8), json.ValueTextEquals("real"u8));
+        json.Read();
+        object value = isBlob ? json.GetBytesFromBase64() : double.Parse(isReal ? json.GetString() ?? "" : "", CultureInfo.InvariantCulture);
+        if (value is double.NaN) throw new FormatException("SQLite cannot store NaN.");
+        return json.Read() && json.TokenType == JsonTokenType.EndObject ? value : throw new FormatException("A value has more than one property.");
+    }
+
+    /// <inheritdoc cref="Read(ref Utf8JsonReader)" path="/exception"/>
+    public static object? Read(JsonElement value)
+    {
+        var json = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(value));
+        json.Read();
+        return Read(ref json);
+    }
 }
