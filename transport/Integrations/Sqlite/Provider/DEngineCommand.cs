@@ -13,8 +13,7 @@ namespace DEngine;
 /// </summary>
 public sealed class DEngineCommand : DbCommand
 {
-    /// <summary>Holds the text and the parameters.</summary>
-    private readonly SqliteCommand _query = new();
+    private string _text = "";
     private DEngineConnection? _connection;
     private List<TextStatement>? _statements;
     private DbDataReader? _reader;
@@ -33,11 +32,11 @@ public sealed class DEngineCommand : DbCommand
     [AllowNull]
     public override string CommandText
     {
-        get => _query.CommandText;
+        get => _text;
         set
         {
             VerifyNoReader();
-            (_query.CommandText, _statements) = (value, null);
+            (_text, _statements) = (value ?? "", null);
         }
     }
 
@@ -58,8 +57,11 @@ public sealed class DEngineCommand : DbCommand
     /// <summary>Gets or sets the type of the command. Only <see cref="CommandType.Text"/> is supported.</summary>
     public override CommandType CommandType
     {
-        get => _query.CommandType;
-        set => _query.CommandType = value;
+        get => CommandType.Text;
+        set
+        {
+            if (value != CommandType.Text) throw new ArgumentException($"The CommandType '{value}' is not supported.");
+        }
     }
 
     /// <summary>Gets or sets the connection on which the command runs.</summary>
@@ -77,7 +79,7 @@ public sealed class DEngineCommand : DbCommand
     public new DEngineTransaction? Transaction { get; set; }
 
     /// <summary>Gets the parameters.</summary>
-    public new SqliteParameterCollection Parameters => _query.Parameters;
+    public new SqliteParameterCollection Parameters { get; } = new ParameterCollection();
 
     /// <inheritdoc/>
     public override bool DesignTimeVisible { get; set; }
@@ -121,7 +123,8 @@ public sealed class DEngineCommand : DbCommand
     public override void Prepare() => GetOpenConnection(nameof(Prepare));
 
     /// <summary>Creates a parameter, which you still have to add to <see cref="Parameters"/>.</summary>
-    public new SqliteParameter CreateParameter() => _query.CreateParameter();
+    [SuppressMessage("Performance", "CA1822", Justification = "It hides an instance method of the base class.")]
+    public new SqliteParameter CreateParameter() => new();
 
     /// <summary>Runs all statements, and returns the number of rows that they inserted, updated or deleted, or -1 if all of them are queries.</summary>
     public override int ExecuteNonQuery() => ExecuteNonQueryAsync(blocks: true, CancellationToken.None).GetAwaiter().GetResult();
@@ -211,7 +214,6 @@ public sealed class DEngineCommand : DbCommand
         {
             _reader?.Close();
             EndRead();
-            _query.Dispose();
         }
 
         base.Dispose(disposing);
@@ -251,4 +253,7 @@ public sealed class DEngineCommand : DbCommand
         _read = null;
         session.EndRead(snapshot);
     }
+
+    /// <summary>The base class has no public constructor.</summary>
+    private sealed class ParameterCollection : SqliteParameterCollection;
 }

@@ -1,4 +1,5 @@
 using System.Data;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
@@ -96,5 +97,12 @@ internal sealed class QueryConnection(DatabaseFile file, bool isForProvider = fa
             // If a statement is active, the query ends when it reads the next row.
             borrowed.TryRollBack();
         }
+    }
+
+    /// <summary>The base class would lock this object, which is expensive once it has been in a hash set.</summary>
+    [SuppressMessage("Usage", "CA2215", Justification = "The base class only closes the connection, and raises an event for designers.")]
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing) Close();
     }
 }
