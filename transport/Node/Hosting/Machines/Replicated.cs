@@ -19,6 +19,7 @@ internal sealed class Replicated<TMachine>(
 {
     private readonly ReplyForm<ReadOnlyMemory<byte>> _reply = new MachineReplies(hosted, released).Form;
     private readonly BatchProposer _batches = new(service, hosted, context, settings.CommandBytesMax);
+    private readonly Action? _onCall = hosted.Machine is IDatabaseStateMachine ? service.Loop.Databases.OnCallOf(hosted.Name) : null;
 
     public TMachine Local => (TMachine)hosted.Machine;
 
@@ -32,6 +33,7 @@ internal sealed class Replicated<TMachine>(
                 + $"and at most {settings.CommandBytesMax} are allowed (raft.limits.max_value_bytes).", ErrorCodes.TooLarge));
         }
 
+        _onCall?.Invoke();
         CommandBuffer buffer = WithPrefix(command.Span);
         ReplyForm<ReadOnlyMemory<byte>> form = HandlerFlow.Machine is { } sender ? _reply with { Sender = sender } : _reply;
         if (DatabaseCommand.IsMigration(command.Span) && hosted.Machine is IDatabaseStateMachine)
@@ -40,7 +42,11 @@ internal sealed class Replicated<TMachine>(
     }
 
     public ValueTask<IReadOnlyList<ReadOnlyMemory<byte>>> ProposeBatchAsync(
-        IReadOnlyList<ReadOnlyMemory<byte>> commands, CancellationToken cancellationToken = default) => _batches.ProposeAsync(commands, cancellationToken);
+        IReadOnlyList<ReadOnlyMemory<byte>> commands, CancellationToken cancellationToken = default)
+    {
+        _onCall?.Invoke();
+        return _batches.ProposeAsync(commands, cancellationToken);
+    }
 
     public ValueTask<TResult> ReadAsync<TResult>(ReadConsistency? consistency, Func<TMachine, TResult> query, CancellationToken cancellationToken = default) =>
         ReadAsync(consistency, query, blocks: false, cancellationToken);
@@ -63,6 +69,7 @@ internal sealed class Replicated<TMachine>(
     [SuppressMessage("Design", "CA1031", Justification = "The callers that wait for the entry get the exception.")]
     private async Call<bool> SendAsync(LockRequest request, byte[]? commit, Action<Exception> onFailed)
     {
+        _onCall?.Invoke();
         try
         {
             if (commit is not null)
@@ -86,6 +93,7 @@ internal sealed class Replicated<TMachine>(
         ReadConsistency? consistency, Func<TMachine, TResult> query, bool blocks, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(query);
+        _onCall?.Invoke();
         (TimeSpan startedAt, Exception? failure) = (service.Now, null);
         try
         {

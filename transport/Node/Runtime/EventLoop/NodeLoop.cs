@@ -116,6 +116,8 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
     /// <summary>The node's heap accounting, or null if the node has no memory budget.</summary>
     internal HeapAccount? Heap { get; }
 
+    internal DatabaseThreads Databases => _databases;
+
     /// <summary>The cluster's time and date, which any thread may read.</summary>
     internal PublishedClock ClusterClock { get; }
 
