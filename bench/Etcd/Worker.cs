@@ -31,7 +31,7 @@ internal static class Worker
         Start(build, [Command, build.Libraries, .. new[] { configPath, hasShop ? Shop.Name : null }.OfType<string>()],
             isNode: configPath is not null, endpoint);
 
-    public static ServerProcess Start(Build build, string[] arguments, bool isNode, string endpoint)
+    public static ServerProcess Start(Build build, string[] arguments, bool isNode, string endpoint, bool tunesRuntime = true)
     {
         var start = new ProcessStartInfo(Environment.ProcessPath!);
         if (Path.GetFileName(start.FileName) == "dotnet") start.ArgumentList.Add(typeof(Worker).Assembly.Location);
@@ -39,9 +39,12 @@ internal static class Worker
 
         // Use the settings that the embedding guide recommends: no spinning in the thread pool, and 4 MiB for generation 0. The generator's outstanding calls
         // need more.
-        start.Environment.TryAdd("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0");
-        start.Environment.TryAdd("DOTNET_GCGen0MaxBudget", isNode ? "400000" : "4000000");
-        if (!isNode) start.Environment.TryAdd("DOTNET_GCgen0size", "4000000");
+        if (tunesRuntime)
+        {
+            start.Environment.TryAdd("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0");
+            start.Environment.TryAdd("DOTNET_GCGen0MaxBudget", isNode ? "400000" : "4000000");
+            if (!isNode) start.Environment.TryAdd("DOTNET_GCgen0size", "4000000");
+        }
 
         // A killed runtime would leave its diagnostic socket and pipes in the temporary directory.
         start.Environment.TryAdd("DOTNET_EnableDiagnostics", "0");

@@ -24,6 +24,11 @@ internal static class PostgresCommand
                 await system.WarmUpAsync(cases);
             }
 
+            foreach (string query in options.Workloads.Intersect(StoreWorkload.Queries).Select(static workload => workload.Name))
+            {
+                if (await postgres.QueryAsync(query) != await dengine.QueryAsync(query)) throw new InvalidDataException($"The results of {query} differ.");
+            }
+
             Dictionary<StoreCase, List<Round>> rounds = cases.ToDictionary(static line => line, static _ => new List<Round>());
             for (int round = 1; round <= options.Rounds; round++)
             {

@@ -2,7 +2,7 @@ using Microsoft.EntityFrameworkCore;
 
 namespace DEngine.Bench.Postgres;
 
-/// <summary>A small shop, with EF Core's default indexes.</summary>
+/// <summary>A small shop, with EF Core's default indexes, and one on the email address.</summary>
 internal sealed class StoreContext(DbContextOptions<StoreContext> options) : DbContext(options)
 {
     public DbSet<Category> Categories => Set<Category>();
@@ -21,6 +21,7 @@ internal sealed class StoreContext(DbContextOptions<StoreContext> options) : DbC
     {
         modelBuilder.Entity<Article>().Property(static article => article.Version).IsConcurrencyToken();
         modelBuilder.Entity<Article>().HasOne<Category>().WithMany().HasForeignKey(static article => article.CategoryId);
+        modelBuilder.Entity<Customer>().HasIndex(static customer => customer.Email);
         modelBuilder.Entity<Line>().HasOne<Article>().WithMany().HasForeignKey(static line => line.ArticleId);
     }
 

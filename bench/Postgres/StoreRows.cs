@@ -9,14 +9,25 @@ internal readonly record struct WrittenRows(long Sales = 0, long Views = 0, long
     public WrittenRows Times(long count) => new(Sales * count, Views * count, Purchases * count, Lines * count);
 }
 
-/// <summary>The 50,000 rows with which every turn begins.</summary>
+/// <summary>The rows with which every turn begins.</summary>
 internal static class StoreRows
 {
-    public const int Categories = 50, Articles = 2_450, Customers = 2_500, Purchases = 3 * Customers, Lines = 5 * Purchases;
+    public const int Categories = 50;
 
     private static readonly DateTime Opening = new(2025, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
-    public static long BestRevenue { get; } =
+    /// <summary>Gets or sets the number of rows, in multiples of 50,000. A process sets it once, before it uses any other member.</summary>
+    public static int Scale { get; set; } = 1;
+
+    public static int Articles => 2_450 * Scale;
+
+    public static int Customers => 2_500 * Scale;
+
+    public static int Purchases => 3 * Customers;
+
+    public static int Lines => 5 * Purchases;
+
+    public static long BestRevenue => field > 0 ? field : field =
         Enumerable.Range(0, Lines).Select(LineAt).GroupBy(static line => line.ArticleId).Max(static lines => lines.Sum(static l => (long)l.Quantity * l.Cents));
 
     public static async Task FillAsync(StoreContext db)

@@ -62,6 +62,9 @@ internal abstract class StoreSystem(PostgresOptions options, CancellationToken s
         return found == expected ? turn : throw new InvalidDataException($"After {line.Workload.Name}, {Name} has {found} instead of {expected}.");
     }
 
+    /// <summary>Returns the result of one of the <see cref="StoreQueries"/> as JSON.</summary>
+    public async Task<string?> QueryAsync(string name) => (await AskAsync(Callers[CallerPlace.Leader], new(Query: name))).Rows;
+
     public virtual void Dispose()
     {
         foreach (ServerProcess worker in _workers) worker.Dispose();
@@ -76,7 +79,8 @@ internal abstract class StoreSystem(PostgresOptions options, CancellationToken s
 
     protected ServerProcess StartWorker(StoreSetup setup)
     {
-        _workers.Add(Worker.Start(new Build(Environment.ProcessPath!), [StoreWorker.Command, JsonSerializer.Serialize(setup)], isNode: true, Name));
+        string json = JsonSerializer.Serialize(setup with { Scale = options.Scale });
+        _workers.Add(Worker.Start(new Build(Environment.ProcessPath!), [StoreWorker.Command, json], isNode: true, Name, tunesRuntime: false));
         return _workers[^1];
     }
 

@@ -11,16 +11,17 @@ using Microsoft.Extensions.Hosting;
 namespace DEngine.Bench.Postgres;
 
 /// <summary>How a <see cref="StoreWorker"/> reaches its database: through a node of its own, or with one of the two connection strings.</summary>
-internal sealed record StoreSetup(NodeSetup? Node = null, string? Secret = null, bool UsesLeases = false, string? Remote = null, string? Npgsql = null);
+internal sealed record StoreSetup(
+    NodeSetup? Node = null, string? Secret = null, bool UsesLeases = false, string? Remote = null, string? Npgsql = null, int Scale = 1);
 
 internal sealed record StoreLoad(string Workload, int Callers, double Seconds);
 
 /// <summary>A request to a <see cref="StoreWorker"/>. An empty one only asks for its status.</summary>
-internal sealed record StoreWorkerRequest(StoreLoad? Load = null, bool Fill = false, bool Reset = false, bool HandOver = false);
+internal sealed record StoreWorkerRequest(StoreLoad? Load = null, bool Fill = false, bool Reset = false, bool HandOver = false, string? Query = null);
 
 internal sealed record StoreTurn(long Operations, double Seconds, int[] Latencies, double CpuSeconds = 0);
 
-internal sealed record StoreWorkerReply(bool IsLeader, double JitSeconds, StoreTurn? Turn, WrittenRows Written);
+internal sealed record StoreWorkerReply(bool IsLeader, double JitSeconds, StoreTurn? Turn, WrittenRows Written, string? Rows);
 
 /// <summary>A child process with an EF Core application. It responds to each request with one line. Any failure ends it.</summary>
 internal static class StoreWorker
@@ -45,12 +46,14 @@ internal static class StoreWorker
             await using StoreContext db = await contexts.CreateDbContextAsync();
             if (command.Fill) await StoreRows.FillAsync(db);
             WrittenRows written = command.Reset ? await StoreRows.ResetAsync(db) : default;
-            return new StoreWorkerReply(engine?.IsLeader == true, JitInfo.GetCompilationTime().TotalSeconds, turn, written);
+            string? rows = command.Query is { } query ? JsonSerializer.Serialize(await StoreQueries.RunAsync(db, query, StoreRows.Articles / 2)) : null;
+            return new StoreWorkerReply(engine?.IsLeader == true, JitInfo.GetCompilationTime().TotalSeconds, turn, written, rows);
         }
     }
 
     private static IHost Build(StoreSetup setup)
     {
+        StoreRows.Scale = setup.Scale;
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         if (setup.Node is { } node)
         {

@@ -15,7 +15,7 @@ internal sealed record StoreWorkload(string Name, Func<StoreContext, int, Task> 
 
     private static readonly WrittenRows Sale = new(Sales: 1, Purchases: 1);
 
-    public static IReadOnlyList<StoreWorkload> All { get; } =
+    public static IReadOnlyList<StoreWorkload> Usual { get; } =
     [
         new("lookup", static async (db, id) => Expect((await db.Articles.FindAsync(id))?.Id == id)),
         new("dapper-lookup", static async (db, id) =>
@@ -32,6 +32,13 @@ internal sealed record StoreWorkload(string Name, Func<StoreContext, int, Task> 
         new("tx", static (db, id) => TransactAsync(db, id, locksRow: false), Sale),
         new("tx-hot-lock", static (db, _) => TransactAsync(db, id: 1, locksRow: db.Database.IsNpgsql()), Sale),
     ];
+
+    public static IReadOnlyList<StoreWorkload> Queries { get; } =
+    [
+        .. StoreQueries.All.Keys.Select(static name => new StoreWorkload(name, async (db, id) => Expect((await StoreQueries.RunAsync(db, name, id)).Count > 0))),
+    ];
+
+    public static IEnumerable<StoreWorkload> All => Usual.Concat(Queries);
 
     private static async Task ShowPageAsync(StoreContext db, int id)
     {
