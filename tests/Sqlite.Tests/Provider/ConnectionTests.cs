@@ -62,6 +62,44 @@ public sealed class ConnectionTests
     }
 
     [Fact]
+    public async Task A_repeated_query_follows_its_parameters_and_the_schema_and_can_run_inside_itself()
+    {
+        const string Rows = "INSERT INTO items (name, price) VALUES ('a', 1), ('b', 2)", Query = "SELECT * FROM items WHERE price >= @low ORDER BY id";
+        await using ProviderCluster cluster = await StartAsync(Schema + Rows);
+        using SqliteConnection plain = OpenPlain(Schema + Rows);
+        DEngineConnection db = cluster.Open();
+        foreach (string change in (string[])["", "ALTER TABLE items ADD size DEFAULT 5", "CREATE INDEX cheap ON items (price)", "DROP TABLE items"])
+        {
+            Assert.Equal(Describe(plain, change), Describe(db, change));
+            foreach (string sql in (string[])[Query, Query, $"EXPLAIN QUERY PLAN {Query}"])
+                Assert.All((int[])[1, 2], low => Assert.Equal(Describe(plain, sql, new { low }), Describe(db, sql, new { low })));
+            if (change == "") Assert.Equal([2, 1], db.Query<int>(Query, new { low = 1 }, buffered: false).Select(low => db.Query(Query, new { low }).Count()));
+        }
+    }
+
+    [Fact]
+    public async Task A_repeated_query_sees_neither_the_values_of_an_earlier_caller_nor_the_state_after_its_aborted_snapshot()
+    {
+        const string Sql = "SELECT @a, @b";
+        await using ProviderCluster cluster = await StartAsync(Schema);
+        DEngineConnection db = cluster.Open();
+        Assert.Equal((1, "secret"), db.QuerySingle<(int, string)>(Sql, new { a = 1, b = "secret" }));
+        using (DEngineCommand twice = cluster.Open().CreateCommand())
+        {
+            twice.CommandText = Sql;
+            twice.Parameters.AddRange([new SqliteParameter("@a", 1), new SqliteParameter("a", 1)]);
+            using DbDataReader row = twice.ExecuteReader();
+            Assert.True(row.Read() && row.IsDBNull(1));
+        }
+
+        using DEngineTransaction snapshot = db.BeginTransaction(System.Data.IsolationLevel.Snapshot);
+        Assert.Equal(0, db.ExecuteScalar<int>("SELECT count(*) FROM items"));
+        await cluster.Open().ExecuteAsync("INSERT INTO items (name) VALUES ('later')");
+        snapshot.Snapshot!.Connection.Abort();
+        Assert.Throws<OverloadedException>(() => db.ExecuteScalar<int>("SELECT count(*) FROM items"));
+    }
+
+    [Fact]
     public async Task A_write_after_a_query_takes_effect_even_if_nobody_reads_on()
     {
         await using ProviderCluster cluster = await StartAsync(Schema + "INSERT INTO items (name, price) VALUES ('a', 0)");

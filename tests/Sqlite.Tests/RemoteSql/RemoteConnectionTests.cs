@@ -36,6 +36,24 @@ public sealed class RemoteConnectionTests
     }
 
     [Fact]
+    public async Task A_closed_reader_releases_its_state_with_or_without_a_further_command()
+    {
+        await using ProviderCluster cluster = await StartAsync(Schema);
+        cluster.Serve();
+        (DEngineConnection db, DEngineConnection local) = (cluster.Connect(), cluster.Open());
+        for (int rows = 0; rows < 20; rows++)
+        {
+            Assert.Equal(rows, await db.ExecuteScalarAsync<int>("SELECT count(*) FROM notes"));
+            await local.ExecuteAsync("INSERT INTO notes DEFAULT VALUES");
+        }
+
+        await db.QueryAsync("SELECT * FROM notes");
+        ReaderSet readers = local.Local.Client.Database.Local.Files.Existing!.Readers;
+        Assert.True(readers.PauseQueries(Waiting.Limit, abort: false));
+        readers.ResumeQueries();
+    }
+
+    [Fact]
     public async Task Rows_stream_from_one_state_and_a_reader_that_has_stopped_delays_nobody()
     {
         await using ProviderCluster cluster = await StartAsync($"{Schema}; {Numbers} INSERT INTO notes SELECT i, i FROM n LIMIT 20000");

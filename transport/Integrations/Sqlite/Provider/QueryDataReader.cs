@@ -40,7 +40,10 @@ internal sealed class QueryDataReader(SqliteDataReader rows, QueryConnection con
         SqliteCommand command = queries.Rent(sql, source.Parameters);
         try
         {
-            return new(Guard(connection, command, static query => query.ExecuteReader()), connection, OnClosed);
+            SqliteDataReader rows = Guard(connection, command, static query => query.ExecuteReader());
+
+            // An abort ends the transaction, and the authorizer then rejects only the statements that have to be prepared.
+            return connection.IsAborted ? throw QueryRunner.Aborted() : new(rows, connection, OnClosed);
         }
         catch
         {

@@ -26,12 +26,15 @@ internal sealed class PreparedQueries(SqliteConnection connection) : IDisposable
         return command;
     }
 
-    /// <param name="command">The command, whose reader is closed.</param>
+    /// <param name="command">The command. If it is reusable, its reader must be closed.</param>
     /// <param name="isReusable">Whether the next execution may use the same prepared statement.</param>
     public void Return(SqliteCommand command, bool isReusable)
     {
         _rented--;
+
+        // The next caller could otherwise read a value by leaving its parameter out.
         command.Parameters.Clear();
+        StatementMemory.ClearValues(command);
         if (isReusable && connection.Handle is not null) _commands.Return(command.CommandText, command);
         else command.Dispose();
     }

@@ -30,7 +30,11 @@ internal sealed class QueryConnection(DatabaseFile file, bool isForProvider = fa
     public override ConnectionState State => _borrowed is null ? ConnectionState.Closed : ConnectionState.Open;
 
     /// <summary>Gets whether the query was stopped so that the write-ahead log can be truncated.</summary>
-    public bool IsAborted { get; private set; }
+    public bool IsAborted
+    {
+        get => Volatile.Read(ref field);
+        private set => Volatile.Write(ref field, value);
+    }
 
     /// <summary>Gets or sets whether the ADO.NET connection that runs the query has written since it began. Any thread can read it.</summary>
     public bool HasCallerWritten

@@ -173,7 +173,7 @@ internal static class QueryRunner
         }
     }
 
-    private static OverloadedException Aborted() => new(
+    public static OverloadedException Aborted() => new(
         "The query was aborted, because it kept SQLite's write-ahead log from being truncated. "
             + "Retry it, split it into shorter queries, or increase MaxWalBytes.");
 

@@ -23,6 +23,13 @@ internal static class StatementMemory
         return bytes;
     }
 
+    /// <summary>Removes the bound values, which Microsoft.Data.Sqlite keeps until it binds others.</summary>
+    public static void ClearValues(SqliteCommand command)
+    {
+        if (!IsFieldKnown) return;
+        foreach ((sqlite3_stmt statement, _) in Statements(command)) _ = statement.IsInvalid ? 0 : raw.sqlite3_clear_bindings(statement);
+    }
+
     private static bool CheckField()
     {
         try
