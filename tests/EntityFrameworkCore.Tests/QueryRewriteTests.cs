@@ -75,14 +75,34 @@ public sealed partial class QueryRewriteTests
             var values = command.Parameters.Cast<DbParameter>().ToDictionary(parameter => parameter.ParameterName, parameter => parameter.Value);
             string[] plan = [.. file.Query($"EXPLAIN QUERY PLAN {command.CommandText}", values).Select(step => (string)step.detail)];
 
-            // The rows of a subquery are always scanned.
-            string[] tables = [.. TableAlias().Matches(command.CommandText).Select(match => match.Groups[1].Value)];
+            // The rows of a subquery are always scanned, and it can have the alias of its table.
+            string[] subqueries = [.. plan.Select(step => step.Split(' ') is ["CO-ROUTINE" or "MATERIALIZE", var alias] ? alias : "")];
+            string[] tables = [.. TableAlias().Matches(command.CommandText).Select(match => match.Groups[1].Value).Except(subqueries)];
             Assert.False(
                 plan.Any(step => step.Split(' ') is ["SCAN", var alias, ..] && tables.Contains(alias)), $"{command.CommandText}\n{string.Join('\n', plan)}");
         }
 
         static string Describe(Market db, Func<IQueryable<Buyer>, IQueryable<object>> query) =>
             JsonSerializer.Serialize(query(db.Set<Buyer>().AsNoTracking().OrderBy(b => b.Id)).ToList(), Json);
+    }
+
+    [Fact]
+    public async Task A_page_that_can_stop_early_is_not_rewritten_and_first_children_follow_the_collation_of_their_key()
+    {
+        await using Instances app = await Instances.StartAsync<Market>();
+        Market db = app.Open<Market>();
+        await using var plain = new Market(new DbContextOptionsBuilder<Market>().UseSqlite().Options);
+        Func<IQueryable<Buyer>, IQueryable<object>>[] pages =
+        [
+            buyers => buyers.Where(b => b.Wishes.Any(a => a.Id == 2)).OrderByDescending(b => b.Id).Take(10),
+            buyers => buyers.Where(b => b.Carts.Any(c => c.Items.Any(i => i.Id == 2))).Take(10),
+            buyers => buyers.Where(b => b.Wishes.Any()).OrderBy(b => b.Id % 3).Take(10).Include(b => b.Carts.OrderBy(c => c.Id).Take(1)),
+        ];
+        Assert.All(pages, page => Assert.Equal(page(plain.Set<Buyer>()).ToQueryString(), page(db.Set<Buyer>()).ToQueryString()));
+
+        await db.Database.ExecuteSqlRawAsync("INSERT INTO Shelf VALUES ('a'); INSERT INTO Box VALUES (1, 'A'), (2, 'A')");
+        Shelf shelf = await db.Set<Shelf>().AsNoTracking().Include(s => s.Boxes.OrderBy(box => box.Id).Take(1)).SingleAsync(s => s.Id == "a");
+        Assert.Equal(1, Assert.Single(shelf.Boxes).Id);
     }
 
     [GeneratedRegex("""(?:FROM|JOIN) "\w+" AS "(\w+)(?=")""")]
@@ -107,9 +127,21 @@ public sealed partial class QueryRewriteTests
         protected override void OnModelCreating(ModelBuilder modelBuilder)
         {
             modelBuilder.Entity<Buyer>().HasMany(b => b.Wishes).WithMany();
+            modelBuilder.Entity<Shelf>().Property(s => s.Id).UseCollation("NOCASE");
             modelBuilder.Entity<Article>().HasQueryFilter(a => !a.IsHidden);
             modelBuilder.Entity<Maker>().HasQueryFilter(m => !m.IsHidden);
         }
+    }
+
+    private sealed class Shelf
+    {
+        public required string Id { get; set; }
+        public List<Box> Boxes { get; } = [];
+    }
+
+    private sealed class Box
+    {
+        public int Id { get; set; }
     }
 
     private sealed class Buyer

@@ -12,6 +12,23 @@ namespace DEngine.EntityFrameworkCore.Tests;
 public sealed class SaveTests
 {
     [Fact]
+    public async Task Rows_that_change_the_same_column_are_each_checked_against_their_own_token_even_if_it_is_null()
+    {
+        await using Instances app = await Instances.StartAsync<TokenContext>();
+        TokenContext db = app.Open<TokenContext>();
+        Sample[] rows = [new() { Text = "a" }, new(), new() { Text = "c" }, new()];
+        db.AddRange(rows);
+        await db.SaveChangesAsync();
+        Array.ForEach(rows, row => row.Real = row.Id);
+        Assert.Equal(4, await db.SaveChangesAsync());
+        Assert.Equal([1, 2, 3, 4], await db.Set<Sample>().OrderBy(row => row.Id).Select(row => row.Real).ToListAsync());
+
+        await db.Set<Sample>().Where(row => row.Id == 4).ExecuteUpdateAsync(set => set.SetProperty(row => row.Text, "changed"));
+        Array.ForEach(rows, row => row.Real = 0);
+        Assert.Same(rows[3], (await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => db.SaveChangesAsync())).Entries.Single().Entity);
+    }
+
+    [Fact]
     public async Task Ten_thousand_rows_get_their_keys_in_one_save()
     {
         await using Instances app = await Instances.StartAsync<BlogContext>();
@@ -259,5 +276,10 @@ public sealed class SaveTests
 
         public InterceptionResult ThrowingConcurrencyException(ConcurrencyExceptionEventData eventData, InterceptionResult result) =>
             eventData is RelationalConcurrencyExceptionEventData ? InterceptionResult.Suppress() : result;
+    }
+
+    private sealed class TokenContext(DbContextOptions<TokenContext> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.Entity<Sample>().Property(row => row.Text).IsConcurrencyToken();
     }
 }

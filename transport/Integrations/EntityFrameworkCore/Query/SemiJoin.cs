@@ -1,4 +1,3 @@
-using System.Linq.Expressions;
 using Microsoft.EntityFrameworkCore.Query.SqlExpressions;
 using static DEngine.EntityFrameworkCore.SqlTree;
 
@@ -9,8 +8,8 @@ namespace DEngine.EntityFrameworkCore;
 /// EF Core generates the former for <c>Any</c>, and SQLite would run the subquery for every row of <c>a</c>.
 /// </summary>
 /// <remarks>
-/// SQLite computes all keys of the IN first. So the replacement needs an index on <c>b.x</c>, and a query that would otherwise read all of <c>a</c>. A query
-/// with a limit may stop early, so it is changed only if <c>b.x</c> is unique.
+/// SQLite computes all keys of the IN first. So <c>b.x</c> must be a key or a foreign key, and the query must otherwise read all of <c>a</c>. A query with a
+/// limit may stop early, so it is changed only if the conditions select single rows of <c>b</c>.
 /// </remarks>
 internal static class SemiJoin
 {
@@ -54,25 +53,12 @@ internal static class SemiJoin
         if (position < 0) return null;
         (ColumnExpression key, ColumnExpression reference) = MatchEquality(conditions[position])!.Value;
         conditions.RemoveAt(position);
-        if (!inner.Tables.Any(table => IsSelective(table.Source, conditions, isLimited)) && !TryReplaceOne(conditions, first, isLimited)) return null;
+        bool isSelective = isLimited
+            ? first.IsUniqueBy(first.GivenColumns(conditions))
+            : inner.Tables.Any(table => table.Source.IsSelectedBy(conditions)) || TryReplaceOne(conditions, first, isLimited);
+        if (!isSelective) return null;
 
         SelectExpression keys = inner.Update(inner.Tables, Combine(conditions), [], null, [new ProjectionExpression(reference, reference.Name)], [], null, null);
         return SqlUsage.Of([keys]) is { Columns: [], IsVolatile: false } ? new InExpression(key, keys, exists.TypeMapping!) : null;
     }
-
-    private static bool IsSelective(TableExpressionBase table, List<SqlExpression> conditions, bool isLimited)
-    {
-        string[] given = [.. conditions.Select(GivenColumnOf).OfType<ColumnExpression>().Where(column => column.TableAlias == table.Alias)
-            .Select(static column => column.Name)];
-        return isLimited ? table.IsUniqueBy(given) : Array.Exists(given, table.IsIndexedBy);
-    }
-
-    /// <summary>Returns the column whose values a condition lists, or null if there is none.</summary>
-    private static ColumnExpression? GivenColumnOf(SqlExpression condition) => condition switch
-    {
-        SqlBinaryExpression { OperatorType: ExpressionType.Equal, Left: ColumnExpression column, Right: SqlParameterExpression or SqlConstantExpression } =>
-            column,
-        InExpression { Item: ColumnExpression column, Values: not null } => column,
-        _ => null,
-    };
 }

@@ -13,17 +13,27 @@ internal static class SqlTree
         public TableExpressionBase Source => (table as JoinExpressionBase)?.Table ?? table;
 
         /// <summary>Returns whether the model has an index that finds the rows with a value in a column.</summary>
-        public bool IsIndexedBy(string column) => table switch
-        {
-            SelectExpression { Tables: [var only], IsDistinct: false, GroupBy: [], Offset: null, Limit: null } filtered =>
-                filtered.Projection.All(static projection => projection.Expression is ColumnExpression)
-                && only.IsIndexedBy(((ColumnExpression)filtered.Projected(column)).Name),
-            _ => IndexesOf(table).Any(index => index.Columns[0].Name == column),
-        };
+        public bool IsIndexedBy(string column) =>
+            Resolve(table, column) is { } stored && IndexesOf(stored.Table).Any(index => index.Columns[0] == stored);
+
+        /// <summary>Returns whether a column is indexed and part of a foreign key, so that a value in it usually selects few rows.</summary>
+        public bool IsReference(string column) => table.IsIndexedBy(column)
+            && Resolve(table, column) is { } stored && stored.Table.ForeignKeyConstraints.Any(key => key.Columns.Contains(stored));
 
         /// <summary>Returns whether at most one row has any given values in some columns.</summary>
         public bool IsUniqueBy(IEnumerable<string> columns) =>
-            IndexesOf(table).Any(index => index.IsUnique && index.Columns.All(column => columns.Contains(column.Name)));
+            columns.Select(column => Resolve(table, column)).OfType<IColumn>().ToArray() is [var first, ..] stored
+            && IndexesOf(first.Table).Any(index => index.IsUnique && index.Columns.All(stored.Contains));
+
+        /// <summary>Returns the names of its columns whose values some conditions list.</summary>
+        public string[] GivenColumns(IEnumerable<SqlExpression> conditions) =>
+        [
+            .. conditions.Select(GivenColumnOf).OfType<ColumnExpression>().Where(column => column.TableAlias == table.Alias).Select(static column => column.Name),
+        ];
+
+        /// <summary>Returns whether conditions select its rows by a key or a foreign key. Other indexed columns can have very few distinct values.</summary>
+        public bool IsSelectedBy(IEnumerable<SqlExpression> conditions) =>
+            table.GivenColumns(conditions) is var given && (table.IsUniqueBy(given) || Array.Exists(given, table.IsReference));
     }
 
     extension(SelectExpression select)
@@ -59,7 +69,25 @@ internal static class SqlTree
             ? (left, right)
             : null;
 
-    private static IEnumerable<(IReadOnlyList<IColumn> Columns, bool IsUnique)> IndexesOf(TableExpressionBase source) =>
-        source is not TableExpression { Table: ITable table } ? [] : table.UniqueConstraints.Select(static key => (key.Columns, true))
+    private static ColumnExpression? GivenColumnOf(SqlExpression condition) => condition switch
+    {
+        SqlBinaryExpression { OperatorType: ExpressionType.Equal, Left: ColumnExpression column, Right: SqlParameterExpression or SqlConstantExpression } =>
+            column,
+        InExpression { Item: ColumnExpression column, Values: not null } => column,
+        _ => null,
+    };
+
+    /// <summary>Returns the model's column behind a column of a table, or of a subquery that only filters one.</summary>
+    private static IColumn? Resolve(TableExpressionBase source, string column) => source switch
+    {
+        TableExpression { Table: ITable table } => table.FindColumn(column),
+        SelectExpression { Tables: [var only], KeepsRows: true, Offset: null, Limit: null } filtered
+            when filtered.Projection.All(static projection => projection.Expression is ColumnExpression) =>
+            Resolve(only, ((ColumnExpression)filtered.Projected(column)).Name),
+        _ => null,
+    };
+
+    private static IEnumerable<(IReadOnlyList<IColumn> Columns, bool IsUnique)> IndexesOf(ITable table) =>
+        table.UniqueConstraints.Select(static key => (key.Columns, true))
             .Concat(table.Indexes.Where(static index => index.Filter is null).Select(static index => (index.Columns, index.IsUnique)));
 }
