@@ -41,6 +41,19 @@ public sealed class RemoteLimitTests
     }
 
     [Fact]
+    public async Task A_command_with_the_write_lock_gets_a_third_of_the_time_and_the_lock_names_its_caller()
+    {
+        await using ProviderCluster cluster = await StartAsync(Schema);
+        cluster.Serve(timeLimit: TimeSpan.FromSeconds(3));
+        DEngineConnection db = cluster.Connect();
+        await db.ExecuteAsync("BEGIN IMMEDIATE");
+        SqliteException stopped = await Assert.ThrowsAsync<SqliteException>(() => db.ExecuteScalarAsync($"{Numbers} SELECT count(*) FROM n"));
+        Assert.Contains("more than 1 s", stopped.Message, StringComparison.Ordinal);
+        SqliteException busy = await Assert.ThrowsAsync<SqliteException>(() => cluster.Open().ExecuteAsync("DELETE FROM notes", commandTimeout: 1));
+        Assert.Contains("for the remote caller 127.0.0.1", busy.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_remote_table_rebuild_keeps_the_dependent_rows_on_every_replica_and_cannot_orphan_them()
     {
         await using ProviderCluster cluster = await StartAsync(

@@ -24,7 +24,8 @@ public sealed class RemoteSqlOptions
 
     /// <summary>
     /// Gets or sets how long the node runs one remote command, not counting its waits for the cluster, the write lock or the client. It must be between a
-    /// millisecond and a day, and the default is 30 seconds. Outside a transaction, it does not apply to a schema change or to EF Core's saves.
+    /// millisecond and a day, and the default is 30 seconds. A command that holds the write lock gets a third of it. It does not apply to
+    /// EF Core's migrations.
     /// </summary>
     public TimeSpan TimeLimit { get; set; } = TimeSpan.FromSeconds(30);
 }

@@ -115,7 +115,8 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         if (keysOff > statements.FindLastIndex(static statement => statement.Role == StatementRole.ForeignKeysOn))
         {
             throw new InvalidOperationException(
-                "PRAGMA foreign_keys lasts only for one command on a replicated database. Turn foreign keys off and on again in the same call.");
+                "PRAGMA foreign_keys lasts only for one command on a replicated database. Turn foreign keys off and on again in the same call, "
+                + "outside any BEGIN and COMMIT, and without a ROLLBACK or a savepoint between the two.");
         }
 
         if (!statements.Exists(static statement => statement.Role == StatementRole.Write))
@@ -211,8 +212,7 @@ internal sealed class TextExecution(DEngineConnection connection, DEngineCommand
         {
             var numbered = NumberedSql.From(statement.Sql);
             object?[] values = numbered.FindValues(_findValue);
-            StatementResult result = _limits?.Run(stop => writer.Execute(numbered.Sql, values, connection.Counters, _limits, stop))
-                ?? writer.Execute(numbered.Sql, values, connection.Counters, limits: null, cancellationToken);
+            StatementResult result = writer.Execute(numbered.Sql, values, connection.Counters, _limits, cancellationToken);
             _results.Add(numbered.Names.Count == 0 ? result : result with { Columns = Array.ConvertAll(result.Columns, numbered.RestoreName) });
         }
         else

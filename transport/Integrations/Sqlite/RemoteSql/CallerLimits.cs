@@ -10,9 +10,14 @@ namespace DEngine.Sqlite;
 /// Limits the time, the processors and the memory that one remote caller's SQL uses on this node. The caller's thread uses it, and another calls
 /// <see cref="Tick"/>.
 /// </summary>
-internal sealed class CallerLimits(TimeSpan timeLimit, SqlMemory memory)
+internal sealed class CallerLimits(TimeSpan timeLimit, SqlMemory memory, string origin)
 {
     public const int ValueBytesMax = 16 << 20;
+
+    /// <summary>
+    /// Other writes wait for a command that holds the write lock, and again while the replicas run it. By default, they give up after as long as the time limit.
+    /// </summary>
+    private const int LockedDivisor = 3;
 
     /// <summary>SQLite counts its memory only for the whole process, so a statement is stopped if that total has grown by this much while it ran.</summary>
     private const long SqliteGrowthMax = 256 << 20;
@@ -29,13 +34,16 @@ internal sealed class CallerLimits(TimeSpan timeLimit, SqlMemory memory)
     private CancellationTokenSource? _running;
     private long _startedAt, _sliceStartedAt;
     private long? _sqliteBytesAtStart;
-    private bool _isSlow, _isOutOfMemory;
+    private bool _isSlow, _isOutOfMemory, _holdsLock;
 
     public static TimeSpan Pause { get; } = TimeSpan.FromMilliseconds(5);
 
     public TimeSpan TimeLimit => timeLimit;
 
     public SqlMemory Memory => memory;
+
+    /// <summary>Gets the caller's address.</summary>
+    public string Origin => origin;
 
     /// <summary>Gets or sets how long the current command has run so far.</summary>
     public TimeSpan Spent { get; set; }
@@ -46,14 +54,16 @@ internal sealed class CallerLimits(TimeSpan timeLimit, SqlMemory memory)
     /// <summary>Gets whether the running query must fail. So must SQL that runs outside <see cref="Run"/>, such as the rest of an abandoned command.</summary>
     public bool MustStop => _running is not { IsCancellationRequested: false };
 
+    private TimeSpan CurrentLimit => _holdsLock ? timeLimit / LockedDivisor : timeLimit;
+
     /// <summary>Runs SQL on the calling thread, and counts its time. The token tells the work when it must stop.</summary>
-    public T Run<T>(Func<CancellationToken, T> work)
+    public T Run<T>(Func<CancellationToken, T> work, bool holdsLock = false)
     {
         using var running = CancellationTokenSource.CreateLinkedTokenSource(Request);
-        lock (_lock) (_running, _sqliteBytesAtStart, _startedAt) = (running, null, _sliceStartedAt = Stopwatch.GetTimestamp());
+        lock (_lock) (_running, _holdsLock, _sqliteBytesAtStart, _startedAt) = (running, holdsLock, null, _sliceStartedAt = Stopwatch.GetTimestamp());
         try
         {
-            return Spent < timeLimit ? work(running.Token) : throw TooSlow();
+            return Spent < CurrentLimit ? work(running.Token) : throw TooSlow();
         }
         catch (Exception failure) when (failure is SqliteException or OperationCanceledException && running.IsCancellationRequested)
         {
@@ -88,7 +98,7 @@ internal sealed class CallerLimits(TimeSpan timeLimit, SqlMemory memory)
             if (_running is null) return;
             long sqliteBytes = raw.sqlite3_memory_used();
             _isOutOfMemory |= sqliteBytes - (_sqliteBytesAtStart ??= sqliteBytes) > SqliteGrowthMax;
-            if (_isOutOfMemory || Spent + Stopwatch.GetElapsedTime(_startedAt) > timeLimit) _running.Cancel();
+            if (_isOutOfMemory || Spent + Stopwatch.GetElapsedTime(_startedAt) > CurrentLimit) _running.Cancel();
         }
     }
 
@@ -99,7 +109,7 @@ internal sealed class CallerLimits(TimeSpan timeLimit, SqlMemory memory)
     private SqliteException TooSlow() => new(
         string.Create(
             CultureInfo.InvariantCulture,
-            $"The statement was stopped, because the command ran for more than {timeLimit.TotalSeconds:0.###} s, which is this database's limit for remote SQL "
-            + $"(RemoteSqlOptions.TimeLimit)."),
+            $"The statement was stopped, because the command ran for more than {CurrentLimit.TotalSeconds:0.###} s, which is this database's limit for remote SQL "
+            + $"{(_holdsLock ? "that holds the write lock (a third of " : "(")}RemoteSqlOptions.TimeLimit)."),
         raw.SQLITE_INTERRUPT);
 }

@@ -26,7 +26,7 @@ internal sealed class RemoteSave(StatementList list, OpenTransaction writer, Cal
     private List<StatementResult> Run(string sql, object?[] values)
     {
         if (!_parsed.TryGetValue(sql, out List<NumberedSql>? statements)) _parsed[sql] = statements = TextParser.Parse(sql).ConvertAll(Validate);
-        return statements.ConvertAll(statement => limits.Run(stop => writer.Execute(statement.Sql, statement.FindValues(Find), _counters, limits, stop)));
+        return statements.ConvertAll(statement => writer.Execute(statement.Sql, statement.FindValues(Find), _counters, limits, limits.Request));
 
         object? Find(string name) => name is ['?', .. var digits] && int.TryParse(digits, CultureInfo.InvariantCulture, out int number)
             && number > 0 && number <= values.Length ? values[number - 1] : throw new InvalidOperationException($"The parameter {name} has no value.");

@@ -233,7 +233,7 @@ internal sealed class RemoteSession(RemoteDatabase database, DEngineConnection c
         string lost = $"The connection to {channel.Node} was lost: {reason.TrimEnd('.')}.";
         var unread = new NotReadyException($"{lost} Its open queries have ended, so run them again. The last command had no effect.");
         foreach (RemoteCursor cursor in _cursors) cursor.Loss = unread;
-        Exception error = isUnknown ? new UnknownOutcomeException($"{lost} The changes may have been committed. Check the data before you repeat them.")
+        Exception error = isUnknown ? new UnknownOutcomeException($"{lost} The changes may have been committed. Check the data before you retry.")
             : !_nodeHasTransaction ? unread
             : new SqliteException($"{lost} The transaction was rolled back. Nothing was written, and it is safe to retry.", raw.SQLITE_BUSY);
         if (_nodeHasTransaction && connection.IsInTransaction) _transactionLoss = error;

@@ -36,7 +36,7 @@ internal sealed class SqlExecutor : ISqlExecutor
             ? throw new InvalidOperationException($"The {nameof(RemoteSqlOptions)} of the database \"{client.Name}\" are invalid: {problem}.")
             : new SqlEndpoint(
                 AllowsUsers: access != RemoteSqlAccess.AdministratorsRead, AllowsWrites: access == RemoteSqlAccess.ReadWrite,
-                (permissions, memory) => new SqlExecutor(client, permissions, new CallerLimits(timeLimit, memory)));
+                (permissions, memory) => new SqlExecutor(client, permissions, new CallerLimits(timeLimit, memory, permissions.Origin)));
     }
 
     public SqlResponse Run(SqlRequest request, CancellationToken cancellationToken)

@@ -53,11 +53,12 @@ internal sealed class OpenTransaction
     /// <param name="sql">One statement, whose parameters are ?1, ?2 and so on. It must not begin or end a transaction or a savepoint.</param>
     /// <param name="values">Each is null, a long, a double, a string or a byte array.</param>
     /// <param name="counters">The counters of the application's connection, which the statement reads and updates.</param>
-    /// <param name="limits">The limits of a remote caller, or null for a local one.</param>
+    /// <param name="limits">The limits of a remote caller, which also have its cancellation token, or null for a local one.</param>
     /// <param name="cancellationToken">Interrupts the statement, which then has no effect.</param>
     /// <exception cref="SqliteException">The statement has failed. The transaction continues, unless <see cref="HasEnded"/> is true.</exception>
     public StatementResult Execute(string sql, object?[] values, ConnectionCounters counters, CallerLimits? limits, CancellationToken cancellationToken) =>
-        Guard(trial => trial.Execute(_pending, sql, values, counters, limits, cancellationToken));
+        limits?.Run(stop => Guard(trial => trial.Execute(_pending, sql, values, counters, limits, stop)), holdsLock: true)
+        ?? Guard(trial => trial.Execute(_pending, sql, values, counters, limits: null, cancellationToken));
 
     public void Save(string name) => Guard(trial => trial.Save(_pending, name));
 

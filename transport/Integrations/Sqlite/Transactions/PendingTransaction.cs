@@ -16,7 +16,7 @@ internal sealed class PendingTransaction(IWriteLockSender via) : LockWaiter(isTr
     private readonly List<(LoggedStatement Statement, byte[] Json, TimeSpan Time)> _writes = [];
     private readonly Dictionary<string, int> _positions = new(StringComparer.Ordinal);
     private readonly string? _activity = Activity.Current?.DisplayName;
-    private volatile string? _firstSql;
+    private volatile string? _firstSql, _remoteCaller;
 
     public int Count => _writes.Count;
 
@@ -29,12 +29,12 @@ internal sealed class PendingTransaction(IWriteLockSender via) : LockWaiter(isTr
     public bool OnlyDeletes => _writes.TrueForAll(static write => SqlTokenizer.Read(write.Statement.Sql).FirstOrDefault().Is("DELETE"));
 
     /// <summary>Gets a description that helps a developer find the code that has begun the transaction. It has no values of parameters.</summary>
-    public string Origin => (_activity is null ? "" : $"in \"{_activity}\", ")
+    public string Origin => (_remoteCaller is { } caller ? $"for the remote caller {caller}, " : _activity is null ? "" : $"in \"{_activity}\", ")
         + (_firstSql is { } sql ? $"with \"{(sql.Length > OriginLengthMax ? sql[..OriginLengthMax] + "..." : sql)}\"" : "without a statement");
 
     public LoggedStatement this[int position] => _writes[position].Statement;
 
-    public void OnStatement(string sql) => _firstSql ??= sql;
+    public void OnStatement(string sql, string? remoteCaller) => (_remoteCaller, _firstSql) = (remoteCaller, _firstSql ?? sql);
 
     /// <summary>Adds a write. Returns false if the transaction would become larger than a limit.</summary>
     public bool TryAdd(LoggedStatement statement, TimeSpan time, int bytesMax)

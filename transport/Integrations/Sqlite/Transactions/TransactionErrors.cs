@@ -15,7 +15,7 @@ internal static class TransactionErrors
     {
         LockOutcome.Unknown => new UnknownOutcomeException(
             "The transaction may have been committed, or may still be. The node has lost contact with the cluster or has stopped, or its replica has halted or "
-            + "was replaced by a snapshot. Check the data before you repeat the transaction."),
+            + "was replaced by a snapshot. Check the data before you retry the transaction."),
         LockOutcome.TimedOut => Busy($"The wait for the write lock has timed out. {user.Obstacle} {SafeToRetry}"),
         LockOutcome.Idle => Busy(
             $"The transaction was rolled back, because it ran no statement for {Seconds(options.IdleLimit)} s while another write waited. It began "
@@ -42,7 +42,7 @@ internal static class TransactionErrors
 
     public static SqliteException TooLarge(int commandBytesMax) => new(
         $"The statement failed, because the writes of its transaction would exceed {commandBytesMax} bytes (raft.limits.max_value_bytes). Split the work into "
-        + "several transactions.", raw.SQLITE_TOOBIG);
+        + "several transactions or saves.", raw.SQLITE_TOOBIG);
 
     public static SqliteException TooSlow(TimeSpan limit) => new(
         $"The statement was stopped, because the writes of its transaction took more than {Seconds(limit)} s, which is a third of the database's "

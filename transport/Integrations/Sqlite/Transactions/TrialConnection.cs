@@ -58,7 +58,7 @@ internal sealed class TrialConnection(DatabaseDirectory directory, DatabaseSetti
         // A trigger's changes() is its own, so the connection's value applies only if the statement itself can name the function.
         long changes = sql.Contains("changes", StringComparison.OrdinalIgnoreCase) ? counters.Changes : 0;
         var inputs = new StatementInputs(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Random.Shared.NextInt64(), counters.LastRowid, changes);
-        transaction.OnStatement(sql);
+        transaction.OnStatement(sql, limits?.Origin);
         return Run(
             transaction, state => state.TryQuery(sql, values, inputs, new(limits)) ?? Write(state, sql, values, inputs, counters, new(limits)),
             cancellationToken);

@@ -20,6 +20,9 @@ internal sealed class SqlPermissions(AccessGate access, Caller caller, string da
     private readonly StoreRequest _write = StoreRequest.OfService(database, ServiceAccess.Commands, Message) with { Operation = "sql_write" };
     private readonly StoreRequest _schema = StoreRequest.OfService(database, ServiceAccess.All, message: "") with { Operation = "sql_schema" };
 
+    /// <summary>Gets the caller's address.</summary>
+    public string Origin => caller.Origin;
+
     /// <summary>Authorizes a new connection.</summary>
     public async Task DemandConnectionAsync(CancellationToken cancellationToken)
     {
