@@ -11,6 +11,9 @@ namespace DEngine.Storage.Disk;
 internal static partial class UnixSync
 {
     private const int Interrupted = 4; // EINTR, the same number on Linux and macOS
+    private const int IoError = 5, NoSpace = 28; // EIO, ENOSPC
+    private const uint WriteAndWait = 7; // SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER
+    private const int WriteBackBytes = 256 << 10;
     private const int AdviceDontNeed = 4; // POSIX_FADV_DONTNEED on every Linux that .NET supports except s390x, where 4 is a different hint
     private const int FullSyncMacOs = 51; // F_FULLFSYNC
     private const int InvalidMacOs = 22; // EINVAL
@@ -31,6 +34,22 @@ internal static partial class UnixSync
     {
         if (!OperatingSystem.IsLinux()) DataAndMetadata(file, path);
         else if (!Succeeds(FDataSync, file)) throw Failed("fdatasync", path);
+    }
+
+    /// <summary>
+    /// Writes a file's changed pages to the device in small pieces, so that a later sync has little left to do. A sync of many megabytes would make the log's
+    /// syncs on the same device wait for all of them. This makes nothing durable, and does nothing where the system does not support it.
+    /// </summary>
+    /// <exception cref="IOException">The pages may be lost. A later sync need not report that again.</exception>
+    [SupportedOSPlatform("linux")]
+    public static void WriteBack(SafeFileHandle file, string path)
+    {
+        for (long offset = 0, end = RandomAccess.GetLength(file); offset < end; offset += WriteBackBytes)
+        {
+            if (SyncRange(file, offset, WriteBackBytes, WriteAndWait) == 0) continue;
+            if (Marshal.GetLastPInvokeError() is IoError or NoSpace) throw Failed("sync_file_range", path);
+            return;
+        }
     }
 
     /// <summary>
@@ -84,6 +103,9 @@ internal static partial class UnixSync
     /// <summary>The variant for 32-bit glibc, where <see cref="Advise"/> takes 32-bit offsets.</summary>
     [LibraryImport("libc", EntryPoint = "posix_fadvise64")]
     private static partial int AdviseLong(SafeFileHandle file, long offset, long length, int advice);
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
+    private static partial int SyncRange(SafeFileHandle file, long offset, long length, uint flags);
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int FDataSync(SafeFileHandle file);

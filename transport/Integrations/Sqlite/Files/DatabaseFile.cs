@@ -51,6 +51,7 @@ internal sealed class DatabaseFile : IDisposable
     public static void Flush(string path)
     {
         using SafeFileHandle file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        if (OperatingSystem.IsLinux()) UnixSync.WriteBack(file, path);
         DurableFile.Sync(file, path);
     }
 

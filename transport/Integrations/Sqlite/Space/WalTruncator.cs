@@ -122,6 +122,7 @@ internal sealed class WalTruncator(
             connection.Run(Connections.DurabilityPragmas);
 
             // Passive checkpoints do most of the work without blocking anyone. The second one copies what the queries had held back.
+            FlushWal();
             Checkpoint(connection, raw.SQLITE_CHECKPOINT_PASSIVE);
             if (readers.HasSnapshots) return;
             isBlockedByReader = !readers.PauseQueries(GracePeriod, abortsQueries, sparesWriters);
@@ -147,6 +148,19 @@ internal sealed class WalTruncator(
                 _blocked = isTruncated ? null : (bytes, Stopwatch.GetTimestamp());
                 Monitor.PulseAll(_lock);
             }
+        }
+    }
+
+    /// <summary>A checkpoint would flush the whole WAL in one piece, and stall the node's log. SQLite takes no locks on the WAL file.</summary>
+    private void FlushWal()
+    {
+        try
+        {
+            DatabaseFile.Flush(directory.WalPath);
+        }
+        catch (IOException failure)
+        {
+            throw new SqliteException(failure.Message, raw.SQLITE_IOERR);
         }
     }
 
