@@ -160,9 +160,11 @@ public sealed class Applier
     /// <summary>
     /// Whether commands are subject to access control. That requires a store, because without one, any bytes may be an application's command.
     /// </summary>
-    private bool HasAccessControl => HasStore && Level >= FeatureLevel.Second;
+    private bool HasAccessControl => HasStore && Rules.HasAccessControl;
 
-    private ulong Branch => Level >= FeatureLevel.Fourth ? _sessions.Branch : 0;
+    private EntryRules Rules => EntryRules.Of(Level);
+
+    private ulong Branch => Rules.HasLineage ? _sessions.Branch : 0;
 
     private ApplyContext Context => new(Applied.Index, Applied.Term, Time) { Level = Level, DateMs = DateMs, History = Branch };
 
@@ -172,15 +174,15 @@ public sealed class Applier
     /// </summary>
     private bool IsComparedSeparately(in Entry entry)
     {
-        if (Level < FeatureLevel.Second || entry.Kind != EntryKind.Command || entry.Payload.Length <= SessionEnvelope.HeaderSize) return false;
+        if (!Rules.IsolatesStateMachines || entry.Kind != EntryKind.Command || entry.Payload.Length <= SessionEnvelope.HeaderSize) return false;
         ReadOnlySpan<byte> command = entry.Payload.Span[SessionEnvelope.HeaderSize..];
-        return NamePrefix.IsIn(command) || (Level >= FeatureLevel.Fourth && ServiceCommand.TryFind(command, out _));
+        return NamePrefix.IsIn(command) || (Rules.HasServices && ServiceCommand.TryFind(command, out _));
     }
 
     private void OnFirstOfLevel(in Entry entry)
     {
         OnLevel(entry.Stamp.Level);
-        if (Level >= FeatureLevel.Second) IStoreHolder.StoreIn(_stateMachine)?.Engine.OnSecondLevel(entry.Index);
+        if (Rules.HasStoreHistory) IStoreHolder.StoreIn(_stateMachine)?.Engine.OnSecondLevel(entry.Index);
     }
 
     private void OnLevel(FeatureLevel level)
@@ -201,7 +203,7 @@ public sealed class Applier
             case EntryKind.Membership:
                 if (MembershipFormat.TryRead(entry.Payload.Span) is not { } membership) return ApplyStatus.Applied;
                 _sessions.OnBranch(membership.History.Branch);
-                if (Level >= FeatureLevel.Seventh) Jumps = Jumps.After(entry.Index, membership.History.Branch);
+                if (Rules.RevisionsJump) Jumps = Jumps.After(entry.Index, membership.History.Branch);
                 _machines?.OnMembers(membership, entry.Index);
                 return ApplyStatus.Applied;
             case EntryKind.Command:

@@ -2,7 +2,6 @@ using System.Buffers;
 using DEngine.Core.Log;
 using DEngine.Core.Memory;
 using DEngine.Core.StateMachine.Quotas;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Quotas;
@@ -118,11 +117,11 @@ internal sealed partial class StoreEngine(NodeFill fill, IValueStore values)
 
         bool isSimple = KeyValueCommand.TryRead(command, out KeyValueCommand simple);
         StoreCommand? read = isSimple || !_header.HasHistory ? null : Parser.Read(command);
-        if (context.Level < FeatureLevel.Fifth && TxnRules.NeedsFifthLevel(read)) read = null;
+        if (!context.Rules.HasExtendedTransactions && TxnRules.NeedsFifthLevel(read)) read = null;
         if (!isSimple && read is null)
         {
             // Neither a quota change nor an invalid command changes a key or a lease, so neither advances the lease clock.
-            if (context.Level >= FeatureLevel.Fifth && _header.HasHistory && QuotaCommand.TryRead(command) is { } change)
+            if (context.Rules.HasQuotas && _header.HasHistory && QuotaCommand.TryRead(command) is { } change)
                 Change(change).Write(new FieldWriter(reply));
             else new KeyValueReply(KeyValueStatus.Invalid, false, context.Index).Write(reply);
             return;

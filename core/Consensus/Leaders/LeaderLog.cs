@@ -29,7 +29,7 @@ internal sealed class LeaderLog(RaftState state, ILeaderHost host, Timekeeper ti
     {
         RaftLog log = state.Log;
         var position = new LogPosition(term, log.LastIndex + 1);
-        if (kind is EntryKind.Noop or EntryKind.Membership && level >= FeatureLevel.Fourth)
+        if (kind is EntryKind.Noop or EntryKind.Membership && EntryRules.Of(level).HasDates)
         {
             _datedIndex = position.Index;
             if (time.DateToRecord() is { } date) payload = date.AddTo(kind, payload.Span, time.ClusterTime);

@@ -44,7 +44,7 @@ public sealed partial class RaftNode
 
     /// <summary>Whether an entry is sent to a witness in full. Such an entry holds no command.</summary>
     internal static bool IsSentToWitnessInFull(in Entry entry) =>
-        entry.Kind == EntryKind.Membership || (entry.Kind == EntryKind.Noop && entry.Stamp.Level >= FeatureLevel.Second);
+        entry.Kind == EntryKind.Membership || (entry.Kind == EntryKind.Noop && EntryRules.Of(entry.Stamp.Level).WitnessesKeepNoops);
 
     /// <summary>
     /// Appends the suffix of a witness's log to this log, while there is no leader. This is safe because the log is then a prefix of an earlier leader's, as if

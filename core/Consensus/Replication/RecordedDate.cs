@@ -1,5 +1,4 @@
 using DEngine.Core.Members;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Replication;
@@ -17,7 +16,7 @@ internal readonly record struct RecordedDate(long OffsetMs)
     /// <summary>Returns the date that an entry records, or null if it records none.</summary>
     public static RecordedDate? FromEntry(in Entry entry)
     {
-        if (entry.Kind is not (EntryKind.Noop or EntryKind.Membership) || entry.Stamp.Level < FeatureLevel.Fourth) return null;
+        if (entry.Kind is not (EntryKind.Noop or EntryKind.Membership) || !EntryRules.Of(entry.Stamp.Level).HasDates) return null;
         ReadOnlySpan<byte> payload = entry.Payload.Span;
         bool isDated = entry.Kind == EntryKind.Noop ? payload.Length == EntryDate.Bytes : MembershipFormat.HasDate(payload);
         return isDated ? Of(EntryDate.ReadLast(payload), entry.Stamp.Time) : null;

@@ -4,6 +4,7 @@ using System.Text;
 using DEngine.Core.StateMachine.Named;
 using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine;
@@ -29,6 +30,8 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
 {
     /// <summary>Gets the cluster's feature level (the set of formats and commands that it writes) at the time the entry was written.</summary>
     public FeatureLevel Level { get; init; }
+
+    internal EntryRules Rules => EntryRules.Of(Level);
 
     /// <summary>
     /// Gets the version of this state machine's code that was in effect in the cluster when the entry was written, or 0 if no version had been declared. Code

@@ -2,7 +2,6 @@ using DEngine.Core.Members;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Control;
@@ -160,7 +159,7 @@ internal sealed class MachineRegistry
     /// <returns>The reply to a command that is kept from the state machine, or null if the command is admitted.</returns>
     public static byte[]? Admit(MachineRecord record, in ApplyContext context, ReadOnlySpan<byte> command)
     {
-        if (context.Level < FeatureLevel.Seventh) return null;
+        if (!context.Rules.HasWriteLocks) return null;
         ulong? migration = DatabaseCommand.HashOfMigration(command, record.Code.Version);
         if (migration is { } hash && record.Migrations.Bars(hash)) return NamedStateMachine.EngineReply(EngineRejection.Barred, record.Migrations.SkippedIndex);
         if (record.Lock is not null)
@@ -179,7 +178,7 @@ internal sealed class MachineRegistry
     {
         // Below this feature level, neither the size nor the change is recorded. Otherwise the nodes' records would differ, because they would start
         // from different snapshots.
-        if (context.Level >= FeatureLevel.Second)
+        if (context.Rules.IsolatesStateMachines)
         {
             record.Bytes += command.Length + MachineStep.OverheadBytes;
             record.Comparison.OnChanged();
@@ -233,10 +232,10 @@ internal sealed class MachineRegistry
             case MachineControl.UseBuild use when use.Term == context.Term && _buildsInEffect.ContainsKey(use.Name):
                 _buildsInEffect[use.Name] = use.Build;
                 break;
-            case MachineControl.UseLock use when context.Level >= FeatureLevel.Seventh && record.IsUsed:
+            case MachineControl.UseLock use when context.Rules.HasWriteLocks && record.IsUsed:
                 record.Lock = (record.Lock ?? WriteLock.Free).At(context).Apply(use.Request, context);
                 break;
-            case MachineControl.Cancel cancel when context.Level >= FeatureLevel.Seventh && record.IsUsed && !record.Skipped.Contains(cancel.Index):
+            case MachineControl.Cancel cancel when context.Rules.HasDatabaseThreads && record.IsUsed && !record.Skipped.Contains(cancel.Index):
                 if (cancel.Index <= record.Comparison.AgreedIndex || cancel.Index >= context.Index) rejection = $"Entry {cancel.Index} is not running.";
                 else if (cancel.Index != record.Cancellation?.Index) record.Cancellation = new Cancellation(context.Index, cancel.Index, [.. _members]);
                 break;
@@ -244,7 +243,7 @@ internal sealed class MachineRegistry
                 record.Cancellation = vote.HasFinished ? null : pending with { Awaited = pending.Awaited.Remove(vote.Node) };
                 if (record.Cancellation is { Awaited: [] }) Skip(record, pending.Index, context, steps);
                 break;
-            case MachineControl.ReportBacklog backlog when context.Level >= FeatureLevel.Seventh && record.IsUsed && _members.Contains(backlog.Node):
+            case MachineControl.ReportBacklog backlog when context.Rules.HasDatabaseThreads && record.IsUsed && _members.Contains(backlog.Node):
                 _ = backlog.IsFull ? record.FullBacklogs.Add(backlog.Node.Value) : record.FullBacklogs.Remove(backlog.Node.Value);
                 break;
             case MachineControl.AllowMigration:
@@ -254,7 +253,7 @@ internal sealed class MachineRegistry
                 return Raise(control.Name, record, context, steps);
 
             // The request has no effect if a second member has joined since it was sent, because that member may not know the new commands (U7).
-            case MachineControl.AcceptEdit when context.Level >= FeatureLevel.Sixth && record.IsUsed && _members is [var only]:
+            case MachineControl.AcceptEdit when context.Rules.AcceptsCodeEdits && record.IsUsed && _members is [var only]:
                 if (CodeOf(only, control.Name) is { } edited && edited.Version == record.Code.Version) TakeVersion(control.Name, record, edited);
                 break;
             case MachineControl.Skip skip when !record.Skipped.Contains(skip.Index):
@@ -378,7 +377,7 @@ internal sealed class MachineRegistry
                 record.Migrations.Add(context.Index, migration, record.Comparison.AgreedIndex);
 
             // The application's hook may change the state.
-            if (context.Level >= FeatureLevel.Fourth) record.Comparison.OnChanged();
+            if (context.Rules.ComparesAfterVersionUpgrade) record.Comparison.OnChanged();
             return new ControlReply(oldest.Version, "");
         }
 

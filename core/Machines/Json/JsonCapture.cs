@@ -1,5 +1,6 @@
 using System.Buffers;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.Json;
 
@@ -40,7 +41,7 @@ internal sealed class JsonCapture(IEnumerable<DocumentWriter.Part> document, int
         {
             while (_rest.IsEmpty && _parts.MoveNext())
             {
-                if (_parts.Current.NeedsSecondLevel && level < FeatureLevel.Second) throw JsonFormat.RejectAtFirstLevel("state");
+                if (_parts.Current.NeedsSecondLevel && !EntryRules.Of(level).HasExtendedJson) throw JsonFormat.RejectAtFirstLevel("state");
                 _rest = _parts.Current.Bytes;
             }
         }

@@ -4,6 +4,7 @@ using System.IO.Hashing;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.Json;
 
@@ -62,7 +63,7 @@ internal sealed record JsonFormat<T>
     public byte[] WriteReply(T reply, FeatureLevel level, bool isStrict)
     {
         JsonRules rules = RulesOf(isStrict, level);
-        if (level >= FeatureLevel.Second) return Write(reply, "reply", level, rules);
+        if (EntryRules.Of(level).HasExtendedJson) return Write(reply, "reply", level, rules);
         try
         {
             return RoundTrip.Write(reply, First, "reply");
@@ -116,7 +117,7 @@ internal sealed record JsonFormat<T>
     {
         try
         {
-            if (level < FeatureLevel.Second) _ = StateShape.Read(document, First, "A command");
+            if (!EntryRules.Of(level).HasExtendedJson) _ = StateShape.Read(document, First, "A command");
             return true;
         }
         catch (InvalidDataException)
@@ -187,7 +188,7 @@ internal sealed record JsonFormat<T>
     private JsonRules RulesOf(bool isStrict, FeatureLevel level)
     {
         if (!Rules.IsNative) return isStrict == Rules.IsStrict ? Rules : Rules with { IsStrict = isStrict };
-        return level >= FeatureLevel.Fifth ? Rules with { IsStrict = isStrict, AcceptsBoxedOrder = true }
+        return EntryRules.Of(level).HasFullNativeJson ? Rules with { IsStrict = isStrict, AcceptsBoxedOrder = true }
             : Rules with { IsStrict = isStrict, BehavesAsRelease4 = true, Members = Rules.Members.FieldsOnly };
     }
 
@@ -198,7 +199,7 @@ internal sealed record JsonFormat<T>
         byte[] document = _copier.TryVerify(value, what, rules)
             ? JsonSerializer.SerializeToUtf8Bytes(value, Exact)
             : RoundTrip.Write(value, Exact, what, rules);
-        return scope.NeedsSecondLevel && level < FeatureLevel.Second ? throw JsonFormat.RejectAtFirstLevel(what) : document;
+        return scope.NeedsSecondLevel && !EntryRules.Of(level).HasExtendedJson ? throw JsonFormat.RejectAtFirstLevel(what) : document;
     }
 }
 

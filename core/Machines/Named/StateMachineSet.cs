@@ -7,6 +7,7 @@ using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Services;
@@ -153,7 +154,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
     public void Apply(in ApplyContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> reply)
     {
         // Below this feature level, the store rejects such an entry, as it does in the releases that have no services.
-        StepKind kind = context.Level >= FeatureLevel.Fourth && ServiceCommand.TryFind(command, out command) ? StepKind.Service : StepKind.Command;
+        StepKind kind = context.Rules.HasServices && ServiceCommand.TryFind(command, out command) ? StepKind.Service : StepKind.Command;
         if (_store is not null && !NamePrefix.IsIn(command))
         {
             _store.Apply(context, command, reply);
@@ -202,7 +203,7 @@ public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, 
         if (level <= _level) return;
         _level = level;
         foreach (NamedStateMachine named in _named) (named.Machine as IJsonStateMachine)?.Level = level;
-        if (level >= FeatureLevel.Second) IsIsolating = NeedsAttention = true;
+        if (EntryRules.Of(level).IsolatesStateMachines) IsIsolating = NeedsAttention = true;
     }
 
     /// <summary>Gives each <see cref="IThreadedStateMachine"/> that has directories its own thread. Call it before the first command or restore.</summary>

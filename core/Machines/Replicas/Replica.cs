@@ -5,7 +5,6 @@ using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Locks;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -410,7 +409,7 @@ internal sealed class Replica
         if (IsReplaying && durable.Replay?.Next is { } next && (next.Index <= applied.Index || next.Term < applied.Term)) HaltMismatched(next, next.Index);
         try
         {
-            if (Backlog is not null && _set.Level >= FeatureLevel.Seventh) Backlog.WantsPoll = IsRunning;
+            if (Backlog is not null && EntryRules.Of(_set.Level).HasDatabaseThreads) Backlog.WantsPoll = IsRunning;
             else if (IsRunning) Code.Bytes = durable.Poll();
         }
         catch (Exception failure) when (_set.IsIsolating)
@@ -675,7 +674,7 @@ internal sealed class Replica
 
     /// <summary>Returns whether the session gets an <see cref="AcceptedReply"/>, which an older release could not read.</summary>
     private bool HasLateReply(in MachineStep step) =>
-        Backlog is not null && step.Context.Level >= FeatureLevel.Seventh && step.Kind is StepKind.Command or StepKind.Service;
+        Backlog is not null && step.Context.Rules.HasDatabaseThreads && step.Kind is StepKind.Command or StepKind.Service;
 
     private void Execute(in MachineStep step, IBufferWriter<byte>? reply, CatchUp? catchUp)
     {

@@ -2,7 +2,6 @@ using System.Text;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Json;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
@@ -68,7 +67,7 @@ internal sealed class ReplicaChecks(Replica replica, NamedStateMachine code, Sta
             return;
         }
 
-        _newest.Shape = code.Database is not null && step.Context.Level >= FeatureLevel.Seventh ? DatabaseShape : code.Shape;
+        _newest.Shape = code.Database is not null && step.Context.Rules.DatabasesShareOneShape ? DatabaseShape : code.Shape;
         EarlierShape? earlier = FindEarlierShape();
         IStateCapture capture = code.Capture();
         _newest.Search = earlier?.SearchIn(capture);

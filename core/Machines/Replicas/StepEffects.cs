@@ -1,7 +1,6 @@
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Durable;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.StateMachine.Replicas;
 
@@ -13,7 +12,7 @@ internal static class StepEffects
     public static ReadOnlySpan<byte> Apply(NamedStateMachine code, in MachineStep step, bool isReplay, scoped ref ulong replyHash)
     {
         ReadOnlySpan<byte> result = code.Apply(step, isReplay);
-        if (step.Context.Level >= FeatureLevel.Second)
+        if (step.Context.Rules.IsolatesStateMachines)
         {
             var chain = default(StateHash);
             chain.Add(replyHash);

@@ -1,7 +1,6 @@
 using System.Buffers;
 using DEngine.Core.StateMachine.Control;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Replicas;
@@ -70,7 +69,7 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
     /// <summary>Returns whether a step belongs on the state machine's thread, because it writes to the files. Call it at any time.</summary>
     public bool NeedsThread(in MachineStep step, CatchUp? catchUp)
     {
-        if (step.Context.Level < FeatureLevel.Seventh || code.Durable is not { } durable) return false;
+        if (!step.Context.Rules.HasDatabaseThreads || code.Durable is not { } durable) return false;
         if (step.Kind == StepKind.Check) return step.Subject != 0 && durable is { IsOpen: true, Replay: not { IsAhead: true } };
         bool isInFiles = durable.Replay is { } replay && (replay.Next is not null || replay.IsAdopted(step));
         return step.RunsCode && !isInFiles && catchUp?.Skips(step.Index) != true && code.Version >= step.Context.Version && code.HotReloadProblem is null

@@ -46,7 +46,7 @@ internal sealed class CommandScope(ServiceCore? service)
     {
         // The infinite delay is -1 ms, and is rejected only in a command that a caller sent. A timer runs 1 ms after its due time, so in a timer's
         // command, a difference of two times is often -1 ms by chance.
-        if (delay == Infinite && context.Level >= FeatureLevel.Fifth && context.HasSender)
+        if (delay == Infinite && context.Rules.RejectsInfiniteTimers && context.HasSender)
             throw new ArgumentOutOfRangeException(
                 nameof(delay), "A timer cannot wait for Timeout.InfiniteTimeSpan. Call CancelTimer, or pass TimeSpan.MaxValue.");
         SetTimer(context, key, ServiceTime.After(context.Time, delay), command, isDated: false);

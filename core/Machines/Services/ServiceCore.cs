@@ -338,7 +338,7 @@ internal abstract class ServiceCore(JsonSerializerOptions? json)
     {
         Ran = kept;
         CommandOutcome outcome = kept.IsTimer ? CommandNamed(kept.Message).Run(kept.Json, context) : CallNamed(kept.Message).Run(kept, context);
-        if (outcome.Failure is { } failure && context.Level >= FeatureLevel.Fifth)
+        if (outcome.Failure is { } failure && context.Rules.KeepsFailedTimers)
             Applied = Applied.With(new FailedCommand(context.Index, context.DateMs, failure.GetType().Name, kept), FailedTimerBytesMax);
         return outcome;
     }

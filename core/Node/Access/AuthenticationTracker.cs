@@ -110,7 +110,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
         for (long index = Math.Max(applier.AppliedIndex + 1, raft.Log.FirstIndex); index <= raft.Log.LastIndex; index++)
         {
             ref readonly Entry entry = ref raft.Log[index];
-            if (entry.Stamp.Level < FeatureLevel.Second || new UnwrappedCommand(entry) is not { HasEnvelope: true } command) continue;
+            if (!EntryRules.Of(entry.Stamp.Level).HasAccessControl || new UnwrappedCommand(entry) is not { HasEnvelope: true } command) continue;
             ahead.Level = entry.Stamp.Level;
             if (AccessCommand.IsIn(command.Body)) ahead.TryReply(index, command.Caller, command.Body, new ArrayBufferWriter<byte>());
             if (ahead.State.IsEnabled) required = ahead.State;

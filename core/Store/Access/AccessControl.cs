@@ -3,6 +3,7 @@ using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Access;
@@ -28,6 +29,8 @@ internal sealed class AccessControl(IStore? store)
 
     /// <summary>The feature level of the entry that is being applied.</summary>
     public FeatureLevel Level { get; set; }
+
+    private EntryRules Rules => EntryRules.Of(Level);
 
     /// <summary>
     /// The published users and roles. They are published before the store is, so a check that follows a read sees every revocation that precedes the data that
@@ -75,7 +78,7 @@ internal sealed class AccessControl(IStore? store)
         }
 
         // A leader of release 0.3 accepts such an entry, and its replicas pass it to the store, which rejects it as invalid.
-        if (Level < FeatureLevel.Fourth && AccessCommand.IsOfService(command)) return false;
+        if (!Rules.HasServices && AccessCommand.IsOfService(command)) return false;
         if (AccessCommand.TryRead(command) is not { } change) return false;
         string? user = State.FindUserByLoginId(caller.LoginId)?.Name;
         State = State.After(change, index, out AccessStatus status);
@@ -99,7 +102,7 @@ internal sealed class AccessControl(IStore? store)
     /// Returns true for a command that only a node or the application that embeds it can propose. No request from the network may contain such a command.
     /// </summary>
     private bool IsNodeOnlyCommand(ReadOnlySpan<byte> command) =>
-        NamePrefix.IsIn(command) || StoreCommand.IsMaintenance(command) || (Level >= FeatureLevel.Fourth && ServiceCommand.IsLocalOnly(command));
+        NamePrefix.IsIn(command) || StoreCommand.IsMaintenance(command) || (Rules.HasServices && ServiceCommand.IsLocalOnly(command));
 
     private AccessCheckResult Authorize(CallerMark caller, ReadOnlySpan<byte> command)
     {
@@ -107,10 +110,10 @@ internal sealed class AccessControl(IStore? store)
         if (State.PermissionsOf(caller) is not { } permissions) return AccessCheckResult.Unauthenticated;
 
         // Not even root may fire a timer, or send a command that the service does not expose.
-        if (Level >= FeatureLevel.Fourth && caller.Kind != CallerKind.Trusted && ServiceCommand.IsLocalOnly(command)) return AccessCheckResult.Denied;
+        if (Rules.HasServices && caller.Kind != CallerKind.Trusted && ServiceCommand.IsLocalOnly(command)) return AccessCheckResult.Denied;
 
         // Release 0.4 cannot parse such a transaction, but accepts it as a leader. All replicas must give the same reply as that release.
-        if (Level < FeatureLevel.Fifth && !permissions.IsRoot && StoreCommand.IsTransaction(command)
+        if (!Rules.HasExtendedTransactions && !permissions.IsRoot && StoreCommand.IsTransaction(command)
             && TxnRules.NeedsFifthLevel(store?.Engine.Parser.Read(command)))
             return AccessCheckResult.Denied;
         return permissions.MayRun(command, store?.Engine.Leases, store?.Engine.Parser) ? AccessCheckResult.Allowed : AccessCheckResult.Denied;

@@ -2,6 +2,7 @@ using System.Buffers;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
+using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.StateMachine.Access;
@@ -80,7 +81,7 @@ internal sealed class AccessState
     /// Returns this state's contribution to the digest that replicas compare after each entry. Below feature level 0.3, replicas may run release 0.2.0, which
     /// hashes all users and roles on every change.
     /// </summary>
-    public ulong DigestAt(FeatureLevel level) => level >= FeatureLevel.Third ? _digestOfParts : Digest;
+    public ulong DigestAt(FeatureLevel level) => EntryRules.Of(level).HashesAccessInParts ? _digestOfParts : Digest;
 
     /// <summary>Returns the state after a command, or this state if the command is rejected.</summary>
     public AccessState After(AccessCommand command, long index, out AccessStatus status)

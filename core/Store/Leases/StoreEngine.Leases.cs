@@ -1,4 +1,3 @@
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
 
@@ -25,9 +24,9 @@ internal sealed partial class StoreEngine
         if (Leases.Find(grant.Id) is not null) return Rejected(StoreStatus.LeaseExists, grant.Id);
 
         // Below feature level 0.3 a replica may run 0.2.0, which also counts the lease of each key with a time to live.
-        int counted = context.Level >= FeatureLevel.Third ? Leases.GrantedCount : Leases.Count;
+        int counted = context.Rules.LimitsOnlyGrantedLeases ? Leases.GrantedCount : Leases.Count;
         if (counted >= StoreLimits.LeasesMax) return Rejected(StoreStatus.TooManyLeases);
-        string owner = context.Level >= FeatureLevel.Fifth ? context.Caller ?? "" : "";
+        string owner = context.Rules.LeasesHaveOwners ? context.Caller ?? "" : "";
         return Done(AddLease(grant.Id != 0 ? grant.Id : Leases.NewId(context, step: 0), grant.TimeToLiveMs, isImplicit: false, owner));
     }
 

@@ -1,4 +1,3 @@
-using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.StateMachine.Json;
 
@@ -28,7 +27,7 @@ internal sealed class StateGuard<TState>
     /// <exception cref="NotSupportedException">The change is rejected. The message names the member.</exception>
     public void Check(in ApplyContext context, TState before, TState next)
     {
-        if (_rule is null || context.Level < FeatureLevel.Fifth || context.Version == 0) return;
+        if (_rule is null || !context.Rules.RejectsUnsavableStates || context.Version == 0) return;
         using JsonScope.Entered entered = new JsonScope(_rules).Enter();
         Faults added = _rule.Check(next, before, depth: 0);
         if (added.Count == 0 || added.Count <= _rule.Check(before, next, depth: 0).Count) return;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using DEngine.Protocol.Identity;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Services;
@@ -82,7 +81,7 @@ internal sealed record EventLog(EventPosition Dropped, ImmutableList<StoredEvent
         // An idle handler's position moves up to just before its new event, so that it never has to search a long run of other events.
         ImmutableArray<HandlerPosition> handlers = ImmutableArray.CreateRange(Handlers, handler => handler.Id.Event != name ? handler
             : handler with { Handled = handler.Pending == 0 ? number - 1 : handler.Handled, Pending = handler.Pending + 1 });
-        DroppedEvents? past = Past ?? (context.Level >= FeatureLevel.Fifth ? DroppedEvents.After(Dropped) : null);
+        DroppedEvents? past = Past ?? (context.Rules.TracksDroppedEvents ? DroppedEvents.After(Dropped) : null);
         return (this with { Events = Events.Add(stored), Bytes = Bytes + stored.Bytes, Handlers = handlers, Past = past }).Trimmed();
     }
 

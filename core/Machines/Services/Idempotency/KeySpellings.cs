@@ -1,5 +1,6 @@
 using System.Text;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.Services;
 
@@ -16,7 +17,7 @@ internal static class KeySpellings
     /// <param name="level">The feature level of the entry.</param>
     public static RememberedKey? Find(RememberedKeys calls, string? owner, string key, FeatureLevel level) =>
         calls.Find(RememberedKeys.KeyOf(owner, key))
-        ?? (level >= FeatureLevel.Fifth ? calls.Find(RememberedKeys.KeyOf(owner, Unquote(key) ?? Quote(key))) : null);
+        ?? (EntryRules.Of(level).MatchesRetriesByMeaning ? calls.Find(RememberedKeys.KeyOf(owner, Unquote(key) ?? Quote(key))) : null);
 
     /// <summary>Returns the key without its quotes and escapes, or null if it is not a quoted string.</summary>
     public static string? Unquote(string key)

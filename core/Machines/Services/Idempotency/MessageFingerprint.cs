@@ -1,5 +1,6 @@
 using System.Text;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.Services;
 
@@ -16,7 +17,7 @@ internal readonly struct MessageFingerprint
     /// <exception cref="InvalidDataException">The JSON does not fit the type.</exception>
     public MessageFingerprint(MessageType type, ReadOnlyMemory<byte> json, FeatureLevel level)
     {
-        (_type, _json, _isOfMeaning) = (type, json, level >= FeatureLevel.Fifth);
+        (_type, _json, _isOfMeaning) = (type, json, EntryRules.Of(level).MatchesRetriesByMeaning);
         Value = _isOfMeaning ? OfMeaning() : OfStoredForm();
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using DEngine.Core.StateMachine.Quotas;
 using DEngine.Protocol.Identity;
+using DEngine.Protocol.Log;
 
 namespace DEngine.Core.StateMachine.Services;
 
@@ -112,7 +113,7 @@ internal sealed record RememberedKeys
             if (forgotten is null && count < AgedPerCallMax && call.Time - keys.InOrder[0].Time > bounds.AgeMax) forgotten = keys.InOrder[0];
             if (forgotten is null || forgotten.Number == NextNumber) return keys;
             keys = keys.Without(forgotten);
-            if (level >= FeatureLevel.Seventh && call.Time - forgotten.Time <= bounds.AgeMax) keys = keys.WithHashOf(forgotten, bounds);
+            if (EntryRules.Of(level).RemembersEvictedKeys && call.Time - forgotten.Time <= bounds.AgeMax) keys = keys.WithHashOf(forgotten, bounds);
         }
     }
 
@@ -128,7 +129,7 @@ internal sealed record RememberedKeys
     /// <summary>Returns the key to evict to make space for an owner's new key, or null if every candidate is too young.</summary>
     private RememberedKey? FindKeyToEvict(Owned writer, TimeSpan time, IdempotencyBounds bounds, FeatureLevel level)
     {
-        if (level < FeatureLevel.Fifth) return IfOld(InOrder[0]);
+        if (!EntryRules.Of(level).SharesIdempotencyKeysFairly) return IfOld(InOrder[0]);
         return IfOld(Owners.Max!.Keys.Peek()) ?? (IsShareUsedUp(writer, bounds) ? IfOld(writer.Keys.Peek()) : null);
 
         RememberedKey? IfOld(RememberedKey key) => time - key.Time >= bounds.AgeMin ? key : null;
