@@ -35,7 +35,8 @@ internal sealed record StoreWorkload(string Name, Func<StoreContext, int, Task> 
 
     public static IReadOnlyList<StoreWorkload> Queries { get; } =
     [
-        .. StoreQueries.All.Keys.Select(static name => new StoreWorkload(name, async (db, id) => Expect((await StoreQueries.RunAsync(db, name, id)).Count > 0))),
+        .. StoreQueries.All.Keys
+            .Select(static name => new StoreWorkload(name, async (db, id) => Expect((await StoreQueries.RunAsync(db, name, id)).Count > 0))),
     ];
 
     public static IEnumerable<StoreWorkload> All => Usual.Concat(Queries);

@@ -17,7 +17,9 @@ internal static class DirectContinuation
     /// <summary>Awaits a call like any other method, but accepts the offer of the thread that completes it.</summary>
     public static Awaiter<T> ContinueDirectly<T>(this Call<T> call) => new(call);
 
-    /// <summary>Completes a call, and then runs at most one continuation. Call it on a thread pool thread that has nothing else to do, and holds no lock.</summary>
+    /// <summary>
+    /// Completes a call, and then runs at most one continuation. Call it on a thread pool thread that has nothing else to do, and holds no lock.
+    /// </summary>
     public static void Offer<TState>(TState state, Action<TState> deliver)
     {
         _isOffered = true;

@@ -90,7 +90,8 @@ internal static class PartitionFilter
         // The subquery of the parents has the alias of their table, so its column is written in the same way. CROSS JOIN makes SQLite begin with it.
         var match = new SqlBinaryExpression(ExpressionType.Equal, parents.Projection[0].Expression, source, typeof(bool), joinCondition.TypeMapping);
         SelectExpression used = children
-            .Update([parents, new CrossJoinExpression(first)], match, [], null, [new ProjectionExpression(source, source.Name)], [], null, null).WithAlias(null!);
+            .Update([parents, new CrossJoinExpression(first)], match, [], null, [new ProjectionExpression(source, source.Name)], [], null, null)
+            .WithAlias(null!);
         return children.With(children.Tables, Combine([.. Split(children.Predicate), new InExpression(source, used, joinCondition.TypeMapping!)]));
     }
 }

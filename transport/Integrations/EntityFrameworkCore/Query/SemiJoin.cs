@@ -58,7 +58,8 @@ internal static class SemiJoin
             : inner.Tables.Any(table => table.Source.IsSelectedBy(conditions)) || TryReplaceOne(conditions, first, isLimited);
         if (!isSelective) return null;
 
-        SelectExpression keys = inner.Update(inner.Tables, Combine(conditions), [], null, [new ProjectionExpression(reference, reference.Name)], [], null, null);
+        SelectExpression keys =
+            inner.Update(inner.Tables, Combine(conditions), [], null, [new ProjectionExpression(reference, reference.Name)], [], null, null);
         return SqlUsage.Of([keys]) is { Columns: [], IsVolatile: false } ? new InExpression(key, keys, exists.TypeMapping!) : null;
     }
 }

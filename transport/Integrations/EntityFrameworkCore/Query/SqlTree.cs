@@ -28,7 +28,8 @@ internal static class SqlTree
         /// <summary>Returns the names of its columns whose values some conditions list.</summary>
         public string[] GivenColumns(IEnumerable<SqlExpression> conditions) =>
         [
-            .. conditions.Select(GivenColumnOf).OfType<ColumnExpression>().Where(column => column.TableAlias == table.Alias).Select(static column => column.Name),
+            .. conditions.Select(GivenColumnOf).OfType<ColumnExpression>()
+                .Where(column => column.TableAlias == table.Alias).Select(static column => column.Name),
         ];
 
         /// <summary>Returns whether conditions select its rows by a key or a foreign key. Other indexed columns can have very few distinct values.</summary>

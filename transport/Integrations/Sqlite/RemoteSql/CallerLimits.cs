@@ -15,7 +15,8 @@ internal sealed class CallerLimits(TimeSpan timeLimit, SqlMemory memory, string 
     public const int ValueBytesMax = 16 << 20;
 
     /// <summary>
-    /// Other writes wait for a command that holds the write lock, and again while the replicas run it. By default, they give up after as long as the time limit.
+    /// Other writes wait for a command that holds the write lock, and again while the replicas run it. By default, they give up after as long as
+    /// the time limit.
     /// </summary>
     private const int LockedDivisor = 3;
 
@@ -109,7 +110,7 @@ internal sealed class CallerLimits(TimeSpan timeLimit, SqlMemory memory, string 
     private SqliteException TooSlow() => new(
         string.Create(
             CultureInfo.InvariantCulture,
-            $"The statement was stopped, because the command ran for more than {CurrentLimit.TotalSeconds:0.###} s, which is this database's limit for remote SQL "
-            + $"{(_holdsLock ? "that holds the write lock (a third of " : "(")}RemoteSqlOptions.TimeLimit)."),
+            $"The statement was stopped, because the command ran for more than {CurrentLimit.TotalSeconds:0.###} s, which is this database's limit for "
+            + $"remote SQL {(_holdsLock ? "that holds the write lock (a third of " : "(")}RemoteSqlOptions.TimeLimit)."),
         raw.SQLITE_INTERRUPT);
 }

@@ -2,7 +2,9 @@ using DEngine.Threads;
 
 namespace DEngine.Sqlite;
 
-/// <summary>Sends the requests that channels have held back for their next one, if that has not come. One timer serves the whole process. Thread-safe.</summary>
+/// <summary>
+/// Sends the requests that channels have held back for their next one, if that has not come. One timer serves the whole process. Thread-safe.
+/// </summary>
 internal static class DeferredPosts
 {
     /// <summary>Until its cursor is closed, a snapshot can delay the truncation of the node's write-ahead log, for which new queries wait.</summary>

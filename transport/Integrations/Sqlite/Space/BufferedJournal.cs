@@ -7,7 +7,8 @@ namespace DEngine.Sqlite;
 
 /// <summary>
 /// A statement journal whose first megabytes are in memory, and whose rest is in a temporary file. The journal holds the pages that a rollback to a savepoint
-/// would restore. SQLite itself moves it to a file at 64 KiB, which a save of a few rows exceeds, and then makes two system calls for each page of each statement.
+/// would restore. SQLite itself moves it to a file at 64 KiB, which a save of a few rows exceeds, and then makes two system calls for each page of each
+/// statement.
 /// </summary>
 /// <remarks>It is the sqlite3_file of the journal, in memory that SQLite has allocated. SQLite only writes, reads and closes such a file.</remarks>
 [StructLayout(LayoutKind.Sequential)]
