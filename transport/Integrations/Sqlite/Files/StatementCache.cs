@@ -12,7 +12,7 @@ internal sealed class StatementCache<T>(Func<T, long> measure, int maxBytes = 8 
 {
     private const int MaxItemBytes = 256 << 10;
 
-    /// <summary>Microsoft.Data.Sqlite searches all commands of a connection to dispose of one.</summary>
+    /// <summary>The count is limited too, because Microsoft.Data.Sqlite searches all commands of a connection to dispose of one.</summary>
     private const int MaxItems = 512;
 
     /// <summary>An item has its text in UTF-16 up to three times: as the key, split into statements, and with renumbered parameters.</summary>

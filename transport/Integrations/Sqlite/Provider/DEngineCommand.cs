@@ -254,6 +254,6 @@ public sealed class DEngineCommand : DbCommand
         session.EndRead(snapshot);
     }
 
-    /// <summary>The base class has no public constructor.</summary>
+    /// <summary>Makes the collection constructible, because its base class has no public constructor.</summary>
     private sealed class ParameterCollection : SqliteParameterCollection;
 }

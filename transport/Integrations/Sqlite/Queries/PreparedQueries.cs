@@ -8,7 +8,7 @@ namespace DEngine.Sqlite;
 /// </summary>
 internal sealed class PreparedQueries(SqliteConnection connection) : IDisposable
 {
-    /// <summary>It equals the size of the connection's page cache.</summary>
+    /// <summary>The memory limit for the prepared queries, which equals the size of the connection's page cache.</summary>
     private const int MaxBytes = 2 << 20;
 
     private readonly StatementCache<SqliteCommand> _commands = new(StatementMemory.Of, MaxBytes);

@@ -3,7 +3,7 @@ using DEngine.Threads;
 namespace DEngine.Sqlite;
 
 /// <summary>
-/// Sends the requests that channels have held back for their next one, if that has not come. One timer serves the whole process. Thread-safe.
+/// Sends the requests that a channel has held back, if no later request has carried them. One timer serves the whole process. Thread-safe.
 /// </summary>
 internal static class DeferredPosts
 {
