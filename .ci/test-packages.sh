@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 root=$PWD
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_UI_LANGUAGE=en
 hosting=11.0.0
-libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Etcd DEngine.Extensions.Hosting DEngine.Network DEngine.Protocol DEngine.Runtime DEngine.Simulation
+libraries=(DEngine DEngine.AspNetCore DEngine.Client DEngine.Core DEngine.Etcd DEngine.Extensions.Hosting DEngine.Protocol DEngine.Simulation
   DEngine.EntityFrameworkCore DEngine.S3 DEngine.Sqlite DEngine.Storage DEngine.Storage.Faster DEngine.Testing)
 # test-extensions.sh uses these.
 extensions=(DEngine.Extensions.{Caching,Configuration,DataProtection,DistributedLock,Orleans} DEngine.Aspire.{Client,Hosting})

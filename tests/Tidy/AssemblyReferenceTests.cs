@@ -17,22 +17,20 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Storage"] = ["DEngine.Protocol", "DEngine.Core"],
         ["DEngine.Storage.Faster"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage"],
         ["DEngine.Testing"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage"],
-        ["DEngine.Runtime"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core"],
-        ["DEngine.Network"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Runtime"],
         ["DEngine.Simulation"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Testing"],
         ["DEngine.Hosting"] =
         [
             "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage",
-            "DEngine.Storage.Faster", "DEngine.Runtime", "DEngine.Network", "DEngine.Extensions.Hosting",
+            "DEngine.Storage.Faster", "DEngine.Extensions.Hosting",
         ],
         ["DEngine.AspNetCore"] =
         [
-            "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.Extensions.Hosting",
+            "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Hosting", "DEngine.Extensions.Hosting",
         ],
         ["DEngine.Etcd"] =
         [
             "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage",
-            "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore",
+            "DEngine.Hosting", "DEngine.AspNetCore",
         ],
         ["DEngine.S3"] = ["DEngine.Client", "DEngine.Storage", "DEngine.Hosting"],
         ["DEngine.Sqlite"] = ["DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Hosting"],
@@ -48,7 +46,7 @@ public sealed class AssemblyReferenceTests
         ["dengine"] =
         [
             "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage",
-            "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.S3", "DEngine.Sqlite",
+            "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.S3", "DEngine.Sqlite",
         ],
         ["dengine-sim"] = ["DEngine.Protocol", "DEngine.Core", "DEngine.Storage", "DEngine.Simulation"],
     };
@@ -62,8 +60,6 @@ public sealed class AssemblyReferenceTests
         ["DEngine.Storage"] = ["System.", "Microsoft.Win32.Primitives"],
         ["DEngine.Storage.Faster"] = ["System.", "FASTER.core", "Microsoft.Extensions.Logging.Abstractions"],
         ["DEngine.Testing"] = ["System."],
-        ["DEngine.Runtime"] = ["System."],
-        ["DEngine.Network"] = ["System.", "Microsoft.Win32.Primitives"],
         ["DEngine.Simulation"] = ["System."],
         ["DEngine.Hosting"] = ["System.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives", "Tomlyn"],
         ["DEngine.AspNetCore"] = ["System.", "Microsoft.AspNetCore.", "Microsoft.Extensions.", "Microsoft.Win32.Primitives"],
@@ -98,7 +94,7 @@ public sealed class AssemblyReferenceTests
             from other in CompiledAssembly.Read(name).Assemblies
             where IsOurs(other) && !MayReferTo[name].Contains(other)
             select new Finding(name, $"references {other}; allowed: {string.Join(", ", MayReferTo[name])}"),
-            "protocol <- core <- storage <- storage/Faster, protocol <- client, core + client <- runtime <- network, storage/Testing <- simulation, "
+            "protocol <- core <- storage <- storage/Faster, protocol <- client, storage/Testing <- simulation, "
             + "all of these but the simulation <- hosting <- AspNetCore <- Etcd <- server, hosting <- S3 <- server.");
     }
 

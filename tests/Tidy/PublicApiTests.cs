@@ -9,7 +9,7 @@ public sealed class PublicApiTests
     internal static readonly string[] Names =
     [
         "DEngine.Protocol", "DEngine.Client", "DEngine.Core", "DEngine.Storage", "DEngine.Storage.Faster",
-        "DEngine.Testing", "DEngine.Runtime", "DEngine.Network", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.S3", "DEngine.Simulation",
+        "DEngine.Testing", "DEngine.Hosting", "DEngine.AspNetCore", "DEngine.Etcd", "DEngine.S3", "DEngine.Simulation",
         "DEngine.Sqlite", "DEngine.EntityFrameworkCore", "DEngine.Extensions.Caching", "DEngine.Extensions.Configuration", "DEngine.Extensions.DataProtection",
         "DEngine.Extensions.DistributedLock", "DEngine.Extensions.Hosting", "DEngine.Extensions.Orleans", "DEngine.Aspire.Client", "DEngine.Aspire.Hosting",
     ];

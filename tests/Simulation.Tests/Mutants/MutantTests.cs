@@ -69,9 +69,9 @@ public sealed class MutantTests
     public void A_mutant_of_code_that_the_simulator_does_not_run_names_a_test()
     {
         Mutant mutant =
-            MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: tests/Hosting.Tests A_sentence\n@@ transport/Node/Hosting/A.cs\n-old\n");
+            MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: tests/Hosting.Tests A_sentence\n@@ transport/Node/A.cs\n-old\n");
         Assert.Equal(new MutantTest("tests/Hosting.Tests", "A_sentence"), mutant.Test);
-        Assert.Throws<MutantException>(() => MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: all\n@@ transport/Node/Hosting/A.cs\n-old\n"));
+        Assert.Throws<MutantException>(() => MutantText.Parse("X1-a.mutant", "bug: b\nnotices: n\nseen: s\ntest: all\n@@ transport/Node/A.cs\n-old\n"));
     }
 
     [Theory]
