@@ -11,7 +11,7 @@ public sealed partial class ModuleTests
 {
     private static readonly Dictionary<string, string[]> Modules = new()
     {
-        ["core"] = ["Protocol", "Consensus", "Node", "Store", "Machines", "Durability"],
+        ["core"] = ["Analyzers", "Protocol", "Consensus", "Node", "Store", "Machines", "Durability"],
         ["storage"] = ["Disk", "Log", "Pages", "Snapshots", "Backup", "Migration", "Raw", "Faster", "Testing"],
         ["transport"] = ["Client", "Node", "Apis", "Integrations", "Server"],
     };
