@@ -113,7 +113,7 @@ program client transport/Client/README.md Microsoft.NET.Sdk "DEngine.Client=$ver
 came=$(cd "$NUGET_PACKAGES" && echo *)
 [ "$came" = "dengine.client dengine.protocol" ] || fail "DEngine.Client has unexpected dependencies: $came"
 
-program hosted transport/Integrations/Extensions/Hosting/README.md Microsoft.NET.Sdk.Web "DEngine.Extensions.Hosting=$version"
+program hosted transport/Client/Hosting/README.md Microsoft.NET.Sdk.Web "DEngine.Extensions.Hosting=$version"
 [ ! -e "$NUGET_PACKAGES/dengine.core" ] || fail "DEngine.Extensions.Hosting depends on the engine"
 
 # Analyzer warnings must reach an application through any package that depends on the client. This uses C# 12, like the program below.
