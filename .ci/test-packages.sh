@@ -242,8 +242,8 @@ excluded=$(dotnet msbuild "$work/web" -getProperty:DefaultItemExcludes)
 
 [ ! -e "$work/web/out/AWSSDK.Core.dll" ] || fail "a package other than DEngine.S3 depends on the AWS SDK"
 program s3 transport/Integrations/S3/README.md Microsoft.NET.Sdk.Web "DEngine.S3=$version"
-program database transport/Integrations/Sqlite/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.Sqlite=$version"
-program context transport/Integrations/EntityFrameworkCore/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.EntityFrameworkCore=$version"
+program database transport/Sql/Sqlite/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.Sqlite=$version"
+program context transport/Sql/EntityFrameworkCore/PACKAGE.md Microsoft.NET.Sdk.Web "DEngine.EntityFrameworkCore=$version"
 
 "$root/.ci/test-tutorial.sh" "$work/packages"
 [ -z "${TRIMMED:-}" ] || "$root/.ci/test-tutorial.sh" "$work/packages" docs/guides/sqlite.md

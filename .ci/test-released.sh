@@ -14,7 +14,7 @@ trap '{ kill $(jobs -p) || true; wait; } 2>/dev/null; rm -rf "$work"' EXIT
 fail() { echo "released: $*" >&2; exit 1; }
 
 mkdir "$work/libraries"
-for project in transport/Integrations/EntityFrameworkCore storage/Testing transport/Server; do
+for project in transport/Sql/EntityFrameworkCore storage/Testing transport/Server; do
   [ -n "${SOLUTION_BUILT:-}" ] || dotnet build "$project" -c Release --nologo -v quiet -p:RunAnalyzers="${ANALYZERS:-false}" >/dev/null
   cp "$project"/bin/Release/net11.0/*.dll "$work/libraries"
 done

@@ -13,7 +13,7 @@ public sealed partial class ModuleTests
     {
         ["core"] = ["Analyzers", "Protocol", "Consensus", "Node", "Store", "Machines", "Durability"],
         ["storage"] = ["Disk", "Log", "Pages", "Snapshots", "Backup", "Migration", "Raw", "Faster", "Testing"],
-        ["transport"] = ["Client", "Node", "Apis", "Integrations", "Server"],
+        ["transport"] = ["Client", "Node", "Apis", "Sql", "Integrations", "Server"],
     };
 
     /// <summary>The other modules that each module of core may use. A snapshot has a section for each kind of state, so Durability uses them all.</summary>
