@@ -64,10 +64,6 @@ public sealed record WriteAheadLogOptions
     /// </summary>
     public uint Incarnation { get; init; }
 
-    /// <summary>The earlier name of <see cref="Incarnation"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public uint Life { get => Incarnation; init => Incarnation = value; }
-
     /// <summary>
     /// Gets the minimum startup count to expect in the log, which records how many times a node has started on the data directory. A log with a lower count is
     /// an outdated copy that lacks the latest votes and entries, and opening it reports <see cref="RecoveryReason.Superseded"/>. The default, 0, disables this
@@ -82,10 +78,6 @@ public sealed record WriteAheadLogOptions
     /// </summary>
     /// <remarks>Other corruption is mistaken for a single flipped bit once in 2^32 / (8 * length) cases.</remarks>
     public int MaxRepairBytes { get; init; } = MendBytesMaxDefault;
-
-    /// <summary>The earlier name of <see cref="MaxRepairBytes"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public int MendBytesMax { get => MaxRepairBytes; init => MaxRepairBytes = value; }
 
     /// <summary>
     /// Gets a value that indicates whether the log is opened only to read its entries, and not to run a node. If true, the log opens even if the node's last

@@ -54,7 +54,7 @@ public sealed class MemoryLogTests : IDisposable
     public void A_log_that_restarts_after_a_snapshot_reports_the_earlier_entries_as_dropped()
     {
         Write(null, 1, 2);
-        _log.Write(new PersistBatch { TruncateFrom = 1, RestartsBehind = 6 });
+        _log.Write(new PersistBatch { TruncateFrom = 1, RestartsAfter = 6 });
         Assert.Equal(("", 7), Read());
         Write(null, 9, 10);
         Assert.Equal(("9 10", 9), Read());

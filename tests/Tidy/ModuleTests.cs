@@ -66,7 +66,7 @@ public sealed partial class ModuleTests
             "EmbeddedEngine is the application's facade.");
     }
 
-    [GeneratedRegex(@"^transport/Node/(?!DependencyInjection/|Obsolete/)\w+/")]
+    [GeneratedRegex(@"^transport/Node/(?!DependencyInjection/)\w+/")]
     private static partial Regex PartOfNode();
 
     [GeneratedRegex(@"(?<!nameof\()\bEmbeddedEngine\b")]

@@ -7,7 +7,7 @@ namespace DEngine;
 /// Extension methods for <see cref="IKeyValueClient"/> that take keys and values as strings, encoded as UTF-8. A string with an unpaired surrogate is rejected
 /// with an <see cref="InvalidRequestException"/>.
 /// </summary>
-public static partial class KeyValueClientExtensions
+public static class KeyValueClientExtensions
 {
     /// <inheritdoc cref="IKeyValueClient.PutAsync(ReadOnlyMemory{byte}, ReadOnlyMemory{byte}, CancellationToken)"/>
     public static ValueTask<long> PutAsync(this IKeyValueClient client, string key, string value, CancellationToken cancellationToken = default)

@@ -11,8 +11,4 @@ public sealed class ConfigurationException(IReadOnlyList<ConfigurationMistake> m
 {
     /// <summary>Gets the configuration errors. Each one states what is wrong, where it is, and what is allowed.</summary>
     public IReadOnlyList<ConfigurationMistake> Errors { get; } = mistakes;
-
-    /// <summary>The earlier name of <see cref="Errors"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public IReadOnlyList<ConfigurationMistake> Mistakes => Errors;
 }

@@ -50,10 +50,6 @@ public sealed partial class EmbeddedEngine : IAsyncDisposable, IDisposable
     /// </summary>
     public string MembershipState => Parts.View.Standing;
 
-    /// <summary>The earlier name of <see cref="MembershipState"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public string Standing => MembershipState;
-
     /// <summary>Gets the metrics of this node.</summary>
     public EngineMetrics Metrics => Parts.View.Metrics;
 

@@ -24,7 +24,7 @@ namespace DEngine;
 /// Provides the current metrics of a running node. The meter named <see cref="MeterName"/> also publishes them, tagged with the node ID. All members are
 /// thread-safe.
 /// </summary>
-public sealed partial class EngineMetrics : IDisposable
+public sealed class EngineMetrics : IDisposable
 {
     /// <summary>The name of the <c>System.Diagnostics.Metrics</c> meter that publishes the node's metrics.</summary>
     public const string MeterName = "DEngine";
@@ -291,9 +291,17 @@ public sealed partial class EngineMetrics : IDisposable
 
     internal (long Count, double Seconds) TimedCommits => (Of(NodeNumber.TimedCommits), Of(NodeNumber.TimedCommitMicroseconds) / 1e6);
 
-    internal (long Count, double Seconds) TimedSyncs => (_syncCounts.Sum(), TimeSpan.FromTicks(Interlocked.Read(ref _syncTicks)).TotalSeconds);
+    internal (long Count, double Seconds) TimedSyncs => (Interlocked.Read(ref _syncCount), TimeSpan.FromTicks(Interlocked.Read(ref _syncTicks)).TotalSeconds);
 
     private InboxLoad Inbox => _loop?.InboxLoad ?? default;
+
+    internal void CountSync(TimeSpan duration)
+    {
+        Interlocked.Increment(ref _syncCount);
+        Interlocked.Add(ref _syncTicks, duration.Ticks);
+    }
+    private long _syncCount;
+    private long _syncTicks;
 
     internal void Attach(NodeLoop loop, Func<long> droppedFrames, TcpPort port, int connectionsMax)
     {

@@ -80,12 +80,7 @@ public sealed record EngineStatus
     /// the node does not count toward the quorum, and serves only eventually consistent reads. An "abandoned" node serves no requests at all.
     /// <see cref="EmbeddedEngine.GetReadinessAsync"/> says what to do.
     /// </summary>
-    [JsonIgnore]
-    public string MembershipState => Standing;
-
-    /// <summary>The earlier name of <see cref="MembershipState"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public required string Standing { get; init; }
+    public required string MembershipState { get; init; }
 
     /// <summary>
     /// Gets the reason why this node is recovering: "unsynced_lost" (entries were lost before an fsync) or "damaged" (disk corruption). It is null if the node

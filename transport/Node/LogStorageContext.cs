@@ -16,9 +16,5 @@ public sealed record LogStorageContext
     /// Gets the identity of the data directory, and a number that increases with each startup of the node. A custom log storage that records both can reject
     /// another node's log, and detect an older copy of its own log. To test those checks, implement <c>LogStorageFixture.CreateIn</c>.
     /// </summary>
-    public DirectoryLife Incarnation => Life;
-
-    /// <summary>The earlier name of <see cref="Incarnation"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public required DirectoryLife Life { get; init; }
+    public required DirectoryLife Incarnation { get; init; }
 }

@@ -166,10 +166,6 @@ public readonly record struct LogRecovery(
     /// </summary>
     public IReadOnlyList<Entry>? EntriesAfterGap => MayBeFilled ? Pieces![^1] : null;
 
-    /// <summary>The earlier name of <see cref="EntriesAfterGap"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public IReadOnlyList<Entry>? Behind => EntriesAfterGap;
-
     /// <summary>
     /// The index at which the log ended when startup truncated it because of a lost snapshot, provided that the log was complete then and has received no entry
     /// since. Otherwise, 0.

@@ -35,10 +35,6 @@ public sealed class PersistBatch
     /// </summary>
     public long RestartsAfter { get; set; }
 
-    /// <summary>The earlier name of <see cref="RestartsAfter"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public long RestartsBehind { get => RestartsAfter; set => RestartsAfter = value; }
-
     /// <summary>
     /// Gets or sets the index before which all entries are covered by a durable snapshot and can be removed, or null if the batch removes no prefix.
     /// </summary>

@@ -36,10 +36,6 @@ public sealed record FasterLogOptions
     /// <inheritdoc cref="WriteAheadLogOptions.Incarnation"/>
     public uint Incarnation { get; init; }
 
-    /// <summary>The earlier name of <see cref="Incarnation"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public uint Life { get => Incarnation; init => Incarnation = value; }
-
     /// <inheritdoc cref="WriteAheadLogOptions.LifeKnown"/>
     public uint LifeKnown { get; init; }
 

@@ -14,9 +14,6 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
-[assembly: TypeForwardedTo(typeof(LeaderServiceOptions))]
-[assembly: TypeForwardedTo(typeof(Leadership))]
-
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>
@@ -190,30 +187,4 @@ public static class DEngineServiceCollectionExtensions
         services.AddTransient(HostedClient.For);
         return services;
     }
-
-    // Applications compiled for 0.1.0 and 0.2.0 call these methods. They are not extension methods here, because those are in DEngine.Extensions.Hosting, and
-    // two with the same signature would be ambiguous.
-
-    /// <inheritdoc cref="DEngineClientServiceExtensions.AddDEngineClient(IServiceCollection, string)"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IServiceCollection AddDEngineClient(IServiceCollection services, string connectionString) => services.AddDEngineClient(connectionString);
-
-    /// <inheritdoc cref="DEngineClientServiceExtensions.AddDEngineClient(IServiceCollection, DEngineClientOptions)"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IServiceCollection AddDEngineClient(IServiceCollection services, DEngineClientOptions options) => services.AddDEngineClient(options);
-
-    /// <inheritdoc cref="DEngineClientServiceExtensions.AddDEngineClient(IServiceCollection, IConfiguration)"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IServiceCollection AddDEngineClient(IServiceCollection services, IConfiguration configuration) => services.AddDEngineClient(configuration);
-
-    /// <inheritdoc cref="DEngineHostServiceExtensions.AddLeaderHostedService"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IServiceCollection AddLeaderHostedService<[DynamicallyAccessedMembers(Constructors)] TService>(IServiceCollection services)
-        where TService : BackgroundService => services.AddLeaderHostedService<TService>();
-
-    /// <inheritdoc cref="DEngineHostServiceExtensions.AddDEngineHealthCheck"/>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static IHealthChecksBuilder AddDEngineHealthCheck(
-        IHealthChecksBuilder builder, string name = "dengine", HealthStatus? failureStatus = null, IEnumerable<string>? tags = null) =>
-        builder.AddDEngineHealthCheck(name, failureStatus, tags);
 }

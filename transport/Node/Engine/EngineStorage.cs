@@ -339,7 +339,7 @@ internal sealed class EngineStorage : IDisposable
         }
 
         DirectoryLife incarnation = BeginIncarnation(disk, options, directory, services);
-        ILogStorage own = services.LogStorage!(new LogStorageContext { NodeId = options.Cluster.NodeId, DataDirectory = directory, Life = incarnation })
+        ILogStorage own = services.LogStorage!(new LogStorageContext { NodeId = options.Cluster.NodeId, DataDirectory = directory, Incarnation = incarnation })
             ?? throw new InvalidOperationException("EngineServices.LogStorage returned null.");
         string description = $"log in {own.GetType().Name}, snapshots in {disk.DirectoryPath}";
         return new EngineStorage(disk, incarnation, new CustomLogGuard(own, disk), Describe(options, description), options, services, machines);

@@ -10,11 +10,7 @@ namespace DEngine.Engine;
 /// </summary>
 internal sealed class DataLossAdmin(NodeContext context, LoopCalls loop, NodeCondition condition)
 {
-    public async Task<LossAcceptance> AcceptAsync(Administrator? by, PendingLossAcceptance request, CancellationToken cancellationToken) =>
-        await TryAcceptAsync(by, request, cancellationToken).ConfigureAwait(false) ?? throw new InvalidRequestException(condition.WhyNoLossToAccept);
-
-    /// <returns>The result, or null if there is no loss to accept on this node.</returns>
-    public async Task<LossAcceptance?> TryAcceptAsync(Administrator? by, PendingLossAcceptance request, CancellationToken cancellationToken)
+    public async Task<LossAcceptance> AcceptAsync(Administrator? by, PendingLossAcceptance request, CancellationToken cancellationToken)
     {
         NodeId[] givenUp = [.. (request.GiveUp ?? []).Select(node => new NodeId(node))];
         (LossAnswer response, LossCost cost) = await loop.AskAsync(by, Submit, cancellationToken).ConfigureAwait(false);
@@ -32,7 +28,7 @@ internal sealed class DataLossAdmin(NodeContext context, LoopCalls loop, NodeCon
                 EmptiesStore = cost.EmptiesStore,
                 IsDryRun = request.IsDryRun,
             },
-            LossOutcome.NothingToAccept => null,
+            LossOutcome.NothingToAccept => throw new InvalidRequestException(condition.WhyNoLossToAccept),
             LossOutcome.WouldGiveUpMore => throw new InvalidRequestException(NodeCondition.WhyLossNotAccepted(response.Longest.Value, response.Last.Index)),
             _ => throw new InvariantViolationException($"unknown outcome {response.Outcome}"),
         };

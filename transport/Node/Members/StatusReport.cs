@@ -43,7 +43,7 @@ internal sealed class StatusReport(NodeContext context, PeerNetwork network, Mem
             LeaderId = raft.Leader.IsNone ? null : raft.Leader.Value,
             FeatureLevel = raft.Membership.Level.ToString(),
             Digest = node.Digest,
-            Standing = NameOf(raft.Standing),
+            MembershipState = NameOf(raft.Standing),
             Recovering = raft.Recovery switch
             {
                 RecoveryReason.None or RecoveryReason.Superseded => null,

@@ -172,7 +172,7 @@ public sealed class NodeRecoveryTests
         {
             if (batch.HardState is { } raised) changes.Add($"write term {raised.Term}");
             if (batch.Recovery is { } reason) changes.Add($"write {reason}");
-            if (batch.TruncateFrom == 1) changes.Add($"restart behind {batch.RestartsBehind}");
+            if (batch.TruncateFrom == 1) changes.Add($"restart behind {batch.RestartsAfter}");
         }
 
         public void Sync() => changes.Add("sync");

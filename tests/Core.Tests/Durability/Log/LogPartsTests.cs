@@ -78,7 +78,7 @@ public sealed class LogPartsTests
         DropBefore = 2,
         HardState = new HardState(3, new NodeId(1)),
         TruncateFrom = 20,
-        RestartsBehind = 19,
+        RestartsAfter = 19,
         Recovery = RecoveryReason.None,
         FilledThrough = 25,
         Committed = 21,

@@ -30,7 +30,7 @@ public sealed class LogWorkOvertakingTests : IDisposable
         string calls = Step(
             new PersistBatch { HardState = new HardState(2, default) }.With(6, size: TooLong),
             new PersistBatch { HardState = new HardState(3, default), TruncateFrom = 6 },
-            new PersistBatch { TruncateFrom = 1, RestartsBehind = 9 },
+            new PersistBatch { TruncateFrom = 1, RestartsAfter = 9 },
             new PersistBatch { HardState = new HardState(4, default) });
         Assert.Equal("term 3, cut 1, anew behind 9 | cut 1, anew behind 9 | term 4 | sync", calls);
     }

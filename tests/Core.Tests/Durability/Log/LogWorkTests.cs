@@ -162,7 +162,7 @@ public sealed class LogWorkTests : IDisposable
         work.Add(Entries(1, first: 4, count: 2, bytes: 100));
         _log.FreeSpace = 50;
         Assert.True(work.Step(_now).Refused);
-        work.Add(new PersistBatch { Ticket = 2, TruncateFrom = 1, RestartsBehind = 9, Recovery = RecoveryReason.None });
+        work.Add(new PersistBatch { Ticket = 2, TruncateFrom = 1, RestartsAfter = 9, Recovery = RecoveryReason.None });
         work.Add(new PersistBatch { Ticket = 3, DropBefore = 10 });
         Assert.Equal(3, work.Step(_now).Ticket);
         Assert.DoesNotContain("4..5", string.Join(' ', _log.Calls));

@@ -78,7 +78,7 @@ public sealed class PersistBatchTests
             Ticket = 1,
             HardState = new HardState(2, new NodeId(1)),
             TruncateFrom = 3,
-            RestartsBehind = 4,
+            RestartsAfter = 4,
             DropBefore = 5,
             Recovery = RecoveryReason.Damaged,
             FilledThrough = 6,
@@ -90,7 +90,7 @@ public sealed class PersistBatchTests
         batch.WithFills(1).With(3).Add(Batches.Sized(4, kind: EntryKind.Membership));
         batch.Reset();
         Assert.True(batch.IsEmpty);
-        Assert.Equal([0, 0, 0, 0, 0, 0], new[] { batch.Ticket, batch.RestartsBehind, batch.FilledThrough, batch.LeavesFree, batch.FullBelow, batch.Committed });
+        Assert.Equal([0, 0, 0, 0, 0, 0], new[] { batch.Ticket, batch.RestartsAfter, batch.FilledThrough, batch.LeavesFree, batch.FullBelow, batch.Committed });
         Assert.Equal((false, false, false), (batch.IsBesideSnapshot, batch.HasCommands, batch.HasMembership));
     }
 

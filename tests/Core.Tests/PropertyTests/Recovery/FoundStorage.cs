@@ -35,7 +35,7 @@ internal sealed class FoundStorage(LogRecovery found, Entry[] entries, FoundStor
         return found;
     }
 
-    public void Write(PersistBatch batch) => Changes.Add(Written(batch.Recovery, batch.TruncateFrom, batch.RestartsBehind));
+    public void Write(PersistBatch batch) => Changes.Add(Written(batch.Recovery, batch.TruncateFrom, batch.RestartsAfter));
 
     public void Sync() => Changes.Add("sync");
 

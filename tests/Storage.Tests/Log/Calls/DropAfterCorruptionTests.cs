@@ -14,7 +14,7 @@ public sealed class DropAfterCorruptionTests : IDisposable
     public void A_log_that_was_emptied_for_a_snapshot_still_records_that_after_the_scrub_drops_the_segment()
     {
         _bench.Begin(10);
-        _bench.Commit(new PersistBatch { TruncateFrom = 1, RestartsBehind = 20 });
+        _bench.Commit(new PersistBatch { TruncateFrom = 1, RestartsAfter = 20 });
         LogCorruptor.Garble(_bench.Disk, 3);
         for (int step = 0; step < 10; step++) _bench.Log.Scrub(4096);
         Assert.Equal("2", _bench.Segments);

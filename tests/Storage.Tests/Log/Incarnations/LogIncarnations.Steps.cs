@@ -147,7 +147,7 @@ internal sealed partial class LogIncarnations
         AddSnapshot(new LogPosition(Term, Last.Index + _random.Between(1, 30)));
         _base = _snapshot;
         (_log, _acknowledged, _afterGap) = ([], [], []);
-        Write(log, new PersistBatch { TruncateFrom = 1, RestartsBehind = _snapshot.Index });
+        Write(log, new PersistBatch { TruncateFrom = 1, RestartsAfter = _snapshot.Index });
         if (_random.Chance(0.5)) Write(log, new PersistBatch { DropBefore = _snapshot.Index + 1 });
     }
 

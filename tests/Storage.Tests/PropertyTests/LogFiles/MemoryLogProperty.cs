@@ -27,7 +27,7 @@ internal static class MemoryLogProperty
                 LastPosition = entries.Count > 0 ? entries[^1].Position : default,
                 IsNew = due.IsNew && batch.IsEmpty,
                 Recovery = batch.Recovery ?? due.Recovery,
-                DroppedBefore = batch.RestartsBehind > 0 ? batch.RestartsBehind + 1 : Math.Max(due.DroppedBefore, batch.DropBefore ?? 0),
+                DroppedBefore = batch.RestartsAfter > 0 ? batch.RestartsAfter + 1 : Math.Max(due.DroppedBefore, batch.DropBefore ?? 0),
             };
 
             // Entries that are written again no longer count as dropped.
@@ -51,8 +51,8 @@ internal static class MemoryLogProperty
         next = Math.Max(next, first);
         if (random.Chance(0.1))
         {
-            (batch.TruncateFrom, batch.RestartsBehind) = (1, random.Between(first, next + 2));
-            next = batch.RestartsBehind + 1;
+            (batch.TruncateFrom, batch.RestartsAfter) = (1, random.Between(first, next + 2));
+            next = batch.RestartsAfter + 1;
         }
         else if (random.Chance(0.25))
         {

@@ -44,7 +44,7 @@ internal static class SegmentFilesProperty
     private static void CheckScrub(WriteAheadLog log, SimulatedDisk disk, TestDice dice)
     {
         string gone = dice.Among(SegmentsOn(disk)[..^1]);
-        long highest = new DiskTruth(disk, Options.MendBytesMax).Log.FindLast(place => place.File == gone)!.Position.Index;
+        long highest = new DiskTruth(disk, Options.MaxRepairBytes).Log.FindLast(place => place.File == gone)!.Position.Index;
         disk.Delete(gone);
         List<ScrubStep> steps = [];
         while (steps is not [.., { EndsPass: true }] && steps.Count < 100) steps.Add(log.Scrub(dice.OneOf(512, 1 << 20)));
@@ -69,7 +69,7 @@ internal static class SegmentFilesProperty
             file.Sync();
         }
 
-        List<DiskRegion> entries = new DiskTruth(disk, Options.MendBytesMax).Log.FindAll(place => place.HoldsEntry);
+        List<DiskRegion> entries = new DiskTruth(disk, Options.MaxRepairBytes).Log.FindAll(place => place.HoldsEntry);
         DiskRegion forged = dice.Chance(0.3) ? entries[^1] : dice.Among(entries.FindAll(place => !needed.Contains(place.File)));
         byte[] bytes = disk.Peek(forged.File)[forged.Offset..(forged.Offset + forged.Length)];
         long index = forged.Position.Index + dice.Between(1, 9);

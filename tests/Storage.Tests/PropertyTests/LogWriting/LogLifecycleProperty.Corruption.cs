@@ -132,7 +132,7 @@ internal sealed partial class LogLifecycleProperty
         {
             JournalRecord record = durable[(int)_random.Next(durable.Count)];
             if (_corruptedRegions.Exists(place => place.Record == record)) continue;
-            bool isLost = record.Role != JournalRole.Header && (record.Bytes.Length > _options.MendBytesMax || _random.Chance(0.4));
+            bool isLost = record.Role != JournalRole.Header && (record.Bytes.Length > _options.MaxRepairBytes || _random.Chance(0.4));
             if (isLost && _random.Chance(0.2)) Unchain(record);
             else if (isLost) FlipTwoBits(record);
             else _disk.FlipBit(record.File, record.Offset + _random.Next(record.Bytes.Length), (int)_random.Next(8));

@@ -59,8 +59,8 @@ internal sealed partial class LogLifecycleProperty
         _term++;
         if (_random.Chance(0.25))
         {
-            (batch.TruncateFrom, batch.RestartsBehind) = (1, _random.Between(first, next + 3));
-            return batch.RestartsBehind + 1;
+            (batch.TruncateFrom, batch.RestartsAfter) = (1, _random.Between(first, next + 3));
+            return batch.RestartsAfter + 1;
         }
 
         batch.TruncateFrom = _random.Between(first, next);
@@ -122,7 +122,7 @@ internal sealed partial class LogLifecycleProperty
         List<(JournalRole Role, long Index, long Term, Entry? Entry)> due = [];
         if (batch.HardState is { } vote) due.Add((JournalRole.Vote, vote.VotedFor.Value, vote.Term, null));
         foreach (Entry fill in batch.Fills) due.Add((JournalRole.Fill, fill.Index, fill.Term, fill));
-        if (batch is { TruncateFrom: { } from, EntryCount: 0 }) due.Add((JournalRole.Cut, from, batch.RestartsBehind, null));
+        if (batch is { TruncateFrom: { } from, EntryCount: 0 }) due.Add((JournalRole.Cut, from, batch.RestartsAfter, null));
         foreach (Entry entry in batch.Entries) due.Add((JournalRole.Entry, entry.Index, entry.Term, entry));
         if (batch.Recovery is { } reason) due.Add((JournalRole.Life, _options.AcknowledgesUnsynced ? _bootId : 0, (long)reason, null));
         List<JournalRecord> written = [.. _journal.From(_before.Count).Where(record => record.Role is not (JournalRole.Header or JournalRole.Drop))];
@@ -131,7 +131,7 @@ internal sealed partial class LogLifecycleProperty
         {
             (JournalRole role, long index, long term, Entry? entry) = due[i];
             JournalRecord record = written[i];
-            bool restarts = (batch.RestartsBehind > 0 && index == batch.RestartsBehind + 1) || index > record.Before.Last + 1;
+            bool restarts = (batch.RestartsAfter > 0 && index == batch.RestartsAfter + 1) || index > record.Before.Last + 1;
             if (role == JournalRole.Entry && restarts) role = JournalRole.Restart;
             if ((record.Role, record.Index, record.Term) != (role, index, term) || (entry is { } given && !record.Holds(given)))
                 throw Broken($"writes {record} for {role}({index}, {term})");

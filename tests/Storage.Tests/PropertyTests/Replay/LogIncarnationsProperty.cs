@@ -105,7 +105,7 @@ internal sealed class LogIncarnationsProperty(TestDice dice, SimulatedDisk disk)
 
     private void Start(WriteAheadLog log)
     {
-        var truth = new DiskTruth(disk, _options.MendBytesMax);
+        var truth = new DiskTruth(disk, _options.MaxRepairBytes);
         List<DiskRegion> places = truth.Log[truth.Dropped.Count()..];
         bool losesSnapshot = _node.DroppedBefore > 1 && !_wasCorrupted && dice.Chance(0.1);
         List<DiskRegion> lost = losesSnapshot ? [] : Corrupt(truth.Log).FindAll(places.Contains);
@@ -138,7 +138,7 @@ internal sealed class LogIncarnationsProperty(TestDice dice, SimulatedDisk disk)
         if (isDiscarded || isMissing)
         {
             var batch = new PersistBatch { Recovery = isMissing ? RecoveryReason.Damaged : null };
-            if (isDiscarded) (batch.TruncateFrom, batch.RestartsBehind) = (1, snapshot.Index);
+            if (isDiscarded) (batch.TruncateFrom, batch.RestartsAfter) = (1, snapshot.Index);
             log.Write(batch);
             log.Sync();
         }

@@ -141,7 +141,7 @@ internal sealed class LoggingNode(TestDice dice, byte[] payload)
         TakeSnapshot(OfLeader(Snapshot.Index + Matched() + dice.Between(1, 3)));
         (Log, LostEnd, AfterGap, HasGap, DroppedBefore) = ([], null, null, false, Snapshot.Index);
         EventLog.Add("restart");
-        return new PersistBatch { TruncateFrom = 1, RestartsBehind = Snapshot.Index };
+        return new PersistBatch { TruncateFrom = 1, RestartsAfter = Snapshot.Index };
     }
 
     private void TakeSnapshot(LogPosition last)

@@ -22,7 +22,7 @@ internal static class SegmentProperty
             int repairBytesMax = Corrupt(log.Parts, dice);
             using var disk = new MemoryDisk();
             Dictionary<long, byte[]> files = log.PutOn(disk);
-            var options = new WriteAheadLogOptions { MendBytesMax = repairBytesMax, ReadAheadBytes = dice.OneOf(32, 256, 4096, 1 << 16) };
+            var options = new WriteAheadLogOptions { MaxRepairBytes = repairBytesMax, ReadAheadBytes = dice.OneOf(32, 256, 4096, 1 << 16) };
             var replay = new LogReplay(disk, LogAddress.Unpack(reach), options) { IsReachUncertain = dice.Chance(0.2) };
             try
             {

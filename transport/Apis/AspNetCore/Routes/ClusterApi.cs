@@ -188,7 +188,7 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
         WriteLeader(json, LeaderOf(status));
         foreach ((string name, long number) in status.NamedNumbers) json.WriteNumber(name, number);
         json.WriteString("digest"u8, Hex(status.Digest));
-        json.WriteString("standing"u8, status.Standing);
+        json.WriteString("standing"u8, status.MembershipState);
         json.WriteString("feature_level"u8, status.FeatureLevel);
         if (status.Recovering is { } reason) json.WriteString("recovering"u8, reason);
         json.WriteNumber("members_seen_by"u8, leadersMembers is null ? status.NodeId : status.LeaderId!.Value);

@@ -72,7 +72,7 @@ public sealed class SnapshotDecisionTests
         ScriptedRaft node = Receiving(Ahead);
         Assert.True(node.Raft.OnSnapshotReceived(Ahead, MembersOf("1 2 4"), node.Now));
         Assert.Equal([new SnapshotRequest.Keep(Ahead)], node.Pass().Requests);
-        Assert.Equal((1, 9), (node.Written.TruncateFrom, node.Written.RestartsBehind));
+        Assert.Equal((1, 9), (node.Written.TruncateFrom, node.Written.RestartsAfter));
         Assert.Equal((Ahead, 9, 9, 9), (node.Raft.Snapshot, node.Raft.CommitIndex, node.Raft.DurableIndex, node.Raft.AgreedIndex));
         Assert.Equal(("n1 n2 n4", 9), (node.Raft.Membership.ToString(), node.Raft.MembershipIndex));
         Assert.Equal([MembershipStage.InEffect], node.Standings);
