@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 using DEngine.Core.Divergence;
 using DEngine.Core.Members;
 using DEngine.Core.Replication;
@@ -27,8 +26,7 @@ namespace DEngine.Core.StateMachine;
 /// machine. Use it only on the event loop. Entries are applied in batches: any number of <see cref="Apply"/> calls followed by one <see cref="Publish"/>.
 /// Clients get their responses after the batch is published, so that a client that has its reply can read what its command wrote.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Applier
+internal sealed class Applier
 {
     /// <summary>
     /// The branch ID of a log that was migrated from release 0.1.0-preview. A branch ID distinguishes the log before an accepted data loss from the log after

@@ -5,7 +5,7 @@ using DEngine.Protocol.Wire;
 
 namespace DEngine.Core.Nodes;
 
-public sealed partial class Node
+internal sealed partial class Node
 {
     /// <summary>Routes a peer's message, together with its sender and its arrival time.</summary>
     private readonly struct PeerHandler(Node node, NodeId from, TimeSpan now) : IPeerMessageHandler

@@ -10,7 +10,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>The end of a pass, which carries out the pass's decisions in the only safe order.</summary>
-public sealed partial class Node
+internal sealed partial class Node
 {
     /// <summary>The amount of <see cref="StoreEngine.Work"/> after which a pass applies no further entries, so that heartbeats are not delayed.</summary>
     private const int StoreWorkMax = 50_000;

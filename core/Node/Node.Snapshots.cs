@@ -10,7 +10,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>Snapshots: passes each result of the snapshot thread to its owner, and installs a snapshot that has come from the leader.</summary>
-public sealed partial class Node
+internal sealed partial class Node
 {
     /// <summary>
     /// Whether writes have outpaced the snapshot that is being saved (<see cref="SaveScheduler.IsOutgrown"/>). If so, a leader holds back puts until the

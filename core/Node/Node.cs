@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Archive;
 using DEngine.Core.DiskSpace;
 using DEngine.Core.Divergence;
@@ -47,8 +46,7 @@ namespace DEngine.Core.Nodes;
 /// Marks such as (D7) in comments refer to the rules in docs/internals/invariants.md.
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class Node
+internal sealed partial class Node
 {
     /// <summary>
     /// The maximum number of terms by which a message may be ahead of this node. It corresponds to one election per second for a century, so no member lags

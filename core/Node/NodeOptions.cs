@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Archive;
 using DEngine.Core.Divergence;
 using DEngine.Core.Memory;
@@ -12,8 +11,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>The limits and timeouts of the node's event loop, in addition to those of the Raft protocol.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeOptions
+internal sealed record NodeOptions
 {
     public RaftOptions Raft { get; init; } = new();
 

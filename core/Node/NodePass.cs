@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.Nodes;
 
 /// <summary>
 /// Defines the order of a pass, which is the same with real threads as in the simulator. The node first processes the inputs that have arrived, and then
 /// advances its clock. It then decides, sends, applies and publishes (<see cref="Node.Pump"/>). Only then are callers woken, once each.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodePass(Node node, IPassPort port)
+internal sealed class NodePass(Node node, IPassPort port)
 {
     /// <summary>The number of passes so far.</summary>
     public long Count { get; private set; }
@@ -34,8 +31,7 @@ public sealed class NodePass(Node node, IPassPort port)
 }
 
 /// <summary>The environment in which a pass runs. Its members are called on the event loop.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPassPort
+internal interface IPassPort
 {
     /// <summary>The node's monotonic clock.</summary>
     TimeSpan Now { get; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Archive;
 using DEngine.Core.Pacing;
 using DEngine.Core.Persistence;
@@ -15,8 +14,7 @@ namespace DEngine.Core.Nodes;
 /// <param name="Replies">Receives the responses for callers.</param>
 /// <param name="Observer">Receives the events that are of interest to operators.</param>
 /// <param name="Permit">Where the read gate publishes its permit for other threads, or null if there is only one thread.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct NodePorts(
+internal readonly record struct NodePorts(
     INetwork Network, IPersistence Persistence, ISnapshotPort Snapshots, IReplySink Replies, INodeObserver Observer, IPublishedPermit? Permit = null)
 {
     /// <summary>

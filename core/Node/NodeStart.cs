@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Persistence;
@@ -30,8 +29,7 @@ namespace DEngine.Core.Nodes;
 /// </param>
 /// <param name="Committed">The index up to which the log is known to be committed, or 0 if only the entries in the snapshot are known to be.</param>
 /// <param name="Listed">The membership that the configuration file lists, or null to use <paramref name="Membership"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct NodeStart(
+internal readonly record struct NodeStart(
     NodeId Id, Membership Membership, NodeOptions Options, HardState HardState, RaftLog Log, IStateMachine StateMachine,
     SnapshotId Snapshot = default, SnapshotRestore? Restore = null, RecoveryReason Recovery = RecoveryReason.None,
     IReadOnlyList<IReadOnlyList<Entry>>? Pieces = null, bool MayBeFilled = false, DirectoryStamp Directory = default, long Committed = 0,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -7,8 +6,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// Reads the newest published state of a key-value state machine. Thread-safe. Each call sees one state, as of one applied index, and a thread never sees an
 /// older state than it has seen before.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IKeyValueReader
+internal interface IKeyValueReader
 {
     /// <summary>Looks up one key.</summary>
     /// <exception cref="ObjectDisposedException">The store has been closed. An in-memory store is never closed.</exception>
@@ -32,5 +30,4 @@ public interface IKeyValueReader
 /// <summary>Describes the result of a scan, apart from its records.</summary>
 /// <param name="AppliedIndex">The index of the last entry that was applied to the state that was read.</param>
 /// <param name="HasMore">True if the limits excluded at least one more record.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyValueScan(long AppliedIndex, bool HasMore);
+internal readonly record struct KeyValueScan(long AppliedIndex, bool HasMore);

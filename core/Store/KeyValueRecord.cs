@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -7,8 +6,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// Represents one key and its value, as of one revision. A record is immutable and owns its bytes, so any thread may keep it indefinitely. A change to the key
 /// creates a new record.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyValueRecord
+internal sealed class KeyValueRecord
 {
     /// <summary>An array that begins with the key.</summary>
     private readonly byte[] _bytes;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Protocol.KeyValue;
 using DEngine.Protocol.Primitives;
@@ -7,10 +6,9 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>
-/// The built-in state machine: an ordered, in-memory map from keys to values. Only the event loop applies and publishes. Any thread can take a
-/// <see cref="View"/> and read it, without locks and without blocking the writer.
+/// The built-in state machine: an ordered, in-memory map from keys to values, which the test kit uses as its sample. Only the event loop applies and
+/// publishes. Any thread can read the published state, without locks and without blocking the writer.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, IStoreHolder
 {
     /// <summary>The approximate size of a snapshot piece, in bytes. Stores must split a snapshot in the same way to produce identical snapshots.</summary>
@@ -24,6 +22,7 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     private StoreEngine _engine;
     private Action? _onChanged;
 
+    /// <summary>Creates an empty store.</summary>
     public KeyValueStore()
         : this(PieceBytes, NodeFill.Default)
     {
@@ -58,18 +57,21 @@ public sealed class KeyValueStore : IStateMachine, IKeyValueReader, IStore, ISto
     IStore IStoreHolder.Store => this;
 
     /// <summary>Returns the newest published state. Thread-safe, and does not allocate.</summary>
-    public KeyValueView View() => new(_published.Hold());
+    internal KeyValueView View() => new(_published.Hold());
 
-    /// <inheritdoc/>
-    public bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record)
+    internal bool TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record)
     {
         if (!_published.TryGetWithoutView(key, out record)) record = _published.Load(_views, key);
         return record is not null;
     }
 
-    /// <inheritdoc/>
-    public KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output) =>
+    internal KeyValueScan Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output) =>
         _published.Hold().Scan(prefix, after, limit, bytesMax, output);
+
+    bool IKeyValueReader.TryGet(ReadOnlySpan<byte> key, [NotNullWhen(true)] out KeyValueRecord? record) => TryGet(key, out record);
+
+    KeyValueScan IKeyValueReader.Scan(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, long bytesMax, IList<KeyValueRecord> output) =>
+        Scan(prefix, after, limit, bytesMax, output);
 
     bool IStore.TryGetWithoutView(ReadOnlySpan<byte> key, out KeyValueRecord? found) => _published.TryGetWithoutView(key, out found);
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 
 namespace DEngine.Core.StateMachine.KeyValue;
@@ -7,8 +6,7 @@ namespace DEngine.Core.StateMachine.KeyValue;
 /// A consistent view of the whole store as of one applied index, which later writes do not change. Any thread may read it. A read takes no lock, and allocates
 /// only the records that it returns. Holding a view keeps its versions in memory.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct KeyValueView
+internal readonly struct KeyValueView
 {
     private readonly PublishedRoot? _root;
 

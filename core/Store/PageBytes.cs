@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.StateMachine.KeyValue;
 
 /// <summary>Limits one page of a scan by the total size of its keys and values. The first record always fits.</summary>
 /// <param name="bytesMax">The size limit, in bytes. Only a page with a single record may exceed it.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public struct PageBytes(long bytesMax)
+internal struct PageBytes(long bytesMax)
 {
     private long _bytes;
 

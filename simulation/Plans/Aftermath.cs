@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Simulation.Plans;
 
 /// <summary>The state in which a node is left when the safety phase ends. A quorum of the nodes is healthy, but the others need not be.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Aftermath : byte
+internal enum Aftermath : byte
 {
     /// <summary>The node is up, and connected to every other healthy node.</summary>
     Whole,

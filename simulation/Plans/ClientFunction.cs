@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Simulation.Plans;
 
 /// <summary>The operations that a client can request.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ClientFunction : byte
+internal enum ClientFunction : byte
 {
     /// <summary>Reads the value of a key.</summary>
     Read,

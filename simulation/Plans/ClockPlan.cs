@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans;
 
 /// <summary>Describes how the simulated clocks behave.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClockPlan
+internal sealed record ClockPlan
 {
     /// <summary>The maximum drift. Clock rates are within 1 ± this value.</summary>
     public required double Drift { get; init; }

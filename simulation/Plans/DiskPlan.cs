@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
@@ -8,8 +7,7 @@ using DEngine.Storage.Wal;
 namespace DEngine.Simulation.Plans;
 
 /// <summary>How disks behave when nothing is wrong with them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DiskPlan
+internal sealed record DiskPlan
 {
     public required TimeSpan LatencyMin { get; init; }
 

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using DEngine.Simulation.Plans.Generators;
 
 namespace DEngine.Simulation.Plans;
 
 /// <summary>The kinds of faults that are injected into a run, apart from the faults of individual frames.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FaultKind : byte
+internal enum FaultKind : byte
 {
     /// <summary>A process crashes.</summary>
     Crash,

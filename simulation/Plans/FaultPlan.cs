@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans;
 
 /// <summary>Describes which faults are injected, and how often.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FaultPlan
+internal sealed record FaultPlan
 {
     private static readonly ImmutableArray<FaultKind> ClockFaults = [FaultKind.ClockJump, FaultKind.ClockRate];
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Simulation.Plans.FaultProfiles;
 using DEngine.Simulation.Plans.Generators;
 
@@ -9,8 +8,7 @@ namespace DEngine.Simulation.Plans;
 /// randomly timed faults almost never reach. A moment that is "selected separately" gets its fault probability from a specific generator or fault
 /// profile, and not from the general random selection.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Moment : byte
+internal enum Moment : byte
 {
     /// <summary>A leader's commit index advances for the first time in its term.</summary>
     FirstCommit,

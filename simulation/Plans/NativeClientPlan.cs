@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Primitives;
@@ -7,8 +6,7 @@ using DEngine.Simulation.Plans.Generators;
 namespace DEngine.Simulation.Plans;
 
 /// <summary>Describes the clients that use connections, as the native client does. The other clients send individual messages to any node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NativeClientPlan
+internal sealed record NativeClientPlan
 {
     /// <summary>The fraction of the clients that are native clients.</summary>
     public double Share { get; init; }

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 
 namespace DEngine.Simulation.Plans;
 
 /// <summary>Describes how the network delivers frames. Probabilities are in [0, 1].</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NetworkPlan
+internal sealed record NetworkPlan
 {
     /// <summary>
     /// The kinds of peer messages that the protocol depends on. Faults can target all messages of one such kind. Digest messages are excluded, because a lost

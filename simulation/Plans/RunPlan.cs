@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
@@ -15,8 +14,7 @@ namespace DEngine.Simulation.Plans;
 /// The configuration of one run, generated from its seed. This is swarm testing: each seed enables different faults, sizes and speeds, because a fault that is
 /// always on hides what happens without it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RunPlan
+internal sealed record RunPlan
 {
     public required ulong Seed { get; init; }
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Nodes;
 
 namespace DEngine.Simulation.Plans;
@@ -7,8 +6,7 @@ namespace DEngine.Simulation.Plans;
 /// Fault-free plans for measuring the simulator's speed. They have three nodes with the engine's default timeouts, a network delay of 0.1 to 1 ms, and disks
 /// that sync in 0.2 to 1 ms.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SpeedPlan
+internal static class SpeedPlan
 {
     /// <summary>Returns a plan in which ten clients perform a total of 100 operations per second on 100 keys. Half of the operations are writes.</summary>
     /// <param name="duration">Simulated time under load.</param>

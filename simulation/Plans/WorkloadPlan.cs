@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Simulation.Plans;
 
 /// <summary>What clients do.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WorkloadPlan
+internal sealed record WorkloadPlan
 {
     internal const string CounterPrefix = "count";
     private const int KeyCountMax = 80;

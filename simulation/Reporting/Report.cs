@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Simulation.Checking;
 using DEngine.Simulation.Checking.Histories;
 using DEngine.Simulation.Plans;
@@ -12,8 +11,7 @@ namespace DEngine.Simulation.Reporting;
 /// Writes a run as one HTML page. The page shows every node's state after every event, every message, every external step, and what the clients saw. It needs
 /// no server and no network.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Report
+internal static class Report
 {
     /// <summary>Runs a plan with randomly generated faults, and writes its page.</summary>
     public static RunResult Write(RunPlan plan, TextWriter page) => Write(plan, null, page);

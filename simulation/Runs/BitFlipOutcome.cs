@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Simulation.Runs;
 
 /// <summary>The outcome of a bit flip.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum BitFlipOutcome
+internal enum BitFlipOutcome
 {
     /// <summary>No bit was flipped, because the node was down or its disk was empty.</summary>
     None,

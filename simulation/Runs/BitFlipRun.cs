@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Plans.Generators;
@@ -13,8 +12,7 @@ namespace DEngine.Simulation.Runs;
 /// Runs in which one bit flips anywhere in the data directory of one of three nodes, under load and crashes. Wherever the bit is, no client may get a wrong
 /// response, and nothing acknowledged may be lost. At the end, either the corruption is gone from the disk or the node has failed to start.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class BitFlipRun
+internal static class BitFlipRun
 {
     /// <summary>Runs a seed.</summary>
     public static BitFlipResult Run(ulong seed)

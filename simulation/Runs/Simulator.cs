@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
 using DEngine.Simulation.Plans;
@@ -12,8 +11,7 @@ namespace DEngine.Simulation.Runs;
 /// Runs one seed. A run has a safety phase with faults, a liveness phase in which a quorum is up and no further faults occur, and a quiet phase in which
 /// everything must settle. Then the history is checked. The result is a pure function of the seed and the code.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Simulator
+internal static class Simulator
 {
     /// <summary>Runs the plan that the seed generates.</summary>
     public static RunResult Run(ulong seed) => Run(RunPlan.Draw(seed));

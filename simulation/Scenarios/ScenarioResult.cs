@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Simulation.Runs;
 
 namespace DEngine.Simulation.Scenarios;
@@ -9,8 +8,7 @@ namespace DEngine.Simulation.Scenarios;
 /// <param name="Run">The result of the run.</param>
 /// <param name="Line">The number of the line that failed, or 0 if none did.</param>
 /// <param name="Problem">A description of the unmet expectation, or an empty string if there is none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScenarioResult(string Name, bool IsAsExpected, RunResult Run, int Line, string Problem)
+internal sealed record ScenarioResult(string Name, bool IsAsExpected, RunResult Run, int Line, string Problem)
 {
     /// <summary>Returns the text that the <c>scenario</c> command prints.</summary>
     public override string ToString()

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Primitives;
 using DEngine.Simulation.Invariants;
@@ -16,8 +15,7 @@ namespace DEngine.Simulation.Scenarios;
 /// <summary>
 /// Runs a scenario line by line. As in any run, every invariant is checked after every event, and the clients' history is checked at the end.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ScenarioRunner
+internal static class ScenarioRunner
 {
     /// <summary>Parses and runs a scenario.</summary>
     /// <param name="name">The scenario's name in messages, normally its file name.</param>

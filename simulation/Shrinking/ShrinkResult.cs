@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using DEngine.Simulation.Runs;
 
@@ -11,8 +10,7 @@ namespace DEngine.Simulation.Shrinking;
 /// <param name="Before">The number of decisions in the failing run.</param>
 /// <param name="After">The number of decisions in the scenario.</param>
 /// <param name="Runs">The number of runs that were tried.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ShrinkResult(ulong Seed, RunResult Failure, string Scenario, int Before, int After, int Runs)
+internal sealed record ShrinkResult(ulong Seed, RunResult Failure, string Scenario, int Before, int After, int Runs)
 {
     /// <summary>The number of lines in the scenario, excluding comments.</summary>
     public int Lines => Scenario.Split('\n').Count(line => line.Length > 0 && line[0] != '#');

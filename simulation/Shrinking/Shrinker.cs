@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Simulation.Plans;
 using DEngine.Simulation.Runs;
 using DEngine.Simulation.Scenarios;
@@ -10,8 +9,7 @@ namespace DEngine.Simulation.Shrinking;
 /// Minimizes a failing run. It removes faults, operations, nodes and clients, resets settings to their defaults, and shortens and rounds times, for as long as
 /// the run still fails in the same way. The result is written as a scenario.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Shrinker
+internal sealed class Shrinker
 {
     private const int RoundsMax = 12;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Messages;
@@ -10,12 +9,10 @@ using DEngine.Storage.Wal.Recovery;
 namespace DEngine.Storage.Wal;
 
 /// <summary>Receives every record that a log's recovery accepts, in the order in which they were written.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate void LoggedRecordReader(in LoggedRecord record);
+internal delegate void LoggedRecordReader(in LoggedRecord record);
 
 /// <summary>What recovery would find in a directory, without opening the log or changing anything.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogInspection
+internal sealed record LogInspection
 {
     private LogInspection()
     {

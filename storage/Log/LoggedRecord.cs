@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -8,8 +7,7 @@ using DEngine.Storage.Wal.Format;
 namespace DEngine.Storage.Wal;
 
 /// <summary>One record of a log's files, for display. See docs/internals/wal-format.md.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct LoggedRecord
+internal readonly ref struct LoggedRecord
 {
     internal LoggedRecord(string file, long offset, in RecordHeader header, ReadOnlySpan<byte> payload)
     {

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;

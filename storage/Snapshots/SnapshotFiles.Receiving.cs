@@ -7,7 +7,7 @@ using DEngine.Storage.Disk;
 namespace DEngine.Storage.Snapshots;
 
 /// <content>Receives snapshots from a leader.</content>
-public sealed partial class SnapshotFiles
+internal sealed partial class SnapshotFiles
 {
     private const int CopyBytes = 64 << 10;
 

@@ -11,7 +11,7 @@ namespace DEngine.Storage.Snapshots;
 /// Handles corruption that is found while the node runs. Unlike at startup, no bit flips are repaired here. The node has its complete state, so a new snapshot
 /// is certain to be correct, whereas about one in a few thousand cases of other corruption looks like a single flipped bit to the checksum.
 /// </content>
-public sealed partial class SnapshotFiles
+internal sealed partial class SnapshotFiles
 {
     /// <summary>
     /// A scrub pass checks at most this many more snapshots than existed when it began. A busy node may write snapshots faster than they are checked, so

@@ -6,7 +6,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Snapshots;
 
 /// <content>Reads snapshots that are sent to peers.</content>
-public sealed partial class SnapshotFiles
+internal sealed partial class SnapshotFiles
 {
     /// <summary>
     /// Records how far each snapshot other than the open one has been verified. Only one file is open at a time, so two peers that receive different snapshots

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using DEngine.Core.DiskSpace;
 using DEngine.Core.Persistence;
 using DEngine.Core.Snapshots;
@@ -17,8 +16,7 @@ namespace DEngine.Storage.Snapshots;
 /// is complete and synced (K5). Use it from one thread at a time. On a <see cref="RealDisk"/>, another thread may use the log in the same directory
 /// concurrently.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots, IImageFileProvider
+internal sealed partial class SnapshotFiles : ISnapshotStorage, ISetAsideSnapshots, IImageFileProvider
 {
     private readonly IDisk _disk;
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -8,16 +7,14 @@ using DEngine.Storage.Migration;
 namespace DEngine.Storage.Snapshots;
 
 /// <summary>Receives each chunk of a snapshot, in order.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate void SnapshotChunkReader(in SnapshotChunkFound chunk, ReadOnlySpan<byte> payload);
+internal delegate void SnapshotChunkReader(in SnapshotChunkFound chunk, ReadOnlySpan<byte> payload);
 
 /// <summary>
 /// Verifies a snapshot as a stream of pieces of any size, while it is written to a file or read from one. Verification continues after a chunk with a wrong
 /// checksum, as long as the start of the next chunk can be determined. Use it from one thread at a time.
 /// </summary>
 /// <param name="onChunk">Called for each chunk, whether it is intact or not. The payload is valid only during the call.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
+internal sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
 {
     private readonly List<string> _corruption = [];
     private byte[] _pending = new byte[4 << 10];
@@ -165,5 +162,4 @@ public sealed class SnapshotVerifier(SnapshotChunkReader? onChunk = null)
 /// <param name="Length">The length of the payload, in bytes.</param>
 /// <param name="Checksum">The checksum that is stored in the chunk.</param>
 /// <param name="IsSound">True if the stored checksum matches the chunk's content.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotChunkFound(long Offset, SnapshotSection Section, int Length, uint Checksum, bool IsSound);
+internal readonly record struct SnapshotChunkFound(long Offset, SnapshotSection Section, int Length, uint Checksum, bool IsSound);

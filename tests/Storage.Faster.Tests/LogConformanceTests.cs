@@ -40,7 +40,7 @@ public sealed class LogConformanceTests
     }
 
     private static FasterLogOptions OptionsFor(DirectoryLife incarnation, FasterLogOptions options) =>
-        options with { Owner = incarnation.Directory, Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog };
+        options with { Owner = incarnation.Directory, Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog };
 
     private sealed class SimulatedFixture(FasterLogOptions options, ulong seed) : LogStorageFixture
     {

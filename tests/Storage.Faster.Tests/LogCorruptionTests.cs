@@ -22,10 +22,10 @@ public sealed class LogCorruptionTests(ITestOutputHelper output)
     public void A_log_that_lacks_the_newest_incarnation_is_reported_as_a_stale_copy(uint known, RecoveryReason expected)
     {
         using var disk = new SimulatedDisk();
-        FasterLogHarness.Open(disk, FasterLogHarness.Tiny with { Life = 1 }).Dispose();
+        FasterLogHarness.Open(disk, FasterLogHarness.Tiny with { Incarnation = 1 }).Dispose();
         using SimulatedDisk older = disk.Copy();
-        FasterLogHarness.Open(disk, FasterLogHarness.Tiny with { Life = 2, LifeKnown = 1 }).Dispose();
-        using var log = new FasterLogStorage(older, FasterLogHarness.Tiny with { Life = 3, LifeKnown = known });
+        FasterLogHarness.Open(disk, FasterLogHarness.Tiny with { Incarnation = 2, LifeKnown = 1 }).Dispose();
+        using var log = new FasterLogStorage(older, FasterLogHarness.Tiny with { Incarnation = 3, LifeKnown = known });
         Assert.Equal(expected, log.Open(_ => { }).Recovery);
     }
 
@@ -33,14 +33,14 @@ public sealed class LogCorruptionTests(ITestOutputHelper output)
     public void A_stale_copy_is_still_detected_after_a_crash_at_any_point_while_opening_it()
     {
         using var image = new SimulatedDisk();
-        FasterLogHarness.Open(image, FasterLogHarness.Tiny with { Life = 1 }).Dispose();
+        FasterLogHarness.Open(image, FasterLogHarness.Tiny with { Incarnation = 1 }).Dispose();
         var random = new DeterministicRandom(1);
         int crashes = 0;
         for (; ; crashes++)
         {
             using SimulatedDisk disk = image.Copy();
             disk.Faults = new FaultAt(disk.OperationCount + (crashes / 8), new DiskFault(DiskFaultKind.CrashBefore));
-            using (var first = new FasterLogStorage(disk, FasterLogHarness.Tiny with { Life = 3, LifeKnown = 2 }))
+            using (var first = new FasterLogStorage(disk, FasterLogHarness.Tiny with { Incarnation = 3, LifeKnown = 2 }))
             {
                 if (Record.Exception(() => first.Open(_ => { })) is null) break;
             }
@@ -48,7 +48,7 @@ public sealed class LogCorruptionTests(ITestOutputHelper output)
             disk.Faults = null;
             if (crashes % 8 == 0) disk.ProcessCrash();
             else disk.PowerLoss(ref random, PowerLossPolicy.Shuffle);
-            using var next = new FasterLogStorage(disk, FasterLogHarness.Tiny with { Life = 4, LifeKnown = 2 });
+            using var next = new FasterLogStorage(disk, FasterLogHarness.Tiny with { Incarnation = 4, LifeKnown = 2 });
             Assert.Equal((crashes, RecoveryReason.Superseded), (crashes, next.Open(_ => { }).Recovery));
         }
 

@@ -142,7 +142,7 @@ public sealed class LostPartsTests
         using var disk = new RealDisk(copy.Path);
         for (uint incarnation = 4; incarnation < 6; incarnation++)
         {
-            using var log = new FasterLogStorage(disk, Of(One) with { Life = incarnation, LifeKnown = incarnation - 1 });
+            using var log = new FasterLogStorage(disk, Of(One) with { Incarnation = incarnation, LifeKnown = incarnation - 1 });
             var entries = new List<long>();
             LogRecovery found = log.Open(entry => entries.Add(entry.Index));
             Assert.Equal(Enumerable.Range(26, 14).Select(index => (long)index), entries);
@@ -166,7 +166,7 @@ public sealed class LostPartsTests
         var node = new DirectoryOwner("orders", new NodeId(2));
         DirectoryLife incarnation = DirectoryIdentity.Begin(disk, node, FasterLogStorage.IsIn(disk), () => generated, nonce: (uint)generated);
         using FasterLogStorage log =
-            FasterLogHarness.Open(disk, Of(incarnation.Directory) with { Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
+            FasterLogHarness.Open(disk, Of(incarnation.Directory) with { Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
         DirectoryIdentity.OnLogOpened(disk);
         if (vote is null) return incarnation.Directory;
         log.Write(new PersistBatch { Ticket = 1, HardState = vote });

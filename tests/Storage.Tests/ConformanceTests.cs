@@ -48,7 +48,7 @@ public sealed class ConformanceTests
     }
 
     private static WriteAheadLogOptions OptionsFor(DirectoryLife incarnation, WriteAheadLogOptions options) =>
-        options with { Owner = incarnation.Directory, Life = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog };
+        options with { Owner = incarnation.Directory, Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog };
 
     private sealed class SimulatedFixture(WriteAheadLogOptions options, ulong seed) : LogStorageFixture
     {

@@ -22,7 +22,7 @@ namespace DEngine.Storage.Tests;
 /// </summary>
 public sealed class GoldenDataTests
 {
-    private static readonly WriteAheadLogOptions Options = LogHarness.Tiny with { Owner = new NodeIdentity(0x1234), Life = 1 };
+    private static readonly WriteAheadLogOptions Options = LogHarness.Tiny with { Owner = new NodeIdentity(0x1234), Incarnation = 1 };
 
     private static string Data => Path.Combine(Path.GetDirectoryName(Here())!, "..", "corpus", "data");
 
@@ -103,7 +103,7 @@ public sealed class GoldenDataTests
 
     private static string Describe(IDisk disk)
     {
-        (NodeRecovery recovery, SnapshotHarness state) = SnapshotHarness.Recover(disk, Options with { Life = 0 });
+        (NodeRecovery recovery, SnapshotHarness state) = SnapshotHarness.Recover(disk, Options with { Incarnation = 0 });
         var text = new StringBuilder();
         text.AppendLine(System.Globalization.CultureInfo.InvariantCulture,
             $"{recovery.HardState}; recovering: {recovery.Storage.Recovery}; {recovery.Storage.Damage}");

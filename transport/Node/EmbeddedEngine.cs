@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Configuration;
 using DEngine.Engine;
 

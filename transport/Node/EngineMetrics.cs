@@ -47,6 +47,8 @@ public sealed class EngineMetrics : IDisposable
     private long _leaderChanges;
     private long _ledTerm;
     private int _recovery;
+    private long _syncCount;
+    private long _syncTicks;
     private bool _isMajorityLost;
     private long _lossesAccepted;
     private long _repairs;
@@ -300,8 +302,6 @@ public sealed class EngineMetrics : IDisposable
         Interlocked.Increment(ref _syncCount);
         Interlocked.Add(ref _syncTicks, duration.Ticks);
     }
-    private long _syncCount;
-    private long _syncTicks;
 
     internal void Attach(NodeLoop loop, Func<long> droppedFrames, TcpPort port, int connectionsMax)
     {

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Storage.Identity;
 
 namespace DEngine;

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Core.Output;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Elections;
 
 /// <summary>Why a leader cannot do its work, although a quorum responds to it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LeaderTrouble : byte
+internal enum LeaderTrouble : byte
 {
     /// <summary>A write to the leader's log does not complete.</summary>
     LogHangs = 0,
@@ -27,8 +25,7 @@ public enum LeaderTrouble : byte
 /// <summary>Reports that a leader is transferring leadership or stepping down on its own initiative.</summary>
 /// <param name="Trouble">The reason.</param>
 /// <param name="Successor">The target of the transfer, or none if the leader steps down.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LeaderGivesWay(LeaderTrouble Trouble, NodeId Successor) : NodeEvent;
+internal sealed record LeaderGivesWay(LeaderTrouble Trouble, NodeId Successor) : NodeEvent;
 
 /// <summary>
 /// Reports that a leader has committed nothing for a long time, although entries are waiting. The stall lasts until <see cref="CommitsResumed"/>, or until the
@@ -36,9 +33,7 @@ public sealed record LeaderGivesWay(LeaderTrouble Trouble, NodeId Successor) : N
 /// </summary>
 /// <param name="Index">The index of the first uncommitted entry.</param>
 /// <param name="Lacking">The voters that have not acknowledged that entry.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CommitsStalled(long Index, IReadOnlyList<NodeId> Lacking) : NodeEvent;
+internal sealed record CommitsStalled(long Index, IReadOnlyList<NodeId> Lacking) : NodeEvent;
 
 /// <summary>Reports that replication is making progress again after <see cref="CommitsStalled"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CommitsResumed : NodeEvent;
+internal sealed record CommitsResumed : NodeEvent;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.Identity;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace DEngine.Core.Identity;
 /// campaign, is not counted by nodes that know its status, and serves only eventual reads. With <see cref="Abandoned"/>, it serves no reads at all. The process
 /// keeps running.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DirectoryStanding : byte
+internal enum DirectoryStanding : byte
 {
     /// <summary>No problem with the data directory is known. It may be a member's, or belong to a cluster that does not know it yet.</summary>
     Member = 0,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -11,8 +10,7 @@ namespace DEngine.Core.Identity;
 /// no other, because each frame is validated individually, whichever connection it arrives on (Z4). Not thread-safe.
 /// </summary>
 /// <typeparam name="TConnection">The type with which the caller represents a connection.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerConnections<TConnection>
+internal sealed class PeerConnections<TConnection>
     where TConnection : class
 {
     private readonly Dictionary<NodeId, List<Open>> _peers = [];

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -10,8 +9,7 @@ namespace DEngine.Core.Log;
 /// <param name="isIncomplete">
 /// Whether the log or the snapshot is known to be corrupted. Entries that no longer connect to the snapshot are then ignored.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogAssembly(LogPosition snapshot, bool isIncomplete = false)
+internal sealed class LogAssembly(LogPosition snapshot, bool isIncomplete = false)
 {
     private const int Capacity = 64;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 using DEngine.Protocol.Log;
@@ -10,8 +9,7 @@ namespace DEngine.Core.Log;
 /// The entries that a node holds in memory: all entries after <see cref="Base"/>, without gaps. It is a ring buffer, so once it has grown, dropping a prefix
 /// and appending neither allocate nor move entries. It does not track which entries are durable or committed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RaftLog
+internal sealed class RaftLog
 {
     private Entry[] _ring;
     private int _head;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Nodes;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Primitives;
@@ -8,8 +7,7 @@ namespace DEngine.Core.Members;
 /// <summary>The addresses at which a peer may be reachable.</summary>
 /// <param name="Peer">The node.</param>
 /// <param name="Addresses">At least one address, as <c>host:port</c>. The first one at which the peer responds is used.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerRoute(NodeId Peer, IReadOnlyList<string> Addresses);
+internal sealed record PeerRoute(NodeId Peer, IReadOnlyList<string> Addresses);
 
 /// <summary>
 /// Decides which nodes this node keeps links to, and at which addresses (Z11). These are the members, the nodes in its configuration file that have not been

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Members;
 
 /// <summary>A member's role in a configuration. The numeric values are stored on disk and sent on the wire, so never renumber them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MembershipRole : byte
+internal enum MembershipRole : byte
 {
     /// <summary>Receives the whole log, but has no vote and does not count toward a quorum (thesis §4.2.1).</summary>
     Learner = 0,
@@ -26,8 +24,7 @@ public enum MembershipRole : byte
 
 /// <summary>The special properties of a member. The numeric values are stored on disk and sent on the wire, so never renumber them.</summary>
 [Flags]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MemberAttributes : byte
+internal enum MemberAttributes : byte
 {
     None = 0,
 
@@ -54,8 +51,7 @@ public enum MemberAttributes : byte
 /// <param name="Incarnation">The newest incarnation of that directory that a leader has recorded, or none if it is not known yet.</param>
 /// <param name="Attributes">The member's special properties.</param>
 /// <param name="Address">The address at which peers reach the member, as <c>host:port</c>, or null if the log records none.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Member(
+internal readonly record struct Member(
     NodeId Id, MembershipRole Role, NodeIdentity Identity = default, Incarnation Incarnation = default, MemberAttributes Attributes = default,
     string? Address = null)
 {

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -8,8 +7,7 @@ namespace DEngine.Core.Members;
 /// An immutable configuration, which defines the members and the quorum. A quorum is a majority of the voters. While several voters change at the same time (a
 /// joint configuration, paper §6), it is a majority of the new voters and a majority of the old voters.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Membership : IEquatable<Membership>
+internal sealed class Membership : IEquatable<Membership>
 {
     private const int VotersOnStack = 16;
     private static readonly Member Nobody;

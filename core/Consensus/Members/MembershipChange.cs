@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Members;
 
 /// <summary>The role that a membership change gives a node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MembershipTarget : byte
+internal enum MembershipTarget : byte
 {
     /// <summary>The node receives the log, but has no vote. A node joins as a learner, and a voter can be demoted to one.</summary>
     Learner = 0,
@@ -26,8 +24,7 @@ public enum MembershipTarget : byte
 /// <param name="Address">The node's new address, or null to keep the current one.</param>
 /// <param name="Attributes">The attributes of a node that joins.</param>
 /// <param name="StaysOut">Whether a removed node is prevented from rejoining automatically.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MembershipChange(
+internal readonly record struct MembershipChange(
     NodeId Node, MembershipTarget Target, string? Address = null, MemberAttributes Attributes = default, bool StaysOut = false)
 {
     /// <summary>The empty data directory that a member uses from now on, when it becomes a learner (Z15), or null if it keeps its directory.</summary>
@@ -35,8 +32,7 @@ public readonly record struct MembershipChange(
 }
 
 /// <summary>The result of proposing a membership change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MembershipStatus : byte
+internal enum MembershipStatus : byte
 {
     /// <summary>
     /// The change is in the leader's log, and in effect on the leader. It is complete when that entry, or the entry that completes it, is committed.

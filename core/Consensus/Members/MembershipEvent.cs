@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Output;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -6,8 +5,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Members;
 
 /// <summary>The kind of a membership event.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MembershipStage : byte
+internal enum MembershipStage : byte
 {
     /// <summary>A configuration has taken effect on this node, whether it is committed or not, or has been rolled back to the previous one.</summary>
     InEffect = 0,
@@ -50,12 +48,10 @@ public enum MembershipStage : byte
 /// <param name="Index">The log index of that configuration, or 0 if it is not from the log.</param>
 /// <param name="Known">The data directory that the members know this node, or the peer, by. It is none if they know no directory.</param>
 /// <param name="Peer">The peer that the event is about, or none if it is about this node.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MembershipEvent(
+internal sealed record MembershipEvent(
     MembershipStage Stage, Membership Membership, long Index, NodeIdentity Known = default, NodeId Peer = default) : NodeEvent;
 
 /// <summary>
 /// Reports that the committed configuration has changed, either in its members or in what is known about them. It is also reported in a node's first pass.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MembersCommitted(Membership Membership) : NodeEvent;
+internal sealed record MembersCommitted(Membership Membership) : NodeEvent;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Text;
 using System.Text.Unicode;
 using DEngine.Protocol.Identity;
@@ -16,8 +15,7 @@ namespace DEngine.Core.Members;
 /// (<see cref="AcceptedLosses"/>), and the removed nodes as <c>[u8 nodes][u32 id]…</c>. Empty lists at the end are omitted. The version and the feature level
 /// keep their offsets in every later version. Version 4 adds the date at the end (<see cref="EntryDate"/>), and entries use it from feature level 0.4 on.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MembershipFormat
+internal static class MembershipFormat
 {
     private const byte Version = 3, DatedVersion = 4;
     private const int LevelAt = 1;

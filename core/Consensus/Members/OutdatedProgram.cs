@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Output;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -12,5 +11,4 @@ namespace DEngine.Core.Members;
 /// <param name="Node">This node or a peer.</param>
 /// <param name="Known">The newest feature level that the node's release supports.</param>
 /// <param name="Needed">The cluster's feature level.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OutdatedProgram(NodeId Node, FeatureLevel Known, FeatureLevel Needed) : NodeEvent;
+internal sealed record OutdatedProgram(NodeId Node, FeatureLevel Known, FeatureLevel Needed) : NodeEvent;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Identity;
 using DEngine.Core.Raft;
 using DEngine.Core.Replication;
@@ -15,8 +14,7 @@ namespace DEngine.Core.Members;
 /// <param name="isListed">Whether an address is known at which the node can be reached while it is not a member.</param>
 /// <param name="becomesVoter">True to promote the node to voter, or false if it stays a learner.</param>
 /// <param name="mayBeNew">Whether a node that never was a member may become a voter.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = true, bool mayBeNew = false)
+internal sealed class Replacement(NodeId node, bool isListed, bool becomesVoter = true, bool mayBeNew = false)
 {
     private TimeSpan? _began;
     private long _firstRound;

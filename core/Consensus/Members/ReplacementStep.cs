@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Core.Identity;
 using DEngine.Protocol.Identity;
 
 namespace DEngine.Core.Members;
 
 /// <summary>The progress of a member's replacement.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReplacementStage : byte
+internal enum ReplacementStage : byte
 {
     /// <summary>The replacement is in progress, or is waiting for something else: see <see cref="ReplacementStep.Reason"/>. Ask again.</summary>
     Waits = 0,
@@ -24,8 +22,7 @@ public enum ReplacementStage : byte
 }
 
 /// <summary>Why a replacement is waiting or was rejected.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReplacementReason : byte
+internal enum ReplacementReason : byte
 {
     None = 0,
 
@@ -81,8 +78,7 @@ public enum ReplacementReason : byte
 /// <param name="Reason">Why the replacement is waiting or was rejected.</param>
 /// <param name="Change">The role that this step has given the node, if any. The change is not committed yet.</param>
 /// <param name="Standing">What the leader knows of the directory that the node runs on.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReplacementStep(
+internal readonly record struct ReplacementStep(
     ReplacementStage Stage, ReplacementReason Reason = ReplacementReason.None, MembershipTarget? Change = null,
     DirectoryStanding Standing = DirectoryStanding.Member)
 {

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Raft;
 using DEngine.Core.Snapshots;
@@ -11,8 +10,7 @@ namespace DEngine.Core.Output;
 /// The outputs of one pass of a <see cref="RaftNode"/>. A single instance is reused: the inputs fill it, and the event loop empties it. The loop first submits
 /// <see cref="Persist"/>, then sends <see cref="Outbox"/> immediately, and sends <see cref="AfterPersist"/> when everything submitted so far is durable.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Effects
+internal sealed class Effects
 {
     /// <summary>What has to become durable.</summary>
     public PersistBatch Persist { get; set; } = new();
@@ -59,5 +57,4 @@ public sealed class Effects
 /// <param name="To">Role after; may equal <paramref name="From"/> when only the leader became known.</param>
 /// <param name="Term">Term after.</param>
 /// <param name="Leader">Leader as now known, or <see cref="NodeId.None"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RoleChange(Role From, Role To, long Term, NodeId Leader) : NodeEvent;
+internal sealed record RoleChange(Role From, Role To, long Term, NodeId Leader) : NodeEvent;

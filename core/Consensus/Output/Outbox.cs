@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -9,8 +8,7 @@ namespace DEngine.Core.Output;
 /// An ordered queue of outgoing messages. Each kind of message has its own typed list, called a lane, so that no message is boxed. Lanes keep their memory
 /// between passes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Outbox
+internal sealed class Outbox
 {
     private readonly List<Envelope> _order = [];
     private readonly Lane?[] _lanes = new Lane?[(int)MessageKind.ClientCommand];

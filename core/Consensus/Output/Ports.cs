@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Protocol.Client;
@@ -9,8 +8,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Nodes;
 
 /// <summary>Sends a node's frames. In production it uses bounded queues in front of sockets, and in the simulator it uses the event queue.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface INetwork
+internal interface INetwork
 {
     /// <summary>
     /// Sends one encoded frame, or drops it if the peer's queue is full or there is no connection. Raft retries the messages that matter. Never blocks.
@@ -48,8 +46,7 @@ public interface INetwork
 /// <summary>
 /// Receives the results of the requests that were submitted to a node. It is called on the event loop, and must neither block nor call back into the node.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IReplySink
+internal interface IReplySink
 {
     /// <summary>Reports the result of one attempt that was submitted with <see cref="Node.SubmitCommand"/>.</summary>
     /// <param name="token">The token that the submitter supplied.</param>
@@ -69,8 +66,7 @@ public interface IReplySink
 }
 
 /// <summary>Receives a node's events. It is called on the event loop, and must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface INodeObserver
+internal interface INodeObserver
 {
     /// <summary>Handles an event. Most events are rare, and none is raised for every command.</summary>
     void OnEvent(NodeEvent happened);

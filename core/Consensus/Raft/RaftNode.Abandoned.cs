@@ -14,7 +14,7 @@ namespace DEngine.Core.Raft;
 /// compares that position with its own log, and a node whose log is contradicted stops participating (Y6). A node that does not know that its entries were
 /// committed detects the conflict from the leader's list of accepted losses (Y7). An abandoned node keeps running, and its messages terminate no other node.
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>
     /// Whether this node holds entries that its cluster has given up. It then does not vote, campaign, acknowledge entries or serve clients until its data

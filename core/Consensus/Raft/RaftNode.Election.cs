@@ -11,7 +11,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Raft;
 
 /// <summary>Leader election (paper §5.2), with a pre-vote before each election (thesis §9.6).</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly Election _election;
     private TimeSpan _preVotingSince;

@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Raft;
 
 /// <summary>Log repair: a gap that corruption has left in the log is filled with entries from peers (Y5).</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>
     /// Restores the entries that corruption has destroyed. The log is then complete again, so the recovery ends. As always, later votes and acknowledgments

@@ -7,7 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Raft;
 
 /// <summary>The follower's side of log replication (paper §5.3).</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly LeaderMatch _match = new();
 

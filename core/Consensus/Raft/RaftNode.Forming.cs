@@ -7,7 +7,7 @@ namespace DEngine.Core.Raft;
 /// <summary>
 /// Decides when a node with an empty data directory must not form a cluster, because it may be a wiped member of a cluster that is still running (Z6).
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>The peers that have told this node, while its data directory was empty, that they belong to an existing cluster.</summary>
     private readonly HashSet<NodeId> _formedPeers = [];

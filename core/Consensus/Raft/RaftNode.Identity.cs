@@ -14,7 +14,7 @@ namespace DEngine.Core.Raft;
 /// stale copy of its directory has lost the newest of them. Neither is the same voter as before, so neither counts toward a quorum until a membership change
 /// has replaced it (Z4). See docs/internals/repair.md for the reasoning.
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>A cluster that has not formed after this many maximum election timeouts is reported.</summary>
     private const int FormingTimeoutsReported = 5;

@@ -14,7 +14,7 @@ namespace DEngine.Core.Raft;
 /// <summary>
 /// The inputs and views that concern a leader. Each one passes to the current <see cref="LeaderState"/>, and does nothing if the node does not lead.
 /// </summary>
-public sealed partial class RaftNode : ILeaderHost
+internal sealed partial class RaftNode : ILeaderHost
 {
     /// <summary>Whether this node leads and has committed an entry of its own term. Only then does it know how much of its log is committed.</summary>
     public bool HasCommittedInTerm => _leadership is { HasCommittedInTerm: true };

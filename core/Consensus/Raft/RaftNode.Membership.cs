@@ -10,7 +10,7 @@ namespace DEngine.Core.Raft;
 /// Membership: a configuration is in effect as soon as it is in the log (paper §6, thesis §4.1). Only a leader changes it: see
 /// <see cref="Leaders.MembershipChanger"/>.
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly RecentPromotions _promotions = new();
     private string _reportedMembers = "";

@@ -6,7 +6,7 @@ namespace DEngine.Core.Raft;
 /// <summary>
 /// Writes to the disk, and their completions. Each write has a ticket, which is its sequence number: see <see cref="PersistTickets"/>.
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>Whether the disk has no space for the submitted writes. The node waits for space, and that alone does not end its leadership.</summary>
     public bool IsStorageFull

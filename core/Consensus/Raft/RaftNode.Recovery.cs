@@ -11,7 +11,7 @@ namespace DEngine.Core.Raft;
 /// to elect a leader that lacks them. So it does not vote, campaign, or count toward commits or leases until it has reached its recovery target, and that
 /// target has been committed without it. The target is the end of the leader's log when the leader first heard of the recovery (Y1).
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly RecoveryReports _reports = new();
     private readonly RecoveryState _recovery = new();

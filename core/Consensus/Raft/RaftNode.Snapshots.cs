@@ -10,7 +10,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Raft;
 
 /// <summary>Snapshots (paper §7): compacting the log, keeping what lagging followers need, and installing a snapshot from the leader.</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly LogCompaction _compaction;
     private readonly IncomingSnapshot _incoming = new();

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Raft;
 
 /// <summary>The election timer, which decides when a node that does not lead starts to campaign (paper §5.2).</summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>When <see cref="Tick"/> next has work to do. After a pass, it is in the future (S4). An earlier call does no harm.</summary>
     public TimeSpan NextDeadline => _leadership?.NextDeadline ?? _election.Deadline;

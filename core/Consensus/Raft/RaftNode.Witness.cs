@@ -10,7 +10,7 @@ namespace DEngine.Core.Raft;
 /// <summary>
 /// Witnesses: members that store the positions of entries but not their data (thesis §11.7.2). The voters that do store data are called servers here.
 /// </summary>
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     /// <summary>The maximum number of entries that a witness sends to a candidate in one message.</summary>
     private const int WitnessedEntriesMax = 64;

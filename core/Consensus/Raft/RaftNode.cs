@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Elections;
 using DEngine.Core.Identity;
 using DEngine.Core.Leaders;
@@ -62,8 +61,7 @@ namespace DEngine.Core.Raft;
 /// docs/internals/invariants.md, and one such as (BUGS S3) names an entry in docs/internals/consensus-pitfalls.md.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class RaftNode
+internal sealed partial class RaftNode
 {
     private readonly RaftState _state;
     private readonly Timekeeper _time;

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Raft;
 
 /// <summary>The Raft settings of one node. All durations are measured on the node's monotonic clock.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RaftOptions
+internal sealed record RaftOptions
 {
     /// <summary>
     /// The largest relative error in a clock's rate that leases tolerate: 5%. Quartz clocks drift by 0.01%, and the clocks of virtual machines by more.

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.Raft;
 
 /// <summary>A node's current role (Raft §5.1). Pre-candidates are described in thesis §9.6.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Role : byte
+internal enum Role : byte
 {
     Follower = 0,
     PreCandidate = 1,

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Recovery;
 
 /// <summary>The outcome of an operator's accept-loss command.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LossOutcome : byte
+internal enum LossOutcome : byte
 {
     /// <summary>The node continues with the data that is left, as soon as the node with the longest remaining log leads.</summary>
     Accepted = 0,
@@ -24,5 +22,4 @@ public enum LossOutcome : byte
 /// be given up.
 /// </param>
 /// <param name="Last">The last position of that node's log.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct LossAnswer(LossOutcome Outcome, NodeId Longest = default, LogPosition Last = default);
+internal readonly record struct LossAnswer(LossOutcome Outcome, NodeId Longest = default, LogPosition Last = default);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Output;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -6,8 +5,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>The stage that a node's recovery has reached.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RecoveryStage : byte
+internal enum RecoveryStage : byte
 {
     /// <summary>The node waits for a leader to bring it up to date.</summary>
     Began = 0,
@@ -60,6 +58,5 @@ public enum RecoveryStage : byte
 /// <param name="Missing">
 /// For <see cref="RecoveryStage.MembersMissing"/>, the missing members, which is an empty list if none is missing any longer. Otherwise null.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecoveryEvent(
+internal sealed record RecoveryEvent(
     RecoveryStage Stage, RecoveryReason Reason, LogPosition Last, LogPosition Required, IReadOnlyList<NodeId>? Missing = null) : NodeEvent;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Replication;
@@ -6,8 +5,7 @@ namespace DEngine.Core.Replication;
 /// <summary>
 /// The unacknowledged messages to one peer, oldest first. The ring is limited in messages and in bytes, so that a slow peer is not overwhelmed (S3).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class InflightWindow(int messagesMax, long bytesMax)
+internal sealed class InflightWindow(int messagesMax, long bytesMax)
 {
     private readonly (long LastIndex, long Bytes)[] _ring = new (long, long)[messagesMax];
     private int _head;

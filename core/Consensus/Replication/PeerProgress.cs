@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Raft;
 using DEngine.Protocol.Identity;
@@ -9,8 +8,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Replication;
 
 /// <summary>A summary of how a leader sends to one follower.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReplicationState : byte
+internal enum ReplicationState : byte
 {
     /// <summary>At most one append is sent at a time, to find where the logs match. This also covers the wait for a snapshot that is not ready yet.</summary>
     Probe = 0,
@@ -26,8 +24,7 @@ public enum ReplicationState : byte
 /// What a leader knows about one other member: the paper's matchIndex and nextIndex, its stage, and whether its acknowledgments count.
 /// Invariant: 0 &lt;= <see cref="Match"/> &lt; <see cref="Next"/> &lt;= the leader's last index + 1.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerProgress(NodeId id, RaftOptions options)
+internal sealed class PeerProgress(NodeId id, RaftOptions options)
 {
     private long _probedNext;
 

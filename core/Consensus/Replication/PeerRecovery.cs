@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
@@ -8,5 +7,4 @@ namespace DEngine.Core.Replication;
 /// <param name="Id">The id that distinguishes this recovery from the peer's other recoveries.</param>
 /// <param name="Target">The end of the leader's log when it first heard of the recovery. The peer must catch up to this position.</param>
 /// <param name="Reason">Why the peer is recovering.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PeerRecovery(ulong Id, LogPosition Target, RecoveryReason Reason);
+internal readonly record struct PeerRecovery(ulong Id, LogPosition Target, RecoveryReason Reason);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Snapshots;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -13,8 +12,7 @@ namespace DEngine.Core.Replication;
 /// Silence does not prove a loss, because a chunk can take arbitrarily long on a slow link. A query arrives after the chunks that were sent before it. So bytes
 /// are resent only when the peer reports the same offset twice, and no query was sent at that offset.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotTransfer(SnapshotId snapshot)
+internal sealed class SnapshotTransfer(SnapshotId snapshot)
 {
     /// <summary>Each query that shows no progress doubles the wait for the next one, up to this many times the initial wait.</summary>
     private const int WaitGrowthMax = 16;

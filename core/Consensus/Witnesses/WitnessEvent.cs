@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Core.Output;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Witnesses;
 
 /// <summary>The conditions involving witnesses that a node reports.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum WitnessStage : byte
+internal enum WitnessStage : byte
 {
     /// <summary>
     /// This leader commits with a witness (a voter that stores no data) in place of a server (a voter that does), so new writes have fewer full
@@ -28,5 +26,4 @@ public enum WitnessStage : byte
 /// <param name="Stage">The condition.</param>
 /// <param name="Peer">The other node, or none if the condition does not concern a single node.</param>
 /// <param name="Index">The last index of the witness's log.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WitnessEvent(WitnessStage Stage, NodeId Peer = default, long Index = 0) : NodeEvent;
+internal sealed record WitnessEvent(WitnessStage Stage, NodeId Peer = default, long Index = 0) : NodeEvent;

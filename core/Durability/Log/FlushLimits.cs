@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.Persistence;
 
 /// <summary>
@@ -11,5 +9,4 @@ namespace DEngine.Core.Persistence;
 /// <param name="BufferedEntriesMax">
 /// The number of unsynced entries at which acknowledgments wait for the sync. It must be at least <paramref name="Threshold"/>.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FlushLimits(int Threshold, TimeSpan Interval, int BufferedEntriesMax);
+internal sealed record FlushLimits(int Threshold, TimeSpan Interval, int BufferedEntriesMax);

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.Persistence;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace DEngine.Core.Persistence;
 /// <see cref="ILogStorage"/>.
 /// </summary>
 /// <param name="limits">The limits of memory-first persistence, or null to acknowledge nothing before it has been synced (disk-first).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FlushSchedule(FlushLimits? limits)
+internal sealed class FlushSchedule(FlushLimits? limits)
 {
     private bool _mustSurvivePowerLoss;
 

@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.Persistence;
 
 /// <summary>
 /// Accepts the data that a node needs to make durable. In production, a disk thread drives an <see cref="ILogStorage"/> and combines all pending batches under
 /// one sync. In the simulator, the event queue does this.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPersistence
+internal interface IPersistence
 {
     /// <summary>
     /// Takes ownership of a batch, and returns immediately. The event loop later calls <c>Node.OnPersisted(ticket)</c>, in ticket order. A completed ticket

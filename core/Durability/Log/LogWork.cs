@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Scrub;
 using DEngine.Protocol.Primitives;
@@ -15,8 +14,7 @@ namespace DEngine.Core.Persistence;
 /// free space (D7).
 /// </para>
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogWork
+internal sealed class LogWork
 {
     /// <summary>The interval between periodic free space measurements, as a multiple of the retry interval for a full device.</summary>
     private const int RetriesPerSpaceCheck = 8;

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using DEngine.Core.Scrub;
 
 namespace DEngine.Core.Persistence;
 
 /// <summary>Limits of a <see cref="LogWork"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogWorkOptions
+internal sealed record LogWorkOptions
 {
     /// <summary>Gets how much may be acknowledged before it is synced (memory-first persistence), or null to always sync first.</summary>
     public FlushLimits? Flush { get; init; }

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.Scrub;
 
 /// <summary>Limits how fast a node rereads its data on disk, which it does to detect corruption while it still has everything in memory.</summary>
@@ -11,8 +9,7 @@ namespace DEngine.Core.Scrub;
 /// <param name="PieceBytes">
 /// The maximum number of bytes to read in one step, so that other work does not wait long. The minimum is 1. A record or chunk is always read whole.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ScrubLimits(long BytesPerSecond, TimeSpan Interval, int PieceBytes)
+internal sealed record ScrubLimits(long BytesPerSecond, TimeSpan Interval, int PieceBytes)
 {
     /// <summary>Throws <see cref="ArgumentOutOfRangeException"/> naming the first limit that is out of range.</summary>
     public void Validate()

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Scrub;
 
 /// <summary>Schedules the steps of a scrub, which rereads the data on disk. Use it only on the thread that drives the storage.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ScrubSchedule
+internal sealed class ScrubSchedule
 {
     private readonly ScrubLimits? _limits;
     private TimeSpan _passBegan;

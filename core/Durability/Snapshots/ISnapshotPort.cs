@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Nodes;
 
 namespace DEngine.Core.Snapshots;
@@ -7,8 +6,7 @@ namespace DEngine.Core.Snapshots;
 /// Accepts a node's snapshot requests. A dedicated thread executes them in production, and the event queue does in the simulator. Neither blocks the log's
 /// writes or the event loop.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISnapshotPort
+internal interface ISnapshotPort
 {
     /// <summary>
     /// Takes ownership of a request, and returns immediately. The event loop later calls <see cref="Node.OnSnapshot"/>. Requests of the same kind are executed

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Protocol.Identity;
@@ -11,8 +10,7 @@ namespace DEngine.Core.Snapshots;
 /// Stores a node's snapshots. At any time, at most one snapshot is being written and at most one is being received. Only one thread calls the storage at a
 /// time, and calls may block.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISnapshotStorage : IDisposable
+internal interface ISnapshotStorage : IDisposable
 {
     /// <summary>
     /// The result of <see cref="Read"/> when it has only verified a portion of the data before the requested bytes, and must be called again.

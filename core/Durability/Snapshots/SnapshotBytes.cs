@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Snapshots;
@@ -9,8 +8,7 @@ namespace DEngine.Core.Snapshots;
 /// large allocations per transfer, and the garbage collector would have to traverse the whole state to free them. Use it from one thread at a time. The last
 /// user should release it. An array that is never released is garbage-collected as usual.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotBytes
+internal sealed class SnapshotBytes
 {
     private byte[] _array;
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
@@ -14,8 +13,7 @@ namespace DEngine.Core.Snapshots;
 /// All replicated state as of one applied entry, which stays unchanged while the node continues. The event loop creates the capture, and one other thread
 /// writes it out piece by piece.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotCapture : IDisposable
+internal sealed class SnapshotCapture : IDisposable
 {
     private readonly SessionTableCapture? _sessions;
     private readonly IStateCapture? _state;

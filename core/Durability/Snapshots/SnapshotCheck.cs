@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.Snapshots;
 
 /// <summary>Specifies the progress of verifying a snapshot that a leader has sent. See <see cref="ISnapshotStorage.FinishReceive"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SnapshotCheck : byte
+internal enum SnapshotCheck : byte
 {
     /// <summary>More remains to be verified.</summary>
     GoesOn = 0,

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 using DEngine.Core.StateMachine;
 using DEngine.Protocol.Log;
 
@@ -14,8 +13,7 @@ namespace DEngine.Core.Snapshots;
 /// <param name="State">The state machine's own digest (see <see cref="IStateMachine.StateDigest"/>), which the restored state must match.</param>
 /// <param name="Sessions">The digest of the session pieces as they were written, which the pieces that are read must match.</param>
 /// <param name="Time">The cluster time at the snapshot's last entry, in whole milliseconds.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotDigest(ulong Applied, ulong State, ulong Sessions, TimeSpan Time)
+internal readonly record struct SnapshotDigest(ulong Applied, ulong State, ulong Sessions, TimeSpan Time)
 {
     private const int Size = 4 * sizeof(ulong);
 

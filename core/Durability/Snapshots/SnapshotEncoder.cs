@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -13,8 +12,7 @@ namespace DEngine.Core.Snapshots;
 /// </summary>
 /// <param name="last">The position of the last entry that the snapshot includes.</param>
 /// <param name="level">The feature level that a reader must support.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotEncoder(LogPosition last, FeatureLevel level = default)
+internal sealed class SnapshotEncoder(LogPosition last, FeatureLevel level = default)
 {
     private uint _checksum;
     private long _chunks;

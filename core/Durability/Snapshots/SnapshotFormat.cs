@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
@@ -9,8 +8,7 @@ namespace DEngine.Core.Snapshots;
 /// Defines the format of a snapshot file (docs/internals/snapshot-format.md): a header followed by chunks. Each chunk's checksum is chained from the previous
 /// one, so a chunk that is in the wrong place or belongs to another snapshot is rejected.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SnapshotFormat
+internal static class SnapshotFormat
 {
     public const int HeaderBytes = 36;
     public const int ChunkHeaderBytes = 12;

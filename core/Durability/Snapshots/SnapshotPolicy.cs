@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Core.DiskSpace;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Core.Snapshots;
 
 /// <summary>Specifies when a node writes snapshots, and how much of its log it keeps in addition to them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotPolicy
+internal sealed record SnapshotPolicy
 {
     /// <summary>With <see cref="ScalesWithState"/>, the next snapshot waits until the new entries are this many times the size of the last snapshot.</summary>
     private const int WrittenPerSnapshot = 2;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
 using DEngine.Core.StateMachine.Replicas;
@@ -8,8 +7,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>A request from a node to <see cref="SnapshotWork"/>. Most requests produce a <see cref="SnapshotResult"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record SnapshotRequest
+internal abstract record SnapshotRequest
 {
     private SnapshotRequest()
     {

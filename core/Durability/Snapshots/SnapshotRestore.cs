@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.Access;
@@ -15,8 +14,7 @@ namespace DEngine.Core.Snapshots;
 /// Builds all replicated state from a snapshot's pieces, separately from the state that the node continues to use. <see cref="Applier.Restore"/> installs it.
 /// Use it from one thread at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotRestore : IDisposable
+internal sealed class SnapshotRestore : IDisposable
 {
     private readonly ArrayBufferWriter<byte> _access = new();
     private readonly ArrayBufferWriter<byte> _times = new();

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Nodes;
 using DEngine.Core.Output;
 using DEngine.Core.Scrub;
@@ -8,8 +7,7 @@ using DEngine.Protocol.Log;
 namespace DEngine.Core.Snapshots;
 
 /// <summary>The result of a <see cref="SnapshotRequest"/>, which is passed to <see cref="Node.OnSnapshot"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record SnapshotResult : NodeEvent
+internal abstract record SnapshotResult : NodeEvent
 {
     private SnapshotResult()
     {

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using DEngine.Core.Members;
 
 namespace DEngine.Core.Snapshots;
 
 /// <summary>Specifies what a piece of a snapshot contains. The numbers are stored on disk and sent over the network, so never change them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum SnapshotSection : byte
+internal enum SnapshotSection : byte
 {
     /// <summary>The client sessions.</summary>
     Sessions = 1,

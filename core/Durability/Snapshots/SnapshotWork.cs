@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.StateMachine;
@@ -18,8 +17,7 @@ namespace DEngine.Core.Snapshots;
 /// <param name="beginRestore">Creates an empty restore in which to build a snapshot's state.</param>
 /// <param name="scrub">How fast snapshots are reread to detect corruption, or null to disable scrubbing.</param>
 /// <param name="now">The current time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotWork(
+internal sealed class SnapshotWork(
     ISnapshotStorage storage, int retainCount, Func<SnapshotRestore> beginRestore, ScrubLimits? scrub = null, TimeSpan now = default)
 {
     /// <summary>The default number of complete snapshots to keep: the newest, and a fallback in case that one is corrupted.</summary>

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using DEngine.Protocol.Client;
 
 namespace DEngine.Core.StateMachine;
 
 /// <summary>Specifies the result of applying one entry. It depends only on the log, so it is the same on every replica.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ApplyStatus
+internal enum ApplyStatus
 {
     /// <summary>The entry was applied for the first time. The reply is the state machine's reply, the ID of a new session, or empty for a no-op.</summary>
     Applied,

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.StateMachine.Named;
 
 /// <summary>Receives notifications from one named state machine. Its methods are called on the event loop, and must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStateMachineObserver
+internal interface IStateMachineObserver
 {
     /// <summary>Called for an event that a command has emitted, after the command's effect has been published (U3).</summary>
     void OnEvent(StateMachineEvent emitted);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Named;
@@ -7,8 +6,7 @@ namespace DEngine.Core.StateMachine.Named;
 /// Converts between the name of a state machine and the prefix of its commands and snapshot pieces, which is <c>[FF FF FF FF][u8 length][name]</c>. No command
 /// or piece of the key-value store begins with such a prefix.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MachineName
+internal static class MachineName
 {
     /// <summary>Returns the prefix for a name, as a new array.</summary>
     /// <exception cref="ArgumentException">The name does not consist of 1 to 64 ASCII letters, digits, '_', '-' and '.'.</exception>

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Runtime.InteropServices;
@@ -23,8 +22,7 @@ namespace DEngine.Core.StateMachine.Named;
 /// <param name="name">See <see cref="MachineName.ToPrefix"/>.</param>
 /// <param name="machine">The state machine, in its initial state.</param>
 /// <param name="observer">The observer, or null to discard events.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NamedStateMachine(string name, IStateMachine machine, IStateMachineObserver? observer = null)
+internal sealed class NamedStateMachine(string name, IStateMachine machine, IStateMachineObserver? observer = null)
 {
     /// <summary>The maximum size of a reply, in bytes. Every node keeps a session's replies in memory and in its snapshots.</summary>
     public const int ReplyBytesMax = 32 << 10;

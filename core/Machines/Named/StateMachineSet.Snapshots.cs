@@ -11,7 +11,7 @@ namespace DEngine.Core.StateMachine.Named;
 /// <content>
 /// Snapshots. A snapshot contains the store's pieces unchanged, then the registry (from feature level 0.2), and then a part for each state machine in use.
 /// </content>
-public sealed partial class StateMachineSet
+internal sealed partial class StateMachineSet
 {
     /// <summary>Where images are stored. The node or tool that owns the set assigns it before the first capture.</summary>
     internal ImageSpace Images { get; set; }

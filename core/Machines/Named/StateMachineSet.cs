@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Core.Output;
 using DEngine.Core.StateMachine.Control;
@@ -31,8 +30,7 @@ internal interface IMachineSetHolder : IStoreHolder
 /// Combines the key-value store and any number of named state machines over one log. A command goes to the state machine that it names, and is never silently
 /// skipped (U1). From feature level 0.2, a state machine that cannot apply a command halts without affecting the others. Below that level, the node stops.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, IStoreHolder, IDisposable
+internal sealed partial class StateMachineSet : IStateMachine, IMachineSetHolder, IStoreHolder, IDisposable
 {
     private readonly IStateMachine? _store;
     private readonly NamedStateMachine[] _named;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -6,8 +5,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.EventLoop;
 
 /// <summary>Receives the results of commands. It is called on the event loop, once for each command, and must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ICommandReceiver
+internal interface ICommandReceiver
 {
     /// <param name="id">The ID with which the command was submitted.</param>
     /// <param name="status">The result of this attempt.</param>
@@ -17,8 +15,7 @@ public interface ICommandReceiver
 }
 
 /// <summary>Receives the result of an operation. It is called on the event loop, once for each operation, and must not block.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IOperationReceiver
+internal interface IOperationReceiver
 {
     /// <summary>A value that is stored for the event loop, which uses it to find the operation.</summary>
     ulong Token { get; set; }
@@ -32,8 +29,7 @@ public interface IOperationReceiver
 /// Is notified when a read may proceed. It is called on the event loop, once for each read. It must not block, and must read the state machine on another
 /// thread.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IReadReceiver
+internal interface IReadReceiver
 {
     /// <param name="status">The result. Ready means that the published state is recent enough from now on.</param>
     void OnReadResult(ReadStatus status);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Nodes;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
@@ -6,8 +5,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.EventLoop;
 
 /// <summary>A network that sends frames with one write for each peer and pass.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface INodeNetwork : INetwork
+internal interface INodeNetwork : INetwork
 {
     /// <summary>Allows everything that was sent in this pass to go out. Call it only on the event loop. It does not block.</summary>
     void Flush();

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.EventLoop;
 
 /// <summary>Indicates whether the event loop has accepted a posted request.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum PostResult : byte
+internal enum PostResult : byte
 {
     /// <summary>The request was accepted and will get a response.</summary>
     Accepted = 0,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Members;
 using DEngine.Protocol.Primitives;
@@ -10,14 +9,12 @@ namespace DEngine.Core.Orders;
 /// <param name="MayHaveActed">
 /// Whether a leader has acted on the request, may have acted, or may still act. If false, the request has changed nothing, and never will (Z12).
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct OrderResult(OrderAnswer Answer, bool MayHaveActed);
+internal readonly record struct OrderResult(OrderAnswer Answer, bool MayHaveActed);
 
 /// <summary>An admin request on the node that it was submitted to. Use it only on the event loop.</summary>
 /// <param name="order">The request, which must be well-formed.</param>
 /// <param name="deadline">The time from which no more messages are sent for the request.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
+internal sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
 {
     /// <summary>The outcome, or null while the request is in progress.</summary>
     public OrderResult? Result { get; internal set; }

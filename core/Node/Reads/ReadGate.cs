@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Identity;
 using DEngine.Core.Raft;
 using DEngine.Core.StateMachine.KeyValue;
@@ -17,8 +16,7 @@ namespace DEngine.Core.Reads;
 /// A thread that finds the permit valid therefore reads a state that contains everything that any node had acknowledged before the check. A permit expires with
 /// the lease, because a later leader may acknowledge writes that this node has never seen.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReadGate(IPublishedPermit permit)
+internal sealed class ReadGate(IPublishedPermit permit)
 {
     /// <summary>No read is served, because the state may be wrong, or older than a state that readers have already seen.</summary>
     private const long Nothing = long.MinValue;
@@ -98,8 +96,7 @@ public sealed class ReadGate(IPublishedPermit permit)
 /// <see cref="Read"/> must see everything that the loop wrote before it published the number that the reader got. No reader may get a number that was replaced
 /// before the loop's next write to anything that other threads can see.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPublishedPermit
+internal interface IPublishedPermit
 {
     /// <summary>Returns the published number. Thread-safe.</summary>
     long Read();
@@ -109,8 +106,7 @@ public interface IPublishedPermit
 }
 
 /// <summary>A permit for single-threaded use in simulations and tests.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PlainPermit : IPublishedPermit
+internal sealed class PlainPermit : IPublishedPermit
 {
     private long _value = long.MinValue + 1;
 

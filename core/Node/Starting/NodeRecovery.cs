@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Log;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
@@ -14,8 +13,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Recovery;
 
 /// <summary>What a node finds in its storage at startup: the newest intact snapshot, the log after it, and the term and vote.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeRecovery
+internal sealed record NodeRecovery
 {
     /// <summary>
     /// The options for a data directory that no peer can repair, starting with the one that loses the least data. The text continues a sentence.

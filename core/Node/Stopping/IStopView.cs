@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Stopping;
 
 /// <summary>Provides the information that a stop sequence needs from the node's host.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IStopView
+internal interface IStopView
 {
     /// <summary>Whether every accepted request has received its response.</summary>
     bool IsIdle { get; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Nodes;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Primitives;
@@ -13,8 +12,7 @@ namespace DEngine.Core.Stopping;
 /// <param name="node">The node to stop.</param>
 /// <param name="limits">How long each part may take.</param>
 /// <param name="view">The information from the node's host.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StopSequence(Node node, StopLimits limits, IStopView view)
+internal sealed class StopSequence(Node node, StopLimits limits, IStopView view)
 {
     private Stage _stage;
     private TimeSpan _deadline;

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Client;
 
 /// <content>Reads. A read changes nothing, so it is retried until it gets a response.</content>
-public sealed partial class ClientRouter
+internal sealed partial class ClientRouter
 {
     private const int ThrottleDoublingsMax = 3;
 

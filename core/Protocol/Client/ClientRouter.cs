@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -12,8 +11,7 @@ namespace DEngine.Protocol.Client;
 /// may have been executed. One that was never sent, or was rejected in every attempt, was not. Like the node, this class is pure: time and randomness are
 /// passed in, and the port owns the sockets. The native client and the simulated clients use it. Use it from one thread at a time.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class ClientRouter
+internal sealed partial class ClientRouter
 {
     private readonly ClientRouterOptions _options;
     private readonly IClientPort _port;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Protocol.Client;
 
 /// <summary>The timeouts and limits of a <see cref="ClientRouter"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientRouterOptions
+internal sealed record ClientRouterOptions
 {
     /// <summary>Gets the options of the client's session.</summary>
     public SessionClientOptions Session { get; init; } = new();

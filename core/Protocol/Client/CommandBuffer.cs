@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 
 namespace DEngine.Protocol.Client;
@@ -7,8 +6,7 @@ namespace DEngine.Protocol.Client;
 /// A command for the state machine, with space in front for the <see cref="SessionEnvelope"/> in which it enters the log. The command is encoded once, and is
 /// never copied on its way there.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct CommandBuffer
+internal readonly struct CommandBuffer
 {
     /// <summary>Creates a buffer for a command of the given length. Write the command to <see cref="Span"/>.</summary>
     public CommandBuffer(int length) => Payload = GC.AllocateUninitializedArray<byte>(checked(SessionEnvelope.HeaderSize + length));

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace DEngine.Protocol.Client;
 
 /// <summary>The endpoints of a client: the configured ones, which are permanent, followed by the members that a node has most recently reported.</summary>
 /// <param name="given">The configured endpoints, at least one.</param>
 /// <param name="isSamePlace">Whether two endpoints have the same address.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EndpointList<TEndpoint>(IReadOnlyList<TEndpoint> given, Func<TEndpoint, TEndpoint, bool> isSamePlace)
+internal sealed class EndpointList<TEndpoint>(IReadOnlyList<TEndpoint> given, Func<TEndpoint, TEndpoint, bool> isSamePlace)
 {
     private TEndpoint[] _learned = [];
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 
@@ -8,8 +7,7 @@ namespace DEngine.Protocol.Client;
 /// The interface through which a <see cref="ClientRouter"/> reaches the nodes and its caller. Sends do not block, and never call back into the router before
 /// they return.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClientPort
+internal interface IClientPort
 {
     /// <summary>
     /// Connects to an endpoint and performs the handshake. The outcome is reported later through <see cref="ClientRouter.OnConnected"/> or

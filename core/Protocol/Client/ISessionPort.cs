@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Protocol.Client;
 
 /// <summary>Specifies the outcome of an operation after all its attempts.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum OperationOutcome : byte
+internal enum OperationOutcome : byte
 {
     /// <summary>The operation was applied exactly once, and the reply is the state machine's.</summary>
     Applied = 0,
@@ -27,8 +25,7 @@ public enum OperationOutcome : byte
 }
 
 /// <summary>The interface through which a <see cref="SessionClient"/> reaches the cluster and its caller.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISessionPort
+internal interface ISessionPort
 {
     /// <summary>
     /// Sends one attempt. Its result is reported through <see cref="SessionClient.OnResult"/>, possibly before this method returns, and possibly never.

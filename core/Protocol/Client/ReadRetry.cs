@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Client;
 
 /// <summary>Specifies what to do with a read after a node has responded to it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReadStep : byte
+internal enum ReadStep : byte
 {
     /// <summary>The read may be served.</summary>
     Done = 0,
@@ -19,8 +17,7 @@ public enum ReadStep : byte
 }
 
 /// <summary>Decides when a read is retried, with the same rule for in-process and remote clients. Reads change nothing, so any read may be retried.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ReadRetry
+internal static class ReadRetry
 {
     /// <summary>Returns the next step for a read, given a node's response.</summary>
     /// <param name="status">The status that the node returned.</param>

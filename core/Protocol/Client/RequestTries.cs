@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Client;
 
 /// <summary>Specifies how one attempt of a request ended.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TryEnd : byte
+internal enum TryEnd : byte
 {
     /// <summary>The attempt got a final response, which may be a success or an error.</summary>
     Answered = 0,
@@ -21,8 +19,7 @@ public enum TryEnd : byte
 }
 
 /// <summary>Specifies what to do after an attempt.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TryStep : byte
+internal enum TryStep : byte
 {
     /// <summary>The response is the result.</summary>
     Done = 0,
@@ -41,8 +38,7 @@ public enum TryStep : byte
 /// Decides which endpoint to use, and whether to retry, for one request without a session, such as the CLI sends over HTTP. A request that changes something is
 /// retried only while it is certain that it has not been executed, because only a session can distinguish a retry from a second request. The class is pure.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RequestTries
+internal sealed class RequestTries
 {
     private const int DoublingsMax = 4;
 

@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Client;
 
 /// <content>Handles the operations of a session that has expired in the cluster.</content>
-public sealed partial class SessionClient
+internal sealed partial class SessionClient
 {
     /// <summary>Returns whether the operation was attempted in a session that has since expired.</summary>
     private bool IsOrphan(Operation operation) => operation.Session != _sessionId;

@@ -1,7 +1,7 @@
 namespace DEngine.Protocol.Client;
 
 /// <content>The state that the client keeps for each operation, and for the registration of its session.</content>
-public sealed partial class SessionClient
+internal sealed partial class SessionClient
 {
     private struct Registration
     {

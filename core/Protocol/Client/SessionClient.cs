@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
@@ -11,8 +10,7 @@ namespace DEngine.Protocol.Client;
 /// operation exactly-once semantics (thesis §6.3). Like the node, it does no I/O: time is passed in, and messages go through a port. The node itself, the
 /// native client and the simulated clients all use it. Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SessionClient
+internal sealed partial class SessionClient
 {
     private const int BackoffDoublingsMax = 3;
 

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Protocol.Client;
 
 /// <summary>The limits and timeouts of a <see cref="SessionClient"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SessionClientOptions
+internal sealed record SessionClientOptions
 {
     /// <summary>
     /// The maximum number of operations in flight. It must not exceed the cluster's <c>SessionOptions.RememberedRepliesMax</c>. Further operations are queued.

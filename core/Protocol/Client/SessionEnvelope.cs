@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Protocol.Client;
@@ -9,8 +8,7 @@ namespace DEngine.Protocol.Client;
 /// Payload of an <see cref="EntryKind.Command"/> entry: the client's session, the number of the request in it, and the command. Layout: three u64,
 /// little-endian, then the command. It refers to bytes that it does not own, and is valid as long as they are.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct SessionEnvelope
+internal readonly ref struct SessionEnvelope
 {
     /// <summary>The size in bytes of the header that precedes the command.</summary>
     public const int HeaderSize = 3 * sizeof(ulong);

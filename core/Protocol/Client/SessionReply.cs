@@ -1,12 +1,10 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Protocol.Client;
 
 /// <summary>Reads the 8-byte replies that concern a session itself. The reply to an applied command comes from its state machine instead.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SessionReply
+internal static class SessionReply
 {
     /// <summary>Reads the session ID from the reply to an <see cref="EntryKind.RegisterSession"/> entry. Never throws.</summary>
     public static bool TryReadSessionId(ReadOnlySpan<byte> reply, out ulong sessionId)

@@ -42,7 +42,6 @@ public readonly record struct EventPosition(long Number, ulong History = 0)
 }
 
 /// <summary>Writes an <see cref="EventPosition"/> as its text. It is public so that source-generated JSON contexts can use it.</summary>
-[System.ComponentModel.EditorBrowsable(System.ComponentModel.EditorBrowsableState.Never)]
 public sealed class EventPositionConverter : JsonConverter<EventPosition>
 {
     /// <inheritdoc/>

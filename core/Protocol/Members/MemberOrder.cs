@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Members;
 
 /// <summary>The kind of an admin request. The values are sent on the wire, and must never change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum OrderKind : byte
+internal enum OrderKind : byte
 {
     /// <summary>An operator adds a node as a learner, or gives a member its new address.</summary>
     Join = 1,
@@ -27,8 +25,7 @@ public enum OrderKind : byte
 /// <summary>
 /// An admin request to change the membership or the leader. It describes the desired state instead of a step, so it is safe to retry. Immutable.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MemberOrder
+internal sealed record MemberOrder
 {
     /// <summary>The maximum number of nodes that one request may promote, and also the maximum number that it may remove.</summary>
     public const int NodesMax = 16;

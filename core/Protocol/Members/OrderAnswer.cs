@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Members;
 
 /// <summary>The status of an admin request. The values are sent on the wire, and must never change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum OrderStatus : byte
+internal enum OrderStatus : byte
 {
     /// <summary>The request is pending because the node that received it is not the leader. The response names the leader, if it is known.</summary>
     NoLeader = 0,
@@ -90,8 +88,7 @@ public enum OrderStatus : byte
 /// <param name="Status">The status of the request.</param>
 /// <param name="Node">The node that the status refers to, or None if it refers to no particular node.</param>
 /// <param name="Address">That node's address, if the status includes one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct OrderAnswer(OrderStatus Status, NodeId Node = default, string? Address = null)
+internal readonly record struct OrderAnswer(OrderStatus Status, NodeId Node = default, string? Address = null)
 {
     /// <summary>The cluster's feature level, where the status is <see cref="OrderStatus.Outdated"/>.</summary>
     public FeatureLevel Level { get; init; }

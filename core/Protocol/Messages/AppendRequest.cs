@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -12,8 +11,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="CommitIndex">The leader's commit index.</param>
 /// <param name="Round">Latest confirmation round that this message takes part in (ReadIndex, lease, check-quorum); echoed.</param>
 /// <param name="EntryCount">How many entries follow <paramref name="Previous"/>; 0 for a probe.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AppendRequest(long Term, LogPosition Previous, long CommitIndex, long Round, int EntryCount) : IPeerMessage<AppendRequest>
+internal readonly record struct AppendRequest(long Term, LogPosition Previous, long CommitIndex, long Round, int EntryCount) : IPeerMessage<AppendRequest>
 {
     public static MessageKind Kind => MessageKind.AppendRequest;
 
@@ -44,8 +42,7 @@ public readonly record struct AppendRequest(long Term, LogPosition Previous, lon
 /// </param>
 /// <param name="Recovery">The ID of the follower's recovery, during which it does not count toward a quorum, or 0 if it is not recovering.</param>
 /// <param name="Follower">The identity of the follower's data directory.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AppendAccepted(long Term, LogPosition Match, long Round, ulong Recovery = 0, NodeIdentity Follower = default)
+internal readonly record struct AppendAccepted(long Term, LogPosition Match, long Round, ulong Recovery = 0, NodeIdentity Follower = default)
     : IPeerMessage<AppendAccepted>
 {
     public static MessageKind Kind => MessageKind.AppendAccepted;
@@ -80,8 +77,7 @@ public readonly record struct AppendAccepted(long Term, LogPosition Match, long 
 /// </param>
 /// <param name="Round">The <see cref="AppendRequest.Round"/> of the request. Even a rejection confirms the leadership.</param>
 /// <param name="Follower">The identity of the follower's data directory.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct AppendRejected(long Term, long PreviousIndex, LogPosition Hint, long Round, NodeIdentity Follower = default)
+internal readonly record struct AppendRejected(long Term, long PreviousIndex, LogPosition Hint, long Round, NodeIdentity Follower = default)
     : IPeerMessage<AppendRejected>
 {
     public static MessageKind Kind => MessageKind.AppendRejected;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
@@ -6,8 +5,7 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>Sent by a native client to any node, to request a <see cref="ClientMembers"/> message now and after every change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClientWatchMembers : IMessage<ClientWatchMembers>
+internal readonly record struct ClientWatchMembers : IMessage<ClientWatchMembers>
 {
     public static MessageKind Kind => MessageKind.ClientWatchMembers;
 
@@ -20,8 +18,7 @@ public readonly record struct ClientWatchMembers : IMessage<ClientWatchMembers>
 
 /// <summary>Sent by a node to a native client, to list the committed members that serve requests.</summary>
 /// <param name="Members">At most <see cref="CountMax"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClientMembers(IReadOnlyList<MemberEndpoint> Members) : IMessage<ClientMembers>
+internal readonly record struct ClientMembers(IReadOnlyList<MemberEndpoint> Members) : IMessage<ClientMembers>
 {
     /// <summary>The maximum number of members in the list. A client does not need more endpoints than this.</summary>
     public const int CountMax = 16;
@@ -57,5 +54,4 @@ public readonly record struct ClientMembers(IReadOnlyList<MemberEndpoint> Member
 /// may lead to a different cluster.
 /// </param>
 /// <param name="Address">HOST:PORT.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct MemberEndpoint(NodeIdentity Directory, string Address);
+internal readonly record struct MemberEndpoint(NodeIdentity Directory, string Address);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -9,8 +8,7 @@ namespace DEngine.Protocol.Messages;
 /// <summary>Native client to any node: execute a command. The payload is attached.</summary>
 /// <param name="Id">Chosen by the client; echoed.</param>
 /// <param name="Kind"><see cref="EntryKind.Command"/> or <see cref="EntryKind.RegisterSession"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClientCommand(ulong Id, EntryKind Kind) : IMessage<ClientCommand>
+internal readonly record struct ClientCommand(ulong Id, EntryKind Kind) : IMessage<ClientCommand>
 {
     static MessageKind IMessage<ClientCommand>.Kind => MessageKind.ClientCommand;
 
@@ -29,8 +27,7 @@ public readonly record struct ClientCommand(ulong Id, EntryKind Kind) : IMessage
 /// <param name="Id">Id of the request.</param>
 /// <param name="Status">The outcome of this attempt.</param>
 /// <param name="Leader">The leader as known to the responding node, or <see cref="NodeId.None"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClientResult(ulong Id, CommandStatus Status, NodeId Leader) : IMessage<ClientResult>
+internal readonly record struct ClientResult(ulong Id, CommandStatus Status, NodeId Leader) : IMessage<ClientResult>
 {
     public static MessageKind Kind => MessageKind.ClientResult;
 
@@ -45,8 +42,7 @@ public readonly record struct ClientResult(ulong Id, CommandStatus Status, NodeI
 }
 
 /// <summary>Native client to any node: read one key. The key is attached.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClientGet(ulong Id, ReadConsistency Consistency) : IMessage<ClientGet>
+internal readonly record struct ClientGet(ulong Id, ReadConsistency Consistency) : IMessage<ClientGet>
 {
     public static MessageKind Kind => MessageKind.ClientGet;
 
@@ -65,8 +61,7 @@ public readonly record struct ClientGet(ulong Id, ReadConsistency Consistency) :
 /// <param name="Status">Whether the read was served.</param>
 /// <param name="Found">Whether the key exists.</param>
 /// <param name="Revision">Modify revision of the key; 0 when not found.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClientGetResult(ulong Id, ReadStatus Status, bool Found, long Revision) : IMessage<ClientGetResult>
+internal readonly record struct ClientGetResult(ulong Id, ReadStatus Status, bool Found, long Revision) : IMessage<ClientGetResult>
 {
     public static MessageKind Kind => MessageKind.ClientGetResult;
 
@@ -85,8 +80,7 @@ public readonly record struct ClientGetResult(ulong Id, ReadStatus Status, bool 
 /// <param name="Id">Chosen by the client; echoed.</param>
 /// <param name="Consistency">The consistency of the read.</param>
 /// <param name="Limit">The maximum number of entries to return, at least 1.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClientScan(ulong Id, ReadConsistency Consistency, int Limit);
+internal readonly record struct ClientScan(ulong Id, ReadConsistency Consistency, int Limit);
 
 /// <summary>The response to a <see cref="ClientScan"/>. The records are sent together with this header.</summary>
 /// <param name="Id">Id of the request.</param>
@@ -94,12 +88,10 @@ public readonly record struct ClientScan(ulong Id, ReadConsistency Consistency, 
 /// <param name="More">Whether there are more keys after the last one returned.</param>
 /// <param name="Revision">Applied index of the view that was read.</param>
 /// <param name="Count">How many records follow.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ClientScanResult(ulong Id, ReadStatus Status, bool More, long Revision, int Count);
+internal readonly record struct ClientScanResult(ulong Id, ReadStatus Status, bool More, long Revision, int Count);
 
 /// <summary>Specifies whether a read may be served. The values are sent on the wire, and must never change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReadStatus : byte
+internal enum ReadStatus : byte
 {
     /// <summary>The read may be served, because the node's state machine is recent enough.</summary>
     Ready = 0,

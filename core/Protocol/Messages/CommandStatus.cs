@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Protocol.Messages;
 
 /// <summary>The outcome of one attempt to execute a command. The values are sent on the wire, and must never change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CommandStatus : byte
+internal enum CommandStatus : byte
 {
     /// <summary>The command was committed and applied. The reply comes from the state machine.</summary>
     Applied = 0,

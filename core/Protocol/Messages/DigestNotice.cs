@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
@@ -11,8 +10,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="Index">The index of an entry that the leader has applied, at least 1.</param>
 /// <param name="Digest">The leader's digest at that index. See <c>Applier.Digest</c>.</param>
 /// <param name="ByMajority">Whether a majority of the voters, including the leader, has this digest. If so, a node with a different digest is wrong.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DigestNotice(long Term, long Index, ulong Digest, bool ByMajority) : IPeerMessage<DigestNotice>
+internal readonly record struct DigestNotice(long Term, long Index, ulong Digest, bool ByMajority) : IPeerMessage<DigestNotice>
 {
     public static MessageKind Kind => MessageKind.DigestNotice;
 
@@ -29,8 +27,7 @@ public readonly record struct DigestNotice(long Term, long Index, ulong Digest, 
 /// <param name="Term">The follower's term.</param>
 /// <param name="Index">The index from the notice.</param>
 /// <param name="Digest">The follower's digest at that index.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct DigestReport(long Term, long Index, ulong Digest) : IPeerMessage<DigestReport>
+internal readonly record struct DigestReport(long Term, long Index, ulong Digest) : IPeerMessage<DigestReport>
 {
     public static MessageKind Kind => MessageKind.DigestReport;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
@@ -12,8 +11,7 @@ namespace DEngine.Protocol.Messages;
 /// </summary>
 /// <param name="Anchor">The position of the entry that the node still has.</param>
 /// <param name="From">The lowest index that is requested. It is at least 1, and at most the anchor's index.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FillRequest(LogPosition Anchor, long From) : IPeerMessage<FillRequest>
+internal readonly record struct FillRequest(LogPosition Anchor, long From) : IPeerMessage<FillRequest>
 {
     public static MessageKind Kind => MessageKind.FillRequest;
 
@@ -39,8 +37,7 @@ public readonly record struct FillRequest(LogPosition Anchor, long From) : IPeer
 /// <param name="EntryCount">
 /// The number of attached entries. They are all the entries between <paramref name="Previous"/> and <paramref name="Anchor"/>, excluding both.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FillAnswer(LogPosition Anchor, LogPosition Previous, int EntryCount) : IPeerMessage<FillAnswer>
+internal readonly record struct FillAnswer(LogPosition Anchor, LogPosition Previous, int EntryCount) : IPeerMessage<FillAnswer>
 {
     public static MessageKind Kind => MessageKind.FillAnswer;
 

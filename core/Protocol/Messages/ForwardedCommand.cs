@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Client;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Wire;
@@ -10,8 +9,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="Id">An ID that the follower increments for each command, and never reuses.</param>
 /// <param name="Kind"><see cref="EntryKind.Command"/> or <see cref="EntryKind.RegisterSession"/>.</param>
 /// <param name="LeaderTerm">The only term in which the command may be proposed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ForwardedCommand(ulong Id, EntryKind Kind, long LeaderTerm) : IPeerMessage<ForwardedCommand>
+internal readonly record struct ForwardedCommand(ulong Id, EntryKind Kind, long LeaderTerm) : IPeerMessage<ForwardedCommand>
 {
     static MessageKind IMessage<ForwardedCommand>.Kind => MessageKind.ForwardedCommand;
 
@@ -31,8 +29,7 @@ public readonly record struct ForwardedCommand(ulong Id, EntryKind Kind, long Le
 }
 
 /// <summary>The response to a <see cref="ForwardedCommand"/>. The state machine's reply is attached.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ForwardedResult(ulong Id, CommandStatus Status) : IPeerMessage<ForwardedResult>
+internal readonly record struct ForwardedResult(ulong Id, CommandStatus Status) : IPeerMessage<ForwardedResult>
 {
     public static MessageKind Kind => MessageKind.ForwardedResult;
 

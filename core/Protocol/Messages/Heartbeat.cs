@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Wire;
@@ -13,8 +12,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="Term">The leader's term.</param>
 /// <param name="CommitIndex">The commit index, capped at what the follower is known to have, so that the follower can safely adopt it (BUGS L2).</param>
 /// <param name="Round">The confirmation round; fresh for every broadcast, never reused in a term.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Heartbeat(long Term, long CommitIndex, long Round) : IPeerMessage<Heartbeat>
+internal readonly record struct Heartbeat(long Term, long CommitIndex, long Round) : IPeerMessage<Heartbeat>
 {
     public static MessageKind Kind => MessageKind.Heartbeat;
 
@@ -48,8 +46,7 @@ public readonly record struct Heartbeat(long Term, long CommitIndex, long Round)
 /// does not confirm it.
 /// </param>
 /// <param name="Follower">The identity of the follower's data directory.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct HeartbeatResponse(long Term, long Round, NodeIdentity Follower = default) : IPeerMessage<HeartbeatResponse>
+internal readonly record struct HeartbeatResponse(long Term, long Round, NodeIdentity Follower = default) : IPeerMessage<HeartbeatResponse>
 {
     public static MessageKind Kind => MessageKind.HeartbeatResponse;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -11,8 +10,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="Known">The directory identity that the members have on record for the receiver, or None if the receiver is not a member.</param>
 /// <param name="Life">The latest incarnation of that directory that the sender knows of, or None if it knows of none.</param>
 /// <param name="At">The last entry that the sender knows to be committed. The notice is accurate as of that entry.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct IdentityNotice(long Term, NodeIdentity Known, Incarnation Life, LogPosition At) : IPeerMessage<IdentityNotice>
+internal readonly record struct IdentityNotice(long Term, NodeIdentity Known, Incarnation Life, LogPosition At) : IPeerMessage<IdentityNotice>
 {
     public static MessageKind Kind => MessageKind.IdentityNotice;
 

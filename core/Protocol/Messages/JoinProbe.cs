@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
@@ -13,8 +12,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="IsReadOnly">Whether the node must never vote.</param>
 /// <param name="IsPromotable">Whether the node should become a voter once it has caught up.</param>
 /// <param name="IsWitness">Whether the node is a witness, which stores no data.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct JoinProbe(ulong Id, string? Address = null, bool IsReadOnly = false, bool IsPromotable = false, bool IsWitness = false)
+internal readonly record struct JoinProbe(ulong Id, string? Address = null, bool IsReadOnly = false, bool IsPromotable = false, bool IsWitness = false)
     : IPeerMessage<JoinProbe>
 {
     public static MessageKind Kind => MessageKind.JoinProbe;

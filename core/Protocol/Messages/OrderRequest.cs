@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Members;
@@ -14,8 +13,7 @@ namespace DEngine.Protocol.Messages;
 /// The token from the leader's last response, or 0 if there is none. A leader acts only on a token that it issued itself, and only once (Z12).
 /// </param>
 /// <param name="Order">The admin request.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Order) : IPeerMessage<OrderRequest>
+internal readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Order) : IPeerMessage<OrderRequest>
 {
     public static MessageKind Kind => MessageKind.OrderRequest;
 
@@ -59,8 +57,7 @@ public readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Or
 /// <param name="Id">Id of the request.</param>
 /// <param name="Token">The token for the next request, or 0 if the responder is not the leader or the response is final.</param>
 /// <param name="Answer">The status of the admin request.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct OrderResponse(ulong Id, ulong Token, OrderAnswer Answer) : IPeerMessage<OrderResponse>
+internal readonly record struct OrderResponse(ulong Id, ulong Token, OrderAnswer Answer) : IPeerMessage<OrderResponse>
 {
     public static MessageKind Kind => MessageKind.OrderResponse;
 

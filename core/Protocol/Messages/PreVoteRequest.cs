@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -11,8 +10,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="LastLog">Position of the sender's last entry.</param>
 /// <param name="Candidate">The identity of the sender's data directory.</param>
 /// <param name="Voter">The directory identity that the sender has on record for the receiver, or None if it is unknown.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PreVoteRequest(long Term, LogPosition LastLog, NodeIdentity Candidate = default, NodeIdentity Voter = default)
+internal readonly record struct PreVoteRequest(long Term, LogPosition LastLog, NodeIdentity Candidate = default, NodeIdentity Voter = default)
     : IPeerMessage<PreVoteRequest>
 {
     public static MessageKind Kind => MessageKind.PreVoteRequest;
@@ -38,8 +36,7 @@ public readonly record struct PreVoteRequest(long Term, LogPosition LastLog, Nod
 /// </param>
 /// <param name="Granted">Whether the responder would vote.</param>
 /// <param name="Candidate">The directory identity from the request. It is echoed because a duplicate response may arrive very late.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct PreVoteResponse(long Term, bool Granted, NodeIdentity Candidate = default) : IPeerMessage<PreVoteResponse>
+internal readonly record struct PreVoteResponse(long Term, bool Granted, NodeIdentity Candidate = default) : IPeerMessage<PreVoteResponse>
 {
     public static MessageKind Kind => MessageKind.PreVoteResponse;
 

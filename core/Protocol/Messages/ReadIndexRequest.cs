@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
@@ -7,8 +6,7 @@ namespace DEngine.Protocol.Messages;
 /// <summary>A follower asks the leader from which index on it may serve its waiting reads.</summary>
 /// <param name="Id">An ID that the follower never reuses. The follower's IDs start from a random value at startup (BUGS R5).</param>
 /// <param name="Consistency"><see cref="ReadConsistency.Linearizable"/> or <see cref="ReadConsistency.Lease"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReadIndexRequest(ulong Id, ReadConsistency Consistency) : IPeerMessage<ReadIndexRequest>
+internal readonly record struct ReadIndexRequest(ulong Id, ReadConsistency Consistency) : IPeerMessage<ReadIndexRequest>
 {
     private const byte EndorsementTag = 1;
 
@@ -49,8 +47,7 @@ public readonly record struct ReadIndexRequest(ulong Id, ReadConsistency Consist
 /// <summary>The response to a <see cref="ReadIndexRequest"/>.</summary>
 /// <param name="Id">Id of the request.</param>
 /// <param name="Index">Reads may be served once this index is applied; -1 when the responder is not (or no longer) leader.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ReadIndexResponse(ulong Id, long Index) : IPeerMessage<ReadIndexResponse>
+internal readonly record struct ReadIndexResponse(ulong Id, long Index) : IPeerMessage<ReadIndexResponse>
 {
     public static MessageKind Kind => MessageKind.ReadIndexResponse;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -7,8 +6,7 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>The kind of a <see cref="RecoveryNotice"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RecoveryStep : byte
+internal enum RecoveryStep : byte
 {
     /// <summary>Tells the leader that the sender may have lost entries, and asks for the index that it must catch up to.</summary>
     Request = 0,
@@ -63,8 +61,7 @@ public enum RecoveryStep : byte
 /// directory is neither stale nor abandoned.
 /// </param>
 /// <param name="Sender">The identity of the sender's data directory.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RecoveryNotice(
+internal readonly record struct RecoveryNotice(
     long Term,
     RecoveryStep Step,
     ulong Id,

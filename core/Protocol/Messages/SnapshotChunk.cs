@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Wire;
@@ -10,8 +9,7 @@ namespace DEngine.Protocol.Messages;
 /// <param name="Term">The leader's term.</param>
 /// <param name="Snapshot">Identifies the snapshot.</param>
 /// <param name="Offset">The offset of the attached bytes in the snapshot. A chunk without bytes only asks how much the follower has received.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotChunk(long Term, SnapshotId Snapshot, long Offset) : IPeerMessage<SnapshotChunk>
+internal readonly record struct SnapshotChunk(long Term, SnapshotId Snapshot, long Offset) : IPeerMessage<SnapshotChunk>
 {
     public static MessageKind Kind => MessageKind.SnapshotChunk;
 
@@ -38,8 +36,7 @@ public readonly record struct SnapshotChunk(long Term, SnapshotId Snapshot, long
 /// <param name="Snapshot">Identifies the snapshot.</param>
 /// <param name="NextOffset">The offset of the bytes that the follower needs next.</param>
 /// <param name="Follower">The identity of the follower's data directory.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SnapshotProgress(long Term, SnapshotId Snapshot, long NextOffset, NodeIdentity Follower = default)
+internal readonly record struct SnapshotProgress(long Term, SnapshotId Snapshot, long NextOffset, NodeIdentity Follower = default)
     : IPeerMessage<SnapshotProgress>
 {
     public static MessageKind Kind => MessageKind.SnapshotProgress;

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Messages;
 
 /// <summary>The response to a message from a leader of an older term. It reports the newer term, so that the leader steps down.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct StaleTerm(long Term) : IPeerMessage<StaleTerm>
+internal readonly record struct StaleTerm(long Term) : IPeerMessage<StaleTerm>
 {
     public static MessageKind Kind => MessageKind.StaleTerm;
 

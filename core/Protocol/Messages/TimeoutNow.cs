@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Wire;
 using DEngine.Protocol.Wire.Bodies;
 
@@ -7,8 +6,7 @@ namespace DEngine.Protocol.Messages;
 /// <summary>
 /// Sent by the leader to the target of a leadership transfer, to make it campaign immediately (thesis §3.10). The receiver acts on it only in the same term.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TimeoutNow(long Term) : IPeerMessage<TimeoutNow>
+internal readonly record struct TimeoutNow(long Term) : IPeerMessage<TimeoutNow>
 {
     public static MessageKind Kind => MessageKind.TimeoutNow;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire;
@@ -14,8 +13,7 @@ namespace DEngine.Protocol.Messages;
 /// </param>
 /// <param name="Candidate">The identity of the candidate's data directory.</param>
 /// <param name="Voter">The directory identity that the candidate has on record for the receiver, or None if it is unknown.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct VoteRequest(
+internal readonly record struct VoteRequest(
     long Term, LogPosition LastLog, bool LeadershipTransfer, NodeIdentity Candidate = default, NodeIdentity Voter = default) : IPeerMessage<VoteRequest>
 {
     public static MessageKind Kind => MessageKind.VoteRequest;
@@ -43,8 +41,7 @@ public readonly record struct VoteRequest(
 /// Null unless the voter has accepted a data loss that no leader has recorded in the log yet, in which case the lineage branches here. Committed entries of
 /// this term or earlier that another node holds may be discarded. The value is 0 if there are no such entries.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct VoteResponse(
+internal readonly record struct VoteResponse(
     long Term, bool Granted, NodeIdentity Candidate = default, NodeIdentity Voter = default, long? GivenUpTerm = null)
     : IPeerMessage<VoteResponse>
 {

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Numerics;
 
 namespace DEngine.Protocol.Primitives;
@@ -8,8 +7,7 @@ namespace DEngine.Protocol.Primitives;
 /// Computes CRC-32C (Castagnoli; RFC 3720 appendix B.4). It detects every error within 32 consecutive bits, and any one to three flipped bits in less than 256
 /// MiB. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Crc32C
+internal static class Crc32C
 {
     /// <summary>
     /// Checksum of <paramref name="data"/>. Incremental: <c>Compute(b, Compute(a))</c> is the checksum of a followed by b.

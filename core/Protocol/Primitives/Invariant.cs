@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 
@@ -13,8 +12,7 @@ namespace DEngine.Protocol.Primitives;
 public sealed class InvariantViolationException(string message, Exception? inner = null) : Exception(message, inner);
 
 /// <summary>Checks that stay on in Release. Each message names the invariant's number in docs/internals/invariants.md where it has one.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Invariant
+internal static class Invariant
 {
     /// <summary>Throws <see cref="InvariantViolationException"/> unless <paramref name="condition"/> holds.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]

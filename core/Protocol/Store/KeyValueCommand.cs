@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 
 namespace DEngine.Protocol.KeyValue;
 
@@ -8,8 +7,7 @@ namespace DEngine.Protocol.KeyValue;
 /// The first byte of a command. It identifies both the operation and the layout, so a new layout needs a new value. The values are stored in the log, and must
 /// never change.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum KeyValueOperation : byte
+internal enum KeyValueOperation : byte
 {
     /// <summary>Sets the value of a key. Layout: key length (u32), key, value (the rest).</summary>
     Put = 1,
@@ -28,7 +26,6 @@ public enum KeyValueOperation : byte
 /// A command for the <c>KeyValueStore</c>. It refers to bytes that it does not own, and is valid only as long as they are. Numbers are little-endian. Every
 /// command has exactly one encoding, and any other bytes are rejected.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly ref struct KeyValueCommand
 {
     private const int OperationSize = 1;
@@ -44,19 +41,19 @@ public readonly ref struct KeyValueCommand
         Value = value;
     }
 
-    public KeyValueOperation Operation { get; }
+    internal KeyValueOperation Operation { get; }
 
     /// <summary>The key. It is never empty in a command that was parsed.</summary>
-    public ReadOnlySpan<byte> Key { get; }
+    internal ReadOnlySpan<byte> Key { get; }
 
     /// <summary>For a <see cref="KeyValueOperation.CompareAndSwap"/>, whether the key must not exist. If so, <see cref="Expected"/> is empty.</summary>
-    public bool ExpectsAbsent { get; }
+    internal bool ExpectsAbsent { get; }
 
     /// <summary>For a <see cref="KeyValueOperation.CompareAndSwap"/>, the value that the key must have. It may be empty.</summary>
-    public ReadOnlySpan<byte> Expected { get; }
+    internal ReadOnlySpan<byte> Expected { get; }
 
     /// <summary>The new value; may be empty. Empty for <see cref="KeyValueOperation.Delete"/>.</summary>
-    public ReadOnlySpan<byte> Value { get; }
+    internal ReadOnlySpan<byte> Value { get; }
 
     /// <summary>Exact number of bytes that <see cref="Write(Span{byte})"/> needs.</summary>
     /// <exception cref="InvalidOperationException">The command is the default value, which has no operation.</exception>
@@ -69,22 +66,24 @@ public readonly ref struct KeyValueCommand
         _ => throw new InvalidOperationException($"There is no key-value operation {Operation}."),
     };
 
+    /// <summary>Creates a command that sets the value of a key.</summary>
     public static KeyValueCommand Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         new(KeyValueOperation.Put, key, false, default, value);
 
+    /// <summary>Creates a command that deletes a key.</summary>
     public static KeyValueCommand Delete(ReadOnlySpan<byte> key) => new(KeyValueOperation.Delete, key, false, default, default);
 
     /// <summary>Sets the value if the key exists with exactly the expected value.</summary>
-    public static KeyValueCommand CompareAndSwap(ReadOnlySpan<byte> key, ReadOnlySpan<byte> expected, ReadOnlySpan<byte> value) =>
+    internal static KeyValueCommand CompareAndSwap(ReadOnlySpan<byte> key, ReadOnlySpan<byte> expected, ReadOnlySpan<byte> value) =>
         new(KeyValueOperation.CompareAndSwap, key, false, expected, value);
 
     /// <summary>Sets the value if the key does not exist: a <see cref="KeyValueOperation.CompareAndSwap"/> that expects nothing.</summary>
-    public static KeyValueCommand PutIfAbsent(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+    internal static KeyValueCommand PutIfAbsent(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         new(KeyValueOperation.CompareAndSwap, key, true, default, value);
 
     /// <summary>Reads a command. Never throws, whatever the input.</summary>
     /// <returns>False if the operation is unknown, the lengths are inconsistent, or the key is empty.</returns>
-    public static bool TryRead(ReadOnlySpan<byte> source, out KeyValueCommand command)
+    internal static bool TryRead(ReadOnlySpan<byte> source, out KeyValueCommand command)
     {
         command = default;
         if (source.IsEmpty) return false;

@@ -6,8 +6,7 @@ namespace DEngine.Protocol.KeyValue;
 /// Size limits of the key-value store. The node that takes a request from a client enforces them before it proposes the command. A committed command is not
 /// measured again.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class KeyValueLimits
+internal static class KeyValueLimits
 {
     /// <summary>The maximum size of a key, in bytes. A key has at least one byte.</summary>
     public const int MaxKeyBytes = 4096;

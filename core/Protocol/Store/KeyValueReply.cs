@@ -1,14 +1,12 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 
 namespace DEngine.Protocol.KeyValue;
 
 /// <summary>
 /// Specifies whether a command was evaluated, or why it was rejected. The values are stored in sessions and sent on the wire, and must never change.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum KeyValueStatus : byte
+internal enum KeyValueStatus : byte
 {
     /// <summary>The command was evaluated; <see cref="KeyValueReply.Succeeded"/> says how it went.</summary>
     Ok = 1,
@@ -35,8 +33,7 @@ public enum KeyValueStatus : byte
 /// The applied index at which the command was evaluated, whatever its outcome. If the command changed a key, this is the key's new revision. If not, a view
 /// whose applied index is at least this value shows the state on which the command failed, or a later state.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyValueReply(KeyValueStatus Status, bool Succeeded, long Revision)
+internal readonly record struct KeyValueReply(KeyValueStatus Status, bool Succeeded, long Revision)
 {
     /// <summary>Size of every reply in bytes.</summary>
     public const int Size = 10;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Log;
 
 namespace DEngine.Protocol.Wire;
@@ -6,8 +5,7 @@ namespace DEngine.Protocol.Wire;
 /// <summary>
 /// The data that follows a message's fields: entries, bytes or nothing. It is valid only during the call, but copies of the entries may be kept.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct Attachment
+internal readonly ref struct Attachment
 {
     /// <summary>Attaches bytes.</summary>
     public Attachment(ReadOnlySpan<byte> bytes) => Bytes = bytes;

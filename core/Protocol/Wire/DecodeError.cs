@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace DEngine.Protocol.Wire;
 
 /// <summary>
 /// The reason why a frame with valid checksums is not a valid message. It is never a transmission error: the sender has a bug or uses a different version.
 /// Close the connection and report the error.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum DecodeError : byte
+internal enum DecodeError : byte
 {
     /// <summary>Decoded; the handler was called.</summary>
     None = 0,

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using DEngine.Protocol.Messages;
 
 namespace DEngine.Protocol.Wire;
 
 /// <summary>Receives, on a node, what native clients send. Spans are valid during the call only.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClientRequestHandler
+internal interface IClientRequestHandler
 {
     /// <summary>Receives a <see cref="ClientCommand"/>.</summary>
     void OnClientCommand(in ClientCommand message, ReadOnlySpan<byte> payload);

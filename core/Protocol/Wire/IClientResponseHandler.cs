@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Wire;
 
 /// <summary>Receives the responses of nodes in a native client. Spans are valid only during the call.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClientResponseHandler
+internal interface IClientResponseHandler
 {
     /// <summary>Receives a <see cref="ClientResult"/>.</summary>
     void OnClientResult(in ClientResult message, ReadOnlySpan<byte> reply);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Wire.Bodies;
 
 namespace DEngine.Protocol.Wire;
@@ -7,8 +6,7 @@ namespace DEngine.Protocol.Wire;
 /// A message that can serialize and deserialize itself. Fields are read in the order in which they are written, and the attachment comes last.
 /// </summary>
 /// <typeparam name="TSelf">The message.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IMessage<TSelf>
+internal interface IMessage<TSelf>
     where TSelf : struct, IMessage<TSelf>
 {
     /// <summary>The kind that identifies the message's frames.</summary>
@@ -26,8 +24,7 @@ public interface IMessage<TSelf>
 
 /// <summary>A message between nodes. Everything that is specific to a message is in its own file. To add one, see docs/internals/contributing.md.</summary>
 /// <typeparam name="TSelf">The message.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPeerMessage<TSelf> : IMessage<TSelf>
+internal interface IPeerMessage<TSelf> : IMessage<TSelf>
     where TSelf : struct, IPeerMessage<TSelf>
 {
     /// <summary>The rule that says in which of the sender's terms the message may be sent.</summary>

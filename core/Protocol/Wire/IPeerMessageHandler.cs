@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Protocol.Wire;
 
 /// <summary>Receives messages from peers. It is implemented by structs that also know the sender, which the decoder does not.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPeerMessageHandler
+internal interface IPeerMessageHandler
 {
     /// <summary>
     /// Receives a message. Use <c>switch (message)</c> to find its type. Because messages are structs, the compiler resolves the switch, and nothing is boxed.

@@ -6,7 +6,7 @@ namespace DEngine.Protocol.Wire;
 /// <content>
 /// Decodes messages from and to native clients. Each direction has its own method, because neither side may accept a message that only it is supposed to send.
 /// </content>
-public sealed partial class MessageDecoder
+internal sealed partial class MessageDecoder
 {
     /// <summary>Decodes, on a node, what a native client sent.</summary>
     /// <inheritdoc cref="DecodePeerMessage"/>

@@ -6,7 +6,7 @@ namespace DEngine.Protocol.Wire;
 /// <content>
 /// Decodes the client messages that wire version 3 adds. The methods for the older messages reject them with <see cref="DecodeError.UnexpectedKind"/>.
 /// </content>
-public sealed partial class MessageDecoder
+internal sealed partial class MessageDecoder
 {
     internal static DecodeError DecodeStoreRequest(ReadOnlySpan<byte> frame, IStoreRequestHandler handler)
     {

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Numerics;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
@@ -14,8 +13,7 @@ namespace DEngine.Protocol.Wire;
 /// it never throws. Nothing is allocated until the counts have been checked against the available bytes. One decoder can serve any number of connections on one
 /// thread. A handler must not call back into the decoder that is calling it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class MessageDecoder
+internal sealed partial class MessageDecoder
 {
     /// <summary>The maximum length of the entry array that is kept between frames. A larger array is released after the frame that needed it.</summary>
     private const int EntriesKeptMax = 16 * 1024;

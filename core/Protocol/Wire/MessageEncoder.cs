@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -11,8 +10,7 @@ namespace DEngine.Protocol.Wire;
 /// Encodes messages, and appends each one to a buffer as one frame. Allocates nothing once the buffer has grown. See docs/internals/wire-format.md for the
 /// format.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MessageEncoder
+internal static class MessageEncoder
 {
     /// <summary>The space reserved for the fields of a message. See <see cref="FrameFormat.MessageOverheadBytesMax"/>.</summary>
     private const int FieldBytesMax = FrameFormat.MessageOverheadBytesMax - FrameFormat.OverheadBytes;

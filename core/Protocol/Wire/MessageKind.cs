@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Protocol.Wire;
 
 /// <summary>The kind of message in a frame. The values are sent on the wire, and must never be changed or reused.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MessageKind : byte
+internal enum MessageKind : byte
 {
     /// <summary><see cref="Messages.PreVoteRequest"/>, between peers.</summary>
     PreVoteRequest = 1,

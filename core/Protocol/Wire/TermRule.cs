@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace DEngine.Protocol.Wire;
 
 /// <summary>Specifies in which of its sender's terms a message may be sent (M1).</summary>
@@ -8,8 +6,7 @@ namespace DEngine.Protocol.Wire;
 /// Whether the message is dropped if the sender is in a later term. The receiver would ignore it, and it is safer not to send a stale vote, vote request or
 /// acknowledgment.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TermRule(long First, bool IsOnly)
+internal readonly record struct TermRule(long First, bool IsOnly)
 {
     /// <summary>The rule for a message that refers to no term, or to another node's term.</summary>
     public static TermRule Any => default;

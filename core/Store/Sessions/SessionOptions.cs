@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace DEngine.Core.StateMachine.Sessions;
 
 /// <summary>
 /// The limits of the session table. They determine which commands are applied, so they are part of the replicated state: every node in a cluster must use the
 /// same values, and they must not change while the cluster has sessions.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SessionOptions
+internal sealed record SessionOptions
 {
     /// <summary>
     /// Gets the maximum number of sessions, which must be at least 1. Opening one more evicts the session whose last command was applied longest ago.

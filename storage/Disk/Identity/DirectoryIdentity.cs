@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Protocol.Access;
 using DEngine.Protocol.Identity;
@@ -15,8 +14,7 @@ namespace DEngine.Storage.Identity;
 /// The copies in an existing file are overwritten in place, the second only after the first is durable. So startup needs no free disk space, and if a crash
 /// destroys one copy, the other is intact. An incarnation counts only once both copies are durable, and nothing is sent to another node before then.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DirectoryIdentity
+internal static class DirectoryIdentity
 {
     /// <summary>The file's name.</summary>
     public const string FileName = "identity";

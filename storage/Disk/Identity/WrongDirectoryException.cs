@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Storage.Identity;
 
 /// <summary>Thrown when a data directory belongs to another node or another cluster. Nothing in it has been used or changed (Z8).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WrongDirectoryException : IOException
+internal sealed class WrongDirectoryException : IOException
 {
     public WrongDirectoryException(string message, DirectoryOwner found, DirectoryOwner expected, Exception? cause = null)
         : base(message, cause) => (Found, Expected) = (found, expected);

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Storage.Faster.KeyValue;
 
 /// <summary>Configures how a <see cref="FasterKeyValueStore"/> uses memory and files. The options may change from one startup to the next.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FasterKeyValueOptions
+internal sealed record FasterKeyValueOptions
 {
     /// <summary>
     /// The memory for values, in bytes: a power of two from 4 pages to 1 TiB. The default is 256 MiB. Twice as much is used while a snapshot is being loaded.

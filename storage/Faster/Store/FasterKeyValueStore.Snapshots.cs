@@ -5,7 +5,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Storage.Faster.KeyValue;
 
 /// <content>Snapshots have the same format as those of <see cref="KeyValueStore"/>, so that each store can restore the other's.</content>
-public sealed partial class FasterKeyValueStore
+internal sealed partial class FasterKeyValueStore
 {
     /// <inheritdoc/>
     public IStateCapture Capture() => new ViewCapture(Open(ViewOptions.None), KeyValueStore.PieceBytes);

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using DEngine.Core.StateMachine;
 using DEngine.Core.StateMachine.KeyValue;
@@ -17,8 +16,7 @@ namespace DEngine.Storage.Faster.KeyValue;
 /// long as it is being read, and a snapshot is captured by keeping its state from being cleaned up. The files are scratch space, not a durable copy: startup
 /// begins without them, and loads the snapshot and the log. A command waits for the disk only if it compares a value that is not in memory.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader, IStore, IStoreHolder, IDisposable
+internal sealed partial class FasterKeyValueStore : IStateMachine, IKeyValueReader, IStore, IStoreHolder, IDisposable
 {
     private const string Prefix = "values-";
 

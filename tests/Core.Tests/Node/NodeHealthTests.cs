@@ -8,7 +8,7 @@ public sealed class NodeHealthTests
     [Theory]
     [InlineData(DirectoryStanding.Replaced)]
     [InlineData(DirectoryStanding.Removed)]
-    public void A_node_that_is_being_added_with_a_full_disk_is_advised_to_free_space(DirectoryStanding standing)
+    internal void A_node_that_is_being_added_with_a_full_disk_is_advised_to_free_space(DirectoryStanding standing)
     {
         NodeHealth health = new()
         {

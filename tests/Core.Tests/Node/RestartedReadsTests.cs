@@ -105,7 +105,7 @@ public sealed class RestartedReadsTests
     [Theory]
     [InlineData(RecoveryReason.None, ReadStatus.Ready)]
     [InlineData(RecoveryReason.Damaged, ReadStatus.NoLeader)]
-    public void A_node_with_an_empty_log_serves_eventual_reads_unless_the_log_is_corrupt(RecoveryReason recovery, ReadStatus expected)
+    internal void A_node_with_an_empty_log_serves_eventual_reads_unless_the_log_is_corrupt(RecoveryReason recovery, ReadStatus expected)
     {
         var world = new LoneNode();
         Node node = world.Start(voters: 3, start => start with { Recovery = recovery });

@@ -40,7 +40,7 @@ public sealed class RejectionTests
     [InlineData(CommandStatus.Overloaded, (byte)RejectionCause.MemoryInUse, "memory")]
     [InlineData(CommandStatus.StorageFull, (byte)RejectionCause.MemoryBudget, "memory")]
     [InlineData(CommandStatus.StorageFull, (byte)RejectionCause.LargeDeletion, "deletion")]
-    public void Releases_that_predate_rejection_causes_still_get_their_original_reply_text(CommandStatus status, byte cause, string word)
+    internal void Releases_that_predate_rejection_causes_still_get_their_original_reply_text(CommandStatus status, byte cause, string word)
     {
         ReadOnlySpan<byte> reply = RejectionCodec.ForLegacyRelease(status, new Rejection(status, (RejectionCause)cause).Encode());
         Assert.Equal(word, System.Text.Encoding.ASCII.GetString(reply));

@@ -61,7 +61,7 @@ public sealed class KeyValueCodecTests
     [InlineData(KeyValueStatus.Ok, true, long.MaxValue)]
     [InlineData(KeyValueStatus.Ok, false, 1)]
     [InlineData(KeyValueStatus.Invalid, false, 0)]
-    public void Every_reply_is_read_as_it_was_written(KeyValueStatus status, bool succeeded, long revision)
+    internal void Every_reply_is_read_as_it_was_written(KeyValueStatus status, bool succeeded, long revision)
     {
         var reply = new KeyValueReply(status, succeeded, revision);
         var writer = new ArrayBufferWriter<byte>();

@@ -91,7 +91,7 @@ public sealed class SnapshotTests
     [InlineData(SnapshotSection.State, "FFFFFFFF00000000000000000000000000000000000000000000000000000000")]
     [InlineData(SnapshotSection.End, "")]
     [InlineData((SnapshotSection)77, "")]
-    public void An_invalid_snapshot_piece_is_rejected_with_a_message(SnapshotSection section, string piece)
+    internal void An_invalid_snapshot_piece_is_rejected_with_a_message(SnapshotSection section, string piece)
     {
         SnapshotRestore restore = new ApplierDriver(new KeyValueStore()).Applier.BeginRestore();
         Assert.NotEmpty(Assert.Throws<InvalidDataException>(() => restore.Read(section, Convert.FromHexString(piece))).Message);

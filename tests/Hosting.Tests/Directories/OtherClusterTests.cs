@@ -21,7 +21,7 @@ public sealed class OtherClusterTests
         await EngineCluster.UntilAsync(() => !own.IsLeader);
 
         await cluster.StopNodeAsync(3);
-        Assert.Equal("other_cluster", (await own.GetStatusAsync()).Standing);
+        Assert.Equal("other_cluster", (await own.GetStatusAsync()).MembershipState);
         Directory.Delete(Path.Combine(cluster.OptionsOf(3).Cluster.DbRootDir, "3"), recursive: true);
         await cluster.StartNodeAsync(3);
         await own.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
@@ -51,5 +51,5 @@ public sealed class OtherClusterTests
     }
 
     private static Task UntilStandingAsync(EmbeddedEngine engine, string standing) =>
-        Waiting.UntilAsync(async () => (await engine.GetStatusAsync()).Standing == standing);
+        Waiting.UntilAsync(async () => (await engine.GetStatusAsync()).MembershipState == standing);
 }

@@ -20,7 +20,7 @@ public sealed class JoiningTests
             await cluster.StopNodeAsync(2);
             if (start == 5) Wipe(cluster, 2);
             second = await StartAsync(cluster, 2);
-            await Waiting.UntilAsync(() => second.Standing == "removed");
+            await Waiting.UntilAsync(() => second.MembershipState == "removed");
             Assert.Equal("1 active", await MembersAsync(first));
         }
 
@@ -94,7 +94,7 @@ public sealed class JoiningTests
         EmbeddedEngine first = await cluster.StartNodeAsync(1), second = await cluster.StartNodeAsync(2);
         await first.WaitReadyAsync().WaitAsync(EngineCluster.WaitLimit);
         await Waiting.UntilAsync(async () => await Record.ExceptionAsync(() => first.RemoveMemberAsync(2)) is null);
-        await Waiting.UntilAsync(() => second.Standing == "removed");
+        await Waiting.UntilAsync(() => second.MembershipState == "removed");
         await cluster.StopNodeAsync(1);
 
         var failure = await Assert.ThrowsAnyAsync<DEngineException>(() => second.JoinMemberAsync(2));
@@ -121,7 +121,7 @@ public sealed class JoiningTests
         await cluster.StopNodeAsync(1);
         Wipe(cluster, 1);
         EmbeddedEngine wiped = await StartAsync(cluster, 1);
-        await Waiting.UntilAsync(() => wiped.Standing != EngineStatus.MemberStanding);
+        await Waiting.UntilAsync(() => wiped.MembershipState != EngineStatus.MemberStanding);
         await Assert.ThrowsAsync<NotReadyException>(() => wiped.Client.PutAsync("a", "1").AsTask());
     }
 

@@ -29,7 +29,7 @@ public sealed class ReadinessTests
         await cluster.StopNodeAsync(follower);
         RecoveryTests.PutBack(cluster, follower, image);
         EmbeddedEngine older = await cluster.StartNodeAsync(follower);
-        await Waiting.UntilAsync(async () => (await older.GetStatusAsync()).Standing == "older_image");
+        await Waiting.UntilAsync(async () => (await older.GetStatusAsync()).MembershipState == "older_image");
 
         // This is half of the request timeout.
         TimeSpan atOnce = TimeSpan.FromSeconds(10);

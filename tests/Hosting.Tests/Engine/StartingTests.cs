@@ -18,9 +18,9 @@ public sealed class StartingTests
     public async Task All_mistakes_of_a_configuration_are_listed()
     {
         var error = await Assert.ThrowsAsync<ConfigurationException>(() => EmbeddedEngine.StartAsync(new DEngineOptions()));
-        Assert.Contains(error.Mistakes, problem => problem.Field == "Cluster.NodeId");
-        Assert.Contains(error.Mistakes, problem => problem.Field == "Cluster.ListenAddress");
-        Assert.Equal(error.Mistakes.Count, error.Message.Split(Environment.NewLine).Length);
+        Assert.Contains(error.Errors, problem => problem.Field == "Cluster.NodeId");
+        Assert.Contains(error.Errors, problem => problem.Field == "Cluster.ListenAddress");
+        Assert.Equal(error.Errors.Count, error.Message.Split(Environment.NewLine).Length);
         await Assert.ThrowsAsync<ConfigurationException>(() => EmbeddedEngine.StartAsync("no-such-file.toml"));
     }
 
@@ -31,7 +31,7 @@ public sealed class StartingTests
         DEngineOptions samePort = cluster.OptionsOf(1);
         samePort.Cluster.DbRootDir += "-other";
         var problem = await Assert.ThrowsAsync<ConfigurationException>(() => EmbeddedEngine.StartAsync(samePort));
-        Assert.Equal("cluster.listen_address", Assert.Single(problem.Mistakes).Field);
+        Assert.Equal("cluster.listen_address", Assert.Single(problem.Errors).Field);
 
         await using var other = new EngineCluster(1);
         DEngineOptions sameDirectory = other.OptionsOf(1);

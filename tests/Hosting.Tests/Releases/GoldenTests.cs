@@ -44,7 +44,7 @@ public sealed class GoldenTests
                 await EngineCluster.UntilAsync(async () => (await engine.GetStatusAsync()).ConfirmedDigestIndex >= revision);
                 await golden.AssertServedAsync("cluster", engine, NewKey, "unacknowledged");
                 EngineStatus status = await engine.GetStatusAsync();
-                Assert.Equal((EngineStatus.MemberStanding, null, 0), (status.Standing, status.Recovering, status.DoubtIndex));
+                Assert.Equal((EngineStatus.MemberStanding, null, 0), (status.MembershipState, status.Recovering, status.DoubtIndex));
                 Assert.NotEqual(0UL, status.Digest);
                 Assert.Equal([(1u, true), (2u, true), (3u, true), (4u, false)], status.Members.Select(member => (member.Id, member.IsVoter)));
             }

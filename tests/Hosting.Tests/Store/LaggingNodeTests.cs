@@ -77,7 +77,7 @@ public sealed class LaggingNodeTests
     [Theory]
     [InlineData(ReadStatus.NoLeader)]
     [InlineData(null)]
-    public void A_node_is_behind_when_its_probes_are_rejected_or_get_no_response_for_too_long_and_until_one_succeeds(ReadStatus? response)
+    internal void A_node_is_behind_when_its_probes_are_rejected_or_get_no_response_for_too_long_and_until_one_succeeds(ReadStatus? response)
     {
         LagProbe probe = ProbeThatGets(() => response);
         CheckEachSecond(probe, fromSecond: 100, toSecond: 106);

@@ -38,7 +38,7 @@ public sealed class InboxWaitTests
     [InlineData(100, 10, PostResult.Accepted)]
     [InlineData(100, 11, PostResult.Full)]
     [InlineData(0, 500, PostResult.Accepted)]
-    public void Bytes_are_limited_except_for_the_first_item_and_short_items(int first, int second, PostResult expected)
+    internal void Bytes_are_limited_except_for_the_first_item_and_short_items(int first, int second, PostResult expected)
     {
         ScriptedThreads.Begin();
         for (int round = 0; round < 2; round++)

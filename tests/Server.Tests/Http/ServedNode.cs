@@ -28,7 +28,7 @@ public sealed class ServedNode : IAsyncLifetime, IDisposable
     public IReadOnlyList<string> Paths { get; private set; } = [];
 
     /// <summary>The memory budget that large requests and responses share.</summary>
-    public ByteBudget Memory { get; } = new(new DEngineOptions().Backpressure.MaxPendingWriteBytes);
+    internal ByteBudget Memory { get; } = new(new DEngineOptions().Backpressure.MaxPendingWriteBytes);
 
     public Action<DEngineOptions>? Configure { get; init; }
 

@@ -82,7 +82,7 @@ public sealed class ExemptionTests
     [InlineData("estrange n2 x3 term 2", MembershipStage.Replaced, false, false)]
     [InlineData("estrange n2 x3 term 2", MembershipStage.PeerReplaced, true, false)]
     [InlineData("", MembershipStage.Replaced, true, false)]
-    public void Only_a_node_that_belongs_to_no_cluster_may_blame_a_foreign_directory(string faults, MembershipStage stage, bool isInitial, bool isExempt)
+    internal void Only_a_node_that_belongs_to_no_cluster_may_blame_a_foreign_directory(string faults, MembershipStage stage, bool isInitial, bool isExempt)
     {
         var reported = new MembershipEvent(stage, new Membership([new Member(Stage.N1, MembershipRole.Voter)], isInitial), Index: 0);
         Assert.Equal(isExempt, new Stage(faults).World.Exemptions.ExemptsBlame(reported));

@@ -38,7 +38,7 @@ public sealed class LogFileTests : IDisposable
 
     private VoteCopy Copy => VoteCopy.Read(_disk)!.Value;
 
-    private DiskTruth Truth => new(_disk, Options.MendBytesMax);
+    private DiskTruth Truth => new(_disk, Options.MaxRepairBytes);
 
     public void Dispose()
     {

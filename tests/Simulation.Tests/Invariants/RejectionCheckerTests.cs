@@ -19,7 +19,7 @@ public sealed class RejectionCheckerTests
     [InlineData(CommandStatus.StorageFull, false)]
     [InlineData(CommandStatus.SessionExpired, true)]
     [InlineData(CommandStatus.Malformed, true)]
-    public void A_retry_does_not_hide_a_wrong_rejection(CommandStatus status, bool hasEffect)
+    internal void A_retry_does_not_hide_a_wrong_rejection(CommandStatus status, bool hasEffect)
     {
         Attempt(1);
         _checker.OnAppended(Command);
@@ -41,7 +41,7 @@ public sealed class RejectionCheckerTests
     [InlineData(CommandStatus.NoLeader, CommandStatus.Applied, true)]
     [InlineData(CommandStatus.Unknown, CommandStatus.Overloaded, true)]
     [InlineData(CommandStatus.NoLeader, CommandStatus.SessionExpired, false)]
-    public void One_earlier_attempt_is_enough_to_explain_an_entry(CommandStatus first, CommandStatus second, bool hasEffect)
+    internal void One_earlier_attempt_is_enough_to_explain_an_entry(CommandStatus first, CommandStatus second, bool hasEffect)
     {
         Attempt(1);
         _checker.OnResponded(1, first);

@@ -34,7 +34,7 @@ public sealed class StartupCheckerTests : IDisposable
         log.Finish();
     }
 
-    private DiskTruth Truth => new(_disk, Options.MendBytesMax);
+    private DiskTruth Truth => new(_disk, Options.MaxRepairBytes);
 
     private StartupChecker Checker => new(Node, Truth, PastCorruption.None);
 

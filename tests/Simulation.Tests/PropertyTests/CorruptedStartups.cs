@@ -243,7 +243,7 @@ internal sealed class CorruptedStartups(NodeId node, SimulatedDisk disk, Durable
         if (report.Recovery == RecoveryReason.None && (_claimed != RecoveryReason.None || found.Log.LastIndex < expected.SnapshotBackedIndex))
             throw Wrong($"takes itself for whole with a log up to {found.Log.Last}; "
                 + $"it was recovering ({_claimed}), or had a snapshot up to {expected.SnapshotBackedIndex}");
-        if (report.Behind is [.., var last] && settled is [.., var acknowledged] && last.Index < acknowledged.Index)
+        if (report.EntriesAfterGap is [.., var last] && settled is [.., var acknowledged] && last.Index < acknowledged.Index)
             throw Wrong($"takes its log to have ended with {last.Position}, and has acknowledged {acknowledged}");
     }
 

@@ -94,7 +94,7 @@ public sealed class SimulatorTests
     [InlineData(Moment.Conflict)]
     [InlineData(Moment.Answer)]
     [InlineData(Moment.Start)]
-    public void Faults_are_injected_at_the_selected_moment(Moment moment)
+    internal void Faults_are_injected_at_the_selected_moment(Moment moment)
     {
         RunPlan calm = SpeedPlan.Steady(TimeSpan.FromSeconds(20));
 

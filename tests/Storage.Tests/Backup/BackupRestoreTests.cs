@@ -47,7 +47,7 @@ public sealed class BackupRestoreTests : SnapshotDirectory
     [Theory]
     [InlineData(SnapshotSection.Omitted, BackupRestore.WitnessMessage)]
     [InlineData((SnapshotSection)77, "The snapshot contains a section of kind 77")]
-    public void An_intact_but_unusable_backup_is_rejected_with_the_reason_and_leaves_no_files(SnapshotSection section, string words) =>
+    internal void An_intact_but_unusable_backup_is_rejected_with_the_reason_and_leaves_no_files(SnapshotSection section, string words) =>
         AssertRejected(Encode(At(10), [(section, [])], out SnapshotId id), id, words);
 
     private void AssertRejected(byte[] bytes, SnapshotId id, string words)

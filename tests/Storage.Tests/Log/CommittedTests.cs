@@ -101,7 +101,7 @@ public sealed class CommittedTests
     public void A_stale_copy_has_no_known_commit_index()
     {
         var disk = new SimulatedDisk();
-        var options = new WriteAheadLogOptions { Life = 1 };
+        var options = new WriteAheadLogOptions { Incarnation = 1 };
         using (var log = new WriteAheadLog(disk, options))
         {
             log.Open(_ => { });
@@ -110,7 +110,7 @@ public sealed class CommittedTests
             log.Sync();
         }
 
-        using var again = new WriteAheadLog(disk, options with { Life = 3, LifeKnown = 2 });
+        using var again = new WriteAheadLog(disk, options with { Incarnation = 3, LifeKnown = 2 });
         LogRecovery found = again.Open(_ => { });
         Assert.Equal((RecoveryReason.Superseded, 0), (found.Recovery, found.Committed));
     }

@@ -92,11 +92,11 @@ public sealed class LogOwnerTests
     public void A_log_that_lacks_the_newest_incarnation_is_reported_as_a_stale_copy(uint known, RecoveryReason expected)
     {
         using var disk = new SimulatedDisk();
-        using (WriteAheadLog first = LogHarness.Open(disk, Of(One) with { Life = 1 })) LogHarness.Append(first, term: 1, firstIndex: 1, count: 3);
+        using (WriteAheadLog first = LogHarness.Open(disk, Of(One) with { Incarnation = 1 })) LogHarness.Append(first, term: 1, firstIndex: 1, count: 3);
         using SimulatedDisk older = disk.Copy();
-        WriteAheadLogOptions later = Of(One) with { Life = 2, LifeKnown = 1 };
+        WriteAheadLogOptions later = Of(One) with { Incarnation = 2, LifeKnown = 1 };
         using (WriteAheadLog second = LogHarness.Open(disk, later)) LogHarness.Append(second, term: 1, firstIndex: 4, count: 3);
-        using var log = new WriteAheadLog(older, Of(One) with { Life = 3, LifeKnown = known });
+        using var log = new WriteAheadLog(older, Of(One) with { Incarnation = 3, LifeKnown = known });
         Assert.Equal(expected, log.Open(_ => { }).Recovery);
     }
 

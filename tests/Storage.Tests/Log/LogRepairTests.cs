@@ -31,7 +31,7 @@ public sealed class LogRepairTests(ITestOutputHelper output)
         {
             SimulatedDisk disk = Corrupted(ref random);
             LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
-            if (recovery.Behind is not { } behind)
+            if (recovery.EntriesAfterGap is not { } behind)
             {
                 log.Dispose();
                 doubtful++;
@@ -43,8 +43,8 @@ public sealed class LogRepairTests(ITestOutputHelper output)
             log.Sync();
             log.Dispose();
             recovery = Open(disk, out log, out sound);
-            Assert.NotNull(recovery.Behind);
-            Assert.Equal(behind.Select(entry => entry.Position), recovery.Behind.Select(entry => entry.Position));
+            Assert.NotNull(recovery.EntriesAfterGap);
+            Assert.Equal(behind.Select(entry => entry.Position), recovery.EntriesAfterGap.Select(entry => entry.Position));
             log.Write(CreateRepairBatch(sound, behind));
             log.Sync();
             LogHarness.Append(log, term: 9, firstIndex: Entries + 1, count: 3);
@@ -73,7 +73,7 @@ public sealed class LogRepairTests(ITestOutputHelper output)
             SimulatedDisk disk = Corrupted(ref random);
             LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
             long kept = random.Between(1, Entries + 4);
-            if (recovery.Behind is { } behind)
+            if (recovery.EntriesAfterGap is { } behind)
             {
                 foreach (PersistBatch part in InParts(CreateRepairBatch(sound, behind), (int)random.Between(1, 40))) log.Write(part);
                 log.Sync();
@@ -83,7 +83,7 @@ public sealed class LogRepairTests(ITestOutputHelper output)
             }
 
             log.Dispose();
-            if (recovery.Behind is null) continue;
+            if (recovery.EntriesAfterGap is null) continue;
             LogState found = LogHarness.Recover(disk, out LogRecovery healed);
             Assert.Equal((RecoveryReason.None, ""), (healed.Recovery, healed.Damage));
             Assert.Equal(Entries + 4 - kept, found.Entries.Count);
@@ -165,7 +165,7 @@ public sealed class LogRepairTests(ITestOutputHelper output)
         LogState found = LogHarness.Recover(disk, out LogRecovery recovery);
         Assert.Equal(RecoveryReason.Damaged, recovery.Recovery);
         Assert.All(found.Entries, entry => Assert.Equal(1, entry.Term));
-        Assert.Equal(new LogPosition(3, 21), recovery.Behind?[0].Position);
+        Assert.Equal(new LogPosition(3, 21), recovery.EntriesAfterGap?[0].Position);
     }
 
     /// <summary>
@@ -179,13 +179,13 @@ public sealed class LogRepairTests(ITestOutputHelper output)
         {
             SimulatedDisk disk = Corrupted(ref random);
             LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
-            if (recovery.Behind is null) continue;
+            if (recovery.EntriesAfterGap is null) continue;
             log.Write(LogHarness.Batch(StorageUnderTest.MakeEntry(8, sound.Count + 1)));
             log.Sync();
             log.Dispose();
             recovery = Open(disk, out log, out List<Entry> again);
             log.Dispose();
-            Assert.Null(recovery.Behind);
+            Assert.Null(recovery.EntriesAfterGap);
             Assert.Equal(RecoveryReason.Damaged, recovery.Recovery);
             Assert.Equal(new LogPosition(8, sound.Count + 1), again[^1].Position);
         }
@@ -207,7 +207,7 @@ public sealed class LogRepairTests(ITestOutputHelper output)
         LogRecovery recovery = Open(disk, out WriteAheadLog corrupted, out _);
         corrupted.Dispose();
         Assert.Equal(RecoveryReason.Damaged, recovery.Recovery);
-        Assert.Null(recovery.Behind);
+        Assert.Null(recovery.EntriesAfterGap);
     }
 
     /// <summary>After a crash while opening, repairing or appending, the next startup has all entries or can be repaired again.</summary>
@@ -263,7 +263,7 @@ public sealed class LogRepairTests(ITestOutputHelper output)
         LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
         using (log)
         {
-            if (recovery.Behind is not { } behind) return false;
+            if (recovery.EntriesAfterGap is not { } behind) return false;
             PersistBatch whole = CreateRepairBatch(sound, behind);
             if (isRepairedByLeader)
             {
@@ -291,8 +291,8 @@ public sealed class LogRepairTests(ITestOutputHelper output)
             LogRecovery recovery = Open(disk, out WriteAheadLog log, out List<Entry> sound);
             using (log)
             {
-                Assert.NotNull(recovery.Behind);
-                log.Write(CreateRepairBatch(sound, recovery.Behind));
+                Assert.NotNull(recovery.EntriesAfterGap);
+                log.Write(CreateRepairBatch(sound, recovery.EntriesAfterGap));
                 log.Sync();
                 LogHarness.Append(log, term: 9, firstIndex: Entries + 1, count: 2);
             }
@@ -314,9 +314,9 @@ public sealed class LogRepairTests(ITestOutputHelper output)
             }
 
             Assert.Equal(RecoveryReason.Damaged, recovery.Recovery);
-            if (recovery.Behind is null && _isCopyTorn) return "to be mended by a leader";
-            Assert.NotNull(recovery.Behind);
-            Assert.Equal(Entries, recovery.Behind[^1].Index);
+            if (recovery.EntriesAfterGap is null && _isCopyTorn) return "to be mended by a leader";
+            Assert.NotNull(recovery.EntriesAfterGap);
+            Assert.Equal(Entries, recovery.EntriesAfterGap[^1].Index);
             return "to be filled";
         }
     }

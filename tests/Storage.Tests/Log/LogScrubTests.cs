@@ -228,7 +228,7 @@ public sealed class LogScrubTests(ITestOutputHelper output)
         garbage.AsSpan().Fill(0xA5);
         disk.Poke(SegmentName.Of(1), SegmentHeader.Bytes + 8, garbage);
         using var log = new WriteAheadLog(disk, LogHarness.Tiny);
-        Assert.NotNull(log.Open(_ => { }).Behind);
+        Assert.NotNull(log.Open(_ => { }).EntriesAfterGap);
         disk.Poke(SegmentName.Of(segment), 2000, garbage);
         int before = log.SegmentCount;
         for (int i = 0; i < 2000; i++) log.Scrub(100_000);

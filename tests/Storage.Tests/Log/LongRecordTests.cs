@@ -34,7 +34,7 @@ public sealed class LongRecordTests
             var entries = new List<Entry>();
             LogRecovery found = log.Open(entries.Add);
             Assert.Equal((RecoveryReason.Damaged, 0, 1), (found.Recovery, found.Repairs, entries.Count));
-            Assert.Equal([3L, 4L, 5L], found.Behind!.Select(entry => entry.Index));
+            Assert.Equal([3L, 4L, 5L], found.EntriesAfterGap!.Select(entry => entry.Index));
         }
     }
 

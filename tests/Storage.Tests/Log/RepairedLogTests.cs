@@ -101,7 +101,7 @@ public sealed class RepairedLogTests
             List<Entry> sound = [];
             using (var corrupted = new WriteAheadLog(disk, LogHarness.Tiny))
             {
-                Assert.Equal((RecoveryReason.Damaged, null), (corrupted.Open(sound.Add) is var found ? found.Recovery : default, found.Behind));
+                Assert.Equal((RecoveryReason.Damaged, null), (corrupted.Open(sound.Add) is var found ? found.Recovery : default, found.EntriesAfterGap));
                 corrupted.DropBefore(sound.Count + 1);
                 if (end > sound.Count) Repair(corrupted, terms, sound.Count + 1, end);
             }
@@ -159,10 +159,10 @@ public sealed class RepairedLogTests
             List<Entry> sound = [];
             using var corrupted = new WriteAheadLog(disk, LogHarness.Tiny);
             LogRecovery recovery = corrupted.Open(sound.Add);
-            Assert.NotNull(recovery.Behind);
+            Assert.NotNull(recovery.EntriesAfterGap);
             int size = (int)random.Between(1, 40);
             ChangeTerms(corrupted, (int)random.Next(60));
-            foreach (PersistBatch part in InParts(CreateRepairBatch(sound, recovery.Behind), size)) corrupted.Write(part);
+            foreach (PersistBatch part in InParts(CreateRepairBatch(sound, recovery.EntriesAfterGap), size)) corrupted.Write(part);
             corrupted.Sync();
             _isHealed = true;
             LogHarness.Append(corrupted, term: 99, firstIndex: Entries + 1, count: More);

@@ -19,7 +19,7 @@ public sealed class LongChunkTests
     [InlineData(SnapshotSection.Sessions, 5000, false, false)]
     [InlineData(SnapshotSection.State, 3000, true, false)]
     [InlineData(SnapshotSection.State, 5000, true, true)]
-    public void A_flipped_bit_in_a_chunk_is_repaired_only_if_the_guess_is_safe(SnapshotSection section, int length, bool isRight, bool needsDigest)
+    internal void A_flipped_bit_in_a_chunk_is_repaired_only_if_the_guess_is_safe(SnapshotSection section, int length, bool isRight, bool needsDigest)
     {
         const int Chunk = SnapshotFormat.HeaderBytes;
         foreach (int at in (int[])[Chunk, Chunk + 1, Chunk + SnapshotFormat.ChunkHeaderBytes + (length / 2)])

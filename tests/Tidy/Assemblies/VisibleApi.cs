@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace DEngine.Tidy.Assemblies;
 
-/// <summary>A public type or member that IntelliSense offers, with its XML comment if it has one.</summary>
+/// <summary>A public type or member, with its XML comment if it has one.</summary>
 internal sealed record VisibleSymbol(string Id, ISymbol Symbol, XElement? Comment);
 
 /// <summary>The libraries as an application's compiler and IDE see them.</summary>
@@ -41,5 +41,5 @@ internal static class VisibleApi
     private static bool IsVisible(ISymbol symbol) =>
         symbol.DeclaredAccessibility is Accessibility.Public or Accessibility.Protected or Accessibility.ProtectedOrInternal
         && symbol is not (IMethodSymbol { AssociatedSymbol: not null } or IFieldSymbol { Name: "value__" })
-        && !symbol.GetAttributes().Any(attribute => attribute.AttributeClass?.Name is "EditorBrowsableAttribute" or "CompilerGeneratedAttribute");
+        && !symbol.GetAttributes().Any(attribute => attribute.AttributeClass?.Name is "CompilerGeneratedAttribute");
 }

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Protocol.Wire.Frames;
 using DEngine.Tls;
 
 namespace DEngine.Connection;
 
 /// <summary>The limits and timeouts of a connection to a node, whether a client or another node opens it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public record ConnectionOptions
+internal record ConnectionOptions
 {
     /// <summary>How long each step of connecting may take: the name lookup, the connection to one address, and the handshake.</summary>
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(3);

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using DEngine.Platform;
 
 namespace DEngine.Threads;
 
 /// <summary>A clock that never runs backward, ignores changes of the date, and keeps counting while the machine is suspended. It is thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MonotonicClock
+internal sealed class MonotonicClock
 {
     private readonly TimeSpan _start = BootClock.Now;
 

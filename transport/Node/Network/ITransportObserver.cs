@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Greeting;
 
@@ -7,8 +6,7 @@ namespace DEngine.Network;
 /// <summary>
 /// Receives the connection events that are of interest to operators. It may be called on any thread, and must not block. It is never called per message.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ITransportObserver
+internal interface ITransportObserver
 {
     /// <summary>Called when a connection to a peer has been established.</summary>
     void OnPeerConnected(NodeId peer, string address);

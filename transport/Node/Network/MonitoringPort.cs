@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net.Sockets;
 using DEngine.Connection;
 using DEngine.Network.Limits;
@@ -10,8 +9,7 @@ namespace DEngine.Network;
 /// The port for metrics and health checks. A connection is passed to the HTTP server only once its request has arrived, so that idle connections cannot lock
 /// out a health check.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MonitoringPort : IAsyncDisposable
+internal sealed class MonitoringPort : IAsyncDisposable
 {
     private static readonly TimeSpan HeadTimeout = TimeSpan.FromSeconds(10);
 

@@ -9,7 +9,7 @@ using DEngine.Tls;
 namespace DEngine.Network;
 
 /// <content>Handles connections that begin with TLS, and those that should have.</content>
-public sealed partial class TcpPort
+internal sealed partial class TcpPort
 {
     private const string NeedsTls = "the node requires TLS; set cluster.secret or tls.enable_tls on a peer, "
         + "and give a client the secret (DENGINE_SECRET or secret=), or https:// and the CA certificate (cacert)";

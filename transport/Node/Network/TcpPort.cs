@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using DEngine.Connection;
@@ -25,8 +24,7 @@ namespace DEngine.Network;
 /// A node's single port, which serves peers, native clients and HTTP. The first byte distinguishes them, also inside TLS. Any other connection is closed, which
 /// is logged at most once a minute for each source.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class TcpPort : IAsyncDisposable
+internal sealed partial class TcpPort : IAsyncDisposable
 {
     private const byte TlsHandshake = 0x16;
     private const int EmptyLineBytesMax = 16;
@@ -474,8 +472,7 @@ public sealed partial class TcpPort : IAsyncDisposable
 }
 
 /// <summary>The services to which a <see cref="TcpPort"/> passes its connections.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TcpPortServices
+internal sealed record TcpPortServices
 {
     /// <summary>Gets the identity that this node presents in handshakes.</summary>
     public required HandshakeIdentity Identity { get; init; }

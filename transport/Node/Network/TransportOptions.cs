@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using DEngine.Connection;
 using DEngine.Protocol.Wire.Frames;
 
 namespace DEngine.Network;
 
 /// <summary>The limits and timeouts of a node's sockets.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TransportOptions : ConnectionOptions
+internal sealed record TransportOptions : ConnectionOptions
 {
     /// <summary>Gets the maximum number of concurrent client connections, including HTTP. Cluster members have additional slots.</summary>
     public int ConnectionsMax { get; init; } = 10_000;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Text;
 using DEngine.Protocol.Identity;
@@ -12,8 +11,7 @@ namespace DEngine.Protocol.Wire.Bodies;
 /// Reads a message body sequentially, and never throws. The first error is kept in <see cref="Error"/>, and all later reads return default values. Callers read
 /// all fields, and then check the error once.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct BodyReader
+internal ref struct BodyReader
 {
     /// <summary>
     /// The upper bound on every term, index, round and length (M2). A node that accepted an extreme value could not continue counting from it. Even at a

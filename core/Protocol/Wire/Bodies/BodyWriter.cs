@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using DEngine.Protocol.Identity;
@@ -12,8 +11,7 @@ namespace DEngine.Protocol.Wire.Bodies;
 /// Writes a message body sequentially. Values have a fixed width and are little-endian, so each has exactly one encoding. Each method returns the writer, so
 /// that calls can be chained.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct BodyWriter
+internal ref struct BodyWriter
 {
     private Span<byte> _rest;
 

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace DEngine.Protocol.Wire.Bodies;
 
 /// <summary>One record of a scan's result. Valid during the handler's call only.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct ScanRecord
+internal readonly ref struct ScanRecord
 {
     internal ScanRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long revision)
     {
@@ -24,8 +21,7 @@ public readonly ref struct ScanRecord
 }
 
 /// <summary>The records of a scan's result, read in place with <c>foreach</c>. The decoder has verified all of them beforehand.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly ref struct ScanRecords
+internal readonly ref struct ScanRecords
 {
     /// <summary>The size of a record's header, which contains the revision, the key's length and the value's length.</summary>
     internal const int RecordHeaderBytes = 16;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Wire.Frames;
 
@@ -7,8 +6,7 @@ namespace DEngine.Protocol.Wire.Bodies;
 /// <summary>
 /// Builds a <see cref="ClientScanResult"/>. Add the records, and then call <see cref="End"/>. See <see cref="MessageEncoder.BeginScanResult"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct ScanResultWriter
+internal ref struct ScanResultWriter
 {
     internal const int HeaderBytes = 8 + 1 + 1 + 8 + 4;
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Wire.Frames;
@@ -8,8 +7,7 @@ namespace DEngine.Protocol.Wire.Frames;
 /// Holds outgoing frames back to back in one array, which grows as needed and is reused. Not thread-safe. The spans and memory that it returns are valid until
 /// the next frame is begun or <see cref="Reset"/> is called.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FrameBuffer
+internal sealed class FrameBuffer
 {
     private byte[] _bytes;
     private int _openBytes;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 
 namespace DEngine.Protocol.Wire.Frames;
 
@@ -8,8 +7,7 @@ namespace DEngine.Protocol.Wire.Frames;
 /// of what follows][u8 kind][u8 0] [u16 feature level][u32 group][body]</c>. The length has its own checksum because a reader acts on it before the rest has
 /// arrived. If corruption increased the length, the reader would wait for bytes that never come. Currently, a process has only one group of nodes, number 0.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FrameFormat
+internal static class FrameFormat
 {
     /// <summary>Bytes of length and both checksums, in front of the kind.</summary>
     public const int HeaderBytes = 12;

@@ -1,13 +1,11 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.ComponentModel;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Protocol.Wire.Frames;
 
 /// <summary>The result of parsing the bytes at the start of a buffer with <see cref="FrameParser"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FrameStatus : byte
+internal enum FrameStatus : byte
 {
     /// <summary>The frame is not complete yet.</summary>
     NeedMore = 0,
@@ -20,8 +18,7 @@ public enum FrameStatus : byte
 }
 
 /// <summary>Why bytes are not a frame.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum FrameError : byte
+internal enum FrameError : byte
 {
     /// <summary>Nothing is wrong.</summary>
     None = 0,
@@ -50,8 +47,7 @@ public enum FrameError : byte
 /// again, which never exceeds the limit. For an invalid frame, 0.
 /// </param>
 /// <param name="Kind">Kind of the frame; set when <see cref="FrameStatus.Frame"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct FrameResult(FrameStatus Status, FrameError Error, int Length, MessageKind Kind)
+internal readonly record struct FrameResult(FrameStatus Status, FrameError Error, int Length, MessageKind Kind)
 {
     internal static FrameResult NeedMore(int length) => new(FrameStatus.NeedMore, FrameError.None, length, default);
 
@@ -63,8 +59,7 @@ public readonly record struct FrameResult(FrameStatus Status, FrameError Error, 
 /// <summary>
 /// Finds the frame at the start of a buffer, and verifies its checksums. It is stateless and thread-safe, allocates nothing, and never throws for any input.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FrameParser
+internal static class FrameParser
 {
     /// <summary>Parses the start of <paramref name="buffer"/>, which may hold less or more than one frame.</summary>
     /// <param name="buffer">The received bytes.</param>

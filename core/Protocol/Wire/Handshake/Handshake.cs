@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Text;
 using System.Text.Unicode;
 using DEngine.Protocol.Access;
@@ -11,8 +10,7 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Protocol.Wire.Greeting;
 
 /// <summary>The result of parsing the first bytes of a connection.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum HelloStatus : byte
+internal enum HelloStatus : byte
 {
     /// <summary>The hello is not complete yet.</summary>
     NeedMore = 0,
@@ -34,8 +32,7 @@ public enum HelloStatus : byte
 /// Encodes and parses the handshake: <c>[magic][u16 length of what follows][u8 type][fields][u32 CRC32C of everything before]</c>. This layout is the same in
 /// all versions. A later version may only add fields after the known ones, and this version skips them. Thread-safe. Parsing never throws.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Handshake
+internal static class Handshake
 {
     /// <summary>The base version of the wire format. A connection may negotiate a later one.</summary>
     public const ushort WireVersion = 1;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
@@ -6,8 +5,7 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Protocol.Wire.Greeting;
 
 /// <summary>The purpose of a connection. The values are sent on the wire, and must never change.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ConnectionRole : byte
+internal enum ConnectionRole : byte
 {
     /// <summary>Another node of the cluster.</summary>
     Peer = 1,
@@ -25,8 +23,7 @@ public enum ConnectionRole : byte
 /// <summary>
 /// The result of a handshake. After any result other than <see cref="Ok"/>, the connection is closed. The values are sent on the wire, and must never change.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum HandshakeStatus : byte
+internal enum HandshakeStatus : byte
 {
     /// <summary>Frames may follow.</summary>
     Ok = 0,
@@ -60,8 +57,7 @@ public enum HandshakeStatus : byte
 }
 
 /// <summary>The first bytes that the opening side of a connection sends.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientHello
+internal sealed record ClientHello
 {
     /// <summary>Oldest version of the wire format that the sender can speak.</summary>
     public required ushort VersionMin { get; init; }
@@ -92,8 +88,7 @@ public sealed record ClientHello
 }
 
 /// <summary>The response to a <see cref="ClientHello"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ServerHello
+internal sealed record ServerHello
 {
     /// <summary>The version that both will speak; 0 unless <see cref="HandshakeStatus.Ok"/>.</summary>
     public required ushort Version { get; init; }

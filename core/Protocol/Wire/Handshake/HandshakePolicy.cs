@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Primitives;
 using DEngine.Protocol.Wire.Frames;
@@ -6,8 +5,7 @@ using DEngine.Protocol.Wire.Frames;
 namespace DEngine.Protocol.Wire.Greeting;
 
 /// <summary>The information about itself that a node uses to respond to an incoming handshake.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HandshakeIdentity
+internal sealed record HandshakeIdentity
 {
     /// <summary>The ID of the node's cluster. See <see cref="Handshake.IsClusterId"/>.</summary>
     public required string ClusterId { get; init; }
@@ -41,8 +39,7 @@ public sealed record HandshakeIdentity
 }
 
 /// <summary>Decides whether a connection is accepted, and which wire version and frame size it uses. Stateless and thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HandshakePolicy
+internal static class HandshakePolicy
 {
     /// <summary>
     /// Returns the response to a hello. If there are several problems, it reports the one to fix first. The order is the hello itself, its version, its

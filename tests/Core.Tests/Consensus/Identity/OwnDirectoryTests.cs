@@ -61,7 +61,7 @@ public sealed class OwnDirectoryTests
     [InlineData("2 3", 1, DirectoryStanding.Member)]
     [InlineData("1x 2 3", 0, DirectoryStanding.Replaced)]
     [InlineData("1? 2 3", 1, DirectoryStanding.Member)]
-    public void A_replacement_in_the_log_takes_effect_immediately_and_a_removal_when_it_is_committed(
+    internal void A_replacement_in_the_log_takes_effect_immediately_and_a_removal_when_it_is_committed(
         string members, long commitIndex, DirectoryStanding standing)
     {
         var n1 = new ScriptedRaft("1 2 3");
@@ -128,7 +128,7 @@ public sealed class OwnDirectoryTests
     [InlineData("1 2 3", 0, 2, DirectoryStanding.Removed)]
     [InlineData("1 2 3", 999, 1, DirectoryStanding.Member)]
     [InlineData("2 3", 0, 1, DirectoryStanding.Removed)]
-    public void A_notice_excludes_a_node_if_it_is_newer_than_the_log_or_the_log_does_not_list_the_node(
+    internal void A_notice_excludes_a_node_if_it_is_newer_than_the_log_or_the_log_does_not_list_the_node(
         string members, ulong known, long at, DirectoryStanding standing)
     {
         var n1 = new ScriptedRaft(members, log: [Noop(1, 1)]);

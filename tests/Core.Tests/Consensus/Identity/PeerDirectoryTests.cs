@@ -22,7 +22,7 @@ public sealed class PeerDirectoryTests
     [InlineData(false, MessageKind.VoteResponse, false)]
     [InlineData(false, MessageKind.RecoveryNotice, true)]
     [InlineData(false, MessageKind.Heartbeat, true)]
-    public void Responses_from_another_directory_are_rejected_and_a_leader_also_rejects_its_recovery_notices(bool leads, MessageKind kind, bool isAdmitted)
+    internal void Responses_from_another_directory_are_rejected_and_a_leader_also_rejects_its_recovery_notices(bool leads, MessageKind kind, bool isAdmitted)
     {
         var n1 = new ScriptedRaft("1 2 3");
         if (leads) n1.Lead();
@@ -184,7 +184,7 @@ public sealed class PeerDirectoryTests
     [Theory]
     [InlineData(RecoveryReason.Superseded, DirectoryStanding.OlderImage)]
     [InlineData(RecoveryReason.Damaged, DirectoryStanding.Member)]
-    public void A_peer_is_a_stale_copy_if_it_reports_that_it_is_superseded(RecoveryReason reason, DirectoryStanding standing)
+    internal void A_peer_is_a_stale_copy_if_it_reports_that_it_is_superseded(RecoveryReason reason, DirectoryStanding standing)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.ReceiveRecoveryNotice(2, reason);

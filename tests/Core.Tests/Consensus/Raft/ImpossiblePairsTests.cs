@@ -13,7 +13,7 @@ namespace DEngine.Core.Tests.Raft;
 public sealed class ImpossiblePairsTests
 {
     /// <summary>Rows give n1's role in term 5, the sender, the message and the reason. A follower follows n2 and has two committed entries.</summary>
-    public static TheoryData<Role, uint, object, ImpossibleWord> Impossible => new()
+    public static IEnumerable<object[]> Impossible => new TheoryData<Role, uint, object, ImpossibleWord>
     {
         { Role.Leader, 3, new AppendRequest(5, default, 0, 0, 0), ImpossibleWord.SecondLeader },
         { Role.Leader, 3, new Heartbeat(5, 0, 1), ImpossibleWord.SecondLeader },
@@ -29,11 +29,11 @@ public sealed class ImpossiblePairsTests
         { Role.Follower, 2, new RecoveryNotice(5, RecoveryStep.Contradiction, 0, default, default, true, true), ImpossibleWord.ChangedEntry },
     };
 
-    public static TheoryData<Role> Roles => [Role.Follower, Role.PreCandidate, Role.Candidate, Role.Leader];
+    public static IEnumerable<object[]> Roles => (TheoryData<Role>)[Role.Follower, Role.PreCandidate, Role.Candidate, Role.Leader];
 
     [Theory]
     [MemberData(nameof(Impossible))]
-    public void A_message_that_no_correct_node_sends_is_rejected_and_reported_and_changes_nothing(Role role, uint from, object message, ImpossibleWord expected)
+    internal void A_message_that_no_correct_node_sends_is_rejected_and_reported_and_changes_nothing(Role role, uint from, object message, ImpossibleWord expected)
     {
         Cluster cluster = InTermFive(role);
         RaftNode node = cluster[1].Raft;
@@ -72,7 +72,7 @@ public sealed class ImpossiblePairsTests
     /// </summary>
     [Theory]
     [MemberData(nameof(Roles))]
-    public void No_message_of_an_older_term_changes_anything_in_any_role(Role role)
+    internal void No_message_of_an_older_term_changes_anything_in_any_role(Role role)
     {
         object[] messages =
         [
@@ -95,7 +95,7 @@ public sealed class ImpossiblePairsTests
     /// <summary>Paper §5.1: a node that learns of a later term becomes a follower in that term.</summary>
     [Theory]
     [MemberData(nameof(Roles))]
-    public void A_later_term_makes_every_role_a_follower(Role role)
+    internal void A_later_term_makes_every_role_a_follower(Role role)
     {
         object[] messages =
         [

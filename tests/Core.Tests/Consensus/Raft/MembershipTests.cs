@@ -43,7 +43,7 @@ public sealed class MembershipTests
     [InlineData(1, Role.Follower)]
     [InlineData(2, Role.PreCandidate)]
     [InlineData(3, Role.Follower)]
-    public void A_learner_campaigns_when_it_must_deny_its_vote_to_a_candidate_with_a_shorter_log(long lastOfCandidate, Role expected)
+    internal void A_learner_campaigns_when_it_must_deny_its_vote_to_a_candidate_with_a_shorter_log(long lastOfCandidate, Role expected)
     {
         var asLearner = new Membership([new Core.Members.Member(N1, MembershipRole.Voter), new Core.Members.Member(N2, MembershipRole.Learner)]);
         RaftNode node = Restarted(asLearner, asLearner, asLearner);

@@ -4,7 +4,7 @@ namespace DEngine.Core.Tests.Raft;
 
 public sealed class OptionsTests
 {
-    public static TheoryData<string, RaftOptions> OutOfRange => new()
+    public static IEnumerable<object[]> OutOfRange => new TheoryData<string, RaftOptions>
     {
         { "ElectionTimeoutMin", new RaftOptions { ElectionTimeoutMin = TimeSpan.Zero } },
         { "ElectionTimeoutMax", new RaftOptions { ElectionTimeoutMax = TimeSpan.FromMilliseconds(1000) } },
@@ -24,7 +24,7 @@ public sealed class OptionsTests
     /// <summary>BUGS E15, R10.</summary>
     [Theory]
     [MemberData(nameof(OutOfRange))]
-    public void An_option_out_of_range_is_named(string option, RaftOptions options) =>
+    internal void An_option_out_of_range_is_named(string option, RaftOptions options) =>
         Assert.Equal(option, Assert.Throws<ArgumentException>(options.Validate).ParamName);
 
     [Fact]

@@ -17,7 +17,7 @@ public sealed class PeerProgressTests
     [InlineData(ReplicationState.Probe)]
     [InlineData(ReplicationState.Replicate)]
     [InlineData(ReplicationState.Snapshot)]
-    public void A_reset_forgets_everything(ReplicationState state)
+    internal void A_reset_forgets_everything(ReplicationState state)
     {
         PeerProgress peer = PeerInState(state);
         (peer.ConfirmedRound, peer.CommitSent, peer.AbandonedAt) = (3, 4, Ms(1));
@@ -41,7 +41,7 @@ public sealed class PeerProgressTests
     [Theory]
     [InlineData(ReplicationState.Probe)]
     [InlineData(ReplicationState.Replicate)]
-    public void A_new_incarnation_is_probed_from_the_end_of_the_log(ReplicationState state)
+    internal void A_new_incarnation_is_probed_from_the_end_of_the_log(ReplicationState state)
     {
         PeerProgress peer = PeerInState(state);
         peer.CommitSent = 4;
@@ -61,7 +61,7 @@ public sealed class PeerProgressTests
     [Theory]
     [InlineData(ReplicationState.Replicate)]
     [InlineData(ReplicationState.Snapshot)]
-    public void A_replaced_peer_holds_nothing_and_counts_again_when_it_is_identified(ReplicationState state)
+    internal void A_replaced_peer_holds_nothing_and_counts_again_when_it_is_identified(ReplicationState state)
     {
         PeerProgress peer = PeerInState(state);
         peer.BecomeReplaced(31, round: 4);
@@ -128,7 +128,7 @@ public sealed class PeerProgressTests
     [Theory]
     [InlineData(19, ReplicationState.Snapshot)]
     [InlineData(20, ReplicationState.Replicate)]
-    public void A_transfer_ends_when_the_log_can_continue_from_the_acknowledged_index(long match, ReplicationState state)
+    internal void A_transfer_ends_when_the_log_can_continue_from_the_acknowledged_index(long match, ReplicationState state)
     {
         PeerProgress peer = PeerInState(ReplicationState.Snapshot);
         Assert.Equal(0, peer.Inflight.Count);
@@ -162,7 +162,7 @@ public sealed class PeerProgressTests
     [InlineData(ReplicationState.Probe, 9)]
     [InlineData(ReplicationState.Replicate, 5)]
     [InlineData(ReplicationState.Snapshot, 10)]
-    public void A_late_rejection_is_ignored(ReplicationState state, long rejected) => Assert.False(PeerInState(state).OnRejected(rejected, 0));
+    internal void A_late_rejection_is_ignored(ReplicationState state, long rejected) => Assert.False(PeerInState(state).OnRejected(rejected, 0));
 
     [Fact]
     public void A_new_peer_counts_from_the_next_round_and_takes_its_attributes_from_the_membership()

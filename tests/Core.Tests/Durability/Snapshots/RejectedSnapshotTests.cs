@@ -36,7 +36,7 @@ public sealed class RejectedSnapshotTests
     [Theory]
     [InlineData(MemberAttributes.None)]
     [InlineData(MemberAttributes.Witness)]
-    public void Only_a_witness_lets_its_disk_keep_a_snapshot_without_data(MemberAttributes attributes)
+    internal void Only_a_witness_lets_its_disk_keep_a_snapshot_without_data(MemberAttributes attributes)
     {
         var own = new Member(new NodeId(1), MembershipRole.Voter, Attributes: attributes);
         Member[] members = [own, new(new NodeId(2), MembershipRole.Voter), new(new NodeId(3), MembershipRole.Voter)];

@@ -53,7 +53,7 @@ public sealed class AdminRequestDecisionTests
     [InlineData(5, OrderStatus.NotCaughtUp)]
     [InlineData(6, OrderStatus.NotHeard)]
     [InlineData(7, OrderStatus.NotMember)]
-    public void Leadership_is_handed_only_to_a_voter_with_data_that_counts_and_responds(uint id, OrderStatus status)
+    internal void Leadership_is_handed_only_to_a_voter_with_data_that_counts_and_responds(uint id, OrderStatus status)
     {
         var desk = new Desk("1 2 3w 4l 5 6", MemberOrder.Transfer(new NodeId(id)));
         desk.Leader.ReceiveRecoveryNotice(5);
@@ -66,7 +66,7 @@ public sealed class AdminRequestDecisionTests
     [InlineData("1 2 3w", 1, 3, OrderStatus.Busy)]
     [InlineData("1 2l 3w", 1, 3, OrderStatus.LastVoter)]
     [InlineData("1 2 3w", 2, 2, OrderStatus.Done)]
-    public void A_leader_steps_down_for_another_server_that_responds(string members, uint named, uint responding, OrderStatus status) =>
+    internal void A_leader_steps_down_for_another_server_that_responds(string members, uint named, uint responding, OrderStatus status) =>
         Assert.Equal(status, new Desk(members, MemberOrder.StepDown(new NodeId(named))).Confirm(responding).Status);
 
     [Theory]
@@ -76,7 +76,7 @@ public sealed class AdminRequestDecisionTests
     [InlineData(5, OrderStatus.NotCaughtUp)]
     [InlineData(6, OrderStatus.NotHeard)]
     [InlineData(7, OrderStatus.NotJoined)]
-    public void A_learner_is_promoted_if_it_may_vote_responds_and_has_caught_up(uint id, OrderStatus status)
+    internal void A_learner_is_promoted_if_it_may_vote_responds_and_has_caught_up(uint id, OrderStatus status)
     {
         var desk = new Desk("1 2 3lr 4l 5l 6l", MemberOrder.Change([new NodeId(id)], []));
         desk.Leader.Propose(3);
@@ -93,7 +93,7 @@ public sealed class AdminRequestDecisionTests
     [InlineData("1 2 4!", new uint[] { 4 }, OrderStatus.Done, "n1 n2")]
     [InlineData("1 2", new uint[] { 1, 2 }, OrderStatus.LastVoter, "n1 n2")]
     [InlineData("1 2", new uint[] { 1 }, OrderStatus.Begun, "n1 n2")]
-    public void Members_are_removed_if_a_quorum_of_the_rest_responds_and_a_leader_hands_over_first(string members, uint[] ids, OrderStatus status, string after)
+    internal void Members_are_removed_if_a_quorum_of_the_rest_responds_and_a_leader_hands_over_first(string members, uint[] ids, OrderStatus status, string after)
     {
         var desk = new Desk(members, MemberOrder.Change([], ids.Select(id => new NodeId(id))));
         Assert.Equal((status, after), (desk.Confirm(2).Status, desk.Leader.Raft.Membership.ToString()));
@@ -114,14 +114,14 @@ public sealed class AdminRequestDecisionTests
     [InlineData(3, null, OrderStatus.NotHeard)]
     [InlineData(3, "n3:1", OrderStatus.Done)]
     [InlineData(4, "n3:1", OrderStatus.AddressTaken)]
-    public void A_member_has_joined_if_it_is_at_the_requested_address_or_responds_when_no_address_is_requested(uint id, string? address, OrderStatus status) =>
+    internal void A_member_has_joined_if_it_is_at_the_requested_address_or_responds_when_no_address_is_requested(uint id, string? address, OrderStatus status) =>
         Assert.Equal(status, new Desk("1 2 3", MemberOrder.Join(new NodeId(id), address)).Confirm(2).Status);
 
     [Theory]
     [InlineData(false, false, false, MemberAttributes.None)]
     [InlineData(true, true, false, MemberAttributes.ReadOnly)]
     [InlineData(false, true, true, MemberAttributes.Promotable | MemberAttributes.Witness)]
-    public void A_node_joins_with_the_attributes_that_it_reports_once_it_has_responded_to_a_probe_and_is_connected_at_its_address(
+    internal void A_node_joins_with_the_attributes_that_it_reports_once_it_has_responded_to_a_probe_and_is_connected_at_its_address(
         bool isReadOnly, bool isPromotable, bool isWitness, MemberAttributes attributes)
     {
         var desk = new Desk("1 2 3a", MemberOrder.Join(N4, null));
@@ -138,7 +138,7 @@ public sealed class AdminRequestDecisionTests
     [InlineData(3, "other:1", false, OrderStatus.NumberTaken)]
     [InlineData(3, "new:1", true, OrderStatus.NumberTaken)]
     [InlineData(3, "new:1", false, OrderStatus.Begun)]
-    public void A_node_is_probed_at_the_requested_address_and_must_confirm_that_address_and_a_member_also_its_directory(
+    internal void A_node_is_probed_at_the_requested_address_and_must_confirm_that_address_and_a_member_also_its_directory(
         uint id, string reported, bool isWiped, OrderStatus status)
     {
         var node = new NodeId(id);
@@ -176,7 +176,7 @@ public sealed class AdminRequestDecisionTests
     [InlineData(2, "n2:1", OrderStatus.Done, false)]
     [InlineData(3, "new:1", OrderStatus.WasRemoved, true)]
     [InlineData(4, "new:1", OrderStatus.NotHeard, false)]
-    public void A_node_neither_moves_a_member_nor_rejoins_by_itself_and_the_leader_reports_the_attempt(
+    internal void A_node_neither_moves_a_member_nor_rejoins_by_itself_and_the_leader_reports_the_attempt(
         uint id, string address, OrderStatus status, bool isReported)
     {
         var desk = new Desk("1 2 3!", MemberOrder.JoinSelf(new NodeId(id), address));

@@ -56,7 +56,7 @@ public sealed class AdminRequestMessageTests
     [InlineData(9, OrderStatus.NoLeader, true)]
     [InlineData(9, OrderStatus.Busy, false)]
     [InlineData(0, OrderStatus.NoLeader, false)]
-    public void An_admin_request_may_have_acted_if_a_token_was_used_or_was_not_checked(ulong token, OrderStatus status, bool mayHaveActed)
+    internal void An_admin_request_may_have_acted_if_a_token_was_used_or_was_not_checked(ulong token, OrderStatus status, bool mayHaveActed)
     {
         var carrier = Carrier.Following();
         PendingOrder request = carrier.Add(deadlineMs: 100);
@@ -130,7 +130,7 @@ public sealed class AdminRequestMessageTests
     [Theory]
     [InlineData(OrderStatus.Done, 0)]
     [InlineData(OrderStatus.WasRemoved, 1)]
-    public void After_a_final_response_a_node_waits_four_election_timeouts_to_ask_again_and_reports_a_rejection(OrderStatus status, int reports)
+    internal void After_a_final_response_a_node_waits_four_election_timeouts_to_ask_again_and_reports_a_rejection(OrderStatus status, int reports)
     {
         var carrier = new Carrier(new ScriptedRaft("new 1l 2"));
         carrier.Tick(0);

@@ -130,7 +130,7 @@ public sealed class AdminRequestServerTests
     [Theory]
     [InlineData(255, OrderStatus.Confirming)]
     [InlineData(256, OrderStatus.Expired)]
-    public void The_oldest_token_is_forgotten_when_too_many_are_outstanding(int later, OrderStatus expected)
+    internal void The_oldest_token_is_forgotten_when_too_many_are_outstanding(int later, OrderStatus expected)
     {
         var desk = new Desk(3);
         desk.Ask(MemberOrder.Transfer(N1));

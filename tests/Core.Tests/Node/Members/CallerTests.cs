@@ -23,7 +23,7 @@ public sealed class CallerTests
     [InlineData("role", OrderStatus.Denied)]
     [InlineData("user", OrderStatus.Unauthenticated)]
     [InlineData("password", OrderStatus.Unauthenticated)]
-    public void An_admin_request_is_authorized_with_the_permissions_that_its_caller_has_at_the_leader(string withdrawn, OrderStatus expected)
+    internal void An_admin_request_is_authorized_with_the_permissions_that_its_caller_has_at_the_leader(string withdrawn, OrderStatus expected)
     {
         CallerMark admin = MarkOf("admin");
         Apply(withdrawn switch

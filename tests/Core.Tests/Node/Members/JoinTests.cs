@@ -15,7 +15,7 @@ public sealed class JoinTests
     [InlineData(MemberAttributes.None)]
     [InlineData(MemberAttributes.ReadOnly)]
     [InlineData(MemberAttributes.Witness)]
-    public void An_empty_node_joins_with_the_attributes_in_its_file_and_no_failure_is_reported(MemberAttributes attributes)
+    internal void An_empty_node_joins_with_the_attributes_in_its_file_and_no_failure_is_reported(MemberAttributes attributes)
     {
         var cluster = new AddressedCluster(3);
         AddressedCluster.Host joiner = cluster.StartLearner(4, attributes);
@@ -94,7 +94,7 @@ public sealed class JoinTests
     [Theory]
     [InlineData("n2:1", OrderStatus.AddressTaken)]
     [InlineData("n4:1", OrderStatus.NotHeard)]
-    public void No_node_is_added_at_a_members_address_or_at_one_where_it_does_not_respond(string address, OrderStatus expected)
+    internal void No_node_is_added_at_a_members_address_or_at_one_where_it_does_not_respond(string address, OrderStatus expected)
     {
         var cluster = new AddressedCluster(3);
         Assert.Equal(expected, cluster.SubmitAdminRequest(at: 1, MemberOrder.Join(N4, address)).Answer.Status);

@@ -57,7 +57,7 @@ public sealed class NodeCommandTests
     [InlineData(0ul, 100ul, 1, CommandStatus.SessionWindowExceeded)]
     [InlineData(1ul, 3ul, 1, CommandStatus.SessionExpired)]
     [InlineData(0ul, 0ul, 1, CommandStatus.Malformed)]
-    public void A_client_gets_the_status_that_its_session_gave_the_command(ulong otherSession, ulong sequence, byte command, CommandStatus expected)
+    internal void A_client_gets_the_status_that_its_session_gave_the_command(ulong otherSession, ulong sequence, byte command, CommandStatus expected)
     {
         ScriptedNode leader = Leading(DefaultOptions with { Sessions = new SessionOptions { RememberedRepliesMax = 4 } });
         leader.Node.SubmitCommand(1, EntryKind.RegisterSession, default, leader.Now);

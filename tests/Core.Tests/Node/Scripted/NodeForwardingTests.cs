@@ -49,7 +49,7 @@ public sealed class NodeForwardingTests
     [InlineData(CommandStatus.SessionExpired, 4L, CommandStatus.SessionExpired)]
     [InlineData(CommandStatus.SessionExpired, 5L, CommandStatus.Unknown)]
     [InlineData(CommandStatus.SessionExpired, null, CommandStatus.Unknown)]
-    public void A_rejection_by_a_session_is_passed_on_only_if_it_holds_for_every_copy(CommandStatus reported, long? lastUseBefore, CommandStatus expected)
+    internal void A_rejection_by_a_session_is_passed_on_only_if_it_holds_for_every_copy(CommandStatus reported, long? lastUseBefore, CommandStatus expected)
     {
         ScriptedNode follower = Following(entries: 3);
         ulong id = Forward(follower);

@@ -104,7 +104,7 @@ internal static class JoiningProperty
         Same("why a start recovers, and what is committed",
             (reason, isLost ? 0 : Math.Min(found.Committed, log.Length)), (reported.Recovery, reported.Committed));
         Same("the pieces that others may ask for", (found.Pieces?.Count ?? 0) + (isCut ? 1 : 0), reported.Pieces?.Count ?? 0);
-        Same("whether a gap may be filled", !isLost && !isCut && found.Behind?[0].Index > start.Log.FirstIndex, reported.MayBeFilled);
+        Same("whether a gap may be filled", !isLost && !isCut && found.EntriesAfterGap?[0].Index > start.Log.FirstIndex, reported.MayBeFilled);
         IEnumerable<string> problems = corrupted.Select(snapshot => FoundStorage.CorruptionOf(snapshot.Id)).Append(found.Damage).Where(text => text.Length > 0);
         string[] told = reported.Damage.Length == 0 ? [] : reported.Damage.Split("; ");
         if (isMissing)

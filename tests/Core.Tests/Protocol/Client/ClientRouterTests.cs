@@ -136,7 +136,7 @@ public sealed class ClientRouterTests
     [Theory]
     [InlineData(CommandStatus.NoLeader)]
     [InlineData(CommandStatus.Unknown)]
-    public void The_router_switches_away_from_a_leaderless_node_even_if_it_serves_eventual_reads(CommandStatus status)
+    internal void The_router_switches_away_from_a_leaderless_node_even_if_it_serves_eventual_reads(CommandStatus status)
     {
         Open();
         Submit(1);

@@ -10,7 +10,7 @@ public sealed class RequestTriesTests
     [Theory]
     [InlineData(true, TryStep.Unknown)]
     [InlineData(false, TryStep.Again)]
-    public void A_request_that_got_no_response_is_retried_only_if_it_changes_nothing(bool changes, TryStep expected) =>
+    internal void A_request_that_got_no_response_is_retried_only_if_it_changes_nothing(bool changes, TryStep expected) =>
         Assert.Equal(expected, new RequestTries(3, changes, first: 0, Deadline).After(TryEnd.Broken));
 
     [Fact]

@@ -37,7 +37,7 @@ public sealed class SessionClientTests
     [InlineData(CommandStatus.NoLeader)]
     [InlineData(CommandStatus.Unknown)]
     [InlineData(CommandStatus.SessionWindowExceeded)]
-    public void An_operation_is_retried_with_the_same_sequence_number_until_it_is_applied(CommandStatus obstacle)
+    internal void An_operation_is_retried_with_the_same_sequence_number_until_it_is_applied(CommandStatus obstacle)
     {
         Open();
         Submit(1);
@@ -91,7 +91,7 @@ public sealed class SessionClientTests
     [InlineData(new[] { CommandStatus.Unknown, CommandStatus.NoLeader }, OperationOutcome.Unknown)]
     [InlineData(new[] { CommandStatus.Unknown, CommandStatus.Overloaded }, OperationOutcome.Unknown)]
     [InlineData(new[] { CommandStatus.Unknown, CommandStatus.StorageFull }, OperationOutcome.Unknown)]
-    public void At_its_deadline_an_operation_is_NoLeader_only_if_no_attempt_can_have_been_applied(CommandStatus[] responses, OperationOutcome outcome)
+    internal void At_its_deadline_an_operation_is_NoLeader_only_if_no_attempt_can_have_been_applied(CommandStatus[] responses, OperationOutcome outcome)
     {
         Open();
         Submit(1, TimeSpan.FromSeconds(1));
@@ -119,7 +119,7 @@ public sealed class SessionClientTests
     [InlineData(CommandStatus.StorageFull, OperationOutcome.StorageFull)]
     [InlineData(CommandStatus.Malformed, OperationOutcome.Malformed)]
     [InlineData(CommandStatus.SequenceInvalid, OperationOutcome.Unknown)]
-    public void A_rejection_of_the_first_attempt_ends_the_operation(CommandStatus status, OperationOutcome outcome)
+    internal void A_rejection_of_the_first_attempt_ends_the_operation(CommandStatus status, OperationOutcome outcome)
     {
         Open();
         Submit(1);

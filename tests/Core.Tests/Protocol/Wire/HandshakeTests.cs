@@ -52,7 +52,7 @@ public sealed class HandshakeTests
         Directory = default,
     };
 
-    public static TheoryData<string, ClientHello, HandshakeStatus> Table => new()
+    public static IEnumerable<object[]> Table => new TheoryData<string, ClientHello, HandshakeStatus>
     {
         { "a peer that knows where it goes", PeerHello, HandshakeStatus.Ok },
         { "a peer that asks for any node", PeerHello with { Target = NodeId.None }, HandshakeStatus.Ok },
@@ -82,7 +82,7 @@ public sealed class HandshakeTests
 
     [Theory]
     [MemberData(nameof(Table))]
-    public void A_hello_gets_a_response_with_the_expected_status(string what, ClientHello hello, HandshakeStatus expected)
+    internal void A_hello_gets_a_response_with_the_expected_status(string what, ClientHello hello, HandshakeStatus expected)
     {
         ServerHello response = HandshakePolicy.Answer(hello, Own);
         Assert.True(expected == response.Status, $"{what}: {response.Status}");

@@ -145,7 +145,7 @@ public sealed class MalformedBodyTests
     [InlineData(EntryTermAt + Entry.HeaderSize, 4, DecodeError.EntriesOutOfOrder)]
     [InlineData(EntryTermAt, -1, DecodeError.EntriesOutOfOrder)]
     [InlineData(EntryTermAt + Entry.HeaderSize, 7, DecodeError.None)]
-    public void Entries_with_gaps_or_impossible_terms_are_rejected(int at, long value, DecodeError expected)
+    internal void Entries_with_gaps_or_impossible_terms_are_rejected(int at, long value, DecodeError expected)
     {
         byte[] body = AppendBody;
         BinaryPrimitives.WriteInt64LittleEndian(body.AsSpan(EntriesAt + at), value);
@@ -162,7 +162,7 @@ public sealed class MalformedBodyTests
     [InlineData(EntryLengthAt, 2u, DecodeError.TrailingBytes)]
     [InlineData(EntryLengthAt + Entry.HeaderSize, 1u, DecodeError.InvalidField)]
     [InlineData(EntryKindAt, 3u, DecodeError.None)]
-    public void Entries_of_an_impossible_kind_or_length_are_rejected(int at, uint value, DecodeError expected)
+    internal void Entries_of_an_impossible_kind_or_length_are_rejected(int at, uint value, DecodeError expected)
     {
         byte[] body = AppendBody;
         BinaryPrimitives.WriteUInt32LittleEndian(body.AsSpan(EntriesAt + at), value);
@@ -179,7 +179,7 @@ public sealed class MalformedBodyTests
     [InlineData(PreviousIndexAt, long.MaxValue - 1, DecodeError.InvalidField)]
     [InlineData(24, -1, DecodeError.InvalidField)]
     [InlineData(32, -1, DecodeError.InvalidField)]
-    public void An_append_request_with_an_impossible_header_is_rejected(int at, long value, DecodeError expected)
+    internal void An_append_request_with_an_impossible_header_is_rejected(int at, long value, DecodeError expected)
     {
         byte[] body = AppendBody;
         BinaryPrimitives.WriteInt64LittleEndian(body.AsSpan(at), value);

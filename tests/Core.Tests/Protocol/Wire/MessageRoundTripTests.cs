@@ -20,11 +20,11 @@ public sealed class MessageRoundTripTests
     private readonly MessageDecoder _decoder = new();
     private readonly FrameBuffer _buffer = new();
 
-    public static TheoryData<MessageKind> Kinds => [.. Enum.GetValues<MessageKind>()];
+    public static IEnumerable<object[]> Kinds => (TheoryData<MessageKind>)[.. Enum.GetValues<MessageKind>()];
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void Every_message_survives_a_round_trip(MessageKind kind)
+    internal void Every_message_survives_a_round_trip(MessageKind kind)
     {
         Prop.ForAll(SampleGenerators.ByKind[kind].ToArbitrary(), sample =>
         {
@@ -66,7 +66,7 @@ public sealed class MessageRoundTripTests
     /// <summary>A message kind that the node does not handle would stop it.</summary>
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_node_handles_every_kind_of_peer_message(MessageKind kind)
+    internal void A_node_handles_every_kind_of_peer_message(MessageKind kind)
     {
         if (kind >= MessageKind.ClientCommand) return;
         var reached = new HardState(0x0000020304050607, NodeId.None);
@@ -77,7 +77,7 @@ public sealed class MessageRoundTripTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public void A_kind_is_rejected_by_the_decoders_that_it_does_not_belong_to(MessageKind kind)
+    internal void A_kind_is_rejected_by_the_decoders_that_it_does_not_belong_to(MessageKind kind)
     {
         byte[] frame = Golden(kind).ToFrame();
         var decoder = new MessageDecoder();

@@ -30,7 +30,7 @@ public sealed class InterruptedOpeningTests
         ["first place of the copy"] = bench => LogCorruptor.LoseHardStateSlot(bench.Disk, 0),
         ["second place of the copy"] = bench => LogCorruptor.LoseHardStateSlot(bench.Disk, 1),
         ["both places of the copy"] = bench => bench.Disk.Poke(HardStateFile.Name, 0, new byte[2 * HardStateFile.SlotBytes]),
-        ["earlier life"] = bench => bench.Options = bench.Options with { Life = 6, LifeKnown = 5 },
+        ["earlier life"] = bench => bench.Options = bench.Options with { Incarnation = 6, LifeKnown = 5 },
     };
 
     public static TheoryData<string, bool> Cases()
@@ -77,7 +77,7 @@ public sealed class InterruptedOpeningTests
     /// </summary>
     private static LogBench Prepare(string finding, bool isSegmentFull)
     {
-        var bench = new LogBench { Options = LogCorruptor.OneSegment with { Life = 1 } };
+        var bench = new LogBench { Options = LogCorruptor.OneSegment with { Incarnation = 1 } };
         bench.Open();
         bench.Commit(new PersistBatch { HardState = Vote });
         LogHarness.Append(bench.Log, 1, 1, 60);

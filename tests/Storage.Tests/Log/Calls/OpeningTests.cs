@@ -56,7 +56,7 @@ public sealed class OpeningTests : IDisposable
     public void No_new_log_is_created_next_to_an_empty_hard_state_file_if_the_directory_has_had_a_log()
     {
         Disk.Create(HardStateFile.Name).Dispose();
-        _bench.Options = LogHarness.Tiny with { Life = 2, LifeKnown = 1 };
+        _bench.Options = LogHarness.Tiny with { Incarnation = 2, LifeKnown = 1 };
         Assert.Throws<StorageDamagedException>(() => _bench.Open());
         Assert.Empty(Disk.Peek(HardStateFile.Name));
     }
@@ -151,9 +151,9 @@ public sealed class OpeningTests : IDisposable
     [InlineData(5U, RecoveryReason.None)]
     public void Only_a_log_that_names_an_earlier_incarnation_is_a_stale_copy(uint incarnation, RecoveryReason expected)
     {
-        _bench.Options = LogHarness.Tiny with { Life = incarnation };
+        _bench.Options = LogHarness.Tiny with { Incarnation = incarnation };
         _bench.Begin(1);
-        _bench.Options = LogHarness.Tiny with { Life = 6, LifeKnown = 5 };
+        _bench.Options = LogHarness.Tiny with { Incarnation = 6, LifeKnown = 5 };
         Assert.Equal(expected, _bench.Open().Recovery);
     }
 

@@ -220,7 +220,7 @@ internal sealed partial class LogIncarnations(ulong seed, bool isMemoryFirst) : 
     private void AdoptRecoveredState(LogRecovery found, LogPosition start, List<LogPosition> log)
     {
         _afterGap = [];
-        if (found.Behind is { Count: > 0 } behind)
+        if (found.EntriesAfterGap is { Count: > 0 } behind)
         {
             if (!_isRecovering && _log.Contains(behind[0].Position)) _completeLog = _log;
             if (behind[0].Index > start.Index + 1) _afterGap = [.. behind];

@@ -37,7 +37,7 @@ public sealed class RepairedGapTests
         Garble(disk, new LogPosition(2, 7));
         using (WriteAheadLog log = Open(disk, Long, out LogRecovery found, out int entries))
         {
-            Assert.Equal((RecoveryReason.Damaged, 5, 8L), (found.Recovery, entries, found.Behind![0].Index));
+            Assert.Equal((RecoveryReason.Damaged, 5, 8L), (found.Recovery, entries, found.EntriesAfterGap![0].Index));
             var fill = new PersistBatch { Ticket = 1, Recovery = RecoveryReason.None, FilledThrough = 20 };
             fill.Fills.Add(StorageUnderTest.MakeEntry(1, 6, 40));
             fill.Fills.Add(StorageUnderTest.MakeEntry(2, 7, 40));
@@ -67,7 +67,7 @@ public sealed class RepairedGapTests
         using (WriteAheadLog log = Open(disk, MemoryFirst(boot: 1), out LogRecovery found, out int entries))
         {
             var batch = new PersistBatch { Ticket = 1, Recovery = RecoveryReason.None, FilledThrough = 30 };
-            for (long index = entries + 1; index < found.Behind![0].Index; index++) batch.Fills.Add(StorageUnderTest.MakeEntry(1, index, 40));
+            for (long index = entries + 1; index < found.EntriesAfterGap![0].Index; index++) batch.Fills.Add(StorageUnderTest.MakeEntry(1, index, 40));
             for (long index = 31; index <= 35; index++) batch.Add(StorageUnderTest.MakeEntry(1, index, 40));
             log.Write(batch);
         }
@@ -76,7 +76,7 @@ public sealed class RepairedGapTests
         if (isIncarnationCorrupted) disk.Poke(SegmentName.Of(1), end, [.. Enumerable.Repeat((byte)0xA7, 40)]);
         using WriteAheadLog again = Open(disk, MemoryFirst(boot: 2), out LogRecovery left, out _);
         Assert.Equal(RecoveryReason.Damaged, left.Recovery);
-        Assert.Null(left.Behind);
+        Assert.Null(left.EntriesAfterGap);
     }
 
     /// <summary>
@@ -136,7 +136,7 @@ public sealed class RepairedGapTests
         List<Entry> left = [];
         LogRecovery found = again.Open(left.Add, new LogPosition(1, 319));
         Assert.Equal((RecoveryReason.Damaged, 320L), (found.Recovery, Assert.Single(left).Index));
-        Assert.Null(found.Behind);
+        Assert.Null(found.EntriesAfterGap);
     }
 
     /// <summary>A snapshot covers all entries. The repair is in the open segment, and no command arrives that would cause it to be closed.</summary>
@@ -155,7 +155,7 @@ public sealed class RepairedGapTests
         using (WriteAheadLog log = Open(disk, LogHarness.Tiny, out LogRecovery found, out int entries))
         {
             var fill = new PersistBatch { Ticket = 1, Recovery = RecoveryReason.None, FilledThrough = 160 };
-            for (long index = entries + 1; index < found.Behind![0].Index; index++) fill.Fills.Add(StorageUnderTest.MakeEntry(1, index, 40));
+            for (long index = entries + 1; index < found.EntriesAfterGap![0].Index; index++) fill.Fills.Add(StorageUnderTest.MakeEntry(1, index, 40));
             log.Write(fill);
             log.DropBefore(160);
             List<long> held = files.List();
@@ -226,7 +226,7 @@ public sealed class RepairedGapTests
         Garble(disk, new LogPosition(1, 2));
         using WriteAheadLog log = Open(disk, LogHarness.Tiny, out LogRecovery found, out int entries);
         var fill = new PersistBatch { Ticket = 1, Recovery = RecoveryReason.None, FilledThrough = 160 };
-        for (long index = entries + 1; index < found.Behind![0].Index; index++) fill.Fills.Add(StorageUnderTest.MakeEntry(1, index, 40));
+        for (long index = entries + 1; index < found.EntriesAfterGap![0].Index; index++) fill.Fills.Add(StorageUnderTest.MakeEntry(1, index, 40));
         log.Write(fill);
         log.DropBefore(161);
         List<long> held = files.List();

@@ -254,7 +254,7 @@ internal sealed class DirectoryPartsProperty : IDisposable
             DirectoryIdentity.OnLogOpened(disk);
         }
 
-        var options = new WriteAheadLogOptions { SegmentBytes = 4096, Owner = ofLog, Life = 1, AcknowledgesUnsynced = true, BootId = 1 };
+        var options = new WriteAheadLogOptions { SegmentBytes = 4096, Owner = ofLog, Incarnation = 1, AcknowledgesUnsynced = true, BootId = 1 };
         using (var log = new WriteAheadLog(disk, options))
         {
             log.Open(_ => { });

@@ -45,7 +45,7 @@ internal sealed partial class LogLifecycleProperty
 
     private void GenerateOptions()
     {
-        if (_options.Life == 0 || _random.Chance(0.25))
+        if (_options.Incarnation == 0 || _random.Chance(0.25))
         {
             _options = _options with
             {
@@ -56,7 +56,7 @@ internal sealed partial class LogLifecycleProperty
             };
         }
 
-        _options = _options with { BootId = _bootId, MachineNote = _machine, Owner = new NodeIdentity(7), Life = _options.Life + 1 };
+        _options = _options with { BootId = _bootId, MachineNote = _machine, Owner = new NodeIdentity(7), Incarnation = _options.Incarnation + 1 };
     }
 
     /// <param name="corruption">The corruption that was injected since the log was last open.</param>

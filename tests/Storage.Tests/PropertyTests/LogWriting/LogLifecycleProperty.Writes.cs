@@ -191,7 +191,7 @@ internal sealed partial class LogLifecycleProperty
         byte completeness = State.Recovery != RecoveryReason.None ? _completeness ?? reported.Standing
             : State.BootId == 0 ? VoteCopy.Intact : VoteCopy.IntactInMemory;
         long committed = reported.Committed == _committed.Low ? _committed.Low : _committed.High;
-        var due = new VoteCopy(State.Vote, completeness, _journal.Last.EndAddress, _options.Owner.Value, _options.Life, committed);
+        var due = new VoteCopy(State.Vote, completeness, _journal.Last.EndAddress, _options.Owner.Value, _options.Incarnation, committed);
         if (reported != due) throw Broken($"has synced, and its copy says {reported}; it is to say {due}");
         if (due.Reach - _watch.DurableReach >= UnsyncedReachBytes) throw Broken("is durable for a MiB more than its copy says durably (D10)");
     }

@@ -147,7 +147,7 @@ internal sealed class LogIncarnationsProperty(TestDice dice, SimulatedDisk disk)
         bool mayBeFilled = found.MayBeFilled && !isDiscarded && !isMissing;
         _node.LostEnd = !mayBeFilled ? null : _node.IsRecovering ? _node.LostEnd : _node.Last;
         _node.HasGap = found.Recovery != RecoveryReason.None && (_node.HasGap || found.MayBeFilled);
-        _node.AfterGap = mayBeFilled ? [.. found.Behind!.Select(entry => entry.Position)] : null;
+        _node.AfterGap = mayBeFilled ? [.. found.EntriesAfterGap!.Select(entry => entry.Position)] : null;
 
         // The runs of entries that are kept for peers may come from dropped segments, which this startup has removed.
         bool keepsPieces = found.Recovery != RecoveryReason.None && places.Count == truth.Log.Count;

@@ -33,7 +33,7 @@ internal sealed class LogStartupChecker(LoggingNode node, List<DiskRegion> place
         if (found.Recovery == RecoveryReason.None && (end is null || !log.SequenceEqual(node.LogUpTo(end.Value))))
             throw Wrong($"takes itself for whole with {Text(log)}, and ended with {end}");
         if (found.Recovery == RecoveryReason.None && pieces.Length > 1 && found.Damage.Length == 0) throw Wrong("is whole, and keeps pieces");
-        if (found.Behind is [.., var last] && last.Index > node.Snapshot.Index && last.Position != end)
+        if (found.EntriesAfterGap is [.., var last] && last.Index > node.Snapshot.Index && last.Position != end)
             throw Wrong($"takes {last.Position} for its end, which was {end}");
 
         HashSet<LogPosition> given = [.. pieces.SelectMany(piece => piece).Select(entry => entry.Position)];

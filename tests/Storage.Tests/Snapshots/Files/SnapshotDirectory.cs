@@ -30,7 +30,7 @@ public abstract class SnapshotDirectory : IDiskFaults, IDisposable
 
     protected SimulatedDisk Disk { get; }
 
-    protected SnapshotFiles Files { get; }
+    private protected SnapshotFiles Files { get; }
 
     protected long BytesRead { get; set; }
 
@@ -68,7 +68,7 @@ public abstract class SnapshotDirectory : IDiskFaults, IDisposable
 
     protected static string Name(long index) => SnapshotName.Of(At(index));
 
-    protected static SnapshotRestore Restore(IStateMachine? machine = null) => new Applier(machine ?? new PieceCounter(), new SessionOptions()).BeginRestore();
+    private protected static SnapshotRestore Restore(IStateMachine? machine = null) => new Applier(machine ?? new PieceCounter(), new SessionOptions()).BeginRestore();
 
     protected SnapshotId Save(long index, int chunks = 3)
     {
@@ -77,7 +77,7 @@ public abstract class SnapshotDirectory : IDiskFaults, IDisposable
         return Files.FinishWrite();
     }
 
-    protected SnapshotCheck Receive(SnapshotId id, byte[] bytes)
+    private protected SnapshotCheck Receive(SnapshotId id, byte[] bytes)
     {
         Assert.Equal(0, Files.BeginReceive(id));
         Files.Receive(bytes);

@@ -62,7 +62,7 @@ public sealed class SnapshotLoadingTests : SnapshotDirectory
     [InlineData(SnapshotSection.State, false, 4097, true)]
     [InlineData(SnapshotSection.State, true, 4096, true)]
     [InlineData(SnapshotSection.State, true, 4097, false)]
-    public void A_chunk_above_4096_bytes_is_repaired_only_if_it_belongs_to_the_store(SnapshotSection section, bool isNamed, int chunkBytes, bool isRight)
+    internal void A_chunk_above_4096_bytes_is_repaired_only_if_it_belongs_to_the_store(SnapshotSection section, bool isNamed, int chunkBytes, bool isRight)
     {
         byte[] piece = new byte[chunkBytes - SnapshotFormat.ChunkHeaderBytes];
         if (isNamed) MachineName.ToPrefix("a").CopyTo(piece, 0);

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using DEngine.Connection;
 using DEngine.Core.EventLoop;
 using DEngine.Core.Service;
@@ -345,8 +344,7 @@ internal sealed partial class ClientConnection : IFlushable
 /// <param name="ConsistencyOf">
 /// Returns the consistency level for a read that requests the given one: either that level, or the configured policy if requests may not choose.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientServices(
+internal sealed record ClientServices(
     NodeLoop Loop, IKeyValueReader Store, CommandGuard MayPropose, Func<ReadConsistency, ReadConsistency> ConsistencyOf)
 {
     public MemberList Members { get; init; } = new();
@@ -377,5 +375,4 @@ public sealed record ClientServices(
 }
 
 /// <summary>Returns whether a client's command may enter the log. It may be called on any thread.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate bool CommandGuard(EntryKind kind, ReadOnlySpan<byte> payload);
+internal delegate bool CommandGuard(EntryKind kind, ReadOnlySpan<byte> payload);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Members;
 using DEngine.Protocol.Messages;
 using DEngine.Protocol.Primitives;
@@ -6,8 +5,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Network.Clients;
 
 /// <summary>The list of members that is sent to clients. The event loop sets it, and any thread may read it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemberList
+internal sealed class MemberList
 {
     private volatile MemberEndpoint[] _current = [];
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Runtime.EventLoop;
 
 namespace DEngine.Network.Limits;
@@ -8,8 +7,7 @@ namespace DEngine.Network.Limits;
 /// Thread-safe.
 /// </summary>
 /// <param name="bytesMax">The limit for all holders together. A single holder may exceed it if there is no other.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ByteBudget(long bytesMax)
+internal sealed class ByteBudget(long bytesMax)
 {
     /// <summary>The number of bytes that a connection may hold without drawing on the budget. The number of connections is limited separately.</summary>
     public const int FreeBytes = 8 << 10;

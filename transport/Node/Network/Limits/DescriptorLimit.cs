@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Globalization;
 
 namespace DEngine.Network.Limits;
 
 /// <summary>How many files and connections the system lets this process open at one time (RLIMIT_NOFILE).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class DescriptorLimit
+internal static class DescriptorLimit
 {
     /// <summary>The minimum limit. With a lower one, a node does not start.</summary>
     public const int Least = ReservedDescriptors + 64;

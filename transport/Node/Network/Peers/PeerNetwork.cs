@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.EventLoop;
 using DEngine.Core.Members;
 using DEngine.Protocol.Identity;
@@ -17,8 +16,7 @@ namespace DEngine.Network.Peers;
 /// <param name="onGreeting">
 /// Receives the directory stamp in each of a peer's handshake responses, even if the peer rejects this node. It may be called on any thread.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerNetwork(
+internal sealed class PeerNetwork(
     HandshakeIdentity own, TransportOptions options, ITransportObserver observer, Action<Exception> onFatal, Action<NodeId, DirectoryStamp>? onGreeting = null)
     : INodeNetwork, IAsyncDisposable
 {

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Identity;
 using DEngine.Core.Members;
 using DEngine.Core.Nodes;
@@ -12,8 +11,7 @@ namespace DEngine.Runtime.EventLoop;
 /// The values that the event loop publishes about its node after every pass. Each value is from a recent pass, but two values may be from adjacent passes. Any
 /// thread may read them.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LoopCounters
+internal sealed class LoopCounters
 {
     private readonly long[] _numbers = new long[NodeNumber.All.Length];
     private long _role;

@@ -6,7 +6,7 @@ namespace DEngine.Runtime.EventLoop;
 
 /// <content>Runs the host's functions on the event loop.</content>
 [SuppressMessage("Design", "CA1001", Justification = "Any thread may call a loop that has ended. The semaphore holds no handle.")]
-public sealed partial class NodeLoop
+internal sealed partial class NodeLoop
 {
     private const int CallsMax = 64;
 

@@ -6,7 +6,7 @@ using DEngine.Threads;
 namespace DEngine.Runtime.EventLoop;
 
 /// <content>Support for the application's leader services. Thread-safe.</content>
-public sealed partial class NodeLoop
+internal sealed partial class NodeLoop
 {
     /// <summary>
     /// Returns the current term, its fencing token, and the result of <see cref="Core.Orders.LeaderServices.Renew"/>, which is the time until which a leader

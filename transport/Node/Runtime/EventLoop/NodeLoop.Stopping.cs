@@ -5,7 +5,7 @@ using DEngine.Threads;
 
 namespace DEngine.Runtime.EventLoop;
 
-public sealed partial class NodeLoop
+internal sealed partial class NodeLoop
 {
     private static readonly TimeSpan StopPoll = TimeSpan.FromMilliseconds(5);
 

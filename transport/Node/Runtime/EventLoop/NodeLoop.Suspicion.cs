@@ -2,7 +2,7 @@ using DEngine.Protocol.Primitives;
 
 namespace DEngine.Runtime.EventLoop;
 
-public sealed partial class NodeLoop
+internal sealed partial class NodeLoop
 {
     /// <summary>
     /// Reports that a connection from a peer has ended, so the peer's process may be gone. Call it from any thread, after the connection's last frames have

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using DEngine.Core.Archive;
 using DEngine.Core.EventLoop;
 using DEngine.Core.Nodes;
@@ -28,8 +27,7 @@ namespace DEngine.Runtime.EventLoop;
 /// Runs one <see cref="Node"/> on a dedicated thread, with a second thread for its log and a third for its snapshots. <see cref="LoopBody"/> defines what the
 /// first thread does.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
+internal sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
@@ -350,8 +348,7 @@ public sealed partial class NodeLoop : ILoopHost, IMachineCallWatcher
 /// <param name="OnDiskSync">Called on the thread pool with the duration of each group commit, after a short delay. It must not throw.</param>
 /// <param name="OnScrubbed">Called for each piece of the log or of a snapshot that has been scrubbed, on the disk thread or the snapshot thread.</param>
 /// <param name="OnDirectory">Called on the event loop whenever the stamp that describes the node's data directory changes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct NodeLoopPorts(
+internal readonly record struct NodeLoopPorts(
     INodeNetwork Network, ILogStorage Storage, ISnapshotStorage Snapshots, INodeObserver Observer, MonotonicClock Clock, Action<Exception> OnFatal,
     Action<TimeSpan>? OnDiskSync = null, Action<ScrubStep>? OnScrubbed = null, Action<DirectoryStamp>? OnDirectory = null)
 {

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using DEngine.Core.Persistence;
 using DEngine.Core.Scrub;
 using DEngine.Core.Snapshots;
@@ -6,8 +5,7 @@ using DEngine.Core.Snapshots;
 namespace DEngine.Runtime.EventLoop;
 
 /// <summary>Limits of a <see cref="NodeLoop"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeLoopOptions
+internal sealed record NodeLoopOptions
 {
     /// <summary>The maximum number of inbox items that one pass handles. It must be at least 1.</summary>
     public int PassItemsMax { get; init; } = 1000;

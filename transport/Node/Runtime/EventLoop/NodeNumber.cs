@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 using DEngine.Core.Nodes;
 
@@ -7,8 +6,7 @@ namespace DEngine.Runtime.EventLoop;
 /// <summary>
 /// A numeric value that a node reports to operators. One definition in this class is enough to add a value to both <c>GET /cluster</c> and <c>/metrics</c>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeNumber
+internal sealed class NodeNumber
 {
     private static readonly List<NodeNumber> Defined = [];
 

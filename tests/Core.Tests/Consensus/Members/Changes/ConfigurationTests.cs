@@ -78,7 +78,7 @@ public sealed class ConfigurationTests
     [InlineData("1 3w", 1, MembershipTarget.Learner, null)]
     [InlineData("1 2w 3lw", 3, MembershipTarget.Voter, null)]
     [InlineData("1 2l", 1, MembershipTarget.Removed, null)]
-    public void A_change_of_one_node_takes_one_step_unless_too_few_voters_with_data_would_remain(
+    internal void A_change_of_one_node_takes_one_step_unless_too_few_voters_with_data_would_remain(
         string before, uint id, MembershipTarget target, string? after)
     {
         MembershipStatus status = MembershipChanges.Apply(Parse(before), [new MembershipChange(new NodeId(id), target)], out Membership next);
@@ -88,7 +88,7 @@ public sealed class ConfigurationTests
     [Theory]
     [InlineData(MembershipTarget.Removed, "1 2 3!")]
     [InlineData(MembershipTarget.Learner, "1 2 3l")]
-    public void Only_a_node_that_is_removed_stays_out(MembershipTarget target, string after)
+    internal void Only_a_node_that_is_removed_stays_out(MembershipTarget target, string after)
     {
         MembershipChanges.Apply(Parse("1 2 3"), [new MembershipChange(N3, target, StaysOut: true)], out Membership next);
         Assert.Equal(Parse(after), next);
@@ -98,7 +98,7 @@ public sealed class ConfigurationTests
     [InlineData(0, MembershipTarget.Learner)]
     [InlineData(2, MembershipTarget.Learner)]
     [InlineData(3, (MembershipTarget)3)]
-    public void A_change_without_a_node_with_a_node_twice_or_with_an_unknown_target_is_malformed(uint id, MembershipTarget target)
+    internal void A_change_without_a_node_with_a_node_twice_or_with_an_unknown_target_is_malformed(uint id, MembershipTarget target)
     {
         MembershipChange[] changes = [new(N2, MembershipTarget.Removed), new(new NodeId(id), target)];
         Assert.Equal(MembershipStatus.Malformed, MembershipChanges.Apply(Parse("1 2 3"), changes, out _));

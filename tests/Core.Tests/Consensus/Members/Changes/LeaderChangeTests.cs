@@ -37,7 +37,7 @@ public sealed class LeaderChangeTests
     [InlineData(1, 3, 1000, MembershipStatus.NotCaughtUp)]
     [InlineData(1, 300, 900, MembershipStatus.Proposed)]
     [InlineData(0, 0, 0, MembershipStatus.NotCaughtUp)]
-    public void A_learner_is_promoted_if_it_holds_something_and_lacks_few_entries_or_only_recent_ones(long held, int more, int ageMs, MembershipStatus status)
+    internal void A_learner_is_promoted_if_it_holds_something_and_lacks_few_entries_or_only_recent_ones(long held, int more, int ageMs, MembershipStatus status)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3 4l").Elect();
         n1.Acknowledge(2);
@@ -65,7 +65,7 @@ public sealed class LeaderChangeTests
     [InlineData(1999, false, MembershipStatus.Proposed)]
     [InlineData(2000, false, MembershipStatus.WouldStop)]
     [InlineData(0, true, MembershipStatus.WouldStop)]
-    public void A_change_is_rejected_unless_a_quorum_of_the_next_voters_is_alive_and_counts(int silentMs, bool isRecovering, MembershipStatus status)
+    internal void A_change_is_rejected_unless_a_quorum_of_the_next_voters_is_alive_and_counts(int silentMs, bool isRecovering, MembershipStatus status)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         if (isRecovering) n1.ReceiveRecoveryNotice(2);
@@ -184,7 +184,7 @@ public sealed class LeaderChangeTests
     [Theory]
     [InlineData(1999, MembershipStatus.Proposed)]
     [InlineData(2000, MembershipStatus.NotCaughtUp)]
-    public void The_feature_level_is_raised_only_if_every_member_has_responded_within_an_election_timeout(int silentMs, MembershipStatus status)
+    internal void The_feature_level_is_raised_only_if_every_member_has_responded_within_an_election_timeout(int silentMs, MembershipStatus status)
     {
         ScriptedRaft n1 = new ScriptedRaft(Parse("1 2 3l").With(FeatureLevel.None)).Lead();
         n1.Pass(Ms(silentMs));

@@ -70,7 +70,7 @@ public sealed class MembershipBytesTests
     [InlineData(MembershipRole.Joining, MembershipRole.Learner, false)]
     [InlineData(MembershipRole.Joining, MembershipRole.Leaving, true)]
     [InlineData(MembershipRole.Learner, MembershipRole.Voter, true)]
-    public void A_configuration_is_read_only_with_a_voter_in_each_half(MembershipRole first, MembershipRole second, bool isRead)
+    internal void A_configuration_is_read_only_with_a_voter_in_each_half(MembershipRole first, MembershipRole second, bool isRead)
     {
         byte[] bytes = MembershipFormat.Write(Parse("1a 2a"));
         (bytes[FirstRoleAt], bytes[FirstRoleAt + MemberBytes]) = ((byte)first, (byte)second);

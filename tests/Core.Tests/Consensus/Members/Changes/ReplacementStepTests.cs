@@ -20,7 +20,7 @@ public sealed class ReplacementStepTests
     [InlineData("1 2 3l", "1 2 3lp", "n1 n2 n3", MemberAttributes.None)]
     [InlineData("1 2 3l", "1 2 3l", "n1 n2 (n3)", MemberAttributes.None)]
     [InlineData("1 2 3lr", "1 2 3", "n1 n2 (n3)", MemberAttributes.ReadOnly)]
-    public void A_member_leaves_joins_catches_up_and_regains_its_former_role(string members, string listed, string after, MemberAttributes attributes)
+    internal void A_member_leaves_joins_catches_up_and_regains_its_former_role(string members, string listed, string after, MemberAttributes attributes)
     {
         ScriptedRaft n1 = new ScriptedRaft(members, listed).Lead();
         n1.Stamps[3] = Wiped;
@@ -53,14 +53,14 @@ public sealed class ReplacementStepTests
     [InlineData(true, true, false, ReplacementReason.NeverMember)]
     [InlineData(true, false, false, ReplacementReason.NotCommitted)]
     [InlineData(true, true, true, ReplacementReason.NotCommitted)]
-    public void A_non_member_is_added_only_if_it_is_listed_and_either_stays_a_learner_or_is_allowed_to_be_new(
+    internal void A_non_member_is_added_only_if_it_is_listed_and_either_stays_a_learner_or_is_allowed_to_be_new(
         bool isListed, bool votes, bool mayBeNew, ReplacementReason reason) =>
         Assert.Equal(reason, Advance(new ScriptedRaft("1 2 3").Lead(), new Replacement(N4, isListed, votes, mayBeNew)).Reason);
 
     [Theory]
     [InlineData(false, ReplacementReason.WasRemoved)]
     [InlineData(true, ReplacementReason.NotCommitted)]
-    public void A_permanently_removed_node_is_added_again_only_if_the_request_allows_a_new_member(bool mayBeNew, ReplacementReason reason) =>
+    internal void A_permanently_removed_node_is_added_again_only_if_the_request_allows_a_new_member(bool mayBeNew, ReplacementReason reason) =>
         Assert.Equal(reason, Advance(new ScriptedRaft("1 2 3 4!").Lead(), new Replacement(N4, true, becomesVoter: false, mayBeNew)).Reason);
 
     [Theory]

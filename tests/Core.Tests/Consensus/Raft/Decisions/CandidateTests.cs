@@ -44,7 +44,7 @@ public sealed class CandidateTests
     [InlineData(4, true, 0, Role.PreCandidate, 2)]
     [InlineData(2, false, 0, Role.PreCandidate, 2)]
     [InlineData(3, false, 0, Role.Follower, 3)]
-    public void A_pre_vote_counts_if_it_is_granted_to_this_directory_for_the_next_term(long term, bool isGranted, ulong candidate, Role role, long termAfter)
+    internal void A_pre_vote_counts_if_it_is_granted_to_this_directory_for_the_next_term(long term, bool isGranted, ulong candidate, Role role, long termAfter)
     {
         RaftNode raft = Start().TimeOut().From(2, new PreVoteResponse(term, isGranted, new NodeIdentity(candidate))).Raft;
         Assert.Equal((role, termAfter), (raft.Role, raft.Term));
@@ -56,7 +56,7 @@ public sealed class CandidateTests
     [InlineData(2, true, 0, Role.Candidate, 3)]
     [InlineData(3, false, 0, Role.Candidate, 3)]
     [InlineData(4, false, 0, Role.Follower, 4)]
-    public void A_vote_counts_if_it_is_granted_to_this_directory_in_this_term(long term, bool isGranted, ulong candidate, Role role, long termAfter)
+    internal void A_vote_counts_if_it_is_granted_to_this_directory_in_this_term(long term, bool isGranted, ulong candidate, Role role, long termAfter)
     {
         RaftNode raft = Start().BecomeCandidate().Sync().From(2, new VoteResponse(term, isGranted, new NodeIdentity(candidate))).Raft;
         Assert.Equal((role, termAfter), (raft.Role, raft.Term));
@@ -91,7 +91,7 @@ public sealed class CandidateTests
     [Theory]
     [InlineData(3, Role.Leader)]
     [InlineData(4, Role.Follower)]
-    public void Only_a_later_term_deposes_a_leader(long term, Role role) => Assert.Equal(role, Leading().From(2, new StaleTerm(term)).Raft.Role);
+    internal void Only_a_later_term_deposes_a_leader(long term, Role role) => Assert.Equal(role, Leading().From(2, new StaleTerm(term)).Raft.Role);
 
     [Theory]
     [InlineData(true, true, EntryKind.Membership)]

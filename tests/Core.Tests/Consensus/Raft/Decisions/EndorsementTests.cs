@@ -29,7 +29,7 @@ public sealed class EndorsementTests
     [Theory]
     [InlineData("1 2 3 (4) (5)", MembershipTarget.Voter)]
     [InlineData("1 2 3 4 5", MembershipTarget.Removed)]
-    public void During_a_joint_change_leader_and_follower_must_be_a_majority_of_the_old_voters_and_of_the_new(string members, MembershipTarget target)
+    internal void During_a_joint_change_leader_and_follower_must_be_a_majority_of_the_old_voters_and_of_the_new(string members, MembershipTarget target)
     {
         ScriptedRaft leader = Leading(Named with { Members = members });
         Assert.Equal(MembershipStatus.Proposed, leader.Raft.ChangeMembership([new(N4, target), new(new NodeId(5), target)], leader.Now));

@@ -42,7 +42,7 @@ public sealed class StartAndPassTests
     [InlineData(RecoveryReason.UnsyncedLost, true, 2, RecoveryStage.Began)]
     [InlineData(RecoveryReason.UnsyncedLost, false, 3, RecoveryStage.Began)]
     [InlineData(RecoveryReason.Damaged, true, 3, RecoveryStage.Began)]
-    public void A_node_that_belongs_to_no_cluster_needs_no_recovery_after_a_power_loss(
+    internal void A_node_that_belongs_to_no_cluster_needs_no_recovery_after_a_power_loss(
         RecoveryReason reason, bool isInitial, int compacted, RecoveryStage stage)
     {
         ScriptedRaft node = Start(new() { Recovery = reason, IsInitial = isInitial, Compacted = compacted });

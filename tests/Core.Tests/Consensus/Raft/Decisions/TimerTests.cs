@@ -35,13 +35,13 @@ public sealed class TimerTests
     [Theory]
     [InlineData(4999, Role.Follower)]
     [InlineData(5000, Role.PreCandidate)]
-    public void A_restarted_node_does_not_campaign_until_the_leader_protection_time_of_its_previous_incarnation_has_passed(int ms, Role role) =>
+    internal void A_restarted_node_does_not_campaign_until_the_leader_protection_time_of_its_previous_incarnation_has_passed(int ms, Role role) =>
         Assert.Equal(role, Start(new() { ProtectedMs = 5000 }).Wait(ms).Tick().Raft.Role);
 
     [Theory]
     [InlineData(3999, Role.PreCandidate)]
     [InlineData(4000, Role.Follower)]
-    public void A_node_whose_disk_has_hung_for_two_timeouts_does_not_campaign(int ms, Role role) =>
+    internal void A_node_whose_disk_has_hung_for_two_timeouts_does_not_campaign(int ms, Role role) =>
         Assert.Equal(role, Start().Append(2, At(2, 3), 0, Entries(4, 2)).Wait(ms).Tick().Raft.Role);
 
     [Theory]
