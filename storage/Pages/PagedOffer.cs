@@ -19,7 +19,7 @@ namespace DEngine.Storage.Pages;
 /// </param>
 /// <param name="view">A read view of the store at the time of the capture. The offer closes it.</param>
 /// <param name="name">The name of the scratch file.</param>
-internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, StoreView view, string name) : StateOffer(capture.Last)
+internal sealed class PagedOffer(PageFiles files, ISnapshotCapture capture, StoreView view, string name) : StateOffer(capture.Last)
 {
     /// <summary>
     /// Each peer's pass retains this many times the size of the longest read, which is more than a sender retransmits after a message loss. A read that goes
@@ -32,7 +32,7 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Store
     private readonly ArrayBufferWriter<byte> _piece = new();
     private readonly FeatureLevel _level = capture.Level;
     private readonly StorePlaceholder? _placeholder = (capture.Purpose as CapturePurpose.Offer)?.Placeholder;
-    private SnapshotCapture? _capture = capture;
+    private ISnapshotCapture? _capture = capture;
     private PublishedRoot? _root = view.Root;
     private Pass? _first;
     private long _scratchBytes;
@@ -97,7 +97,7 @@ internal sealed class PagedOffer(PageFiles files, SnapshotCapture capture, Store
         files.Disk.Delete(name);
     }
 
-    private bool KeepParts(SnapshotCapture rest)
+    private bool KeepParts(ISnapshotCapture rest)
     {
         if (rest.ReadAhead()) return true;
         using IDiskFile file = _parts.Count == 0 ? files.Disk.Create(name) : files.Disk.Open(name);

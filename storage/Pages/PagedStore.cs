@@ -172,7 +172,7 @@ internal sealed class PagedStore : IStateMachine, IKeyValueReader, IPagedStore, 
         return new PageSave(_files, _volume, _volume.TakeNotes(), Newest, snapshotBytes);
     }
 
-    public StateOffer BeginOffer(SnapshotCapture capture) => new PagedOffer(_files, capture, Open(), PageName.Scratch("offer", _offers++));
+    public StateOffer BeginOffer(ISnapshotCapture capture) => new PagedOffer(_files, capture, Open(), PageName.Scratch("offer", _offers++));
 
     public ValueFetch BeginFetch(Entry[] entries) => new(Open(), entries);
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using DEngine.Core.Members;
 using DEngine.Core.Snapshots;
+using DEngine.Core.StateMachine;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
@@ -13,11 +14,13 @@ internal static class WitnessSnapshot
 {
     public static SnapshotId Write(LogPosition last, Membership membership, out ReadOnlyMemory<byte> bytes)
     {
-        using SnapshotCapture capture = SnapshotCapture.WithoutData(last, membership);
-        var encoder = new SnapshotEncoder(last, capture.Level);
-        ArrayBufferWriter<byte> output = new(), piece = new();
+        var encoder = new SnapshotEncoder(last, membership.Level);
+        ArrayBufferWriter<byte> output = new(), digest = new();
+        new SnapshotDigest(0, 0, default(StateHash).Value(), TimeSpan.Zero).Write(digest);
         encoder.Begin(output);
-        for (; capture.WriteNext(piece, out SnapshotSection section); piece.ResetWrittenCount()) encoder.Write(output, section, piece.WrittenSpan);
+        if (!membership.IsInitial) encoder.Write(output, SnapshotSection.Membership, MembershipFormat.Write(membership));
+        encoder.Write(output, SnapshotSection.Omitted, []);
+        encoder.Write(output, SnapshotSection.Digest, digest.WrittenSpan);
         encoder.End(output);
         bytes = output.WrittenMemory;
         return encoder.Id;

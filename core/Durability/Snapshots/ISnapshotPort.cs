@@ -1,5 +1,3 @@
-using DEngine.Core.Nodes;
-
 namespace DEngine.Core.Snapshots;
 
 /// <summary>
@@ -9,7 +7,7 @@ namespace DEngine.Core.Snapshots;
 internal interface ISnapshotPort
 {
     /// <summary>
-    /// Takes ownership of a request, and returns immediately. The event loop later calls <see cref="Node.OnSnapshot"/>. Requests of the same kind are executed
+    /// Takes ownership of a request, and returns immediately. The event loop later calls <c>Node.OnSnapshot</c>. Requests of the same kind are executed
     /// in the order in which they were submitted.
     /// </summary>
     void Submit(SnapshotRequest request);

@@ -13,7 +13,7 @@ namespace DEngine.Core.Snapshots;
 /// All replicated state as of one applied entry, which stays unchanged while the node continues. The event loop creates the capture, and one other thread
 /// writes it out piece by piece.
 /// </summary>
-internal sealed class SnapshotCapture : IDisposable
+internal sealed class SnapshotCapture : ISnapshotCapture
 {
     private readonly SessionTableCapture? _sessions;
     private readonly IStateCapture? _state;
@@ -43,14 +43,11 @@ internal sealed class SnapshotCapture : IDisposable
         _time = time;
     }
 
-    /// <summary>Gets the feature level that a reader must support.</summary>
     public FeatureLevel Level { get; init; }
 
-    /// <summary>Gets the position of the last entry that the capture includes.</summary>
     public LogPosition Last { get; }
 
-    /// <summary>The purpose that was passed to the state machine when it was captured, or null if none was passed or there is no state.</summary>
-    internal CapturePurpose? Purpose { get; init; }
+    public CapturePurpose? Purpose { get; init; }
 
     /// <inheritdoc cref="SnapshotDigest.DateMs"/>
     internal long DateMs { get; init; }
@@ -78,8 +75,6 @@ internal sealed class SnapshotCapture : IDisposable
     internal static SnapshotCapture WithoutData(LogPosition last, Membership? membership) =>
         new(last, membership, null, null, 0, 0, TimeSpan.Zero) { Level = membership?.Level ?? default };
 
-    /// <summary>Writes the next piece. Returns false, and writes nothing, if there are no more pieces.</summary>
-    /// <exception cref="StateDivergedException">The state does not match its own digest, because something other than a command has changed it.</exception>
     public bool WriteNext(IBufferWriter<byte> output, out SnapshotSection section)
     {
         ArgumentNullException.ThrowIfNull(output);
@@ -131,8 +126,7 @@ internal sealed class SnapshotCapture : IDisposable
         return true;
     }
 
-    /// <inheritdoc cref="IReadsAhead.ReadAhead"/>
-    internal bool ReadAhead() => _state is IReadsAhead ahead && ahead.ReadAhead();
+    public bool ReadAhead() => _state is IReadsAhead ahead && ahead.ReadAhead();
 
     /// <summary>Releases the captured state.</summary>
     public void Dispose() => _state?.Dispose();

@@ -1,38 +1,16 @@
-using DEngine.Core.StateMachine;
-using DEngine.Core.StateMachine.KeyValue;
-using DEngine.Core.StateMachine.Replicas;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
 
 namespace DEngine.Core.Snapshots;
 
-/// <summary>A request from a node to <see cref="SnapshotWork"/>. Most requests produce a <see cref="SnapshotResult"/>.</summary>
+/// <summary>
+/// A request from a node to <see cref="SnapshotWork"/>. Most requests produce a <see cref="SnapshotResult"/>. Those that carry replicated state are declared
+/// next to that state.
+/// </summary>
 internal abstract record SnapshotRequest
 {
-    private SnapshotRequest()
-    {
-    }
-
-    /// <summary>Writes a snapshot. The result is <see cref="SnapshotResult.Saved"/> or <see cref="SnapshotResult.NotSaved"/>.</summary>
-    /// <param name="Capture">The capture, which the writer takes ownership of.</param>
-    /// <param name="MayUseReserve">True if the log is out of disk space. The space that is reserved for the log is then best used for this snapshot.</param>
-    public sealed record Save(SnapshotCapture Capture, bool MayUseReserve = false) : SnapshotRequest
-    {
-        /// <summary>The pages to write before the snapshot, or null if the store has no pages.</summary>
-        internal IPageWriting? Pages { get; init; }
-
-        /// <summary>Whether the capture omits the store's versions, so that the snapshot references the pages instead.</summary>
-        internal bool IsCheckpoint => Capture.Purpose is CapturePurpose.Checkpoint;
-
-        /// <summary>For a checkpoint, the content of <see cref="SnapshotSection.Ages"/>.</summary>
-        internal ReadOnlyMemory<byte> Ages { get; init; }
-    }
-
     /// <summary>Runs a job for a paged store. The result is <see cref="SnapshotResult.ForStore"/>.</summary>
     internal sealed record ForStore(StoreJob Job) : SnapshotRequest;
-
-    /// <summary>Runs a job on the whole state of one state machine. The result is <see cref="SnapshotResult.ForMachine"/>.</summary>
-    internal sealed record ForMachine(MachineJob Job) : SnapshotRequest;
 
     /// <summary>Frees disk space for the log when there is nothing new to save, by keeping only the newest snapshot. There is no result.</summary>
     public sealed record MakeRoom : SnapshotRequest;
@@ -73,9 +51,6 @@ internal abstract record SnapshotRequest
     /// results are those of <see cref="Store"/>, followed by <see cref="SnapshotResult.BuildEnded"/>.
     /// </summary>
     internal sealed record Build(SnapshotId Snapshot) : SnapshotRequest;
-
-    /// <summary>Loads one of the node's own snapshots. The result is <see cref="SnapshotResult.Reloaded"/>. A failure stops the node.</summary>
-    internal sealed record Reload(SnapshotId Snapshot, Func<SnapshotRestore> BeginRestore) : SnapshotRequest;
 
     /// <summary>Reports that the node has adopted a received snapshot, so that the log no longer needs the earlier ones. There is no result.</summary>
     /// <param name="Snapshot">The adopted snapshot.</param>

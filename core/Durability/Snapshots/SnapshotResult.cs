@@ -65,7 +65,7 @@ internal abstract record SnapshotResult : NodeEvent
     /// <summary>A <see cref="SnapshotRequest.Build"/> request has ended, whether it has succeeded or not.</summary>
     internal sealed record BuildEnded : SnapshotResult;
 
-    /// <summary>A <see cref="SnapshotRequest.Reload"/> request has succeeded.</summary>
+    /// <summary>A <see cref="ReloadRequest"/> request has succeeded.</summary>
     internal sealed record Reloaded(SnapshotRestore Restore) : SnapshotResult;
 
     /// <summary>A snapshot without data has arrived at a node that must keep its data. The snapshot has been discarded.</summary>

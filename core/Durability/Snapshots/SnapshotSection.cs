@@ -1,5 +1,3 @@
-using DEngine.Core.Members;
-
 namespace DEngine.Core.Snapshots;
 
 /// <summary>Specifies what a piece of a snapshot contains. The numbers are stored on disk and sent over the network, so never change them.</summary>
@@ -17,7 +15,7 @@ internal enum SnapshotSection : byte
     /// <summary>A <see cref="SnapshotDigest"/>, after the state.</summary>
     Digest = 4,
 
-    /// <summary>The membership as of the last entry (<see cref="MembershipFormat"/>), before the sessions and the state.</summary>
+    /// <summary>The membership as of the last entry (<c>MembershipFormat</c>), before the sessions and the state.</summary>
     Membership = 5,
 
     /// <summary>An empty piece that replaces the sessions and the state in a witness's snapshot.</summary>
@@ -36,7 +34,7 @@ internal enum SnapshotSection : byte
     Times = 10,
 
     /// <summary>
-    /// The members of the cluster whose archive has this backup (<see cref="MembershipFormat"/>). Only a replay of that archive uses them.
+    /// The members of the cluster whose archive has this backup (<c>MembershipFormat</c>). Only a replay of that archive uses them.
     /// From feature level 0.4 on.
     /// </summary>
     ArchivedMembers = 11,

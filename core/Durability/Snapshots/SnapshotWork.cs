@@ -33,7 +33,7 @@ internal sealed class SnapshotWork(
 
     private readonly ScrubSchedule _scrub = new(scrub, now);
     private readonly Queue<SnapshotRequest> _requests = new();
-    private readonly Queue<SnapshotRequest.Save> _captures = new();
+    private readonly Queue<SaveRequest> _captures = new();
     private readonly Queue<MachineJob> _machineJobs = new();
     private readonly Queue<StoreJob> _shortJobs = new();
     private readonly Queue<StoreJob> _longJobs = new();
@@ -47,7 +47,7 @@ internal sealed class SnapshotWork(
 
     /// <summary>The peers for which a transfer has begun, but no bytes have been read yet.</summary>
     private readonly List<NodeId> _peersAwaitingFirstRead = [];
-    private SnapshotRequest.Save? _saving;
+    private SaveRequest? _saving;
     private bool _isWritingPages;
     private LogPosition _lastSaved;
     private SnapshotId _receiving;
@@ -88,9 +88,9 @@ internal sealed class SnapshotWork(
 
     public void Add(SnapshotRequest request)
     {
-        if (request is SnapshotRequest.Save save) _captures.Enqueue(save);
+        if (request is SaveRequest save) _captures.Enqueue(save);
         else if (request is SnapshotRequest.Hurry) IsHurried = IsSaving;
-        else if (request is SnapshotRequest.ForMachine work) _machineJobs.Enqueue(work.Job);
+        else if (request is MachineJobRequest work) _machineJobs.Enqueue(work.Job);
         else if (request is SnapshotRequest.ForStore { Job: var job }) (job.IsLong ? _longJobs : _shortJobs).Enqueue(job);
         else _requests.Enqueue(request);
     }
@@ -180,7 +180,7 @@ internal sealed class SnapshotWork(
             case SnapshotRequest.Build build:
                 _isBuildEndedPending = true;
                 return build.Snapshot == _receiving && _received == _receiving.Bytes ? BeginFinish(needsData: true) : null;
-            case SnapshotRequest.Reload reload:
+            case ReloadRequest reload:
                 SnapshotRestore restore = reload.BeginRestore();
                 _ = storage.Load(reload.Snapshot, restore);
                 return new SnapshotResult.Reloaded(restore);
@@ -295,7 +295,7 @@ internal sealed class SnapshotWork(
         }
     }
 
-    private void BeginFile(SnapshotRequest.Save save)
+    private void BeginFile(SaveRequest save)
     {
         storage.BeginWrite(save.Capture.Last, save.Capture.Level);
         if (!save.IsCheckpoint) return;

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
 using DEngine.Core.StateMachine.Named;
-using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Identity;
 using DEngine.Protocol.Log;
 using DEngine.Protocol.Primitives;
@@ -85,7 +84,7 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     internal EventBuffer? Events { get; init; }
 
     /// <summary>The scope of the command, or null if the engine did not create this context.</summary>
-    internal CommandScope? Scope { get; init; }
+    internal ICommandScope? Scope { get; init; }
 
     /// <summary>
     /// Emits an event as bytes to the callers of <c>IReplicated.WatchAsync</c> on this node. They receive it once reads on this node reflect the command.
@@ -139,7 +138,7 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(command);
-        CommandScope scope = ScopeFor(nameof(ScheduleAt), FeatureLevel.Fifth);
+        ICommandScope scope = ScopeFor(nameof(ScheduleAt), FeatureLevel.Fifth);
         if (DateMs == 0) throw LacksDate(nameof(UtcNow));
         scope.ScheduleAt(this, key, date.ToUnixTimeMilliseconds() + (date.UtcTicks % TimeSpan.TicksPerMillisecond > 0 ? 1 : 0), command);
     }
@@ -168,7 +167,7 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     public bool IsCallPending(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return ScopeFor(nameof(IsCallPending)).Data.HasCall(key);
+        return ScopeFor(nameof(IsCallPending)).IsCallPending(key);
     }
 
     /// <summary>
@@ -213,9 +212,9 @@ public readonly record struct ApplyContext(long Index, long Term = 1, TimeSpan T
     /// </summary>
     private bool IsBelow(FeatureLevel level) => Level < level && Level != FeatureLevel.None;
 
-    private CommandScope ScopeFor(string member) => ScopeFor(member, FeatureLevel.Fourth);
+    private ICommandScope ScopeFor(string member) => ScopeFor(member, FeatureLevel.Fourth);
 
-    private CommandScope ScopeFor(string member, FeatureLevel level) => IsBelow(level) ? throw Needs(level, member) : Scope
+    private ICommandScope ScopeFor(string member, FeatureLevel level) => IsBelow(level) ? throw Needs(level, member) : Scope
         ?? throw new InvalidOperationException(
             $"{member} works only in a context that the engine has made. Test it with ServiceTest, MachineSimulation or EmbeddedTestCluster.");
 

@@ -23,7 +23,7 @@ internal sealed class ScratchImages(ISnapshotPort port)
         for (int i = _images.Count - 1; i >= 0; i--)
         {
             if (isUsed(_images[i])) continue;
-            port.Submit(new SnapshotRequest.ForMachine(new MachineJob.Delete(_images[i])));
+            port.Submit(new MachineJobRequest(new MachineJob.Delete(_images[i])));
             _images.RemoveAt(i);
         }
     }

@@ -1,5 +1,4 @@
 using System.Buffers;
-using DEngine.Core.StateMachine.Services;
 using DEngine.Protocol.Services;
 
 namespace DEngine.Core.StateMachine.Named;
@@ -34,7 +33,7 @@ internal sealed class BatchRunner(IStateMachine machine)
         {
             _reply.ResetWrittenCount();
             context.Events?.OnApplying();
-            context.Scope?.Begin(ServiceData.Blank);
+            context.Scope?.Reset();
             _position = position;
             machine.Apply(context with { BatchPosition = position++ }, command, _reply);
             _position = null;

@@ -70,9 +70,9 @@ internal sealed partial class StateMachineSet
     /// </param>
     /// <returns>The warnings about durable state machines that have skipped commands, or whose files could not be verified or read.</returns>
     /// <exception cref="IOException">The state of a durable state machine cannot be read.</exception>
-    internal List<string> PrepareCapture(ISnapshotStorage storage, SnapshotId snapshot, bool discardsUnusable = false)
+    internal List<string> PrepareCapture(IImageFileProvider storage, SnapshotId snapshot, bool discardsUnusable = false)
     {
-        Images = new ImageSpace((storage as IImageFileProvider)?.ImageFiles);
+        Images = new ImageSpace(storage.ImageFiles);
 
         // A catch-up has no copy of the state that it has continued from, and a backup needs one.
         foreach (Replica replica in _replicas.Where(replica => replica.Steps is not null)) replica.Rebuild();

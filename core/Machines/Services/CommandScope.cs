@@ -11,7 +11,7 @@ namespace DEngine.Core.StateMachine.Services;
 /// the event loop.
 /// </summary>
 /// <param name="service">The service, or null for a custom <see cref="IStateMachine"/>, which has no timers and no stored events.</param>
-internal sealed class CommandScope(ServiceCore? service)
+internal sealed class CommandScope(ServiceCore? service) : ICommandScope
 {
     /// <summary>The value of <see cref="Timeout.InfiniteTimeSpan"/>.</summary>
     public static readonly TimeSpan Infinite = TimeSpan.FromMilliseconds(-1);
@@ -26,6 +26,10 @@ internal sealed class CommandScope(ServiceCore? service)
         (Data, _isSeeded) = (data, false);
         return this;
     }
+
+    public void Reset() => Begin(ServiceData.Blank);
+
+    public bool IsCallPending(string key) => Data.HasCall(key);
 
     /// <summary>
     /// Returns the command's random number generator. Its stream depends on the entry and on the cluster's lineage, so neither another cluster nor a restored

@@ -34,6 +34,6 @@ internal sealed class MachineDirectoryManager(Replica replica, DirectoryTracker 
 
         if (now < _deleteAt || directories.BeginDeletion() is not { } deletion) return;
         _deleteAt = now + (pause / 4);
-        port.Submit(new SnapshotRequest.ForMachine(deletion));
+        port.Submit(new MachineJobRequest(deletion));
     }
 }

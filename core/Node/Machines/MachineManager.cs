@@ -591,7 +591,7 @@ internal sealed class MachineManager(StateMachineSet set, RaftNode raft, Message
     {
         if (replica.BeginJob(now >= context.ReloadAt ? raft.Snapshot : default, applied) is not { } job) return;
         context.JobBegunAt = now;
-        ports.Snapshots.Submit(new SnapshotRequest.ForMachine(job));
+        ports.Snapshots.Submit(new MachineJobRequest(job));
     }
 
     /// <summary>

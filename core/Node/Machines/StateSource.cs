@@ -84,7 +84,7 @@ internal sealed class StateSource(Replica replica, RaftNode raft, MessageSender 
         }
 
         _loadings.Add(new Loading(peer, request, new MachineJob.Load(offer, number)));
-        port.Submit(new SnapshotRequest.ForMachine(_loadings[^1].Job));
+        port.Submit(new MachineJobRequest(_loadings[^1].Job));
         return null;
     }
 

@@ -92,7 +92,7 @@ internal sealed class StateTransfer(Replica replica, ImageSpace space, RaftNode 
         if (chunk.EndsPiece && fetch.Received < fetch.PieceCount)
         {
             if (fetch.Image.WouldHold(fetch.Piece.WrittenCount)) fetch.Image.Add(fetch.Piece.WrittenSpan);
-            else ports.Snapshots.Submit(new SnapshotRequest.ForMachine(fetch.Appending = new(fetch.Image, fetch.Piece.WrittenSpan.ToArray())));
+            else ports.Snapshots.Submit(new MachineJobRequest(fetch.Appending = new(fetch.Image, fetch.Piece.WrittenSpan.ToArray())));
             fetch.Piece.ResetWrittenCount();
             fetch.Received++;
         }

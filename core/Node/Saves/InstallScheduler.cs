@@ -98,7 +98,7 @@ internal sealed class InstallScheduler(RaftNode raft, Applier applier, IStore st
     {
         if (!store.Engine.IsReleased || _isReloading) return;
         _isReloading = true;
-        port.Submit(new SnapshotRequest.Reload(_own, applier.BeginStoreRestore));
+        port.Submit(new ReloadRequest(_own, applier.BeginStoreRestore));
     }
 
     public void OnReloaded(SnapshotRestore restore)

@@ -241,7 +241,7 @@ internal sealed class SaveScheduler(RaftNode raft, Applier applier, NodeOptions 
         SnapshotCapture capture = applier.CaptureFor(purpose, raft.MembershipAt(applier.AppliedIndex));
         _isCleaningRequested |= isCheckpoint && paged!.WantsSave(CheckpointBytes);
         IPageWriting? pages = paged?.BeginSave(CheckpointBytes);
-        port.Submit(new SnapshotRequest.Save(capture, MayUseReserve: freeSpace.IsLow) { Pages = pages, Ages = isCheckpoint ? Store!.Ages.ToBytes() : default });
+        port.Submit(new SaveRequest(capture, MayUseReserve: freeSpace.IsLow) { Pages = pages, Ages = isCheckpoint ? Store!.Ages.ToBytes() : default });
     }
 
     private void HurryIfLogGrows()

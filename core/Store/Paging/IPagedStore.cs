@@ -52,7 +52,7 @@ internal interface IPagedStore : IStore
 
     /// <summary>Begins an offer, which is a view of the published state that stays open for transfers to peers.</summary>
     /// <param name="capture">A capture of the same state, made for <see cref="CapturePurpose.Offer"/>. The offer disposes of it.</param>
-    StateOffer BeginOffer(SnapshotCapture capture);
+    StateOffer BeginOffer(ISnapshotCapture capture);
 
     /// <summary>
     /// Creates a job that reads the values that the first entry needs in the published state, and prefetches those that the other entries probably need.

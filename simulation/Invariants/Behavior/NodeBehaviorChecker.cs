@@ -162,7 +162,7 @@ internal sealed class NodeBehaviorChecker
 
     public void OnSubmitted(SnapshotRequest request, bool isInPass)
     {
-        if (request is SnapshotRequest.Save) _saving.OnSave(isOwn: isInPass, _now);
+        if (request is SaveRequest) _saving.OnSave(isOwn: isInPass, _now);
         if (request is SnapshotRequest.ForStore { Job: ValueFetch or BacklogRead or StateOffer }) _disk.OnReadAsked(_now);
         if (request is not SnapshotRequest.Read read) return;
         _disk.OnReadAsked(_now);

@@ -72,7 +72,7 @@ internal sealed class SimulatedSnapshotWorker(SimulatedWorld world, RunPlan plan
 
     public void Submit(SnapshotRequest request)
     {
-        IsSaving |= request is SnapshotRequest.Save;
+        IsSaving |= request is SaveRequest;
         if (request is SnapshotRequest.Store store) Incoming = store.Snapshot;
         _work!.Add(request);
         BeginStep();

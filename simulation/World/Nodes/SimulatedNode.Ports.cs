@@ -388,7 +388,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     {
         CountEffect();
         _behavior!.OnSubmitted(request, _isInPass);
-        if (request is SnapshotRequest.Save save) Home.Levels.OnSaving(Id, save.Capture);
+        if (request is SaveRequest save) Home.Levels.OnSaving(Id, save.Capture);
         if (request is SnapshotRequest.Build && Running.IsStoreReleased) _world.Contents.Add(Quantity.ReleasedStores);
         if (request is SnapshotRequest.Store store) Resources.OnLent(store.Bytes);
         if (request is SnapshotRequest.Read read) _world.Limits.OnChunkRequested(Running, Position, read.Length, Now);

@@ -59,7 +59,7 @@ public sealed class SnapshotPacingTests
 
     private static LogPosition Take(SnapshotRequest request)
     {
-        SnapshotCapture capture = Assert.IsType<SnapshotRequest.Save>(request).Capture;
+        SnapshotCapture capture = Assert.IsType<SaveRequest>(request).Capture;
         capture.Dispose();
         return capture.Last;
     }

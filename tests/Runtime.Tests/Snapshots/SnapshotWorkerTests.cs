@@ -26,7 +26,7 @@ public sealed class SnapshotWorkerTests : IDisposable
             if (result is SnapshotResult.Saved) _disk.Poke(_disk.List().Single(name => name.EndsWith(".snap", StringComparison.Ordinal)), 70, new byte[8]);
             _results.Enqueue(result);
         });
-        worker.Submit(new SnapshotRequest.Save(await CaptureAsync()));
+        worker.Submit(new SaveRequest(await CaptureAsync()));
         worker.Start();
         await TestWait.UntilAsync(() => _results.Count >= 2 || !_failures.IsEmpty);
         worker.Stop();
@@ -47,7 +47,7 @@ public sealed class SnapshotWorkerTests : IDisposable
             worker!.Stop();
             _results.Enqueue(result);
         });
-        worker.Submit(new SnapshotRequest.Save(await CaptureAsync()));
+        worker.Submit(new SaveRequest(await CaptureAsync()));
         worker.Start();
         await TestWait.UntilAsync(() => !_results.IsEmpty);
         await Task.Run(worker.Stop).WaitAsync(TestWait.Long);
@@ -63,7 +63,7 @@ public sealed class SnapshotWorkerTests : IDisposable
             isAtWork.Release();
             throw new IOException("for the test");
         });
-        worker.Submit(new SnapshotRequest.Save(await CaptureAsync()));
+        worker.Submit(new SaveRequest(await CaptureAsync()));
         worker.Start();
         Assert.True(await isAtWork.WaitAsync(TestWait.Long));
         worker.Stop();

@@ -333,7 +333,7 @@ public sealed class ReadFailureTests : IDiskFaults, IDisposable
             Applier.Publish();
             var work = new SnapshotWork(Snapshots, SnapshotWork.RetainCount, Applier.BeginRestore);
             SnapshotCapture capture = Applier.CaptureFor(new CapturePurpose.Checkpoint(), level: FeatureLevel.Third);
-            work.Add(new SnapshotRequest.Save(capture) { Pages = Store.BeginSave(snapshotBytes: 0), Ages = new byte[] { 0 } });
+            work.Add(new SaveRequest(capture) { Pages = Store.BeginSave(snapshotBytes: 0), Ages = new byte[] { 0 } });
             while (work.HasWork) _ = work.Step();
         }
 

@@ -21,7 +21,7 @@ public sealed class LeftoverTests
         var sent = new SnapshotId(new LogPosition(1, 20), 1000, 7);
         work.Add(new SnapshotRequest.Store(sent, 0, SnapshotBytes.CopyOf(new byte[100])));
         work.Step();
-        work.Add(new SnapshotRequest.Save(state.Applier.Capture(null)));
+        work.Add(new SaveRequest(state.Applier.Capture(null)));
         while (work.HasWork) work.Step();
         Assert.Equal(isKept, disk.List().Any(SnapshotName.IsPart));
 

@@ -190,7 +190,7 @@ public sealed class SnapshotFilesTests
         var disk = new SimulatedDisk { CapacityBytes = 500 };
         using SnapshotFiles files = Open(disk);
         var work = new SnapshotWork(files, 2, new SnapshotHarness().BeginRestore);
-        work.Add(new SnapshotRequest.Save(new SnapshotHarness().ApplyThrough(200).Applier.Capture()));
+        work.Add(new SaveRequest(new SnapshotHarness().ApplyThrough(200).Applier.Capture()));
         SnapshotResult? result = null;
         while (work.HasWork) result = work.Step();
         Assert.IsType<SnapshotResult.NotSaved>(result);
@@ -211,7 +211,7 @@ public sealed class SnapshotFilesTests
         for (int i = 1; i <= 3; i++) state.ApplyThrough(i * 200).Save(files);
         disk.CapacityBytes = disk.UsedBytes + 500;
         var work = new SnapshotWork(files, 2, state.BeginRestore);
-        work.Add(new SnapshotRequest.Save(state.ApplyThrough(800).Applier.Capture()));
+        work.Add(new SaveRequest(state.ApplyThrough(800).Applier.Capture()));
         SnapshotResult? result = null;
         while (work.HasWork) result = work.Step();
         Assert.Equal(800, Assert.IsType<SnapshotResult.Saved>(result).Snapshot.Last.Index);
@@ -226,7 +226,7 @@ public sealed class SnapshotFilesTests
         SnapshotHarness state = new SnapshotHarness().ApplyThrough(50);
         SnapshotId saved = state.Save(files);
         var work = new SnapshotWork(files, 2, state.BeginRestore);
-        work.Add(new SnapshotRequest.Save(state.ApplyThrough(90).Applier.Capture()));
+        work.Add(new SaveRequest(state.ApplyThrough(90).Applier.Capture()));
         for (int i = 0; i < 3; i++) work.Add(new SnapshotRequest.Read(new NodeId(2), 1, saved, i * 10, 10));
         var kinds = new List<string>();
         while (work.HasWork) kinds.Add(work.Step()?.GetType().Name ?? "-");
@@ -245,7 +245,7 @@ public sealed class SnapshotFilesTests
         work.Add(new SnapshotRequest.Store(snapshot, 0, SnapshotBytes.CopyOf(bytes)));
         work.Add(new SnapshotRequest.Store(snapshot, 0, SnapshotBytes.Rent(0)));
         Assert.Equal(new SnapshotResult.Stored(snapshot, bytes.Length), work.Step());
-        work.Add(new SnapshotRequest.Save(state.ApplyThrough(90).Applier.Capture()));
+        work.Add(new SaveRequest(state.ApplyThrough(90).Applier.Capture()));
         var kinds = new List<string>();
         while (work.HasWork)
         {

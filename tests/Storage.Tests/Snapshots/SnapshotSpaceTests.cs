@@ -23,7 +23,7 @@ public sealed class SnapshotSpaceTests
             SnapshotId newest = state.ApplyThrough(20).Save(files);
             var work = new SnapshotWork(files, SnapshotWork.RetainCount, state.BeginRestore);
             disk.Faults = new FaultFrom(disk.OperationCount + after, new DiskFault(DiskFaultKind.Full), rejected);
-            SnapshotResult? result = Do(work, new SnapshotRequest.Save(state.ApplyThrough(30).Applier.Capture()));
+            SnapshotResult? result = Do(work, new SaveRequest(state.ApplyThrough(30).Applier.Capture()));
             if (result is SnapshotResult.Saved)
             {
                 Assert.True(after > 0);
@@ -33,7 +33,7 @@ public sealed class SnapshotSpaceTests
             Assert.Equal(new SnapshotResult.NotSaved(), result);
             Assert.Equal(SnapshotName.Of(newest.Last), Assert.Single(disk.Shown()));
             disk.Faults = null;
-            Assert.IsType<SnapshotResult.Saved>(Do(work, new SnapshotRequest.Save(state.Applier.Capture())));
+            Assert.IsType<SnapshotResult.Saved>(Do(work, new SaveRequest(state.Applier.Capture())));
         }
     }
 

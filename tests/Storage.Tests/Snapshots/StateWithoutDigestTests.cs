@@ -26,7 +26,7 @@ public sealed class StateWithoutDigestTests
         applier.Apply(new Entry(new LogPosition(1, 1), EntryKind.Noop, default), out _);
         applier.Publish();
         var work = new SnapshotWork(files, 1, applier.BeginRestore);
-        work.Add(new SnapshotRequest.Save(applier.Capture()));
+        work.Add(new SaveRequest(applier.Capture()));
         while (work.HasWork) work.Step();
         SnapshotId saved = files.Open();
         string name = SnapshotName.Of(saved.Last);

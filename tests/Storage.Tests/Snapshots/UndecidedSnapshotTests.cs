@@ -83,7 +83,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
         SnapshotId sent = Receive();
         for (int i = 0; i < 100; i++) _work.Add(new SnapshotRequest.Read(new NodeId(2), 1, _own, 0, 0));
         _work.Add(new SnapshotRequest.Remove(sent));
-        Do(new SnapshotRequest.Save(new SnapshotHarness().ApplyThrough(20).Applier.Capture()));
+        Do(new SaveRequest(new SnapshotHarness().ApplyThrough(20).Applier.Capture()));
         Assert.True(_disk.Exists(SnapshotName.Of(sent.Last)));
     }
 
@@ -117,7 +117,7 @@ public sealed class UndecidedSnapshotTests : IDisposable
     [Fact]
     public void A_snapshot_without_data_does_not_replace_the_own_one_of_the_same_position()
     {
-        var saved = Assert.IsType<SnapshotResult.Saved>(Do(new SnapshotRequest.Save(new SnapshotHarness().ApplyThrough(20).Applier.Capture())));
+        var saved = Assert.IsType<SnapshotResult.Saved>(Do(new SaveRequest(new SnapshotHarness().ApplyThrough(20).Applier.Capture())));
         string name = SnapshotName.Of(saved.Snapshot.Last);
         byte[] own = _disk.Peek(name);
         SnapshotRequest.Store store = WithoutData() with { MayLackData = true };

@@ -29,7 +29,7 @@ public sealed class RejectedSnapshotTests
         if (isOtherCorrupted) node.OnSnapshot(CorruptionFound(Sent), TimeSpan.Zero);
         node.Pump(TimeSpan.Zero);
         Assert.Contains(new SnapshotRequest.Remove(Sent), _requests);
-        using SnapshotCapture capture = Assert.Single(_requests.OfType<SnapshotRequest.Save>()).Capture;
+        using SnapshotCapture capture = Assert.Single(_requests.OfType<SaveRequest>()).Capture;
         Assert.Equal(10, capture.Last.Index);
     }
 

@@ -25,7 +25,7 @@ public sealed class NodeSavingTests
         node.Apply();
         Assert.True(node.Node.SaveSnapshot());
         Assert.False(node.Node.SaveSnapshot());
-        Assert.False(Assert.IsType<SnapshotRequest.Save>(Assert.Single(node.Requests)).MayUseReserve);
+        Assert.False(Assert.IsType<SaveRequest>(Assert.Single(node.Requests)).MayUseReserve);
         Assert.Equal(node.FinishSave(), node.Raft.Snapshot);
         Assert.False(node.Node.SaveSnapshot());
         Assert.Equal(1, node.Raft.Log.Base.Index);
@@ -203,7 +203,7 @@ public sealed class NodeSavingTests
         node.Node.OnRoom(free);
         node.Pump();
         Assert.Equal(isShort, node.Raft.IsRoomShort);
-        Assert.Equal(saves ? [true] : [], node.TakeRequests<SnapshotRequest.Save>().Select(save => save.MayUseReserve));
+        Assert.Equal(saves ? [true] : [], node.TakeRequests<SaveRequest>().Select(save => save.MayUseReserve));
         Assert.Empty(node.Requests);
     }
 
@@ -214,7 +214,7 @@ public sealed class NodeSavingTests
         node.Apply();
         node.Node.IsStorageFull = true;
         node.Pump();
-        Assert.True(Assert.IsType<SnapshotRequest.Save>(Assert.Single(node.Requests)).MayUseReserve);
+        Assert.True(Assert.IsType<SaveRequest>(Assert.Single(node.Requests)).MayUseReserve);
         node.FinishSave(4_000);
         node.Pump();
         Assert.IsType<SnapshotRequest.MakeRoom>(Assert.Single(node.Requests));
@@ -405,6 +405,6 @@ public sealed class NodeSavingTests
     private static void AssertSaves(ScriptedNode node, params long[] indices)
     {
         node.Pump();
-        Assert.Equal(indices, node.TakeRequests<SnapshotRequest.Save>().Select(save => save.Capture.Last.Index));
+        Assert.Equal(indices, node.TakeRequests<SaveRequest>().Select(save => save.Capture.Last.Index));
     }
 }

@@ -89,7 +89,7 @@ public sealed class NodeTransferTests
         (ScriptedNode leader, SnapshotRequest.Read read) = Sending();
         leader.Node.OnSnapshot(new SnapshotResult.Damaged(read, "garbage"), leader.Now);
         leader.Pump();
-        Assert.Single(leader.TakeRequests<SnapshotRequest.Save>());
+        Assert.Single(leader.TakeRequests<SaveRequest>());
         Assert.False(GivesUpOnDisk(leader, readGoesOn: false));
     }
 

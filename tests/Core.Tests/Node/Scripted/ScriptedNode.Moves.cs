@@ -176,7 +176,7 @@ internal sealed partial class ScriptedNode
     /// <summary>Completes the only requested save, with a snapshot of the given size.</summary>
     public SnapshotId FinishSave(long bytes = 100)
     {
-        var snapshot = new SnapshotId(Assert.Single(TakeRequests<SnapshotRequest.Save>()).Capture.Last, bytes, 0);
+        var snapshot = new SnapshotId(Assert.Single(TakeRequests<SaveRequest>()).Capture.Last, bytes, 0);
         Node.OnSnapshot(new SnapshotResult.Saved(snapshot), Now);
         PumpAndPersist();
         return snapshot;

@@ -152,7 +152,7 @@ internal sealed class BankProcess : INetwork, IPersistence, ISnapshotPort, IRepl
 
     public void Submit(SnapshotRequest request)
     {
-        if (request is SnapshotRequest.Save && _dice.OneIn(2)) _delayedSave = (request, _dice.Below(800));
+        if (request is SaveRequest && _dice.OneIn(2)) _delayedSave = (request, _dice.Below(800));
         else _snapshots.Add(request);
     }
 

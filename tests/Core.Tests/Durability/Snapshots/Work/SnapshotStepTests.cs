@@ -155,7 +155,7 @@ public sealed partial class SnapshotStepTests : IDisposable
 
     private static SnapshotRequest.Store Store(SnapshotId snapshot, long offset, int length) => new(snapshot, offset, SnapshotBytes.Rent(length));
 
-    private SnapshotRequest.Save Save() => new(_driver.Applier.Capture(level: FeatureLevel.First));
+    private SaveRequest Save() => new(_driver.Applier.Capture(level: FeatureLevel.First));
 
     /// <summary>Runs one request. Afterwards the storage has recorded only that request's calls.</summary>
     private SnapshotResult? Do(SnapshotRequest request)
