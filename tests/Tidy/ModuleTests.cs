@@ -16,15 +16,8 @@ public sealed partial class ModuleTests
         ["transport"] = ["Client", "Node", "Apis", "Sql", "Integrations", "Server"],
     };
 
-    /// <summary>The other modules that each module of core may use. A snapshot has a section for each kind of state, so Durability uses them all.</summary>
-    private static readonly Dictionary<string, string[]> MayUse = new()
-    {
-        ["Consensus"] = ["Durability"],
-        ["Store"] = ["Consensus", "Durability"],
-        ["Machines"] = ["Consensus", "Durability", "Store"],
-        ["Durability"] = ["Consensus", "Store", "Machines"],
-        ["Node"] = ["Consensus", "Durability", "Store", "Machines"],
-    };
+    /// <summary>The modules of the Core assembly, from the bottom up. Each may use only those before it, so there is no cycle.</summary>
+    private static readonly string[] Layers = ["Durability", "Consensus", "Store", "Machines", "Node"];
 
     [Fact]
     public void Every_product_source_file_is_in_a_module()
@@ -38,11 +31,11 @@ public sealed partial class ModuleTests
     }
 
     [Fact]
-    public void The_modules_of_core_use_only_their_allowed_dependencies()
+    public void The_modules_of_core_use_only_the_modules_below_them()
     {
         CoreFile[] files =
         [
-            .. Repository.Sources.Where(file => file.Path.Split('/') is ["core", var module, ..] && MayUse.ContainsKey(module))
+            .. Repository.Sources.Where(file => file.Path.Split('/') is ["core", var module, ..] && Layers.Contains(module))
                 .Select(file => new CoreFile(file)),
         ];
         ILookup<string, CoreFile> homes = files.SelectMany(file => file.Types, (file, type) => (file, type)).ToLookup(pair => pair.type, pair => pair.file);
@@ -50,9 +43,24 @@ public sealed partial class ModuleTests
             from file in files
             from word in file.Words
             from home in homes[word]
-            where home.Module != file.Module && !MayUse[file.Module].Contains(home.Module) && file.Sees(home.Namespace, word)
-            select new Finding(file.Path, $"uses {word} from {home.Module}; {file.Module} may use: {string.Join(", ", MayUse[file.Module])}"),
+            where Layers.IndexOf(home.Module) > Layers.IndexOf(file.Module) && file.Sees(home.Namespace, word)
+            select new Finding(file.Path, $"uses {word} from {home.Module}, which is above {file.Module}"),
             "Consensus must not depend on the replicated state, nor the store on state machines. Only Node combines the modules.");
+    }
+
+    [Fact]
+    public void A_project_references_only_its_own_module_and_those_below_it()
+    {
+        string[] order = [.. Modules.SelectMany(top => top.Key == "transport" ? top.Value.Select(module => $"transport/{module}/") : [$"{top.Key}/"])];
+        int LayerOf(string path) => Array.FindIndex(order, folder => path.StartsWith(folder, StringComparison.Ordinal));
+        Findings.MustBeExcepted(
+            from project in Repository.Files("*.csproj").Concat(Repository.Files("*.props"))
+            where LayerOf(project) >= 0
+            from match in Included().Matches(Repository.Read(project))
+            let target = new Uri(new Uri($"file:///{project}"), match.Groups[1].Value).AbsolutePath[1..]
+            where LayerOf(target) > LayerOf(project)
+            select new Finding(project, $"references {target}"),
+            $"The folders depend on each other in one direction: {string.Join(" <- ", order)}");
     }
 
     [Fact]
@@ -65,6 +73,9 @@ public sealed partial class ModuleTests
             select new Finding(file.Path, "depends on EmbeddedEngine; pass it the member of NodeParts that it needs"),
             "EmbeddedEngine is the application's facade.");
     }
+
+    [GeneratedRegex(@"<(?:ProjectReference|Compile) Include=""([^""]+)""")]
+    private static partial Regex Included();
 
     [GeneratedRegex(@"^transport/Node/(?!DependencyInjection/)\w+/")]
     private static partial Regex PartOfNode();
