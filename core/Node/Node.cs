@@ -463,21 +463,21 @@ internal sealed partial class Node
     public void SubmitRead(ulong token, ReadConsistency consistency) => _reader.Submit(token, consistency);
 
     /// <summary>Sends an admin request to the leader. The request has a result no later than one election timeout after its deadline.</summary>
-    public PendingOrder SubmitOrder(MemberOrder order, TimeSpan deadline) =>
+    public PendingAdminRequest SubmitOrder(AdminRequest order, TimeSpan deadline) =>
         SubmitOrder(order, deadline, Access.Published.IsEnabled ? CallerMark.Trusted : default, hasCaughtUp: true);
 
-    /// <summary>Sends an admin request to the leader on behalf of a remote caller. See <see cref="PendingOrder.HasCaughtUp"/>.</summary>
-    internal PendingOrder SubmitOrder(MemberOrder adminRequest, TimeSpan deadline, CallerMark caller, bool hasCaughtUp = false) =>
-        _adminClient.Add(new PendingOrder(adminRequest, deadline) { Caller = caller, HasCaughtUp = hasCaughtUp });
+    /// <summary>Sends an admin request to the leader on behalf of a remote caller. See <see cref="PendingAdminRequest.HasCaughtUp"/>.</summary>
+    internal PendingAdminRequest SubmitOrder(AdminRequest adminRequest, TimeSpan deadline, CallerMark caller, bool hasCaughtUp = false) =>
+        _adminClient.Add(new PendingAdminRequest(adminRequest, deadline) { Caller = caller, HasCaughtUp = hasCaughtUp });
 
     /// <summary>
     /// Hands leadership to any voter because this node's host is shutting down. Unlike an operator's transfer, it does not suspend the preference. The shutdown
     /// can take long, and leadership must not return meanwhile.
     /// </summary>
-    internal PendingOrder StepDownBeforeStop(TimeSpan deadline)
+    internal PendingAdminRequest StepDownBeforeStop(TimeSpan deadline)
     {
         _digests.WithholdsReports = _options.PreferredLeaders.Contains(Id);
-        PendingOrder adminRequest = SubmitOrder(MemberOrder.StepDown(Id), deadline);
+        PendingAdminRequest adminRequest = SubmitOrder(AdminRequest.StepDown(Id), deadline);
         adminRequest.IsLocal = true;
         return adminRequest;
     }
@@ -571,10 +571,10 @@ internal sealed partial class Node
     /// <summary>
     /// Records that an operator accepts the possible loss of acknowledged writes. See <see cref="RaftNode.AcceptLoss(TimeSpan, ReadOnlySpan{NodeId})"/>.
     /// </summary>
-    public LossAnswer AcceptLoss(TimeSpan now, params ReadOnlySpan<NodeId> givenUp) => _gaps.AcceptLoss(givenUp, now);
+    public LossDecision AcceptLoss(TimeSpan now, params ReadOnlySpan<NodeId> givenUp) => _gaps.AcceptLoss(givenUp, now);
 
     /// <summary>Returns what <see cref="AcceptLoss"/> would return now, and what would be lost.</summary>
-    internal (LossAnswer Answer, LossCost Cost) PreviewLoss(ReadOnlySpan<NodeId> givenUp) => _gaps.PreviewLoss(givenUp, HoldsData);
+    internal (LossDecision Answer, LossCost Cost) PreviewLoss(ReadOnlySpan<NodeId> givenUp) => _gaps.PreviewLoss(givenUp, HoldsData);
 
     /// <summary>
     /// Starts rejecting new work, and responds to pending requests. The protocol keeps running, so that a leadership transfer can finish. This cannot be

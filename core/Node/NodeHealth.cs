@@ -9,7 +9,7 @@ internal readonly record struct NodeHealth
     /// <summary>Whether the node's state differs from another node's, and no majority has decided yet which is correct.</summary>
     public required bool HasDigestMismatch { get; init; }
 
-    public required DirectoryStanding Standing { get; init; }
+    public required DirectoryStatus Standing { get; init; }
 
     /// <summary>Whether the node is missing data that it has acknowledged.</summary>
     public required bool IsRecovering { get; init; }
@@ -30,12 +30,12 @@ internal readonly record struct NodeHealth
     /// <summary>The advice for the operator. If there are several problems, it addresses the one that must be dealt with first.</summary>
     public Advice Advice => HasDigestMismatch ? Advice.StartAllNodes : Standing switch
     {
-        DirectoryStanding.Member when IsRecovering => IsMajorityLost && !KnowsLeader ? Advice.RestoreMajority : Advice.AwaitLeader,
-        DirectoryStanding.Member => IsDiskFull ? Advice.FreeDiskSpace : Advice.None,
-        DirectoryStanding.Replaced or DirectoryStanding.Removed when LacksSpaceForState || (IsCatchingUp && IsDiskFull) => Advice.FreeDiskSpace,
-        DirectoryStanding.Replaced => Advice.Replace,
-        DirectoryStanding.OlderImage or DirectoryStanding.Abandoned or DirectoryStanding.OtherCluster => Advice.ResetAndReplace,
-        DirectoryStanding.Removed => Advice.Join,
+        DirectoryStatus.Member when IsRecovering => IsMajorityLost && !KnowsLeader ? Advice.RestoreMajority : Advice.AwaitLeader,
+        DirectoryStatus.Member => IsDiskFull ? Advice.FreeDiskSpace : Advice.None,
+        DirectoryStatus.Replaced or DirectoryStatus.Removed when LacksSpaceForState || (IsCatchingUp && IsDiskFull) => Advice.FreeDiskSpace,
+        DirectoryStatus.Replaced => Advice.Replace,
+        DirectoryStatus.OlderImage or DirectoryStatus.Abandoned or DirectoryStatus.OtherCluster => Advice.ResetAndReplace,
+        DirectoryStatus.Removed => Advice.Join,
         _ => throw new InvariantViolationException($"unknown standing {Standing}"),
     };
 }

@@ -26,10 +26,10 @@ internal sealed class DivergedStateExemption(SimulatedWorld world)
     public bool ExemptsUndecided() => world.Exemptions.RecordIfApplies(Exemption.WrongStateSpread, LacksCorrectMajority);
 
     private bool IsWrongVoter(Member member) => member.Role != MembershipRole.Learner && NodeOf(member) is var node && world.Divergence.WasWrong(node)
-        && (node.HasDiverged || node.Aftermath == Aftermath.Down);
+        && (node.HasDiverged || node.FinalState == FinalState.Down);
 
     private bool IsCorrect(Member voter, Membership members) =>
-        world.IsIntact(voter.Id, members) && NodeOf(voter) is { HasDiverged: false, IsBroken: false, Aftermath: not Aftermath.Down } node
+        world.IsIntact(voter.Id, members) && NodeOf(voter) is { HasDiverged: false, IsBroken: false, FinalState: not FinalState.Down } node
         && node.Node is not { Raft.IsAbandoned: true };
 
     private SimulatedNode NodeOf(Member member) => world.Nodes[(int)member.Id.Value - 1];

@@ -81,7 +81,7 @@ internal sealed class AcknowledgedValues(SimulatedWorld world, RunPlan plan)
     public string? FindUnreadable()
     {
         int lost = 0;
-        int[] nodes = [.. Enumerable.Range(0, plan.NodeCount).Where(node => world.Nodes[node].Aftermath != Aftermath.Down)];
+        int[] nodes = [.. Enumerable.Range(0, plan.NodeCount).Where(node => world.Nodes[node].FinalState != FinalState.Down)];
         foreach ((int at, (string key, string value, _)) in _acknowledged.Index())
         {
             if (Enumerable.Range(0, ReadAttempts).Select(_ => Read(key, nodes[at % nodes.Length])).FirstOrDefault(IsOk) is not { } read) return key;

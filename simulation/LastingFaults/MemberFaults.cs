@@ -34,14 +34,14 @@ internal sealed class MemberFaults(SimulatedWorld world, RunPlan plan)
     public void TakeOneDown()
     {
         if ((Down = Select()) is null) return;
-        Down.Aftermath = Aftermath.Down;
+        Down.FinalState = FinalState.Down;
         Down.Crash(_random.Chance(0.5) ? Unsynced.Stays : Unsynced.Lost);
         world.Contents.RecordMax(Quantity.MembersKeptDown, 1);
     }
 
     public void BringBack()
     {
-        Down!.Aftermath = Aftermath.Whole;
+        Down!.FinalState = FinalState.Whole;
         world.Restart(Down);
         Down = null;
     }

@@ -41,5 +41,5 @@ internal sealed class QuorumProgressChecker(SimulatedWorld world, RunPlan plan, 
         }
     }
 
-    private bool IsHealthy(SimulatedNode node) => node.Aftermath == Aftermath.Whole && !faults.HasAffected(node);
+    private bool IsHealthy(SimulatedNode node) => node.FinalState == FinalState.Whole && !faults.HasAffected(node);
 }

@@ -39,8 +39,8 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
     public bool PermitsFileFault(SimulatedNode node) => plan.ExceedsFaultModel || world.IsQuorumOfAll(other => other != node && HasIntactState(other));
 
     /// <summary>A leader that can still send, but cannot continue, may give a witness entries that no other voter will ever store.</summary>
-    public bool PermitsPermanentFault(SimulatedNode node, Aftermath fault) => plan.ExceedsFaultModel
-        || (FindBreach([node], [node]) is null && !(plan.Witnesses > 0 && node.IsLeader && (fault is Aftermath.Deaf or Aftermath.DiskHangs)));
+    public bool PermitsPermanentFault(SimulatedNode node, FinalState fault) => plan.ExceedsFaultModel
+        || (FindBreach([node], [node]) is null && !(plan.Witnesses > 0 && node.IsLeader && (fault is FinalState.Deaf or FinalState.DiskHangs)));
 
     /// <summary>Describes how the faults so far exceed the model, or returns null if they do not.</summary>
     public string? FindBreach() => FindBreach([], []);
@@ -100,7 +100,7 @@ internal sealed class FaultModel(SimulatedWorld world, RunPlan plan)
 
     private bool IsSound(SimulatedNode node) => world.IsIntact(node.Id, world.Members) && HasIntactState(node) && IsUsable(node);
 
-    private bool IsUsable(SimulatedNode node) => node is { HasOwnDirectory: true, IsBroken: false, Aftermath: Aftermath.Whole, Faults.Misdirected: null }
+    private bool IsUsable(SimulatedNode node) => node is { HasOwnDirectory: true, IsBroken: false, FinalState: FinalState.Whole, Faults.Misdirected: null }
         && !_diverging.Contains(node) && !(node.IsCorrupted && node.TryStart().Finding == DiskFinding.Unusable);
 
     /// <summary>

@@ -64,7 +64,7 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
         SimulatedNode[] members = [.. world.Nodes.ToArray().Where(node =>
             ReplicaOn(node) is not null && !node.IsWitness && leader.Node.Raft.Membership.IsMember(node.Id)
                 && !node.HasForeignDirectory && node.Health.Advice != Advice.ResetAndReplace && IsLinked(leader, node)
-            && node.Aftermath is not (Aftermath.DiskHangs or Aftermath.Frozen) && !IsStranded(node))];
+            && node.FinalState is not (FinalState.DiskHangs or FinalState.Frozen) && !IsStranded(node))];
         bool isHelpless = record.Comparison.DisputedIndex > 0
             || Array.Exists(members, node => ReplicaOn(node)!.WantsPeerState
                 && !Array.Exists(members, other => ReplicaOn(other)!.MayOffer && IsLinked(node, other)));
@@ -132,9 +132,9 @@ internal sealed class MachineOperator(SimulatedWorld world, RunPlan plan, StateM
     {
         foreach (SimulatedNode node in world.Nodes)
         {
-            if (node == leader || node.Aftermath is not (Aftermath.DiskHangs or Aftermath.Deaf)) continue;
+            if (node == leader || node.FinalState is not (FinalState.DiskHangs or FinalState.Deaf)) continue;
             if (!(record.Bytes - record.Halts.GetValueOrDefault(node.Id.Value)?.SinceBytes > plan.Node.Snapshots.LogBytesMax / 4)) continue;
-            node.Aftermath = Aftermath.Down;
+            node.FinalState = FinalState.Down;
             node.Crash(Unsynced.Stays);
         }
     }

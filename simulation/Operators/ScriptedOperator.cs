@@ -65,7 +65,7 @@ internal sealed class ScriptedOperator(SimulatedWorld world, RunPlan plan)
     public bool NeedsReplacement(SimulatedNode node)
     {
         if (world.LeaderOr(-1) is not (>= 0 and var leader) || !world.TakesPart(world.Nodes[leader])) return false;
-        if (node.Aftermath != Aftermath.Whole || world.Network.IsCut(leader, node.Position) || (node.HasOwnDirectory && !node.WasWiped)) return false;
+        if (node.FinalState != FinalState.Whole || world.Network.IsCut(leader, node.Position) || (node.HasOwnDirectory && !node.WasWiped)) return false;
         if (world.Members.IsVoter(node.Id) && world.TakesPart(node)) return false;
 
         // Witnesses may not be a majority, during the replacement or after it.
@@ -110,7 +110,7 @@ internal sealed class ScriptedOperator(SimulatedWorld world, RunPlan plan)
     {
         if (Values is not null)
         {
-            (LossAnswer Answer, LossCost Cost)[] previews = [.. world.Nodes.ToArray().Select(node => node.Node?.PreviewLoss([]) ?? default)];
+            (LossDecision Answer, LossCost Cost)[] previews = [.. world.Nodes.ToArray().Select(node => node.Node?.PreviewLoss([]) ?? default)];
             bool emptiesStore = Array.Exists(previews, preview => preview.Cost.EmptiesStore);
             HasDeclinedEmptyStore = emptiesStore && !HasFiles;
             if (emptiesStore) return;

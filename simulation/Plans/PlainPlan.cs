@@ -79,7 +79,7 @@ internal static class PlainPlan
             DurationMax = TimeSpan.FromMilliseconds(100),
             RottingNode = 0,
         },
-        Aftermath = new Aftermath[3],
+        FinalState = new FinalState[3],
     };
 
     /// <summary>
@@ -96,7 +96,7 @@ internal static class PlainPlan
             IsForming = true,
             Node = plan.Node,
             Disk = plain.Disk with { SegmentBytes = plan.Disk.SegmentBytes, MendBytesMax = plan.Disk.MendBytesMax, Flush = plan.Disk.Flush },
-            Aftermath = new Aftermath[plan.NodeCount],
+            FinalState = new FinalState[plan.NodeCount],
         };
     }
 }

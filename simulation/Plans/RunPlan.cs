@@ -64,7 +64,7 @@ internal sealed record RunPlan
     public required FaultPlan Faults { get; init; }
 
     /// <summary>The state in which each node is left permanently when the safety phase ends. Only a minority of the nodes stays broken.</summary>
-    public required IReadOnlyList<Aftermath> Aftermath { get; init; }
+    public required IReadOnlyList<FinalState> FinalState { get; init; }
 
     /// <summary>Whether the faults may exceed the <see cref="Nemesis.FaultModel"/>. If so, only safety is checked.</summary>
     internal bool ExceedsFaultModel { get; init; }

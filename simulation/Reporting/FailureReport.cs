@@ -63,9 +63,9 @@ internal static class FailureReport
         if (plan.Disk.Flush is not null) yield return "memory-first log";
         if (plan.Disk.Scrub is not null) yield return "scrub";
         if (plan.LastingFault != LastingFault.None) yield return $"hardship {plan.LastingFault}";
-        for (int node = 0; node < plan.Aftermath.Count; node++)
+        for (int node = 0; node < plan.FinalState.Count; node++)
         {
-            if (plan.Aftermath[node] != Aftermath.Whole) yield return $"n{node + 1} stays {plan.Aftermath[node]}";
+            if (plan.FinalState[node] != FinalState.Whole) yield return $"n{node + 1} stays {plan.FinalState[node]}";
         }
     }
 

@@ -51,7 +51,7 @@ internal static class ReportData
         json.WriteNumber("faults", result.Faults);
         json.WriteNumber("culprit", head.Culprit);
         json.WriteStartArray("left");
-        foreach (NodeTrack track in recorder.Nodes) json.WriteStringValue((track.Node?.Aftermath ?? Aftermath.Whole).ToString());
+        foreach (NodeTrack track in recorder.Nodes) json.WriteStringValue((track.Node?.FinalState ?? FinalState.Whole).ToString());
         json.WriteEndArray();
         json.WriteStartObject("plan");
         Write(json, "election", [plan.Node.Raft.ElectionTimeoutMin.Ticks, plan.Node.Raft.ElectionTimeoutMax.Ticks]);

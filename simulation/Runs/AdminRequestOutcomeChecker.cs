@@ -31,10 +31,10 @@ internal static class AdminRequestOutcomeChecker
     public static void MoveAndRemove(SimulatedWorld world, RunPlan plan, RecoveryDeadline deadline)
     {
         void Await(Func<bool> isSo, string otherwise) => deadline.Await(() => isSo() ? null : $"LIVE {otherwise}");
-        void Request(SimulatedNode at, MemberOrder request, string otherwise)
+        void Request(SimulatedNode at, AdminRequest request, string otherwise)
         {
-            PendingOrder pending = at.SubmitAdminRequest(request, deadline.Limit);
-            Await(() => pending.Result?.Answer.Status == OrderStatus.Done, otherwise);
+            PendingAdminRequest pending = at.SubmitAdminRequest(request, deadline.Limit);
+            Await(() => pending.Result?.Answer.Status == AdminStatus.Done, otherwise);
         }
 
         Await(() => world.LeaderOr(-1) >= 0 && world.Members.Equals(world.Checker.CommittedMembership), "the members are not committed");
@@ -48,17 +48,17 @@ internal static class AdminRequestOutcomeChecker
         if (AdminResponseChecker.FindWrong(world, leader, follower, deadline.Limit) is { } wrong)
             throw new StuckException($"OPR {wrong}, without faults: {Phases.Describe(world)}");
         world.Move(follower);
-        Request(leader, MemberOrder.Join(follower.Id, world.Addresses.Of(follower.Position)), $"{follower.Id} does not get its new address");
+        Request(leader, AdminRequest.Join(follower.Id, world.Addresses.Of(follower.Position)), $"{follower.Id} does not get its new address");
         if (!world.Members.IsVoter(follower.Id)) throw new StuckException($"LIVE {follower.Id} has lost its vote with its old address");
-        Request(follower, MemberOrder.Change([], [leader.Id]), $"{leader.Id} is not removed");
-        Await(() => leader.Node!.Raft.Standing == DirectoryStanding.Removed, $"{leader.Id} does not learn that it is removed");
+        Request(follower, AdminRequest.Change([], [leader.Id]), $"{leader.Id} is not removed");
+        Await(() => leader.Node!.Raft.Standing == DirectoryStatus.Removed, $"{leader.Id} does not learn that it is removed");
         world.RunFor(plan.Node.Raft.ElectionTimeoutMax * 12);
-        Request(follower, MemberOrder.Join(leader.Id, world.Addresses.Of(leader.Position)), $"{leader.Id} is not added again");
+        Request(follower, AdminRequest.Join(leader.Id, world.Addresses.Of(leader.Position)), $"{leader.Id} is not added again");
         Await(() => leader.Node!.Raft.IsMember || world.Members.WasRemoved(leader.Id), $"{leader.Id} does not learn that it is a member");
     }
 
     /// <summary>Returns whether the node is running on its own data directory, and its configuration file has its current address.</summary>
     private static bool IsHealthy(SimulatedWorld world, SimulatedNode node) =>
-        node is { Aftermath: Aftermath.Whole, HasOwnDirectory: true, Node: not null }
+        node is { FinalState: FinalState.Whole, HasOwnDirectory: true, Node: not null }
         && world.Addresses.OwnEntryOf(node.Position).Address == world.Addresses.Of(node.Position);
 }

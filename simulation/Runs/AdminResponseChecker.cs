@@ -27,9 +27,9 @@ internal static class AdminResponseChecker
     {
         Membership before = world.Members;
         long term = world.HighestTerm();
-        foreach ((MemberOrder adminRequest, OrderStatus expected) in AdminRequests(world, leader, follower))
+        foreach ((AdminRequest adminRequest, AdminStatus expected) in AdminRequests(world, leader, follower))
         {
-            PendingOrder pending = follower.SubmitAdminRequest(adminRequest, timeout);
+            PendingAdminRequest pending = follower.SubmitAdminRequest(adminRequest, timeout);
             world.RunUntil(world.Queue.Now + (timeout * 2), () => pending.Result is not null);
 
             // Slow disks or links can end a term even without faults. The responses then come from a different leader.
@@ -39,42 +39,42 @@ internal static class AdminResponseChecker
             if (!world.Members.Voters.SequenceEqual(before.Voters)) return $"{adminRequest} has changed the voters";
         }
 
-        return FindUnlimited(world, follower, MemberOrder.Change([follower.Id], []), timeout);
+        return FindUnlimited(world, follower, AdminRequest.Change([follower.Id], []), timeout);
     }
 
     /// <summary>
     /// Checks that a node accepts only a limited number of concurrent admin requests, and rejects the next one. Returns a description of the failure, or null.
     /// </summary>
-    private static string? FindUnlimited(SimulatedWorld world, SimulatedNode node, MemberOrder adminRequest, TimeSpan timeout)
+    private static string? FindUnlimited(SimulatedWorld world, SimulatedNode node, AdminRequest adminRequest, TimeSpan timeout)
     {
-        PendingOrder[] given = [.. Enumerable.Range(0, AdminRequestsMax + 1).Select(_ => node.SubmitAdminRequest(adminRequest, timeout))];
+        PendingAdminRequest[] given = [.. Enumerable.Range(0, AdminRequestsMax + 1).Select(_ => node.SubmitAdminRequest(adminRequest, timeout))];
 
         // The node's own join request may occupy one slot.
-        if (given[^3].Result is not null || given[^1].Result != new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false))
+        if (given[^3].Result is not null || given[^1].Result != new AdminResult(new AdminResponse(AdminStatus.Busy), MayHaveActed: false))
             return $"{node.Id} does not accept up to {AdminRequestsMax} admin requests and reject further ones";
         bool isOver = world.RunUntil(world.Queue.Now + (timeout * 2), () => given.All(pending => pending.Result is not null));
         return isOver ? null : $"{node.Id} does not complete {AdminRequestsMax} admin requests";
     }
 
-    private static IEnumerable<(MemberOrder, OrderStatus)> AdminRequests(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower)
+    private static IEnumerable<(AdminRequest, AdminStatus)> AdminRequests(SimulatedWorld world, SimulatedNode leader, SimulatedNode follower)
     {
         Membership members = world.Members;
-        yield return (MemberOrder.Transfer(leader.Id), OrderStatus.Done);
-        yield return (MemberOrder.Transfer(NonMember), OrderStatus.NotMember);
-        yield return (MemberOrder.Change([follower.Id], []), OrderStatus.Done);
-        yield return (MemberOrder.Change([], [NonMember]), OrderStatus.NotMember);
-        yield return (MemberOrder.Change([], members.Voters.ToArray()), OrderStatus.LastVoter);
-        yield return (MemberOrder.Join(follower.Id, address: null), OrderStatus.Done);
-        yield return (MemberOrder.Join(follower.Id, members.FindOrDefault(follower.Id).Address), OrderStatus.Done);
-        yield return (MemberOrder.Join(follower.Id, members.FindOrDefault(leader.Id).Address), OrderStatus.AddressTaken);
-        yield return (MemberOrder.Join(leader.Id, SimulatedAddresses.Nowhere), OrderStatus.NumberTaken);
-        yield return (MemberOrder.JoinSelf(follower.Id, SimulatedAddresses.Nowhere), OrderStatus.NumberTaken);
+        yield return (AdminRequest.Transfer(leader.Id), AdminStatus.Done);
+        yield return (AdminRequest.Transfer(NonMember), AdminStatus.NotMember);
+        yield return (AdminRequest.Change([follower.Id], []), AdminStatus.Done);
+        yield return (AdminRequest.Change([], [NonMember]), AdminStatus.NotMember);
+        yield return (AdminRequest.Change([], members.Voters.ToArray()), AdminStatus.LastVoter);
+        yield return (AdminRequest.Join(follower.Id, address: null), AdminStatus.Done);
+        yield return (AdminRequest.Join(follower.Id, members.FindOrDefault(follower.Id).Address), AdminStatus.Done);
+        yield return (AdminRequest.Join(follower.Id, members.FindOrDefault(leader.Id).Address), AdminStatus.AddressTaken);
+        yield return (AdminRequest.Join(leader.Id, SimulatedAddresses.Nowhere), AdminStatus.NumberTaken);
+        yield return (AdminRequest.JoinSelf(follower.Id, SimulatedAddresses.Nowhere), AdminStatus.NumberTaken);
         foreach (Member member in members.Members.ToArray())
         {
-            if (member.IsVoter && member.IsWitness) yield return (MemberOrder.Transfer(member.Id), OrderStatus.Witness);
+            if (member.IsVoter && member.IsWitness) yield return (AdminRequest.Transfer(member.Id), AdminStatus.Witness);
             if (member.Attributes != MemberAttributes.ReadOnly) continue;
-            yield return (MemberOrder.Transfer(member.Id), OrderStatus.NotVoter);
-            yield return (MemberOrder.Change([member.Id], []), OrderStatus.ReadOnly);
+            yield return (AdminRequest.Transfer(member.Id), AdminStatus.NotVoter);
+            yield return (AdminRequest.Change([member.Id], []), AdminStatus.ReadOnly);
         }
     }
 }

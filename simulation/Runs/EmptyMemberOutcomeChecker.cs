@@ -22,7 +22,7 @@ internal static class EmptyMemberOutcomeChecker
     {
         Membership members = world.Members;
         int leader = world.LeaderOr(-1);
-        if (node is not { Aftermath: Aftermath.Whole, HasOwnDirectory: true, Node.Raft: var raft } || members.Find(node.Id) is not { } member) return false;
+        if (node is not { FinalState: FinalState.Whole, HasOwnDirectory: true, Node.Raft: var raft } || members.Find(node.Id) is not { } member) return false;
         if (world.Network.IsCut(leader, node.Position) || world.Network.IsCut(node.Position, leader)) return false;
         if (world.TakesPart(node)) return member.IsReplacing;
 

@@ -30,7 +30,7 @@ internal sealed class Exercises(SimulatedWorld world, RunPlan plan)
     /// </summary>
     public static SimulatedNode? SuccessorOf(SimulatedWorld world, SimulatedNode leader)
     {
-        if (leader.Aftermath is not (Aftermath.Whole or Aftermath.OneLink)) return null;
+        if (leader.FinalState is not (FinalState.Whole or FinalState.OneLink)) return null;
         foreach (SimulatedNode node in world.Nodes)
         {
             bool isLinked = !world.Network.IsCut(leader.Position, node.Position) && !world.Network.IsCut(node.Position, leader.Position);
@@ -49,7 +49,7 @@ internal sealed class Exercises(SimulatedWorld world, RunPlan plan)
         long term = world.HighestTerm();
 
         // A leader also writes on its own initiative, for example to compact old history. Only then does it discover that its disk hangs.
-        bool mayHandOver = world.Nodes[world.LeaderOr(0)].Aftermath == Aftermath.DiskHangs;
+        bool mayHandOver = world.Nodes[world.LeaderOr(0)].FinalState == FinalState.DiskHangs;
         world.Passes.OnIdlePeriodStarted();
         var leases = new LeaseWatch(world, plan);
         world.RunUntil(world.Queue.Now + (Timeout * 10), leases.Observe);

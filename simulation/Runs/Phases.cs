@@ -182,7 +182,7 @@ internal static class Phases
             if (node.IsWitness) parts[^1] += " witness";
             if (node.Node is { Raft.IsRoomShort: true } full) parts[^1] += $" low on disk space (log from {full.Raft.Log.FirstIndex}, {DescribeFiles(node)})";
             if (node.Node is { Raft: { IsLeader: true } raft }) parts[^1] += DescribePeers(raft);
-            if (node.Aftermath != Aftermath.Whole) parts[^1] += $" (left {node.Aftermath})";
+            if (node.FinalState != FinalState.Whole) parts[^1] += $" (left {node.FinalState})";
         }
 
         foreach (SimulatedClient client in world.Clients) parts.Add(client.Describe());

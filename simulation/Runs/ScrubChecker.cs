@@ -18,7 +18,7 @@ internal static class ScrubChecker
         if (plan.Disk.Scrub is not { } limits) return "";
         SimulatedNode[] corrupted =
             [.. world.Nodes.ToArray()
-                .Where(node => node is { IsCorrupted: true, Aftermath: Aftermath.Whole, Node: not null } && !IsBehindAndOutOfLeadersReach(node))];
+                .Where(node => node is { IsCorrupted: true, FinalState: FinalState.Whole, Node: not null } && !IsBehindAndOutOfLeadersReach(node))];
         double pass = 2.0 * world.Nodes.ToArray().Max(node => Math.Max(node.Disk.UsedBytes, node.LargestScrubStep)) / limits.BytesPerSecond;
         TimeSpan bound = (limits.Interval + TimeSpan.FromSeconds(pass)) * 5;
         if (corrupted.Length == 0) return FindSkipped(world, bound);

@@ -135,7 +135,7 @@ internal sealed class ScenarioRun
             {
                 hasFinished = true;
                 if (finish.At is { } end) RunFor(end - World.Queue.Now);
-                foreach ((int node, Aftermath left) in finish.Left) World.LeaveAs(node, left);
+                foreach ((int node, FinalState left) in finish.Left) World.LeaveAs(node, left);
                 Effects.OnFinish();
                 Ending ending = Phases.Finish(World, _scenario.Plan);
                 if (ending.Verdict != RunVerdict.Passed) return ending;

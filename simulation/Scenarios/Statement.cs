@@ -24,4 +24,4 @@ internal sealed record CountStatement(int Line, TimeSpan? At) : Statement(Line, 
 /// Ends the scenario in the same way as a random run. All faults end, except that the nodes named in <c>leaving</c> clauses stay in the given state.
 /// The cluster must then make progress, settle and stay stable.
 /// </summary>
-internal sealed record FinishStatement(int Line, TimeSpan? At, IReadOnlyDictionary<int, Aftermath> Left) : Statement(Line, At);
+internal sealed record FinishStatement(int Line, TimeSpan? At, IReadOnlyDictionary<int, FinalState> Left) : Statement(Line, At);

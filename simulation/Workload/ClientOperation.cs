@@ -37,7 +37,7 @@ internal sealed class ClientOperation(OperationStep step, TimeSpan startedAt)
     public bool IsNative { get; set; }
 
     /// <summary>For an operation that goes through a node's session, tracks which node to contact and whether to retry.</summary>
-    public RequestTries? Tries { get; set; }
+    public RequestAttempts? Tries { get; set; }
 
     public ulong Number => (ulong)Step.Number;
 

@@ -291,8 +291,8 @@ internal sealed class SimulatedClient : ISessionPort
             bool isWanted = (!wantsLeader || node.IsLeader) && !(wantsFollower && node.IsLeader) && !(_world.IsSettled && node.LacksData);
 
             // A leader's only remaining link may go to a witness, which forwards nothing.
-            bool isOnlyWay = _plan.Witnesses > 0 && node is { IsLeader: true, Aftermath: Aftermath.OneLink };
-            if ((!isWanted && i < _plan.NodeCount) || (_world.IsSettled ? !_world.TakesPart(node) && !isOnlyWay : node.Aftermath != Aftermath.Whole))
+            bool isOnlyWay = _plan.Witnesses > 0 && node is { IsLeader: true, FinalState: FinalState.OneLink };
+            if ((!isWanted && i < _plan.NodeCount) || (_world.IsSettled ? !_world.TakesPart(node) && !isOnlyWay : node.FinalState != FinalState.Whole))
                 continue;
             _endpoint = node.Position;
             return;
@@ -325,7 +325,7 @@ internal sealed class SimulatedClient : ISessionPort
         }
         else if (step.ThroughNode)
         {
-            operation.Tries = new RequestTries(_plan.NodeCount, changes: true, first: _endpoint, deadline: operation.GiveUpAt);
+            operation.Tries = new RequestAttempts(_plan.NodeCount, changes: true, first: _endpoint, deadline: operation.GiveUpAt);
             SendOperation(operation);
             operation.GiveUpAt += TimeoutFor(step);
         }
@@ -355,7 +355,8 @@ internal sealed class SimulatedClient : ISessionPort
         {
             // The connection fails, or the node does not respond to the liveness probe, so nothing was sent.
             if (!operation.Tries.MayBegin(now)) return;
-            operation.RetryAt = now + (operation.Tries.After(TryEnd.NotSent) == TryStep.Again ? timeout : timeout + _plan.Node.OwnSession.RetryInterval);
+            operation.RetryAt =
+                now + (operation.Tries.After(AttemptEnd.NotSent) == AttemptStep.Again ? timeout : timeout + _plan.Node.OwnSession.RetryInterval);
             return;
         }
 
@@ -384,9 +385,9 @@ internal sealed class SimulatedClient : ISessionPort
     {
         TimeSpan now = _world.Queue.Now;
         bool isRejected = response.Outcome is OperationOutcome.NoLeader or OperationOutcome.Overloaded;
-        TryStep step = operation.Tries!.After(isRejected ? TryEnd.Refused : TryEnd.Answered);
-        if (step == TryStep.Done || !operation.Tries.MayBegin(now)) Complete(operation, response.Outcome, response.Reply);
-        else operation.RetryAt = step == TryStep.Again ? now : now + _plan.Node.OwnSession.RetryInterval;
+        AttemptStep step = operation.Tries!.After(isRejected ? AttemptEnd.Refused : AttemptEnd.Answered);
+        if (step == AttemptStep.Done || !operation.Tries.MayBegin(now)) Complete(operation, response.Outcome, response.Reply);
+        else operation.RetryAt = step == AttemptStep.Again ? now : now + _plan.Node.OwnSession.RetryInterval;
     }
 
     private void SendRead(ClientOperation operation)

@@ -33,7 +33,7 @@ internal sealed partial class SimulatedWorld
     /// Checks that a node rejects a message as impossible only if its sender has forged something. The exception is a receiver that is not on its own data
     /// directory: it has forgotten what it sent itself, and does not know that yet.
     /// </summary>
-    public void OnRejected(SimulatedNode receiver, RefusedWord rejected)
+    public void OnRejected(SimulatedNode receiver, RejectedMessage rejected)
     {
         bool isRight = _forgers.Contains(rejected.From) || !receiver.HasOwnDirectory;
         if (!isRight) throw new ViolationException($"WORD {receiver.Id} rejects a message from a correct node: {rejected}");

@@ -19,7 +19,7 @@ internal sealed partial class SimulatedWorld
     /// witness's entries may be recovering.
     /// </summary>
     public bool HasMajorityLostData => _nodes.Any(node => node.ReportsWitnessAhead) || !Checker.PossibleMemberships.All(members => Majorities.Agree(
-        members, member => _nodes[member.Id.Value - 1] is { IsIncomplete: false, IsGivenUp: false, Aftermath: not Aftermath.Down } node
+        members, member => _nodes[member.Id.Value - 1] is { IsIncomplete: false, IsGivenUp: false, FinalState: not FinalState.Down } node
             && node.Identity == member.Identity && node.Node?.Raft.Recovery != RecoveryReason.Superseded));
 
     /// <summary>Tells the recovering nodes to continue with the data that remains.</summary>
@@ -34,7 +34,7 @@ internal sealed partial class SimulatedWorld
     /// <summary>Returns whether everything that is committed is on the disk of a server that has not lost it since, and that can become the leader.</summary>
     /// <param name="counts">Selects the nodes to consider.</param>
     public bool IsCommittedLogKeptBy(Func<SimulatedNode, bool> counts) => Checker.CommittedMembership is not { } members || States.LastIndex == 0
-        || _nodes.Any(node => counts(node) && IsServer(node, members) && node is { IsGivenUp: false, HasDiverged: false, Aftermath: not Aftermath.Down }
+        || _nodes.Any(node => counts(node) && IsServer(node, members) && node is { IsGivenUp: false, HasDiverged: false, FinalState: not FinalState.Down }
             && node.Durable.Holds(States.Last) && !node.Durable.HasRegained(States.Last) && !node.MayHaveLostMore);
 
     /// <summary>Returns whether a node is currently unable to respond to another node.</summary>

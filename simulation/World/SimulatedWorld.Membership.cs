@@ -61,7 +61,7 @@ internal sealed partial class SimulatedWorld
         || Members.IsQuorum(voter => _nodes[(int)voter.Value - 1] is { LacksData: false } server && TakesPart(server));
 
     private bool TakesPart(SimulatedNode node, Membership members) =>
-        node.Aftermath == Aftermath.Whole && members.IsMember(node.Id) && IsIntact(node.Id, members);
+        node.FinalState == FinalState.Whole && members.IsMember(node.Id) && IsIntact(node.Id, members);
 
     /// <summary>
     /// Returns whether the given disks may be wiped. Without them and all previously wiped disks, there must still be a quorum in every configuration that may
@@ -85,7 +85,7 @@ internal sealed partial class SimulatedWorld
 
     /// <summary>Returns whether the intact nodes that satisfy the predicate are a quorum in every configuration that may still take effect.</summary>
     public bool IsQuorumOfAll(Func<SimulatedNode, bool> isSound) => Checker.PossibleMemberships.All(members => Majorities.Agree(members, voter =>
-        IsIntact(voter.Id, members) && _nodes[voter.Id.Value - 1] is { HasDiverged: false, Aftermath: not Aftermath.Down } node && isSound(node)));
+        IsIntact(voter.Id, members) && _nodes[voter.Id.Value - 1] is { HasDiverged: false, FinalState: not FinalState.Down } node && isSound(node)));
 
     private bool HasLongBeenEmpty(NodeId id)
     {
@@ -140,15 +140,15 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>Converts a step to an admin request, with node ids and addresses instead of positions.</summary>
-    private MemberOrder AdminRequestOf(AdminRequestStep step)
+    private AdminRequest AdminRequestOf(AdminRequestStep step)
     {
         IEnumerable<NodeId> Becoming(MembershipTarget target) => step.Changes.Where(change => change.Target == target).Select(change => IdOf(change.Node));
         return step.Verb switch
         {
-            AdminRequestVerb.Join => MemberOrder.Join(IdOf(step.Changes[0].Node), Addresses.Of(step.Changes[0].Node)),
-            AdminRequestVerb.Misjoin => MemberOrder.Join(IdOf(step.Changes[0].Node), SimulatedAddresses.Nowhere),
-            AdminRequestVerb.Transfer => step.Changes.Count == 0 ? MemberOrder.StepDown(NodeId.None) : MemberOrder.Transfer(IdOf(step.Changes[0].Node)),
-            AdminRequestVerb.Change => MemberOrder.Change(Becoming(MembershipTarget.Voter), Becoming(MembershipTarget.Removed)),
+            AdminRequestVerb.Join => AdminRequest.Join(IdOf(step.Changes[0].Node), Addresses.Of(step.Changes[0].Node)),
+            AdminRequestVerb.Misjoin => AdminRequest.Join(IdOf(step.Changes[0].Node), SimulatedAddresses.Nowhere),
+            AdminRequestVerb.Transfer => step.Changes.Count == 0 ? AdminRequest.StepDown(NodeId.None) : AdminRequest.Transfer(IdOf(step.Changes[0].Node)),
+            AdminRequestVerb.Change => AdminRequest.Change(Becoming(MembershipTarget.Voter), Becoming(MembershipTarget.Removed)),
             _ => throw new InvalidOperationException($"unknown verb {step.Verb}"),
         };
     }

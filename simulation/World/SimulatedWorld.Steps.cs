@@ -15,7 +15,7 @@ namespace DEngine.Simulation.World;
 /// <summary>Performs steps (faults, client operations and operator actions) on the world, and ends the safety phase, in which faults are injected.</summary>
 internal sealed partial class SimulatedWorld
 {
-    private readonly Aftermath[] _plannedAftermaths;
+    private readonly FinalState[] _plannedAftermaths;
     private long _faults;
     private long? _faultsWhenSettled;
 
@@ -268,7 +268,7 @@ internal sealed partial class SimulatedWorld
     }
 
     /// <summary>Sets the state in which a node is left when the safety phase ends, overriding the plan.</summary>
-    public void LeaveAs(int node, Aftermath aftermath) => _plannedAftermaths[node] = aftermath;
+    public void LeaveAs(int node, FinalState aftermath) => _plannedAftermaths[node] = aftermath;
 
     /// <summary>
     /// Ends the safety phase. The faults of a quorum are healed, and the other nodes are left permanently as the plan specifies. From now on, the cluster must
@@ -291,19 +291,19 @@ internal sealed partial class SimulatedWorld
             // counts as permanently down.
             node.InspectDisk();
             bool isMissingData = node.IsIncomplete || node.IsGivenUp || node.Finding != DiskFinding.Intact;
-            if (node.Finding == DiskFinding.Unusable) node.Aftermath = Aftermath.Down;
+            if (node.Finding == DiskFinding.Unusable) node.FinalState = FinalState.Down;
 
             // A node that has stopped because its state diverged is permanently down too.
-            if (isMissingData || node.Aftermath == Aftermath.Down) mayBreak--;
+            if (isMissingData || node.FinalState == FinalState.Down) mayBreak--;
         }
 
         foreach (SimulatedNode node in _nodes)
         {
-            if (node.Aftermath == Aftermath.Down || node.Finding != DiskFinding.Intact || node.IsIncomplete) continue;
-            Aftermath planned = _plannedAftermaths[node.Position];
-            if (planned == Aftermath.Whole || mayBreak <= 0 || !Model.PermitsPermanentFault(node, planned)) continue;
+            if (node.FinalState == FinalState.Down || node.Finding != DiskFinding.Intact || node.IsIncomplete) continue;
+            FinalState planned = _plannedAftermaths[node.Position];
+            if (planned == FinalState.Whole || mayBreak <= 0 || !Model.PermitsPermanentFault(node, planned)) continue;
             mayBreak--;
-            node.Aftermath = planned;
+            node.FinalState = planned;
         }
 
         foreach (SimulatedNode node in _nodes)
@@ -320,31 +320,31 @@ internal sealed partial class SimulatedWorld
         node.Disarm();
         node.Disk.CapacityBytes = _plan.Disk.CapacityBytes;
         SetClockRate(node, node.Clock.NominalRate);
-        if (node.Aftermath == Aftermath.Down)
+        if (node.FinalState == FinalState.Down)
         {
             node.Crash(Unsynced.Lost);
             return;
         }
 
         if (node.Node is null) Queue.After(TimeSpan.Zero, new SimulationEvent(EventKind.Restart, node.Position));
-        switch (node.Aftermath)
+        switch (node.FinalState)
         {
-            case Aftermath.Deaf:
+            case FinalState.Deaf:
                 Network.Cut(Nemesis.Shapes.IncomingLinks(nodes, node.Position));
                 break;
-            case Aftermath.Mute:
+            case FinalState.Mute:
                 Network.Cut(Nemesis.Shapes.OutgoingLinks(nodes, node.Position));
                 break;
-            case Aftermath.CutOff:
+            case FinalState.CutOff:
                 Network.Cut(Nemesis.Shapes.Isolate(nodes, node.Position));
                 break;
-            case Aftermath.OneLink:
+            case FinalState.OneLink:
                 Network.Cut(Nemesis.Shapes.Isolate(nodes, node.Position, bridge: (node.Position + 1) % nodes));
                 break;
-            case Aftermath.Frozen:
+            case FinalState.Frozen:
                 node.PausedUntil = TimeSpan.MaxValue;
                 break;
-            case Aftermath.DiskHangs:
+            case FinalState.DiskHangs:
                 node.Hang(DiskPart.Whole, TimeSpan.MaxValue);
                 break;
             default:
@@ -354,13 +354,13 @@ internal sealed partial class SimulatedWorld
 
     private void StartNode(SimulatedNode node)
     {
-        if (node.Node is not null || node.IsBroken || node.Aftermath == Aftermath.Down) return;
+        if (node.Node is not null || node.IsBroken || node.FinalState == FinalState.Down) return;
         DeterministicRandom random = _streams.Of(Concern.ClockOffset, node.Position, node.IncarnationNumber);
         node.Clock.Restart(Queue.Now, random.Between(TimeSpan.FromSeconds(1), TimeSpan.FromHours(1)));
         try
         {
             node.Start(StartupMembershipOf(node));
-            if (node.Aftermath == Aftermath.Frozen) node.PausedUntil = TimeSpan.MaxValue;
+            if (node.FinalState == FinalState.Frozen) node.PausedUntil = TimeSpan.MaxValue;
             OnMoment(node, Moment.Start);
             if (node.IsIncomplete) OnMoment(node, Moment.Lacking);
         }
@@ -395,7 +395,7 @@ internal sealed partial class SimulatedWorld
     private void OnDiverged(SimulatedNode node, StateDivergedException reason)
     {
         Divergence.OnStopped(node, reason.Message);
-        node.Aftermath = Aftermath.Down;
+        node.FinalState = FinalState.Down;
         EndProcess(node, Unsynced.Stays, TimeSpan.Zero);
     }
 
@@ -404,7 +404,7 @@ internal sealed partial class SimulatedWorld
     {
         _faults++;
         node.Crash(unsynced);
-        if (node.IsBroken || node.Aftermath == Aftermath.Down) return;
+        if (node.IsBroken || node.FinalState == FinalState.Down) return;
         Queue.After(IsSettled && !staysDownWhenSettled && !node.Faults.AreReadsFailing ? TimeSpan.Zero : down,
             new SimulationEvent(EventKind.Restart, node.Position));
     }
@@ -414,7 +414,7 @@ internal sealed partial class SimulatedWorld
     {
         Contents.Add(Quantity.CleanStops);
         TimeSpan down = node.FinishGracefulStop();
-        if (node.Aftermath != Aftermath.Down) Queue.After(IsSettled ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
+        if (node.FinalState != FinalState.Down) Queue.After(IsSettled ? TimeSpan.Zero : down, new SimulationEvent(EventKind.Restart, node.Position));
     }
 
     private void SetClockRate(SimulatedNode node, double rate)

@@ -55,7 +55,7 @@ internal sealed partial class SimulatedWorld
     {
         _plan = plan;
         _streams = new RandomStreams(plan.Seed);
-        _plannedAftermaths = [.. plan.Aftermath];
+        _plannedAftermaths = [.. plan.FinalState];
         _nemesis = script is null ? new SwarmNemesis(plan, this) : new ScriptedNemesis(script);
         Network = new SimulatedNetwork(plan, Queue, _nemesis);
         Wires = new SimulatedWires(this, plan, breaks: script is null);
@@ -326,7 +326,7 @@ internal sealed partial class SimulatedWorld
     {
         foreach (SimulatedNode node in _nodes)
         {
-            if (node.IsStopping && node.Aftermath == Aftermath.Whole) return $"STOP {node.Id} was asked to stop, but does not finish stopping";
+            if (node.IsStopping && node.FinalState == FinalState.Whole) return $"STOP {node.Id} was asked to stop, but does not finish stopping";
 
             // Only members are checked. A node whose data directory is not recognized learns of no commits, so it has nothing to snapshot, and waits to be
             // replaced.
@@ -337,7 +337,7 @@ internal sealed partial class SimulatedWorld
         foreach ((long number, (int position, int incarnation, _)) in _pending.OrderBy(asked => asked.Key))
         {
             SimulatedNode node = _nodes[position];
-            if (node.Aftermath == Aftermath.Whole && node.IncarnationNumber == incarnation)
+            if (node.FinalState == FinalState.Whole && node.IncarnationNumber == incarnation)
                 return $"ANS {node.Id} has never responded to request {number} of client {_requests[number].Client}: {_requests[number].Kind}";
         }
 

@@ -14,10 +14,10 @@ namespace DEngine.Storage.Raw;
 /// <param name="timeout">The timeout of each request.</param>
 internal sealed class RawAdminRequests(Node node, TimeSpan timeout)
 {
-    private readonly List<(RawRequest Request, PendingOrder Order)> _requests = [];
+    private readonly List<(RawRequest Request, PendingAdminRequest Order)> _requests = [];
     private readonly List<(RawRequest Request, Replacement Replacement, TimeSpan Deadline)> _replacements = [];
 
-    public RawRequest Submit(MemberOrder adminRequest, TimeSpan now)
+    public RawRequest Submit(AdminRequest adminRequest, TimeSpan now)
     {
         _requests.Add((new RawRequest(), node.SubmitOrder(adminRequest, now + timeout)));
         return _requests[^1].Request;
@@ -44,9 +44,9 @@ internal sealed class RawAdminRequests(Node node, TimeSpan timeout)
     /// <summary>Sets the outcome of each admin request that has completed. Call it after the node's pass.</summary>
     public void CompleteRequests()
     {
-        foreach ((RawRequest request, PendingOrder adminRequest) in _requests)
+        foreach ((RawRequest request, PendingAdminRequest adminRequest) in _requests)
         {
-            if (adminRequest.Result is var (response, mayHaveActed)) End(request, response.Status == OrderStatus.Done, mayHaveActed, response.Status);
+            if (adminRequest.Result is var (response, mayHaveActed)) End(request, response.Status == AdminStatus.Done, mayHaveActed, response.Status);
         }
 
         _requests.RemoveAll(static pending => pending.Request.Outcome != RawOutcome.Pending);

@@ -204,22 +204,22 @@ public sealed class RawNode : IDisposable
     /// </summary>
     /// <param name="nodeId">The ID of the target node, which must be at least 1.</param>
     /// <param name="now">The current time on the host's monotonic clock.</param>
-    public RawRequest AddLearner(uint nodeId, TimeSpan now) => SubmitAdminRequest(MemberOrder.Join(Checked(nodeId), address: null), now);
+    public RawRequest AddLearner(uint nodeId, TimeSpan now) => SubmitAdminRequest(AdminRequest.Join(Checked(nodeId), address: null), now);
 
     /// <summary>Promotes a learner to a voter as soon as it has caught up. You can call this method on any member, and can safely retry it.</summary>
     /// <inheritdoc cref="AddLearner" path="/param"/>
-    public RawRequest Promote(uint nodeId, TimeSpan now) => SubmitAdminRequest(MemberOrder.Change([Checked(nodeId)], []), now);
+    public RawRequest Promote(uint nodeId, TimeSpan now) => SubmitAdminRequest(AdminRequest.Change([Checked(nodeId)], []), now);
 
     /// <summary>
     /// Removes a member, provided that a majority of the remaining voters responds; if the member is the leader, it first transfers leadership. You can call
     /// this method on any member, and can safely retry it. Stop the removed node afterward.
     /// </summary>
     /// <inheritdoc cref="AddLearner" path="/param"/>
-    public RawRequest Remove(uint nodeId, TimeSpan now) => SubmitAdminRequest(MemberOrder.Change([], [Checked(nodeId)]), now);
+    public RawRequest Remove(uint nodeId, TimeSpan now) => SubmitAdminRequest(AdminRequest.Change([], [Checked(nodeId)]), now);
 
     /// <summary>Transfers leadership to the specified voter. You can call this method on any member, and can safely retry it.</summary>
     /// <inheritdoc cref="AddLearner" path="/param"/>
-    public RawRequest TransferLeadership(uint nodeId, TimeSpan now) => SubmitAdminRequest(MemberOrder.Transfer(Checked(nodeId)), now);
+    public RawRequest TransferLeadership(uint nodeId, TimeSpan now) => SubmitAdminRequest(AdminRequest.Transfer(Checked(nodeId)), now);
 
     /// <summary>
     /// Replaces a voter that has lost its disk: removes the old member, adds the node as a learner, and promotes it when it has caught up. Start the node on an
@@ -361,7 +361,7 @@ public sealed class RawNode : IDisposable
         return new NodeId(nodeId);
     }
 
-    private RawRequest SubmitAdminRequest(MemberOrder adminRequest, TimeSpan now)
+    private RawRequest SubmitAdminRequest(AdminRequest adminRequest, TimeSpan now)
     {
         ThrowIfEnded();
         _hasInput = true;

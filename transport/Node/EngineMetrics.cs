@@ -114,9 +114,9 @@ public sealed class EngineMetrics : IDisposable
         _ = _meter.CreateObservableGauge("dengine_has_leader", () => _loop?.Counters.Leader.IsNone == false ? 1 : 0, null, "1 while this node knows a leader");
         _ = _meter.CreateObservableCounter("dengine_leader_changes_total",
             () => Interlocked.Read(ref _leaderChanges), null, "Terms in which this node has known a leader");
-        _ = _meter.CreateObservableGauge("dengine_is_member", () => _loop?.Counters.Standing == DirectoryStanding.Member ? 1 : 0, null,
+        _ = _meter.CreateObservableGauge("dengine_is_member", () => _loop?.Counters.Standing == DirectoryStatus.Member ? 1 : 0, null,
             "0 if this node was removed, or the cluster does not recognize its data directory");
-        _ = _meter.CreateObservableGauge("dengine_is_removed", () => _loop?.Counters.Standing == DirectoryStanding.Removed ? 1 : 0, null,
+        _ = _meter.CreateObservableGauge("dengine_is_removed", () => _loop?.Counters.Standing == DirectoryStatus.Removed ? 1 : 0, null,
             "1 if this node was removed, so its view of the cluster is stale");
         _syncDurations = _meter.CreateHistogram(
             "dengine_disk_sync_seconds", "s",
@@ -362,7 +362,7 @@ public sealed class EngineMetrics : IDisposable
             case StateDiffers:
                 Interlocked.Increment(ref _stateDifferences);
                 break;
-            case LogRoomChange { IsFull: var isFull }:
+            case LogSpaceChange { IsFull: var isFull }:
                 Volatile.Write(ref _isStorageFull, isFull);
                 break;
             case SnapshotResult.Damaged or PagesCorrupted { Corruption: not null }:

@@ -25,7 +25,7 @@ internal enum LeaderTrouble : byte
 /// <summary>Reports that a leader is transferring leadership or stepping down on its own initiative.</summary>
 /// <param name="Trouble">The reason.</param>
 /// <param name="Successor">The target of the transfer, or none if the leader steps down.</param>
-internal sealed record LeaderGivesWay(LeaderTrouble Trouble, NodeId Successor) : NodeEvent;
+internal sealed record LeaderYields(LeaderTrouble Trouble, NodeId Successor) : NodeEvent;
 
 /// <summary>
 /// Reports that a leader has committed nothing for a long time, although entries are waiting. The stall lasts until <see cref="CommitsResumed"/>, or until the

@@ -12,7 +12,7 @@ internal sealed class DirectoryReports
 {
     private IdentityNotice _exclusion;
     private NodeId _staleCopyReportedBy;
-    private DirectoryStanding _reported;
+    private DirectoryStatus _reported;
 
     /// <summary>
     /// The data directory that the cluster knows this node by instead. It is none if the node is not a member, or if nothing has been reported.
@@ -69,7 +69,7 @@ internal sealed class DirectoryReports
     }
 
     /// <summary>Records that a standing is being reported. Returns false if it is the one that was reported last.</summary>
-    public bool TryMarkReported(DirectoryStanding standing)
+    public bool TryMarkReported(DirectoryStatus standing)
     {
         bool isNews = standing != _reported;
         _reported = standing;

@@ -288,7 +288,7 @@ internal sealed class LeaderState
     public bool TryHandOver(LeaderTrouble trouble)
     {
         if (!TransferLeadership(NodeId.None)) return false;
-        _state.Report(new LeaderGivesWay(trouble, TransferTarget));
+        _state.Report(new LeaderYields(trouble, TransferTarget));
         return true;
     }
 
@@ -324,7 +324,7 @@ internal sealed class LeaderState
         if (countsAgain) AdvanceCommit();
         if (receivedRound > _state.Rounds.Last)
         {
-            _state.Report(new RefusedWord(from, ImpossibleWord.UnstartedRound, receivedRound, _state.Rounds.Last));
+            _state.Report(new RejectedMessage(from, ImpossibleMessage.UnstartedRound, receivedRound, _state.Rounds.Last));
             return null;
         }
 
@@ -343,13 +343,14 @@ internal sealed class LeaderState
     }
 
     /// <summary>A follower has named an entry that only this leader could have created, and that it has not created (M2).</summary>
-    private void ReportUnknownEntry(NodeId from, long index) => _state.Report(new RefusedWord(from, ImpossibleWord.UnmadeEntry, index, _state.Log.LastIndex));
+    private void ReportUnknownEntry(NodeId from, long index) =>
+        _state.Report(new RejectedMessage(from, ImpossibleMessage.UnmadeEntry, index, _state.Log.LastIndex));
 
     /// <returns>False, for <see cref="Tick"/> to return.</returns>
     private bool ReportStepDown(LeaderTrouble trouble, string reason)
     {
         _state.Report(new SteppedDown(reason));
-        _state.Report(new LeaderGivesWay(trouble, NodeId.None));
+        _state.Report(new LeaderYields(trouble, NodeId.None));
         return false;
     }
 

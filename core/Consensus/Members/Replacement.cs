@@ -54,8 +54,8 @@ internal sealed class Replacement(NodeId node, bool isListed, bool becomesVoter 
         // Another request may remove the member while this one waits, and its address and attributes are needed to add it again.
         if (!HasBegun) _before = raft.Membership.Find(node) ?? _before;
         PeerProgress? peer = Find(raft);
-        DirectoryStanding standing = peer is null ? DirectoryStanding.Member : raft.StandingOf(peer, _began.Value);
-        bool mayComeBack = standing is DirectoryStanding.Member or DirectoryStanding.Replaced;
+        DirectoryStatus standing = peer is null ? DirectoryStatus.Member : raft.StandingOf(peer, _began.Value);
+        bool mayComeBack = standing is DirectoryStatus.Member or DirectoryStatus.Replaced;
         if (!mayComeBack) return Reject(ReplacementReason.WrongDirectory) with { Standing = standing };
         if (peer is not null && raft.IsOutdated(node)) return Reject(ReplacementReason.Outdated) with { Level = raft.Membership.Level };
         if (peer is null && !isListed) return Reject(ReplacementReason.Unknown);
@@ -63,7 +63,7 @@ internal sealed class Replacement(NodeId node, bool isListed, bool becomesVoter 
         if (peer is null && !mayBeNew && raft.Membership.WasRemoved(node)) return Reject(ReplacementReason.WasRemoved);
         if (raft.MembershipIndex > raft.CommitIndex || raft.Membership.IsJoint) return Wait(ReplacementReason.NotCommitted);
         if (peer is null) return ProposeChange(MembershipTarget.Learner, raft, now);
-        if (standing == DirectoryStanding.Replaced) return ProposeChange(MembershipTarget.Removed, raft, now);
+        if (standing == DirectoryStatus.Replaced) return ProposeChange(MembershipTarget.Removed, raft, now);
         if (peer.ConfirmedRound < _firstRound) return Wait(ReplacementReason.NotHeard);
         HasProgressed |= peer.Match > _progress?.Match || peer.SnapshotProgress > _progress?.Transfer;
         _progress = (peer.Match, peer.SnapshotProgress);

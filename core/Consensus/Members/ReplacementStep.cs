@@ -80,7 +80,7 @@ internal enum ReplacementReason : byte
 /// <param name="Standing">What the leader knows of the directory that the node runs on.</param>
 internal readonly record struct ReplacementStep(
     ReplacementStage Stage, ReplacementReason Reason = ReplacementReason.None, MembershipTarget? Change = null,
-    DirectoryStanding Standing = DirectoryStanding.Member)
+    DirectoryStatus Standing = DirectoryStatus.Member)
 {
     /// <summary>The cluster's feature level, where the reason is <see cref="ReplacementReason.Outdated"/>.</summary>
     public FeatureLevel Level { get; init; }

@@ -12,7 +12,7 @@ internal abstract record Explanation : NodeEvent;
 /// <param name="Term">The term that the candidate wants to win.</param>
 /// <param name="IsPreVote">Whether the request was for a pre-vote.</param>
 /// <param name="Refusal">Why the vote was denied, or null if it was granted.</param>
-internal sealed record VoteAnswered(NodeId Candidate, long Term, bool IsPreVote, string? Refusal) : Explanation;
+internal sealed record VoteDecided(NodeId Candidate, long Term, bool IsPreVote, string? Refusal) : Explanation;
 
 /// <summary>A leader steps down by itself.</summary>
 internal sealed record SteppedDown(string Reason) : Explanation;
@@ -23,9 +23,9 @@ internal sealed record AppendRetried(NodeId Peer, long Refused, long Next) : Exp
 /// <summary>
 /// Reports that an attempt at a command was rejected, and how many writes and bytes were pending. It is reported at most once per election timeout.
 /// </summary>
-internal sealed record CommandRefused(CommandStatus Status, int PendingWrites, long PendingBytes) : Explanation;
+internal sealed record CommandRejected(CommandStatus Status, int PendingWrites, long PendingBytes) : Explanation;
 
 /// <summary>
 /// Reports that this node, as leader, has responded to an admin request, such as a node's own request to join, with a different status than the previous time.
 /// </summary>
-internal sealed record OrderAnswered(MemberOrder Order, OrderAnswer Answer) : Explanation;
+internal sealed record AdminRequestHandled(AdminRequest Order, AdminResponse Answer) : Explanation;

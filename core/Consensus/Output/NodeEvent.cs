@@ -31,4 +31,4 @@ internal sealed record StateConfirmed(long Index) : NodeEvent;
 
 /// <summary>Reports that the log has run out of free space, or has free space again.</summary>
 /// <param name="IsFull">Whether commands are rejected from now on.</param>
-internal sealed record LogRoomChange(bool IsFull) : NodeEvent;
+internal sealed record LogSpaceChange(bool IsFull) : NodeEvent;

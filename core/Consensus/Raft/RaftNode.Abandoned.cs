@@ -54,7 +54,7 @@ internal sealed partial class RaftNode
 
         if (AgreedIndex >= CommitIndex)
         {
-            Refuse(from, ImpossibleWord.ChangedEntry, notice.Last.Index, AgreedIndex);
+            Refuse(from, ImpossibleMessage.ChangedEntry, notice.Last.Index, AgreedIndex);
             return;
         }
 

@@ -121,7 +121,7 @@ internal sealed partial class RaftNode
     public void OnTimeoutNow(NodeId from, in TimeoutNow message, TimeSpan now)
     {
         _state.AdvanceTo(now);
-        if (IsSecondLeader(from, message.Term)) Refuse(from, ImpossibleWord.SecondLeader, message.Term, Leader.Value);
+        if (IsSecondLeader(from, message.Term)) Refuse(from, ImpossibleMessage.SecondLeader, message.Term, Leader.Value);
         else if (message.Term == Term && !IsLeader && MayCampaign && Counts && !Membership.IsInitial) StartElection(leadershipTransfer: true);
     }
 
@@ -156,7 +156,7 @@ internal sealed partial class RaftNode
     }
 
     private void ReportVote(NodeId candidate, long term, bool isPreVote, VoteDecision decision) =>
-        _state.Report(new VoteAnswered(candidate, term, isPreVote, decision switch
+        _state.Report(new VoteDecided(candidate, term, isPreVote, decision switch
         {
             VoteDecision.Granted => null,
             VoteDecision.StaleTerm => "the candidate's term is stale",

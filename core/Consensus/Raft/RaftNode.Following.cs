@@ -57,7 +57,7 @@ internal sealed partial class RaftNode
                 Acknowledge(from, _state.Committed);
                 break;
             case AppendOutcome.LeaderChangedEntry:
-                Refuse(from, ImpossibleWord.ChangedEntry, decision.Conflict.Leaders.Index, AgreedIndex);
+                Refuse(from, ImpossibleMessage.ChangedEntry, decision.Conflict.Leaders.Index, AgreedIndex);
                 break;
             case AppendOutcome.HoldsGivenUpEntries:
                 Abandon(decision.Conflict);
@@ -93,7 +93,7 @@ internal sealed partial class RaftNode
     }
 
     /// <summary>Reports that a peer has sent something that no correct node sends (M2). The message has no other effect.</summary>
-    public void Refuse(NodeId from, ImpossibleWord word, long said, long known) => _state.Report(new RefusedWord(from, word, said, known));
+    public void Refuse(NodeId from, ImpossibleMessage word, long said, long known) => _state.Report(new RejectedMessage(from, word, said, known));
 
     /// <summary>
     /// Reports the first entry that this node cannot read, and returns whether there is one. Such an entry has a newer feature level or an invalid
@@ -107,7 +107,7 @@ internal sealed partial class RaftNode
     }
 
     /// <summary>Reports a response from a node other than the one that was asked (M2). The caller ignores that response.</summary>
-    internal void ReportWrongResponder(NodeId from, NodeId asked) => Refuse(from, ImpossibleWord.StolenAnswer, from.Value, asked.Value);
+    internal void ReportWrongResponder(NodeId from, NodeId asked) => Refuse(from, ImpossibleMessage.StolenAnswer, from.Value, asked.Value);
 
     /// <summary>
     /// Creates a follower's request for a read index. If this node counts toward a quorum, the request includes an endorsement: this node's term and
@@ -138,7 +138,7 @@ internal sealed partial class RaftNode
 
         if (IsSecondLeader(from, term))
         {
-            Refuse(from, ImpossibleWord.SecondLeader, term, Leader.Value);
+            Refuse(from, ImpossibleMessage.SecondLeader, term, Leader.Value);
             return false;
         }
 

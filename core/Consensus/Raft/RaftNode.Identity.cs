@@ -75,25 +75,25 @@ internal sealed partial class RaftNode
     /// <summary>
     /// Whether the cluster knows this node by another data directory, which has been wiped or swapped. This node is then not the same voter as before.
     /// </summary>
-    public bool IsReplaced => Standing == DirectoryStanding.Replaced;
+    public bool IsReplaced => Standing == DirectoryStatus.Replaced;
 
     /// <summary>
     /// Whether this node's data directory is in good standing, as far as the node knows. Only then may it serve linearizable and lease reads.
     /// </summary>
-    public bool IsMember => Standing == DirectoryStanding.Member;
+    public bool IsMember => Standing == DirectoryStatus.Member;
 
     /// <summary>Whether this node is waiting to be added to the cluster: it is not a member of its latest configuration, and knows no leader.</summary>
     public bool IsOutside => Leader.IsNone && !Membership.IsMember(Id);
 
     /// <summary>The standing of this node's data directory in the cluster, as far as this node knows.</summary>
-    public DirectoryStanding Standing =>
-        IsAbandoned ? DirectoryStanding.Abandoned
-        : Recovery == RecoveryReason.Superseded ? DirectoryStanding.OlderImage
-        : IsExcluded ? _directoryReports.KnownInstead.IsNone ? DirectoryStanding.Removed : DirectoryStanding.Replaced
-        : Membership.WasRemoved(Id) && MembershipIndex <= CommitIndex ? DirectoryStanding.Removed
-        : IsOtherThan(Membership.IdentityOf(Id)) ? DirectoryStanding.Replaced
-        : IsOfOtherCluster ? DirectoryStanding.OtherCluster
-        : DirectoryStanding.Member;
+    public DirectoryStatus Standing =>
+        IsAbandoned ? DirectoryStatus.Abandoned
+        : Recovery == RecoveryReason.Superseded ? DirectoryStatus.OlderImage
+        : IsExcluded ? _directoryReports.KnownInstead.IsNone ? DirectoryStatus.Removed : DirectoryStatus.Replaced
+        : Membership.WasRemoved(Id) && MembershipIndex <= CommitIndex ? DirectoryStatus.Removed
+        : IsOtherThan(Membership.IdentityOf(Id)) ? DirectoryStatus.Replaced
+        : IsOfOtherCluster ? DirectoryStatus.OtherCluster
+        : DirectoryStatus.Member;
 
     /// <summary>A counter that rises whenever <see cref="StampOf"/> changes for any peer.</summary>
     internal int PeerChanges => Gate.Changes;
@@ -179,11 +179,11 @@ internal sealed partial class RaftNode
     }
 
     /// <summary>The standing of the data directory that a member has been running on since the given time, as far as this leader knows.</summary>
-    internal DirectoryStanding StandingOf(PeerProgress peer, TimeSpan since) =>
-        peer.IsReplaced ? DirectoryStanding.Replaced
-        : peer.AbandonedAt > since ? DirectoryStanding.Abandoned
-        : peer.Recovery is { Reason: RecoveryReason.Superseded } || Gate.IsStaleCopy(peer.Id, since) ? DirectoryStanding.OlderImage
-        : DirectoryStanding.Member;
+    internal DirectoryStatus StandingOf(PeerProgress peer, TimeSpan since) =>
+        peer.IsReplaced ? DirectoryStatus.Replaced
+        : peer.AbandonedAt > since ? DirectoryStatus.Abandoned
+        : peer.Recovery is { Reason: RecoveryReason.Superseded } || Gate.IsStaleCopy(peer.Id, since) ? DirectoryStatus.OlderImage
+        : DirectoryStatus.Member;
 
     /// <summary>
     /// Handles a peer's notice that the cluster knows this node by another data directory or by none, or that the peer has seen a later incarnation of this
@@ -298,18 +298,18 @@ internal sealed partial class RaftNode
     /// <summary>Reports an event if the standing of this data directory has changed.</summary>
     private void ReportStanding()
     {
-        DirectoryStanding standing = Standing;
+        DirectoryStatus standing = Standing;
         if (!_directoryReports.TryMarkReported(standing)) return;
 
         // Abandonment is reported as a recovery event instead.
-        if (standing == DirectoryStanding.Abandoned) return;
+        if (standing == DirectoryStatus.Abandoned) return;
         MembershipStage stage = standing switch
         {
-            DirectoryStanding.Member => MembershipStage.Recognised,
-            DirectoryStanding.Replaced => MembershipStage.Replaced,
-            DirectoryStanding.Removed => MembershipStage.Removed,
-            DirectoryStanding.OlderImage => MembershipStage.OlderImage,
-            DirectoryStanding.OtherCluster => MembershipStage.OtherCluster,
+            DirectoryStatus.Member => MembershipStage.Recognised,
+            DirectoryStatus.Replaced => MembershipStage.Replaced,
+            DirectoryStatus.Removed => MembershipStage.Removed,
+            DirectoryStatus.OlderImage => MembershipStage.OlderImage,
+            DirectoryStatus.OtherCluster => MembershipStage.OtherCluster,
             _ => throw new InvariantViolationException($"unknown standing {standing}"),
         };
         NodeIdentity known = IsExcluded ? _directoryReports.KnownInstead : Membership.IdentityOf(Id);

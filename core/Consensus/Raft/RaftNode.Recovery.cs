@@ -63,10 +63,10 @@ internal sealed partial class RaftNode
     /// </summary>
     /// <param name="now">The time of the command.</param>
     /// <param name="givenUp">The nodes whose longer logs the operator declares to be permanently lost.</param>
-    public LossAnswer AcceptLoss(TimeSpan now, params ReadOnlySpan<NodeId> givenUp)
+    public LossDecision AcceptLoss(TimeSpan now, params ReadOnlySpan<NodeId> givenUp)
     {
         _state.AdvanceTo(now);
-        LossAnswer preview = PreviewLoss(Log.Last, givenUp);
+        LossDecision preview = PreviewLoss(Log.Last, givenUp);
         if (preview.Outcome != LossOutcome.Accepted) return preview;
         _reports.GiveUp();
         AcceptLoss(RecoveryStage.LossOrdered);
@@ -74,16 +74,17 @@ internal sealed partial class RaftNode
     }
 
     /// <summary>Returns the result that an accept-loss command would have if this node's log ended at <paramref name="own"/>.</summary>
-    internal LossAnswer PreviewLoss(LogPosition own, ReadOnlySpan<NodeId> givenUp)
+    internal LossDecision PreviewLoss(LogPosition own, ReadOnlySpan<NodeId> givenUp)
     {
-        if (!IsRecovering || Recovery == RecoveryReason.Superseded) return new LossAnswer(LossOutcome.NothingToAccept);
+        if (!IsRecovering || Recovery == RecoveryReason.Superseded) return new LossDecision(LossOutcome.NothingToAccept);
         AddOwnReport();
-        if (_reports.FindGivenUp(Membership, givenUp) is { Node.IsNone: false } more) return new LossAnswer(LossOutcome.WouldGiveUpMore, more.Node, more.Last);
+        if (_reports.FindGivenUp(Membership, givenUp) is { Node.IsNone: false } more)
+            return new LossDecision(LossOutcome.WouldGiveUpMore, more.Node, more.Last);
         (NodeId longest, LogPosition last) = _reports.FindLongestKept(Membership);
 
         // The operator repeats the command on the node that the result names. So a learner or a witness names itself only if it knows of no voter's log.
         bool isOwn = MayLead ? own >= last : longest.IsNone;
-        return isOwn ? new LossAnswer(LossOutcome.Accepted, Id, own) : new LossAnswer(LossOutcome.Accepted, longest, last);
+        return isOwn ? new LossDecision(LossOutcome.Accepted, Id, own) : new LossDecision(LossOutcome.Accepted, longest, last);
     }
 
     /// <summary>Handles a message about a peer's recovery or this node's.</summary>

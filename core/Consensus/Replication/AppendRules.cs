@@ -38,7 +38,7 @@ internal static class AppendRules
         {
             if (FindUnknownLevel(state, entry.Stamp.Level) is { } outdated) return outdated;
             if (entry.Kind == EntryKind.Membership && MembershipFormat.TryRead(entry.Payload.Span) is null)
-                return new RefusedWord(from, ImpossibleWord.UnreadableMembers, entry.Index, 0);
+                return new RejectedMessage(from, ImpossibleMessage.UnreadableMembers, entry.Index, 0);
         }
 
         return null;

@@ -123,7 +123,7 @@ internal sealed class LoopBody : IPassPort, IStopView
     {
         if (node is null) return;
         node.IsStorageFull = isFull;
-        _observer.OnEvent(new LogRoomChange(isFull));
+        _observer.OnEvent(new LogSpaceChange(isFull));
     }));
 
     void IPassPort.TakeArrivals()

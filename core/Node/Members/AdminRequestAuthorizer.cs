@@ -15,12 +15,12 @@ internal sealed class AdminRequestAuthorizer(RaftNode raft, Applier applier, Adm
 {
     public OrderResponse Serve(NodeId from, OrderRequest request, TimeSpan now)
     {
-        if (!raft.IsLeader || request.Order.Kind == OrderKind.JoinSelf) return server.Serve(request, now);
+        if (!raft.IsLeader || request.Order.Kind == AdminRequestKind.JoinSelf) return server.Serve(request, now);
 
         // A witness, or a node that has not caught up, knows no users and has accepted any caller.
         bool isUnchecked = applier.Access.Published.IsEnabled && (!request.IsChecked || !MayForward(from, request.Order));
-        OrderAnswer? rejection = isUnchecked ? new OrderAnswer(OrderStatus.Unchecked, from)
-            : RejectionOf(from, request) is { } status ? new OrderAnswer(status) : null;
+        AdminResponse? rejection = isUnchecked ? new AdminResponse(AdminStatus.Unchecked, from)
+            : RejectionOf(from, request) is { } status ? new AdminResponse(status) : null;
         return server.Serve(request, now, rejection);
     }
 
@@ -28,7 +28,7 @@ internal sealed class AdminRequestAuthorizer(RaftNode raft, Applier applier, Adm
     /// Returns true if the node is a member, or if its request has nothing left to change. A node that has forwarded its own removal is no longer a member
     /// when it asks for the outcome.
     /// </summary>
-    private bool MayForward(NodeId from, MemberOrder request) => raft.Membership.IsMember(from)
+    private bool MayForward(NodeId from, AdminRequest request) => raft.Membership.IsMember(from)
         || (request.Removed.Contains(from) && !request.Removed.ToArray().Any(raft.Membership.IsMember)
             && request.Promoted.ToArray().All(raft.Membership.IsVoter));
 
@@ -36,15 +36,15 @@ internal sealed class AdminRequestAuthorizer(RaftNode raft, Applier applier, Adm
     /// Returns the status that blocks the next step of an admin request, or null if the step may be taken. Each step is authorized again, so a request ends
     /// when its caller loses the permission.
     /// </summary>
-    private OrderStatus? RejectionOf(NodeId from, in OrderRequest request)
+    private AdminStatus? RejectionOf(NodeId from, in OrderRequest request)
     {
         // A new leader may not have applied a permission change that the previous leader acknowledged.
-        if (applier.Applied.Term != raft.Term) return OrderStatus.Busy;
+        if (applier.Applied.Term != raft.Term) return AdminStatus.Busy;
         AccessState accessState = applier.Access.Published;
         if (!accessState.IsEnabled) return null;
 
         // Release 0.2 only states that it has checked the caller. A newer release names the caller once it has learned that this node's release is as new.
-        if (request.Caller == default) return raft.KnowsCallers(from) ? OrderStatus.Busy : null;
-        return accessState.PermissionsOf(request.Caller) is not { } given ? OrderStatus.Unauthenticated : given.IsRoot ? null : OrderStatus.Denied;
+        if (request.Caller == default) return raft.KnowsCallers(from) ? AdminStatus.Busy : null;
+        return accessState.PermissionsOf(request.Caller) is not { } given ? AdminStatus.Unauthenticated : given.IsRoot ? null : AdminStatus.Denied;
     }
 }

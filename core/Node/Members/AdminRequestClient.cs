@@ -19,11 +19,11 @@ internal sealed class AdminRequestClient(
     /// <summary>How long one attempt to join lasts, as a multiple of the maximum election timeout.</summary>
     private const int JoinTimeouts = 4;
 
-    private readonly List<PendingOrder> _requests = [];
-    private readonly MemberOrder? _joinRequest =
-        raft.Listed.Find(raft.Id) is { Role: MembershipRole.Learner, Address: { } address } ? MemberOrder.JoinSelf(raft.Id, address) : null;
+    private readonly List<PendingAdminRequest> _requests = [];
+    private readonly AdminRequest? _joinRequest =
+        raft.Listed.Find(raft.Id) is { Role: MembershipRole.Learner, Address: { } address } ? AdminRequest.JoinSelf(raft.Id, address) : null;
 
-    private PendingOrder? _joining;
+    private PendingAdminRequest? _joining;
     private TimeSpan _nextJoinAt;
     private ulong _nextId = firstId;
     private uint _turn;
@@ -36,17 +36,18 @@ internal sealed class AdminRequestClient(
 
     private bool WantsToJoin => JoinsByItself && _joinRequest is not null && _joining is null && !raft.ProtectsLeader() && !raft.Membership.IsVoter(raft.Id);
 
-    public PendingOrder Add(PendingOrder adminRequest)
+    public PendingAdminRequest Add(PendingAdminRequest adminRequest)
     {
         Invariant.Holds(adminRequest.Request.IsWellFormed, "an admin request is validated before it is queued");
         if (_requests.Count < RequestsMax) _requests.Add(adminRequest);
-        else adminRequest.Result = new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false);
+        else adminRequest.Result = new AdminResult(new AdminResponse(AdminStatus.Busy), MayHaveActed: false);
         return adminRequest;
     }
 
     public void Tick(TimeSpan now)
     {
-        if (WantsToJoin && now >= _nextJoinAt) _requests.Add(_joining = new PendingOrder(_joinRequest!, now + (options.ElectionTimeoutMax * JoinTimeouts)));
+        if (WantsToJoin && now >= _nextJoinAt)
+            _requests.Add(_joining = new PendingAdminRequest(_joinRequest!, now + (options.ElectionTimeoutMax * JoinTimeouts)));
         for (int i = _requests.Count - 1; i >= 0; i--)
         {
             if (now >= _requests[i].NextAt) Advance(_requests[i], now);
@@ -56,10 +57,10 @@ internal sealed class AdminRequestClient(
     public void OnResponse(NodeId from, OrderResponse response, TimeSpan now)
     {
         if (_requests.Find(adminRequest => adminRequest.RequestId == response.Id && adminRequest.Target == from) is not { } adminRequest) return;
-        OrderAnswer answer = response.Answer;
+        AdminResponse answer = response.Answer;
 
         // If the message carried a token, which allows a leader to act, these statuses do not rule out that a leader has acted on another copy of it.
-        adminRequest.MayHaveActed |= adminRequest.Token != 0 && answer.Status is OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
+        adminRequest.MayHaveActed |= adminRequest.Token != 0 && answer.Status is AdminStatus.Begun or AdminStatus.Expired or AdminStatus.NoLeader;
         (adminRequest.RequestId, adminRequest.Token, adminRequest.Response, adminRequest.NextAt) =
             (null, response.Token, answer, now + (options.HeartbeatInterval / 2));
 
@@ -69,18 +70,18 @@ internal sealed class AdminRequestClient(
         {
             End(adminRequest, now);
         }
-        else if (answer.Status == OrderStatus.NoLeader)
+        else if (answer.Status == AdminStatus.NoLeader)
         {
             adminRequest.Target = answer.Node;
             if (!answer.Node.IsNone) addresses.Keep(answer.Node, answer.Address);
         }
-        else if (adminRequest.Request is { Kind: OrderKind.StepDown, Node.IsNone: true })
+        else if (adminRequest.Request is { Kind: AdminRequestKind.StepDown, Node.IsNone: true })
         {
-            adminRequest.Request = MemberOrder.StepDown(from);
+            adminRequest.Request = AdminRequest.StepDown(from);
         }
     }
 
-    private void Advance(PendingOrder adminRequest, TimeSpan now)
+    private void Advance(PendingAdminRequest adminRequest, TimeSpan now)
     {
         // The first frames in each direction are lost while the connections are being opened. A leader acts only on a message with a token from its
         // previous response, so a message without one is safe to send twice.
@@ -107,7 +108,7 @@ internal sealed class AdminRequestClient(
         {
             adminRequest.NextAt = now + (options.HeartbeatInterval / 2);
             if (raft.Leader.IsNone) return;
-            adminRequest.Response = new OrderAnswer(OrderStatus.Done, raft.Leader);
+            adminRequest.Response = new AdminResponse(AdminStatus.Done, raft.Leader);
             End(adminRequest, now);
             return;
         }
@@ -125,7 +126,7 @@ internal sealed class AdminRequestClient(
     /// for such a leader, only a node that has caught up sets the flag (A1). A message without a token may always have the flag, because it changes nothing,
     /// and its response reveals which release the leader runs.
     /// </summary>
-    private OrderRequest RequestFor(PendingOrder adminRequest, ulong id)
+    private OrderRequest RequestFor(PendingAdminRequest adminRequest, ulong id)
     {
         bool isReauthorizedByLeader = raft.KnowsCallers(adminRequest.Target);
         return new(id, adminRequest.Token, adminRequest.Request)
@@ -143,14 +144,14 @@ internal sealed class AdminRequestClient(
         return nodes[_turn++ % nodes.Length];
     }
 
-    private void End(PendingOrder adminRequest, TimeSpan now)
+    private void End(PendingAdminRequest adminRequest, TimeSpan now)
     {
-        adminRequest.Result = new OrderResult(adminRequest.Response, adminRequest.MayHaveActed);
+        adminRequest.Result = new AdminResult(adminRequest.Response, adminRequest.MayHaveActed);
         _requests.Remove(adminRequest);
         if (adminRequest != _joining) return;
         _joining = null;
         _nextJoinAt = adminRequest.Response.IsFinal ? now + (options.ElectionTimeoutMax * JoinTimeouts) : now + options.HeartbeatInterval;
-        bool hasFailed = adminRequest.Response.IsFinal ? adminRequest.Response.Status != OrderStatus.Done : raft.Membership.IsInitial && !raft.ProtectsLeader();
+        bool hasFailed = adminRequest.Response.IsFinal ? adminRequest.Response.Status != AdminStatus.Done : raft.Membership.IsInitial && !raft.ProtectsLeader();
         if (hasFailed) raft.Effects.Events.Add(new JoinFailed(adminRequest.Request, adminRequest.Response));
     }
 }

@@ -20,32 +20,32 @@ internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, L
     private ulong _lastToken = firstToken >> 1;
 
     /// <summary>Called when this leader responds that an admin request is done.</summary>
-    public Action<MemberOrder, TimeSpan>? OnDone { private get; init; }
+    public Action<AdminRequest, TimeSpan>? OnDone { private get; init; }
 
     /// <param name="request">The request, which may come from any node.</param>
     /// <param name="now">The time of arrival.</param>
     /// <param name="rejection">The response that a confirmed leader gives because of the caller, or null if the caller is authorized.</param>
-    public OrderResponse Serve(OrderRequest request, TimeSpan now, OrderAnswer? rejection = null)
+    public OrderResponse Serve(OrderRequest request, TimeSpan now, AdminResponse? rejection = null)
     {
         if (!raft.IsLeader)
         {
             NodeId leader = raft.ProtectsLeader() ? raft.Leader : NodeId.None;
-            return new OrderResponse(request.Id, 0, new OrderAnswer(OrderStatus.NoLeader, leader, addresses.AddressOf(leader)));
+            return new OrderResponse(request.Id, 0, new AdminResponse(AdminStatus.NoLeader, leader, addresses.AddressOf(leader)));
         }
 
-        OrderAnswer response;
+        AdminResponse response;
         if (_requests.Find(adminRequest => adminRequest.Token == request.Token && adminRequest.Term == raft.Term) is { } served)
         {
             _requests.Remove(served);
             response = Decide(served, request.Order, rejection, now);
-            if (response.Status != served.LastStatus) raft.Effects.Events.Add(new OrderAnswered(request.Order, response));
+            if (response.Status != served.LastStatus) raft.Effects.Events.Add(new AdminRequestHandled(request.Order, response));
             served.LastStatus = response.Status;
-            if (response.Status == OrderStatus.Done) OnDone?.Invoke(request.Order, now);
+            if (response.Status == AdminStatus.Done) OnDone?.Invoke(request.Order, now);
         }
         else
         {
             served = new ServedAdminRequest(raft, addresses, services, ++_lastToken);
-            response = new OrderAnswer(request.Token == 0 ? OrderStatus.Confirming : OrderStatus.Expired);
+            response = new AdminResponse(request.Token == 0 ? AdminStatus.Confirming : AdminStatus.Expired);
         }
 
         if (response.IsFinal) return new OrderResponse(request.Id, 0, response);
@@ -67,24 +67,24 @@ internal sealed class AdminRequestServer(RaftNode raft, AddressBook addresses, L
         return new JoinProbe(id, own.Address, own.Attributes == MemberAttributes.ReadOnly, own.IsVoter || own.IsPromotable, own.IsWitness || raft.LacksData);
     }
 
-    private OrderAnswer Decide(ServedAdminRequest served, MemberOrder adminRequest, OrderAnswer? rejection, TimeSpan now)
+    private AdminResponse Decide(ServedAdminRequest served, AdminRequest adminRequest, AdminResponse? rejection, TimeSpan now)
     {
-        if (raft.ConfirmedRound < served.Round) return new OrderAnswer(OrderStatus.Confirming);
-        if (raft.MayChangeMembership() != MembershipStatus.Proposed) return new OrderAnswer(OrderStatus.Busy);
-        if (served.MembershipIndex != raft.MembershipIndex) return new OrderAnswer(OrderStatus.Busy);
+        if (raft.ConfirmedRound < served.Round) return new AdminResponse(AdminStatus.Confirming);
+        if (raft.MayChangeMembership() != MembershipStatus.Proposed) return new AdminResponse(AdminStatus.Busy);
+        if (served.MembershipIndex != raft.MembershipIndex) return new AdminResponse(AdminStatus.Busy);
         if (rejection is not null) return rejection.Value;
         if (adminRequest.Node == raft.Id) served.OnReached(OwnProbe(served.ProbeId), raft.Identity);
-        OrderAnswer response = served.Decide(adminRequest, now);
-        if (response.Status == OrderStatus.NotHeard && adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id)
+        AdminResponse response = served.Decide(adminRequest, now);
+        if (response.Status == AdminStatus.NotHeard && adminRequest.Kind is AdminRequestKind.Join or AdminRequestKind.JoinSelf && adminRequest.Node != raft.Id)
         {
-            if (adminRequest.Kind == OrderKind.Join) raft.OnInvited(adminRequest.Node);
+            if (adminRequest.Kind == AdminRequestKind.Join) raft.OnInvited(adminRequest.Node);
             addresses.Keep(adminRequest.Node, adminRequest.Address);
             sender.Send(adminRequest.Node, new JoinProbe(served.ProbeId));
         }
-        else if (adminRequest.Kind == OrderKind.JoinSelf && response.Status > OrderStatus.Done && adminRequest.Node != raft.Id)
+        else if (adminRequest.Kind == AdminRequestKind.JoinSelf && response.Status > AdminStatus.Done && adminRequest.Node != raft.Id)
         {
             raft.Effects.Events.Add(new JoinFailed(adminRequest, response));
-            if (response.Status == OrderStatus.WasRemoved) raft.NotifyIfNotMember(adminRequest.Node, raft.StampOf(adminRequest.Node).Directory);
+            if (response.Status == AdminStatus.WasRemoved) raft.NotifyIfNotMember(adminRequest.Node, raft.StampOf(adminRequest.Node).Directory);
         }
 
         return response;

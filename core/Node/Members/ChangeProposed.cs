@@ -11,7 +11,7 @@ namespace DEngine.Core.Orders;
 /// The admin request that caused the change, or null if the cause is a learner that has caught up or stalled, or a member with an empty directory.
 /// </param>
 /// <param name="Before">The membership before the change.</param>
-internal sealed record ChangeProposed(IReadOnlyList<MembershipChange> Changes, MemberOrder? Order, Membership Before) : NodeEvent
+internal sealed record ChangeProposed(IReadOnlyList<MembershipChange> Changes, AdminRequest? Order, Membership Before) : NodeEvent
 {
     /// <summary>Whether the change is a step in replacing a member whose directory is empty (Z15).</summary>
     internal bool IsReplacement { get; init; }
@@ -27,4 +27,4 @@ internal sealed record LearnerStalls(NodeId Learner, long Lag) : NodeEvent;
 /// </summary>
 /// <param name="Order">The join request.</param>
 /// <param name="Answer">The reason for the failure.</param>
-internal sealed record JoinFailed(MemberOrder Order, OrderAnswer Answer) : NodeEvent;
+internal sealed record JoinFailed(AdminRequest Order, AdminResponse Answer) : NodeEvent;

@@ -61,9 +61,9 @@ internal sealed class LeaderPreference(RaftNode raft, LeaderServices services, N
     /// Called when this leader completes an admin request. A transfer request is retried until the new leader completes it, which is how that leader learns
     /// that it was chosen on purpose.
     /// </summary>
-    public void OnAdminRequestDone(MemberOrder adminRequest, TimeSpan now)
+    public void OnAdminRequestDone(AdminRequest adminRequest, TimeSpan now)
     {
-        if (adminRequest.Kind is not (OrderKind.Transfer or OrderKind.StepDown) || Preferred.Count == 0) return;
+        if (adminRequest.Kind is not (AdminRequestKind.Transfer or AdminRequestKind.StepDown) || Preferred.Count == 0) return;
         ForgetEarlierTerm();
         (_suspendedUntil, _target) = (now + options.PreferenceSuspension, NodeId.None);
         if (WantsToTransfer) raft.Effects.Events.Add(new PreferenceSuspended(options.PreferenceSuspension));

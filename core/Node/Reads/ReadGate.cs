@@ -81,7 +81,7 @@ internal sealed class ReadGate(IPublishedPermit permit)
     }
 
     private static bool MayServeByLease(RaftNode raft, long appliedIndex, TimeSpan now) =>
-        raft.TryLeaseRead(now, out long index) && appliedIndex >= index && raft.Standing == DirectoryStanding.Member;
+        raft.TryLeaseRead(now, out long index) && appliedIndex >= index && raft.Standing == DirectoryStatus.Member;
 
     private void Publish(long value)
     {

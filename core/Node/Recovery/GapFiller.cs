@@ -77,7 +77,7 @@ internal sealed class GapFiller
     /// Passes an operator's request to accept a data loss on to Raft. The entries that peers have supplied are added to the log first, so that they are not
     /// lost.
     /// </summary>
-    public LossAnswer AcceptLoss(ReadOnlySpan<NodeId> givenUp, TimeSpan now)
+    public LossDecision AcceptLoss(ReadOnlySpan<NodeId> givenUp, TimeSpan now)
     {
         StopIfReplaced();
         if (_joined is { } joined && _raft.WouldAcceptLoss(givenUp)) _raft.TryExtend(joined, now);
@@ -87,12 +87,12 @@ internal sealed class GapFiller
     /// <summary>Returns what <see cref="AcceptLoss"/> would return now, and what it would cost.</summary>
     /// <param name="givenUp">The nodes that the admin request gives up.</param>
     /// <param name="holdsData">Whether the node has a key, an application's state, or a command that may create one.</param>
-    public (LossAnswer Answer, LossCost Cost) PreviewLoss(ReadOnlySpan<NodeId> givenUp, bool holdsData)
+    public (LossDecision Answer, LossCost Cost) PreviewLoss(ReadOnlySpan<NodeId> givenUp, bool holdsData)
     {
         StopIfReplaced();
         List<Entry> joined = _joined is { } entries && _raft.MayExtend(entries) ? entries : [];
         LogPosition own = joined is [.., var last] ? last.Position : _raft.Log.Last;
-        LossAnswer preview = _raft.PreviewLoss(own, givenUp);
+        LossDecision preview = _raft.PreviewLoss(own, givenUp);
         bool goesOnWithOwnLog = preview.Outcome == LossOutcome.Accepted && preview.Longest == _raft.Id;
         bool hasNothingLeft = !holdsData && !joined.Exists(static entry => entry.Kind == EntryKind.Command);
         bool emptiesStore = goesOnWithOwnLog && hasNothingLeft && _raft.Recovery == RecoveryReason.Damaged;

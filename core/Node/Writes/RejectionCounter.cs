@@ -16,6 +16,6 @@ internal sealed class RejectionCounter(PendingWriteTracker ledger, INodeObserver
         Total++;
         if (now < _nextReportAt) return;
         _nextReportAt = now + interval;
-        observer.OnEvent(new CommandRefused(status, ledger.Count, ledger.Bytes));
+        observer.OnEvent(new CommandRejected(status, ledger.Count, ledger.Bytes));
     }
 }

@@ -13,11 +13,11 @@ namespace DEngine.Protocol.Messages;
 /// The token from the leader's last response, or 0 if there is none. A leader acts only on a token that it issued itself, and only once (Z12).
 /// </param>
 /// <param name="Order">The admin request.</param>
-internal readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder Order) : IPeerMessage<OrderRequest>
+internal readonly record struct OrderRequest(ulong Id, ulong Token, AdminRequest Order) : IPeerMessage<OrderRequest>
 {
     public static MessageKind Kind => MessageKind.OrderRequest;
 
-    public static int ExtraBytesMax => MemberOrder.BytesMax + CallerMark.Size;
+    public static int ExtraBytesMax => AdminRequest.BytesMax + CallerMark.Size;
 
     public TermRule SentIn => TermRule.Any;
 
@@ -35,7 +35,7 @@ internal readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder 
 
     public static OrderRequest Read(ref BodyReader body)
     {
-        OrderRequest read = new(body.UInt64(), body.UInt64(), MemberOrder.Read(ref body));
+        OrderRequest read = new(body.UInt64(), body.UInt64(), AdminRequest.Read(ref body));
         if (body.Remaining != CallerMark.Size) return read with { IsChecked = body.OptionalLastFlag() };
         ReadOnlySpan<byte> mark = body.Rest();
         body.Require(CallerMark.IsIn(mark));
@@ -57,7 +57,7 @@ internal readonly record struct OrderRequest(ulong Id, ulong Token, MemberOrder 
 /// <param name="Id">Id of the request.</param>
 /// <param name="Token">The token for the next request, or 0 if the responder is not the leader or the response is final.</param>
 /// <param name="Answer">The status of the admin request.</param>
-internal readonly record struct OrderResponse(ulong Id, ulong Token, OrderAnswer Answer) : IPeerMessage<OrderResponse>
+internal readonly record struct OrderResponse(ulong Id, ulong Token, AdminResponse Answer) : IPeerMessage<OrderResponse>
 {
     public static MessageKind Kind => MessageKind.OrderResponse;
 
@@ -67,14 +67,14 @@ internal readonly record struct OrderResponse(ulong Id, ulong Token, OrderAnswer
 
     public static OrderResponse Read(ref BodyReader body)
     {
-        OrderResponse read = new(body.UInt64(), body.UInt64(), new OrderAnswer(body.Enum<OrderStatus>(), new NodeId(body.UInt32()), body.Address()));
-        return read.Answer.Status == OrderStatus.Outdated ? read with { Answer = read.Answer with { Level = FeatureLevel.From(body.UInt16()) } } : read;
+        OrderResponse read = new(body.UInt64(), body.UInt64(), new AdminResponse(body.Enum<AdminStatus>(), new NodeId(body.UInt32()), body.Address()));
+        return read.Answer.Status == AdminStatus.Outdated ? read with { Answer = read.Answer with { Level = FeatureLevel.From(body.UInt16()) } } : read;
     }
 
     public void Write(ref BodyWriter body)
     {
         body.UInt64(Id).UInt64(Token).Byte((byte)Answer.Status).UInt32(Answer.Node.Value).Address(Answer.Address);
-        if (Answer.Status == OrderStatus.Outdated) body.UInt16(Answer.Level.Value);
+        if (Answer.Status == AdminStatus.Outdated) body.UInt16(Answer.Level.Value);
     }
 
     public string Describe() => Answer.Node.IsNone ? $"{Answer.Status}" : $"{Answer.Status} {Answer.Node}";

@@ -15,12 +15,12 @@ namespace DEngine.Simulation.Invariants.Administration;
 /// </summary>
 internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions options)
 {
-    private readonly List<PendingOrder> _adminRequests = [];
+    private readonly List<PendingAdminRequest> _adminRequests = [];
     private readonly List<Asked> _sentRequests = [];
 
     public bool HasAdminRequests => _adminRequests.Count > 0;
 
-    public void OnGiven(PendingOrder adminRequest)
+    public void OnGiven(PendingAdminRequest adminRequest)
     {
         if (adminRequest.Result is null) _adminRequests.Add(adminRequest);
     }
@@ -33,7 +33,7 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
             return;
         }
 
-        PendingOrder? adminRequest = _adminRequests.Find(given => given.RequestId == request.Id);
+        PendingAdminRequest? adminRequest = _adminRequests.Find(given => given.RequestId == request.Id);
         if (adminRequest is null && !IsOwnJoin(request.Order)) throw Violation(request, "sends a request message without a pending admin request");
         if (now >= adminRequest?.Deadline) throw Violation(request, "sends a request after the deadline");
         if (adminRequest is null) _sentRequests.RemoveAll(asked => asked.AdminRequest is null);
@@ -43,7 +43,7 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
     public void OnResponse(NodeId from, OrderResponse response, List<NodeEvent> reported)
     {
         if (_sentRequests.Find(asked => asked.Request.Id == response.Id && asked.Target == from && asked.Response is null) is not { } open) return;
-        OrderAnswer adminResponse = response.Answer;
+        AdminResponse adminResponse = response.Answer;
         open.Response = adminResponse;
 
         // The node may have abandoned the request, in which case it ignores a late response.
@@ -51,7 +51,7 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
             && adminRequest.RequestId == response.Id && adminResponse.IsFinal && result.Answer != adminResponse)
             throw Violation(open.Request, $"receives the response {adminResponse.Status}, but has the result '{result}'");
         if (reported.Exists(happened => happened is JoinFailed)
-            && (open.AdminRequest is not null || !adminResponse.IsFinal || adminResponse.Status == OrderStatus.Done))
+            && (open.AdminRequest is not null || !adminResponse.IsFinal || adminResponse.Status == AdminStatus.Done))
             throw Violation(open.Request, $"receives the response {adminResponse.Status}, and wrongly reports that its join has failed");
     }
 
@@ -60,7 +60,7 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
         for (int i = _adminRequests.Count - 1; i >= 0; i--) CheckEnd(_adminRequests[i], now);
     }
 
-    private void CheckEnd(PendingOrder adminRequest, TimeSpan now)
+    private void CheckEnd(PendingAdminRequest adminRequest, TimeSpan now)
     {
         if (adminRequest.Result is not { } result)
         {
@@ -78,25 +78,25 @@ internal sealed class AdminRequestClientChecker(RaftNode raft, RaftOptions optio
         _adminRequests.Remove(adminRequest);
     }
 
-    private bool IsOwnJoin(MemberOrder adminRequest) =>
-        raft.Listed.Find(raft.Id) is { Role: MembershipRole.Learner, Address: { } address } && adminRequest == MemberOrder.JoinSelf(raft.Id, address);
+    private bool IsOwnJoin(AdminRequest adminRequest) =>
+        raft.Listed.Find(raft.Id) is { Role: MembershipRole.Learner, Address: { } address } && adminRequest == AdminRequest.JoinSelf(raft.Id, address);
 
     private ViolationException Violation(in OrderRequest request, string what) => new($"OPR {raft.Id} {what}, for {request.Order}");
 
     /// <summary>A request message that was sent for an admin request or, if there is none, for the node's own join.</summary>
-    private sealed class Asked(PendingOrder? adminRequest, NodeId target, OrderRequest request)
+    private sealed class Asked(PendingAdminRequest? adminRequest, NodeId target, OrderRequest request)
     {
-        public PendingOrder? AdminRequest => adminRequest;
+        public PendingAdminRequest? AdminRequest => adminRequest;
 
         public NodeId Target => target;
 
         public OrderRequest Request => request;
 
-        public OrderAnswer? Response { get; set; }
+        public AdminResponse? Response { get; set; }
 
         /// <summary>
         /// Whether a leader may have acted on the request. A leader acts only on a request that carries a single-use token from one of its earlier responses.
         /// </summary>
-        public bool MayHaveActed => request.Token != 0 && Response?.Status is null or OrderStatus.Begun or OrderStatus.Expired or OrderStatus.NoLeader;
+        public bool MayHaveActed => request.Token != 0 && Response?.Status is null or AdminStatus.Begun or AdminStatus.Expired or AdminStatus.NoLeader;
     }
 }

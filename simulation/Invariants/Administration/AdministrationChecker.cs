@@ -77,7 +77,7 @@ internal sealed class AdministrationChecker(
         else if (kind == MessageKind.IdentityNotice) _membershipStatus.OnNoticeSent(target);
     }
 
-    public void OnAdminRequest(PendingOrder adminRequest) => _client.OnGiven(adminRequest);
+    public void OnAdminRequest(PendingAdminRequest adminRequest) => _client.OnGiven(adminRequest);
 
     public void OnEvent(NodeEvent happened)
     {

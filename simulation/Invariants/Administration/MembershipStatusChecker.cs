@@ -25,7 +25,7 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
     private LogPosition _excludedAt;
 
     /// <summary>Whether the node considers itself removed or replaced only because of a peer's notice, which its log does not confirm.</summary>
-    private bool IsExcluded => raft.Standing is DirectoryStanding.Removed or DirectoryStanding.Replaced && !raft.Membership.WasRemoved(raft.Id)
+    private bool IsExcluded => raft.Standing is DirectoryStatus.Removed or DirectoryStatus.Replaced && !raft.Membership.WasRemoved(raft.Id)
         && raft.Membership.IdentityOf(raft.Id) is var known && (known.IsNone || known == raft.Identity);
 
     /// <summary>Returns true if a frame comes from the directory and incarnation that the node last heard from, and that its log names.</summary>
@@ -77,7 +77,7 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
 
     public void OnEvent(NodeEvent happened)
     {
-        if (happened is RoleChange { To: Role.PreCandidate } && (IsExcluded || raft.Standing == DirectoryStanding.OtherCluster))
+        if (happened is RoleChange { To: Role.PreCandidate } && (IsExcluded || raft.Standing == DirectoryStatus.OtherCluster))
             throw new ViolationException($"IDN {raft.Id} campaigns as {raft.Standing}");
     }
 
@@ -97,7 +97,7 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
         {
             isRight = raft.Stamp.Continues(notice.Life)
                 ? raft.Standing == _before.Standing
-                : raft.Standing is DirectoryStanding.OlderImage or DirectoryStanding.Abandoned
+                : raft.Standing is DirectoryStatus.OlderImage or DirectoryStatus.Abandoned
                     && (raft.Role == Role.Follower || raft.Standing == _before.Standing);
         }
         else if (_before.WasLeader && notice.At.Term <= raft.Term)
@@ -143,5 +143,5 @@ internal sealed class MembershipStatusChecker(RaftNode raft, RaftOptions options
     /// the first time, and does not precede the last one heard.
     /// </summary>
     private readonly record struct Before(
-        bool IsRelated, bool IsOlder, bool IsNew, NodeIdentity Known, PeerProgress? Peer, bool WasReplaced, bool WasLeader, DirectoryStanding Standing);
+        bool IsRelated, bool IsOlder, bool IsNew, NodeIdentity Known, PeerProgress? Peer, bool WasReplaced, bool WasLeader, DirectoryStatus Standing);
 }

@@ -35,10 +35,10 @@ internal sealed class RouteChecker(RaftNode raft, RaftOptions options, Func<IRea
     /// Checks that an address enters the log only if it was the leader's first choice for reaching the node, because otherwise the response may have come
     /// through another address.
     /// </summary>
-    public void AfterAdminRequest(MemberOrder adminRequest)
+    public void AfterAdminRequest(AdminRequest adminRequest)
     {
         bool hasJoined = !ReferenceEquals(_lastRecordedMembership, raft.Membership)
-            && adminRequest.Kind is OrderKind.Join or OrderKind.JoinSelf && adminRequest.Node != raft.Id;
+            && adminRequest.Kind is AdminRequestKind.Join or AdminRequestKind.JoinSelf && adminRequest.Node != raft.Id;
         if (hasJoined && RouteTo(adminRequest.Node)?.Addresses[0] != raft.Membership.FindOrDefault(adminRequest.Node).Address)
             throw Violation(adminRequest.Node, "has not tried the address that it assigns to");
     }

@@ -95,12 +95,12 @@ internal sealed class NodeBehaviorChecker
         WasFrameValid = received.IsValid;
         RoleState before = _roleState;
         _campaigns.OnFrame(received, before, _now);
-        VoteAnswered? vote = FindEvent<VoteAnswered>();
+        VoteDecided? vote = FindEvent<VoteDecided>();
         if (received.Kind is MessageKind.PreVoteRequest or MessageKind.VoteRequest) _votes.OnRequest(received, before, vote, _now);
         if (before.IsStillLeader(_raft)) _peers.OnFrame(received, _now);
         if (received.Kind == MessageKind.RecoveryNotice) OnNotice(received);
         Advance();
-        bool isRejected = FindEvent<RefusedWord>() is not null || FindEvent<WitnessEvent>() is { Stage: WitnessStage.NotAgreed };
+        bool isRejected = FindEvent<RejectedMessage>() is not null || FindEvent<WitnessEvent>() is { Stage: WitnessStage.NotAgreed };
         bool isPutOff = received.Kind == MessageKind.AppendRequest && _node.PausesAppends;
         if (received.IsValid && !isRejected && !isPutOff) _replies.OnFrame(received, before, vote);
         _follower.OnFrame(received, before, isRejected, _now);

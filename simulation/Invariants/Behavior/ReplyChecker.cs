@@ -22,7 +22,7 @@ internal sealed class ReplyChecker(RaftNode raft, RaftOptions options, DiskWait 
     /// <param name="received">A valid frame that the node has not rejected as impossible.</param>
     /// <param name="before">The node's state before the frame.</param>
     /// <param name="vote">The vote that the node reports having responded with, if the frame came from a candidate.</param>
-    public void OnFrame(in ReceivedFrame received, in RoleState before, VoteAnswered? vote)
+    public void OnFrame(in ReceivedFrame received, in RoleState before, VoteDecided? vote)
     {
         MessageKind? response = received.Kind switch
         {

@@ -20,7 +20,7 @@ internal sealed class ReportChecker(Node node)
     private (Role Role, long Term, NodeId Leader) _role = (Role.Follower, node.Raft.Term, NodeId.None);
     private Membership _members = node.Raft.Membership;
     private Membership? _committed;
-    private DirectoryStanding _standing;
+    private DirectoryStatus _standing;
     private bool _isRecovering;
     private bool _isLossAccepted;
     private bool _isAbandoned;
@@ -99,14 +99,14 @@ internal sealed class ReportChecker(Node node)
 
     private bool OnMembers(MembershipEvent reported)
     {
-        DirectoryStanding before = _standing;
+        DirectoryStatus before = _standing;
         _standing = reported.Stage switch
         {
-            MembershipStage.Recognised => DirectoryStanding.Member,
-            MembershipStage.Replaced => DirectoryStanding.Replaced,
-            MembershipStage.Removed => DirectoryStanding.Removed,
-            MembershipStage.OlderImage => DirectoryStanding.OlderImage,
-            MembershipStage.OtherCluster => DirectoryStanding.OtherCluster,
+            MembershipStage.Recognised => DirectoryStatus.Member,
+            MembershipStage.Replaced => DirectoryStatus.Replaced,
+            MembershipStage.Removed => DirectoryStatus.Removed,
+            MembershipStage.OlderImage => DirectoryStatus.OlderImage,
+            MembershipStage.OtherCluster => DirectoryStatus.OtherCluster,
             _ => before,
         };
         if (reported.Stage == MembershipStage.InEffect) _members = reported.Membership;

@@ -17,7 +17,7 @@ internal sealed class VoteChecker(RaftNode raft, CampaignChecker campaigns)
     /// <param name="before">The node's state before the request.</param>
     /// <param name="reported">The response that the node reports having given, or null if it gave none.</param>
     /// <param name="now">The current time, by the node's clock.</param>
-    public void OnRequest(in ReceivedFrame received, in RoleState before, VoteAnswered? reported, TimeSpan now)
+    public void OnRequest(in ReceivedFrame received, in RoleState before, VoteDecided? reported, TimeSpan now)
     {
         bool isPreVote = received.Kind == MessageKind.PreVoteRequest;
         (LogPosition last, NodeIdentity voter, bool isInvited) = Read(received);

@@ -16,13 +16,13 @@ namespace DEngine.Simulation.Invariants.Responses;
 internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
 {
     private readonly List<Given> _open = [];
-    private readonly List<MemberOrder> _uncertain = [];
+    private readonly List<AdminRequest> _uncertain = [];
     private readonly Dictionary<NodeId, TimeSpan> _firstAddedAt = [];
 
     /// <summary>Whether a process that received an admin request is still running and has not finished it.</summary>
     public bool IsAnyPending => _open.Exists(given => given.Node.IncarnationNumber == given.IncarnationNumber);
 
-    public void OnGiven(SimulatedNode node, MemberOrder adminRequest, PendingOrder pending) =>
+    public void OnGiven(SimulatedNode node, AdminRequest adminRequest, PendingAdminRequest pending) =>
         _open.Add(new Given(node, adminRequest, pending, world.Checker.CommittedMemberships.Count(), node.HasForeignDirectory));
 
     /// <summary>Checks the admin requests that have finished. Call it after each event at a node.</summary>
@@ -41,7 +41,7 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
     /// <summary>Checks a membership change that a leader has appended to its log in the given term.</summary>
     public void OnProposed(SimulatedNode leader, long term, ChangeProposed proposed)
     {
-        if (proposed.Order is { Kind: not OrderKind.JoinSelf } adminRequest && !_uncertain.Contains(adminRequest))
+        if (proposed.Order is { Kind: not AdminRequestKind.JoinSelf } adminRequest && !_uncertain.Contains(adminRequest))
         {
             List<Given> givers = _open.FindAll(given => given.AdminRequest == adminRequest);
 
@@ -70,7 +70,7 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
             return $"at {address}, which is not its address";
         if (before is null && change.Attributes != wanted) return $"as {change.Attributes}; its configuration specifies {wanted}";
         if (before is { Attributes: MemberAttributes.ReadOnly } && change.Target == MembershipTarget.Voter) return "though it is read-only";
-        if (proposed.Order is { Kind: OrderKind.JoinSelf } && proposed.Before.Removed.Contains(change.Node)) return "though it was removed";
+        if (proposed.Order is { Kind: AdminRequestKind.JoinSelf } && proposed.Before.Removed.Contains(change.Node)) return "though it was removed";
         if (change is { Target: MembershipTarget.Removed, StaysOut: false }) return "but allows it to rejoin";
         if (proposed.Order is not null) return null;
         if (!wanted.HasFlag(MemberAttributes.Promotable) || before is not { IsVoter: false }) return "without an admin request";
@@ -79,45 +79,45 @@ internal sealed class AdminRequestChecker(SimulatedWorld world, RunPlan plan)
             ? $"as stale, {(world.Queue.Now - addedAt).TotalSeconds:F3} s after it has joined" : null;
     }
 
-    private void Check(Given given, OrderResult result)
+    private void Check(Given given, AdminResult result)
     {
         string prefix = $"OPR {given.Node.Id} reports for {given.AdminRequest}: {result.Answer.Status}";
         if (given.HasActed && !result.MayHaveActed)
             throw new ViolationException($"{prefix}, and that nothing has changed, but a leader has executed the request");
-        if (result.MayHaveActed && result.Answer.Status != OrderStatus.Done) _uncertain.Add(given.AdminRequest);
+        if (result.MayHaveActed && result.Answer.Status != AdminStatus.Done) _uncertain.Add(given.AdminRequest);
         if (!result.Answer.IsFinal) return;
         Membership[] meanwhile = [.. world.Checker.CommittedMemberships.Skip(given.CommittedBefore - 1)];
         if (!meanwhile.Any(members => IsResponseCorrect(given, result.Answer, members)))
             throw new ViolationException($"{prefix} {result.Answer.Node}; the members were {string.Join<Membership>(", ", meanwhile)}");
     }
 
-    private bool IsResponseCorrect(Given given, in OrderAnswer response, Membership members) => (response.Status, given.AdminRequest) switch
+    private bool IsResponseCorrect(Given given, in AdminResponse response, Membership members) => (response.Status, given.AdminRequest) switch
     {
-        (OrderStatus.Done, { Kind: OrderKind.Join } join) => members.Find(join.Node) is { } member && member.Address == (join.Address ?? member.Address),
-        (OrderStatus.Done, { Kind: OrderKind.Change } change) =>
+        (AdminStatus.Done, { Kind: AdminRequestKind.Join } join) => members.Find(join.Node) is { } member && member.Address == (join.Address ?? member.Address),
+        (AdminStatus.Done, { Kind: AdminRequestKind.Change } change) =>
             !members.IsJoint && change.Promoted.ToArray().All(members.IsVoter) && !change.Removed.ToArray().Any(members.IsMember),
-        (OrderStatus.Done, { Kind: OrderKind.Transfer } transfer) => given.Leaders.Contains(transfer.Node),
-        (OrderStatus.Done, _) => given.Leaders.Count > 1,
-        (OrderStatus.Outdated, _) => response.Level == members.Level && world.Levels.HasRunBelow(response.Node, response.Level),
-        (OrderStatus.Unchecked or OrderStatus.Unauthenticated or OrderStatus.Denied, _) =>
+        (AdminStatus.Done, { Kind: AdminRequestKind.Transfer } transfer) => given.Leaders.Contains(transfer.Node),
+        (AdminStatus.Done, _) => given.Leaders.Count > 1,
+        (AdminStatus.Outdated, _) => response.Level == members.Level && world.Levels.HasRunBelow(response.Node, response.Level),
+        (AdminStatus.Unchecked or AdminStatus.Unauthenticated or AdminStatus.Denied, _) =>
             world.Branches.All.Any(static branch => branch.Access.WasEverEnabled),
-        (OrderStatus.Witness, _) => members.IsWitness(response.Node),
-        (OrderStatus.NotMember, _) => !members.IsMember(response.Node),
-        (OrderStatus.NotVoter or OrderStatus.ReadOnly, _) => members.IsMember(response.Node) && !members.IsVoter(response.Node),
-        (OrderStatus.NumberTaken or OrderStatus.AddressTaken, _) => members.Find(response.Node)?.Address == response.Address,
-        (OrderStatus.LastVoter, var adminRequest) => IsShortOfServers(adminRequest, members),
-        (OrderStatus.OtherAddress, var adminRequest) => adminRequest.Address != response.Address,
+        (AdminStatus.Witness, _) => members.IsWitness(response.Node),
+        (AdminStatus.NotMember, _) => !members.IsMember(response.Node),
+        (AdminStatus.NotVoter or AdminStatus.ReadOnly, _) => members.IsMember(response.Node) && !members.IsVoter(response.Node),
+        (AdminStatus.NumberTaken or AdminStatus.AddressTaken, _) => members.Find(response.Node)?.Address == response.Address,
+        (AdminStatus.LastVoter, var adminRequest) => IsShortOfServers(adminRequest, members),
+        (AdminStatus.OtherAddress, var adminRequest) => adminRequest.Address != response.Address,
         _ => false,
     };
 
-    private static bool IsShortOfServers(MemberOrder adminRequest, Membership members)
+    private static bool IsShortOfServers(AdminRequest adminRequest, Membership members)
     {
         NodeId[] left = [.. members.Voters.ToArray().Union(adminRequest.Promoted.ToArray()).Except(adminRequest.Removed.ToArray())];
         int servers = left.Count(voter => !members.IsWitness(voter));
-        return adminRequest.Kind == OrderKind.Change ? servers == 0 || servers < left.Length - servers : servers == 1;
+        return adminRequest.Kind == AdminRequestKind.Change ? servers == 0 || servers < left.Length - servers : servers == 1;
     }
 
-    private sealed record Given(SimulatedNode Node, MemberOrder AdminRequest, PendingOrder Pending, int CommittedBefore, bool IsEstranged)
+    private sealed record Given(SimulatedNode Node, AdminRequest AdminRequest, PendingAdminRequest Pending, int CommittedBefore, bool IsEstranged)
     {
         /// <summary>The nodes that have been the leader since the request was submitted.</summary>
         public HashSet<NodeId> Leaders { get; } = [];

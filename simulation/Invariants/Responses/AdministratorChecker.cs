@@ -47,7 +47,7 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
                 if (branch.At(index).IsAdministrator(mark.LoginId) && user != AccessFields.Root) continue;
                 if (!branch.At(index).IsAdministrator(mark.LoginId)) world.Contents.Add(Quantity.FormerAdministrators);
                 TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax * 4;
-                _open.Add(new Given(node.SubmitAdminRequest(MemberOrder.Transfer(world.IdOf(leader)), timeout, mark), user, mark.LoginId, branch, index));
+                _open.Add(new Given(node.SubmitAdminRequest(AdminRequest.Transfer(world.IdOf(leader)), timeout, mark), user, mark.LoginId, branch, index));
             }
         }
     }
@@ -79,17 +79,17 @@ internal sealed class AdministratorChecker(SimulatedWorld world, RunPlan plan)
             ? "AUTH the leader knows that authentication was enabled, but its log leaves it disabled"
             : "";
 
-    private void Check(Given given, OrderStatus status)
+    private void Check(Given given, AdminStatus status)
     {
-        if (given.Branch != world.States || status is not (OrderStatus.Done or OrderStatus.Unauthenticated or OrderStatus.Denied)) return;
+        if (given.Branch != world.States || status is not (AdminStatus.Done or AdminStatus.Unauthenticated or AdminStatus.Denied)) return;
         for (long index = given.Index; index <= given.Branch.LastIndex; index++)
         {
-            if (given.Branch.At(index).IsAdministrator(given.CredentialId) == (status == OrderStatus.Done)) return;
+            if (given.Branch.At(index).IsAdministrator(given.CredentialId) == (status == AdminStatus.Done)) return;
         }
 
         throw new ViolationException(
             $"AUTH an admin request of {given.User}, submitted after entry {given.Index} was acknowledged, gets the response {status}; the model disagrees");
     }
 
-    private sealed record Given(PendingOrder Pending, string User, long CredentialId, CommittedStates Branch, long Index);
+    private sealed record Given(PendingAdminRequest Pending, string User, long CredentialId, CommittedStates Branch, long Index);
 }

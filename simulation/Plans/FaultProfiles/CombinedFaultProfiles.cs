@@ -52,7 +52,7 @@ internal static class CombinedFaultProfiles
         return plan with
         {
             NodeCount = nodes,
-            Aftermath = new Aftermath[nodes],
+            FinalState = new FinalState[nodes],
             Faults = faults.With(FaultKind.Wipe, 3).With(FaultKind.WrongEffect, random.Chance(0.5) ? 4 : 0).With(FaultKind.PowerLossOfAll, 2),
             Disk = plan.Disk with { Flush = random.Chance(0.6) ? new FlushLimits(4, plan.Node.Raft.HeartbeatInterval / 4, 8) : plan.Disk.Flush },
         };

@@ -26,7 +26,7 @@ internal static class LeadershipFaultProfiles
     private static FaultPlan MaybeSparing(FaultPlan faults, ref DeterministicRandom random) => random.Chance(0.4) ? faults.WithoutProcessTermination() : faults;
 
     /// <summary>Uses five nodes, so that one minority can hold entries that another minority truncates, and both can provide a leader again.</summary>
-    private static RunPlan AmongFive(RunPlan plan) => plan.NodeCount == 5 ? plan : plan with { NodeCount = 5, Aftermath = new Aftermath[5] };
+    private static RunPlan AmongFive(RunPlan plan) => plan.NodeCount == 5 ? plan : plan with { NodeCount = 5, FinalState = new FinalState[5] };
 
     /// <summary>
     /// Repeatedly isolates the leader while clients on both sides keep working. Until the old leader notices, two nodes believe that they lead, and one of them
@@ -78,7 +78,7 @@ internal static class LeadershipFaultProfiles
         {
             SafetyPhase = plan.SafetyPhase * 2.5,
             NodeCount = plan.NodeCount < 3 ? 3 : plan.NodeCount,
-            Aftermath = plan.NodeCount < 3 ? new Aftermath[3] : plan.Aftermath,
+            FinalState = plan.NodeCount < 3 ? new FinalState[3] : plan.FinalState,
             Workload = plan.Workload.With(ClientFunction.Read, (int)random.Between(20, 400)) with
             {
                 // Keep writes rare, because a candidate that has missed an entry is no threat to a lease.

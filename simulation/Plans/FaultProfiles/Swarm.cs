@@ -77,7 +77,7 @@ internal static class Swarm
             Disk = DiskPlan.Generate(ref random, scale),
             Clocks = clocks,
             Faults = FaultPlan.Generate(ref random, scale, nodes, clocks),
-            Aftermath = GenerateAftermath(ref random, nodes),
+            FinalState = GenerateAftermath(ref random, nodes),
         };
     }
 
@@ -115,14 +115,14 @@ internal static class Swarm
         AttemptTimeout = TimeSpan.FromMilliseconds(scale * 25),
     };
 
-    private static Aftermath[] GenerateAftermath(ref DeterministicRandom random, int nodes)
+    private static FinalState[] GenerateAftermath(ref DeterministicRandom random, int nodes)
     {
-        var left = new Aftermath[nodes];
+        var left = new FinalState[nodes];
         int minority = (nodes - 1) / 2;
         if (minority == 0 || random.Chance(0.4)) return left;
         for (long broken = random.Between(1, minority); broken > 0; broken--)
         {
-            left[random.Next(nodes)] = (Aftermath)random.Between((long)Plans.Aftermath.Down, (long)Plans.Aftermath.DiskHangs);
+            left[random.Next(nodes)] = (FinalState)random.Between((long)Plans.FinalState.Down, (long)Plans.FinalState.DiskHangs);
         }
 
         return left;

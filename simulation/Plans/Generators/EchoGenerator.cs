@@ -35,7 +35,7 @@ internal static class EchoGenerator
     /// </summary>
     private static RunPlan WithEchoesToLeaders(RunPlan plan, ref DeterministicRandom random)
     {
-        if (random.Chance(0.6)) plan = plan with { NodeCount = 5, Aftermath = plan.NodeCount == 5 ? plan.Aftermath : new Aftermath[5] };
+        if (random.Chance(0.6)) plan = plan with { NodeCount = 5, FinalState = plan.NodeCount == 5 ? plan.FinalState : new FinalState[5] };
         TimeSpan timeout = plan.Node.Raft.ElectionTimeoutMax;
         return plan with
         {

@@ -25,7 +25,7 @@ internal static class EndingGenerator
         bool maySpread = faults.WeightOf(FaultKind.WrongEffect) > 0 && plan.Node.Snapshots.IsEnabled;
 
         // Only these runs can check that a lease survives a frozen follower.
-        bool suitsLeases = plan is { Workload.LockHolders: > 0, NodeCount: >= 3, Witnesses: 0 } && plan.Aftermath.All(left => left == Aftermath.Whole);
+        bool suitsLeases = plan is { Workload.LockHolders: > 0, NodeCount: >= 3, Witnesses: 0 } && plan.FinalState.All(left => left == FinalState.Whole);
         return plan with
         {
             IsExercised = random.Chance(ExercisedShare) || suitsLeases,

@@ -23,7 +23,7 @@ internal static class InputGenerator
         };
 
         // A node with a permanent fault may be unable to report that its heap has space again, and would block the others until it is stopped.
-        if (plan.Aftermath.Any(left => left != Aftermath.Whole)) inputs = inputs with { HeapBytes = 0 };
+        if (plan.FinalState.Any(left => left != FinalState.Whole)) inputs = inputs with { HeapBytes = 0 };
         if (random.Chance(IntervalShare) && plan.Node.Store.HistoryRevisionsMax > 0)
         {
             StoreBounds bounds = plan.Node.Store with { HistoryRevisionsInterval = plan.Node.Raft.ElectionTimeoutMin * random.Between(1, 4) };

@@ -73,7 +73,7 @@ internal static class LastingFaultGenerator
             LastingFault = both,
             BackgroundFaultCount = random.Chance(0.5) ? 0 : (int)random.Between(2, 12),
             NodeCount = nodes,
-            Aftermath = new Aftermath[nodes],
+            FinalState = new FinalState[nodes],
             Disk = plan.Disk with { Scrub = scrubs ? new ScrubLimits(100_000, TimeSpan.FromSeconds(random.Between(5, 30)), 4096) : null },
         };
     }
@@ -95,7 +95,7 @@ internal static class LastingFaultGenerator
         {
             Seed = seed,
             NodeCount = nodes,
-            Aftermath = new Aftermath[nodes],
+            FinalState = new FinalState[nodes],
             IsForming = true,
             SafetyPhase = TimeSpan.FromSeconds(3),
             Node = plain.Node with
@@ -141,7 +141,7 @@ internal static class LastingFaultGenerator
         {
             LastingFault = LastingFault.SlowCommands,
             NodeCount = 3,
-            Aftermath = new Aftermath[3],
+            FinalState = new FinalState[3],
             Pages = default,
             Machine = Ledger.Own,
             Application = plan.Application with { SlowCallMax = random.Chance(0.5) ? commandTimeMax : random.Between(commandTimeMax / 5, commandTimeMax) },
@@ -217,7 +217,7 @@ internal static class LastingFaultGenerator
         {
             LastingFault = LastingFault.FullDisks,
             NodeCount = nodes,
-            Aftermath = new Aftermath[nodes],
+            FinalState = new FinalState[nodes],
             Disk = plan.Disk with { CapacityBytes = random.Between(250, 400) << 10 },
             Workload = plan.Workload with { KeyCount = 1000, ValueLengthMax = (int)random.Between(2000, 4000) },
         };

@@ -18,7 +18,7 @@ internal static class LostVolumeGenerator
 
         // As in all runs that wipe disks, no node stays broken, because broken and wiped nodes together could be a majority.
         if (plan.Profile.Has(Feature.LostVolumes))
-            plan = plan with { Faults = plan.Faults.With(FaultKind.Wipe, 2 + (plan.Faults.TotalWeight / 2)), Aftermath = new Aftermath[plan.NodeCount] };
+            plan = plan with { Faults = plan.Faults.With(FaultKind.Wipe, 2 + (plan.Faults.TotalWeight / 2)), FinalState = new FinalState[plan.NodeCount] };
         if (plan.Faults.WeightOf(FaultKind.Wipe) == 0 || !plan.Profile.Picks(Feature.LostVolumes, Share, ref random)) return plan;
         RaftOptions raft = plan.Node.Raft;
         TimeSpan wait = random.Between(raft.HeartbeatInterval, raft.ElectionTimeoutMax * (random.Chance(0.7) ? 1 : 4));

@@ -41,7 +41,7 @@ internal static class MembershipGenerator
             return changes && more.Chance(0.7) ? WithHarderChanges(plan, ref more) : plan;
         }
 
-        bool losesLittle = plan.Disk.Flush is null && plan.Faults.WeightOf(FaultKind.BitRot) == 0 && plan.Aftermath.All(left => left == Aftermath.Whole);
+        bool losesLittle = plan.Disk.Flush is null && plan.Faults.WeightOf(FaultKind.BitRot) == 0 && plan.FinalState.All(left => left == FinalState.Whole);
         return losesLittle && more.Chance(ExtraShare) ? WithHarderChanges(Change(plan, changes: true, wipes: false, ref more), ref more) : plan;
     }
 
@@ -69,7 +69,7 @@ internal static class MembershipGenerator
     {
         NodeCount = plan.NodeCount + spares,
         Spares = spares,
-        Aftermath = new Aftermath[plan.NodeCount + spares],
+        FinalState = new FinalState[plan.NodeCount + spares],
     };
 
     /// <summary>

@@ -23,7 +23,7 @@ internal static class WrongEffectGenerator
         return plan with
         {
             Faults = faults.With(FaultKind.WrongEffect, weight),
-            Aftermath = new Aftermath[plan.NodeCount],
+            FinalState = new FinalState[plan.NodeCount],
         };
     }
 }

@@ -21,7 +21,7 @@ internal sealed record ReplacedCondition(string Text, int Node) : Condition(Text
 /// <summary>Holds if a node has discovered that its data directory is a stale copy.</summary>
 internal sealed record StaleCopyCondition(string Text, int Node) : Condition(Text)
 {
-    public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node is { Raft.Standing: DirectoryStanding.OlderImage };
+    public override bool Holds(Scene scene) => scene.World.Nodes[Node].Node is { Raft.Standing: DirectoryStatus.OlderImage };
 
     public override string Actual(Scene scene) =>
         scene.World.Nodes[Node].Node is { } node ? $"the status of its data directory is {node.Raft.Standing}" : "it is down";

@@ -45,7 +45,7 @@ internal static class Obstacles
         // A machine can lose power while its process is down.
         CrashStep { Unsynced: Unsynced.Stays } or ClockJumpStep => IfDown(node),
         RestartStep when node.Node is not null => $"{node.Id} is still running",
-        RestartStep when node.IsBroken || node.Aftermath == Aftermath.Down => $"{node.Id} is permanently down",
+        RestartStep when node.IsBroken || node.FinalState == FinalState.Down => $"{node.Id} is permanently down",
         InstallStep install when node.Installed.Level == install.Level => $"{node.Id} already has that version installed",
         RollbackStep when node.Image is null => $"there is no image of {node.Id}",
         DiskResumeStep resume when !IsEndless(HangsUntil(node, resume.Part), now) => "only what hangs without 'for' can resume",

@@ -89,8 +89,8 @@ internal static class FrameText
         "step" => typeof(RecoveryStep),
         "reason" => typeof(RecoveryReason),
         "status" => typeof(CommandStatus),
-        "order" => typeof(OrderKind),
-        "answer" => typeof(OrderStatus),
+        "order" => typeof(AdminRequestKind),
+        "answer" => typeof(AdminStatus),
         _ => null,
     };
 

@@ -90,15 +90,16 @@ internal sealed class LineParser(Scenario scenario)
 
     private FinishStatement ReadFinish(Words words, TimeSpan? at)
     {
-        var left = new Dictionary<int, Aftermath>();
+        var left = new Dictionary<int, FinalState>();
         while (words.Skip("leaving"))
         {
             int node = words.Node(scenario.Plan);
             string word = words.Next("the state in which to leave the node");
             if (left.ContainsKey(node)) throw words.SyntaxError($"n{node + 1} has two 'leaving' clauses; remove one");
-            left[node] = Enum.TryParse(word, ignoreCase: true, out Aftermath aftermath) && Enum.IsDefined(aftermath)
+            left[node] = Enum.TryParse(word, ignoreCase: true, out FinalState aftermath) && Enum.IsDefined(aftermath)
                 ? aftermath
-                : throw words.SyntaxError($"'{word}' is not a state in which to leave a node; expected one of {string.Join(", ", Enum.GetNames<Aftermath>())}");
+                : throw words.SyntaxError(
+                    $"'{word}' is not a state in which to leave a node; expected one of {string.Join(", ", Enum.GetNames<FinalState>())}");
         }
 
         return new FinishStatement(words.Line, at, left);

@@ -292,7 +292,7 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
     private static RunPlan ReadNodes(RunPlan plan, Words words)
     {
         int nodes = (int)words.Number("number of nodes", 1, 9);
-        return plan with { NodeCount = nodes, Aftermath = new Aftermath[nodes] };
+        return plan with { NodeCount = nodes, FinalState = new FinalState[nodes] };
     }
 
     private static RunPlan ReadOldMinor(RunPlan plan, Words words)

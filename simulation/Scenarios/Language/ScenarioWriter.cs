@@ -62,9 +62,9 @@ internal static class ScenarioWriter
     /// <summary>Returns the <c>finish</c> line that ends the scenario.</summary>
     public static string Finish(RunPlan plan)
     {
-        IEnumerable<string> left = plan.Aftermath
+        IEnumerable<string> left = plan.FinalState
             .Select((aftermath, node) => (aftermath, node))
-            .Where(a => a.aftermath != Aftermath.Whole)
+            .Where(a => a.aftermath != FinalState.Whole)
             .Select(a => $" leaving n{a.node + 1} {a.aftermath}");
         return $"at {Times.Write(plan.SafetyPhase)} finish{string.Concat(left)}";
     }

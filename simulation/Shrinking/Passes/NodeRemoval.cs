@@ -29,7 +29,7 @@ internal sealed class NodeRemoval
             Spares = Math.Min(kept.Count(node => node >= before.NodeCount - before.Spares), kept.Length - 1),
             OldNodes = kept.Count(node => node < before.OldNodes),
             Release5Nodes = kept.Count(node => node < before.Release5Nodes),
-            Aftermath = [.. kept.Select(node => before.Aftermath[node])],
+            FinalState = [.. kept.Select(node => before.FinalState[node])],
             Faults = before.Faults with { RottingNode = 0 },
         };
         return new Candidate(

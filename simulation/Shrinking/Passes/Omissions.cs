@@ -68,8 +68,8 @@ internal sealed class Omissions(Attempts attempts)
     /// <summary>Tries subsets of the nodes, smallest first. It keeps at least three, which is the smallest cluster that can lose a node.</summary>
     private void DropNodes()
     {
-        if (Best.Plan.Aftermath.Any(a => a != Aftermath.Whole))
-            attempts.Try(Best with { Plan = Best.Plan with { Aftermath = new Aftermath[Best.Plan.NodeCount] } });
+        if (Best.Plan.FinalState.Any(a => a != FinalState.Whole))
+            attempts.Try(Best with { Plan = Best.Plan with { FinalState = new FinalState[Best.Plan.NodeCount] } });
         int nodes = Best.Plan.NodeCount;
         IEnumerable<int[]> choices = Enumerable.Range(1, (1 << nodes) - 2)
             .Select(bits => Enumerable.Range(0, nodes).Where(node => (bits >> node & 1) == 1).ToArray())

@@ -20,7 +20,7 @@ internal sealed class PlainSettings(Attempts attempts)
             Machine = Best.Plan.Machine,
             NodeCount = Best.Plan.NodeCount,
             SafetyPhase = Best.Plan.SafetyPhase,
-            Aftermath = Best.Plan.Aftermath,
+            FinalState = Best.Plan.FinalState,
             Workload = plain.Workload with { ClientCount = Best.Plan.Workload.ClientCount },
         });
         foreach (PlanSetting setting in Best.SettingsNotPlain())

@@ -27,7 +27,7 @@ internal sealed class SimplerRuns(Attempts attempts)
     public static Candidate AsScenario(RunPlan plan, IReadOnlyList<Preset> presets, RunScript recording)
     {
         Scenario parsed = ScenarioParser.Read("recording", ScenarioWriter.Write(plan, presets, recording, [])).With(plan.Machine);
-        return new Candidate(parsed.Plan with { SafetyPhase = plan.SafetyPhase, Aftermath = plan.Aftermath }, presets, Decision.Of(recording));
+        return new Candidate(parsed.Plan with { SafetyPhase = plan.SafetyPhase, FinalState = plan.FinalState }, presets, Decision.Of(recording));
     }
 
     /// <summary>

@@ -37,7 +37,7 @@ internal static class SimplerWorlds
     /// <summary>Returns worlds that start from disk contents that were sampled in the middle of a run, and therefore need only a short duration.</summary>
     public static List<RunPlan> From(RunPlan plan)
     {
-        RunPlan calm = Calm(plan, 10) with { NodeCount = plan.NodeCount, Spares = plan.Spares, Aftermath = new Aftermath[plan.NodeCount] };
+        RunPlan calm = Calm(plan, 10) with { NodeCount = plan.NodeCount, Spares = plan.Spares, FinalState = new FinalState[plan.NodeCount] };
         return
         [
             calm with { Faults = WithOnly(plan.Faults, null, 0.9) },
@@ -49,7 +49,7 @@ internal static class SimplerWorlds
     {
         NodeCount = Math.Min(3, plan.NodeCount),
         Spares = Math.Min(2, plan.Spares),
-        Aftermath = new Aftermath[Math.Min(3, plan.NodeCount)],
+        FinalState = new FinalState[Math.Min(3, plan.NodeCount)],
         SafetyPhase = plan.SafetyPhase / part,
         Workload = plan.Workload with { ClientCount = Math.Min(2, plan.Workload.ClientCount) },
         Network = plan.Network with { Loss = 0, Duplicate = 0, Late = 0, Corruption = 0, BytesPerSecond = 0 },

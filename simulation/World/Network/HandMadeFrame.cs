@@ -52,7 +52,7 @@ internal sealed class HandMadeFrame(SendStep step, SimulatedNode sender, Simulat
         MessageKind.FillAnswer => Encode(new FillAnswer(step.Anchor, step.Position, step.Entries.Count), new(Entries())),
         MessageKind.OrderRequest => Encode(new OrderRequest(Id, (ulong)Number("token"), CreateAdminRequest())),
         MessageKind.OrderResponse =>
-            Encode(new OrderResponse(IdOf(MessageKind.OrderRequest), (ulong)Number("token"), new OrderAnswer((OrderStatus)Number("answer"), Named))),
+            Encode(new OrderResponse(IdOf(MessageKind.OrderRequest), (ulong)Number("token"), new AdminResponse((AdminStatus)Number("answer"), Named))),
         MessageKind.JoinProbe => Encode(new JoinProbe(Id, Has("answers") ? world.Addresses.Of(sender.Position) : null)),
         _ => throw new InvalidOperationException($"{step.Kind} is not a message between nodes"),
     };
@@ -66,13 +66,13 @@ internal sealed class HandMadeFrame(SendStep step, SimulatedNode sender, Simulat
     private SnapshotId SnapshotOf(SimulatedNode leader) =>
         Has("size") ? new SnapshotId(step.Position, Number("size"), Checksum: 0) : leader.Node!.Raft.Snapshot;
 
-    private MemberOrder CreateAdminRequest() => (OrderKind)Number("order") switch
+    private AdminRequest CreateAdminRequest() => (AdminRequestKind)Number("order") switch
     {
-        OrderKind.Join => MemberOrder.Join(Named, address: null),
-        OrderKind.JoinSelf => MemberOrder.JoinSelf(Named, world.Addresses.Of(sender.Position) ?? "nowhere"),
-        OrderKind.Change => MemberOrder.Change([], [Named]),
-        OrderKind.Transfer => MemberOrder.Transfer(Named),
-        _ => MemberOrder.StepDown(Named),
+        AdminRequestKind.Join => AdminRequest.Join(Named, address: null),
+        AdminRequestKind.JoinSelf => AdminRequest.JoinSelf(Named, world.Addresses.Of(sender.Position) ?? "nowhere"),
+        AdminRequestKind.Change => AdminRequest.Change([], [Named]),
+        AdminRequestKind.Transfer => AdminRequest.Transfer(Named),
+        _ => AdminRequest.StepDown(Named),
     };
 
     private Entry[] Entries() =>

@@ -12,7 +12,7 @@ internal sealed class SimulatedHeap(SimulatedWorld world, RunPlan plan, int posi
     private readonly long _heapBytes = plan.Workload.Inputs.HeapBytes;
     private bool _isFull;
 
-    private bool MayBeFull => !world.IsSettled && world.Nodes[position].Aftermath == Aftermath.Whole;
+    private bool MayBeFull => !world.IsSettled && world.Nodes[position].FinalState == FinalState.Whole;
 
     public void BeforePass(MachineManager machines)
     {

@@ -199,9 +199,9 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
         return isProposed;
     }
 
-    public PendingOrder SubmitAdminRequest(MemberOrder order, TimeSpan timeout, CallerMark? caller = null)
+    public PendingAdminRequest SubmitAdminRequest(AdminRequest order, TimeSpan timeout, CallerMark? caller = null)
     {
-        PendingOrder pending = caller is { } named ? Running.SubmitOrder(order, Now + timeout, named) : Running.SubmitOrder(order, Now + timeout);
+        PendingAdminRequest pending = caller is { } named ? Running.SubmitOrder(order, Now + timeout, named) : Running.SubmitOrder(order, Now + timeout);
         _administration!.OnAdminRequest(pending);
         _world.AdminRequests.OnGiven(this, order, pending);
         OnInput();
@@ -221,7 +221,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
     /// </summary>
     public bool AcceptLoss(NodeId[] givenUp)
     {
-        LossAnswer response = Running.AcceptLoss(Now, givenUp);
+        LossDecision response = Running.AcceptLoss(Now, givenUp);
         OnInput();
         return response.Outcome == LossOutcome.Accepted;
     }
@@ -553,7 +553,7 @@ internal sealed partial class SimulatedNode : IPersistence, ISnapshotPort, INetw
             case MachineResumed:
                 _world.Contents.Add(Quantity.ResumedMachines);
                 break;
-            case RefusedWord rejected:
+            case RejectedMessage rejected:
                 _world.OnRejected(this, rejected);
                 break;
             case StateDiffers { Other: var other } when !_world.IsForger(other):

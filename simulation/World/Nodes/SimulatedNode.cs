@@ -151,7 +151,7 @@ internal sealed partial class SimulatedNode
     public bool IsIncomplete => _hasLostPower || Durable.IsIncomplete || Durable.IsMarkedRecovering;
 
     /// <summary>The state in which the node is left when the safety phase ends.</summary>
-    public Aftermath Aftermath { get; set; }
+    public FinalState FinalState { get; set; }
 
     /// <summary>What the node's disk must contain, according to the node's own reports.</summary>
     public DurableShadow Durable => Home.Checker.DiskOf(Position);

@@ -17,7 +17,7 @@ public sealed class DigestMessagesTests
     [Fact]
     public void Reports_of_an_earlier_term_neither_confirm_a_leader_nor_cause_a_mismatch_nor_stop_it()
     {
-        Assert.Equal(OrderStatus.Done, _cluster.SubmitAdminRequest(at: 2, MemberOrder.Transfer(new NodeId(2))).Answer.Status);
+        Assert.Equal(AdminStatus.Done, _cluster.SubmitAdminRequest(at: 2, AdminRequest.Transfer(new NodeId(2))).Answer.Status);
         _cluster.Run(seconds: 2);
         Node leader = _cluster[2].Node;
         leader.SubmitCommand(1, EntryKind.RegisterSession, default, _cluster.Now);

@@ -6,9 +6,9 @@ namespace DEngine.Core.Tests.Nodes;
 public sealed class NodeHealthTests
 {
     [Theory]
-    [InlineData(DirectoryStanding.Replaced)]
-    [InlineData(DirectoryStanding.Removed)]
-    internal void A_node_that_is_being_added_with_a_full_disk_is_advised_to_free_space(DirectoryStanding standing)
+    [InlineData(DirectoryStatus.Replaced)]
+    [InlineData(DirectoryStatus.Removed)]
+    internal void A_node_that_is_being_added_with_a_full_disk_is_advised_to_free_space(DirectoryStatus standing)
     {
         NodeHealth health = new()
         {

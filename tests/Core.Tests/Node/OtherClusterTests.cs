@@ -34,14 +34,14 @@ public sealed class OtherClusterTests
         Assert.True(Serves(node));
 
         SendHandshake(node, 3, Other);
-        Assert.Equal(DirectoryStanding.OtherCluster, node.Raft.Standing);
+        Assert.Equal(DirectoryStatus.OtherCluster, node.Raft.Standing);
         Assert.False(Serves(node));
         Assert.True(node.Gate.Admits(ReadConsistency.Eventual, _now));
         PassElections(node);
         Assert.False(Serves(node));
 
         SendHandshake(node, 2, Other with { History = HistoryId.None });
-        Assert.Equal(DirectoryStanding.Member, node.Raft.Standing);
+        Assert.Equal(DirectoryStatus.Member, node.Raft.Standing);
         PassElections(node);
         Assert.True(Serves(node));
     }

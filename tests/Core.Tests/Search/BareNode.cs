@@ -128,7 +128,7 @@ internal sealed class BareNode : INetwork
             effects.Outbox.Clear();
             _held.Add(Raft.LastTicket, effects.AfterPersist);
             for (; _held.Due(Raft.DurableTicket) is { } due; _held.OnSent()) _sender.Send(due);
-            if (effects.Events.Find(static happened => happened is RefusedWord) is { } rejected)
+            if (effects.Events.Find(static happened => happened is RejectedMessage) is { } rejected)
                 throw new PropertyException($"false accusation: {Raft} reports {rejected}");
             effects.Events.Clear();
             Apply();

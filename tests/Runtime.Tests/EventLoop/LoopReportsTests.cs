@@ -36,7 +36,7 @@ public sealed class LoopReportsTests
         (ulong digest, long rejected, long applied) = await alone.Loop.CallAsync((node, _) => (node.Digest, node.RefusedWrites, node.AppliedIndex));
         Assert.Equal((digest, rejected, applied), (counters.Digest, counters.RefusedWrites, counters[NodeNumber.AppliedIndex]));
         Assert.True(rejected > 0);
-        Assert.Equal((3L, DirectoryStanding.Member, RecoveryReason.None), (counters.Proposals, counters.Standing, counters.Recovery));
+        Assert.Equal((3L, DirectoryStatus.Member, RecoveryReason.None), (counters.Proposals, counters.Standing, counters.Recovery));
         Assert.True(alone.Loop.DiskSyncs > 0);
         await TestWait.UntilAsync(() => alone.SyncsReported == alone.Loop.DiskSyncs);
     }
@@ -59,12 +59,12 @@ public sealed class LoopReportsTests
         await alone.PutAsync("a", "1");
         log.IsFull = true;
         Task<OperationOutcome> held = alone.PutAsync("b", "2");
-        await TestWait.UntilAsync(() => alone.Events.Contains(new LogRoomChange(true)));
+        await TestWait.UntilAsync(() => alone.Events.Contains(new LogSpaceChange(true)));
         Assert.True(await alone.Loop.CallAsync((node, _) => node.IsStorageFull));
         log.IsFull = false;
         await held;
-        await TestWait.UntilAsync(() => alone.Events.Contains(new LogRoomChange(false)));
-        Assert.Equal([new LogRoomChange(true), new LogRoomChange(false)], alone.Events.OfType<LogRoomChange>());
+        await TestWait.UntilAsync(() => alone.Events.Contains(new LogSpaceChange(false)));
+        Assert.Equal([new LogSpaceChange(true), new LogSpaceChange(false)], alone.Events.OfType<LogSpaceChange>());
     }
 
     [Fact]

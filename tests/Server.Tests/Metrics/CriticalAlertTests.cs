@@ -66,7 +66,7 @@ public sealed class CriticalAlertTests
     public async Task DEngineDiskFull_is_shown_in_every_overview()
     {
         await using EmbeddedTestCluster cluster = await StartHealthyAsync();
-        cluster[1].Metrics.OnEvent(new LogRoomChange(IsFull: true));
+        cluster[1].Metrics.OnEvent(new LogSpaceChange(IsFull: true));
         await AssertShownAsync(cluster.Endpoints[0], cluster[1]);
     }
 

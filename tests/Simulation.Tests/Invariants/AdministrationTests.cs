@@ -17,17 +17,17 @@ public sealed class AdministrationTests
     {
         var stage = new Stage();
         var checker = new AdminRequestServerChecker(stage.Raft(1), stage.Options);
-        void Respond(ulong token, ulong next, OrderStatus status, params NodeEvent[] reported)
+        void Respond(ulong token, ulong next, AdminStatus status, params NodeEvent[] reported)
         {
             checker.BeforeRequest();
-            checker.OnSent(new OrderResponse(1, next, new OrderAnswer(status)));
-            checker.OnRequest(new OrderRequest(1, token, MemberOrder.Transfer(N1)), [.. reported], stage[1].Now);
+            checker.OnSent(new OrderResponse(1, next, new AdminResponse(status)));
+            checker.OnRequest(new OrderRequest(1, token, AdminRequest.Transfer(N1)), [.. reported], stage[1].Now);
         }
 
-        Respond(0, 7, OrderStatus.Confirming);
-        Respond(7, 8, OrderStatus.Confirming);
-        AssertViolation("OPR", "without a valid token", () => Respond(7, 9, OrderStatus.Confirming));
-        AssertViolation("OPR", "before a quorum", () => Respond(8, 0, OrderStatus.Done, new OrderAnswered(MemberOrder.Transfer(N1), default)));
+        Respond(0, 7, AdminStatus.Confirming);
+        Respond(7, 8, AdminStatus.Confirming);
+        AssertViolation("OPR", "without a valid token", () => Respond(7, 9, AdminStatus.Confirming));
+        AssertViolation("OPR", "before a quorum", () => Respond(8, 0, AdminStatus.Done, new AdminRequestHandled(AdminRequest.Transfer(N1), default)));
     }
 
     [Fact]
@@ -35,19 +35,19 @@ public sealed class AdministrationTests
     {
         var stage = new Stage();
         var checker = new AdminRequestServerChecker(stage.Raft(1), stage.Options) { HasLeaderServices = () => true };
-        MemberOrder request = MemberOrder.Transfer(N2);
-        void Respond(ulong token, OrderStatus status, params NodeEvent[] reported)
+        AdminRequest request = AdminRequest.Transfer(N2);
+        void Respond(ulong token, AdminStatus status, params NodeEvent[] reported)
         {
             checker.BeforeRequest();
-            if (status == OrderStatus.Begun) Assert.True(stage.Raft(1).TransferLeadership(N2, stage[1].Now));
-            checker.OnSent(new OrderResponse(1, token + 1, new OrderAnswer(status)));
+            if (status == AdminStatus.Begun) Assert.True(stage.Raft(1).TransferLeadership(N2, stage[1].Now));
+            checker.OnSent(new OrderResponse(1, token + 1, new AdminResponse(status)));
             checker.OnRequest(new OrderRequest(1, token, request), [.. reported], stage[1].Now);
         }
 
-        Respond(0, OrderStatus.Confirming);
+        Respond(0, AdminStatus.Confirming);
         stage.World.RunUntil(stage.World.Queue.Now + Ms(50));
-        Respond(1, OrderStatus.Busy, new OrderAnswered(request, default));
-        AssertViolation("OPR", "while its leader services are running", () => Respond(2, OrderStatus.Begun, new OrderAnswered(request, default)));
+        Respond(1, AdminStatus.Busy, new AdminRequestHandled(request, default));
+        AssertViolation("OPR", "while its leader services are running", () => Respond(2, AdminStatus.Begun, new AdminRequestHandled(request, default)));
     }
 
     [Fact]
@@ -55,8 +55,8 @@ public sealed class AdministrationTests
     {
         var stage = new Stage();
         var checker = new AdminRequestClientChecker(stage.Raft(2), stage.Options);
-        MemberOrder request = MemberOrder.Transfer(N3);
-        checker.OnGiven(new PendingOrder(request, Ms(100)));
+        AdminRequest request = AdminRequest.Transfer(N3);
+        checker.OnGiven(new PendingAdminRequest(request, Ms(100)));
         checker.OnPass(Ms(100));
         AssertViolation("OPR", "has not ended", () => checker.OnPass(Ms(2000)));
         AssertViolation("OPR", "without a pending admin request", () => checker.OnSent(N1, new OrderRequest(1, 0, request), default));

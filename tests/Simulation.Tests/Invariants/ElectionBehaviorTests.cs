@@ -54,7 +54,7 @@ public sealed class ElectionBehaviorTests
         var checker = new VoteChecker(_stage.Raft(2), campaigns);
         ReceivedFrame asked = _stage.From(3, new VoteRequest(2, First, LeadershipTransfer: false, Voter: _stage[2].Identity));
         void Respond(string? rejection, double after) =>
-            checker.OnRequest(asked, Follower, new VoteAnswered(N3, 2, IsPreVote: false, rejection), Now + Ms(after));
+            checker.OnRequest(asked, Follower, new VoteDecided(N3, 2, IsPreVote: false, rejection), Now + Ms(after));
         Respond("no", after: 99);
         Respond(null, after: 100);
         AssertViolation("TERM", "disturbs a leader", () => Respond(null, after: 99));

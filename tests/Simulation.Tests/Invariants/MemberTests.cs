@@ -67,7 +67,7 @@ public sealed class MemberTests
     {
         var stage = new Stage("drop n2>n1 OrderRequest");
         AdminRequestChecker checker = stage.World.AdminRequests;
-        MemberOrder request = MemberOrder.Change([], [N3]);
+        AdminRequest request = AdminRequest.Change([], [N3]);
         var proposed = new ChangeProposed([new MembershipChange(N3, MembershipTarget.Removed, StaysOut: true)], request, stage.Raft(1).Membership);
         AssertViolation("OPR", "which has already ended", () => checker.OnProposed(stage[1], term: 1, proposed));
         stage[2].SubmitAdminRequest(request, Ms(1000));
@@ -81,7 +81,7 @@ public sealed class MemberTests
     {
         var stage = new Stage("isolate n1; wait 70ms; elect n2; wait 50ms");
         var proposed = new ChangeProposed(
-            [new MembershipChange(N3, MembershipTarget.Removed, StaysOut: true)], MemberOrder.Change([], [N3]), stage.Raft(1).Membership);
+            [new MembershipChange(N3, MembershipTarget.Removed, StaysOut: true)], AdminRequest.Change([], [N3]), stage.Raft(1).Membership);
         stage.World.AdminRequests.OnProposed(stage[1], term: 1, proposed);
         AssertViolation("OPR", "which has already ended", () => stage.World.AdminRequests.OnProposed(stage[2], stage.Raft(2).Term, proposed));
     }

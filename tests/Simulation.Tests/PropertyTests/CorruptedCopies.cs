@@ -95,7 +95,8 @@ internal sealed class CorruptedCopies(RunPlan plan) : IWorldWatcher
         copy.CapacityBytes = long.MaxValue;
         if (incarnation.Directory != node.Identity || incarnation.InLog == 0)
             throw new ViolationException($"IDN {node.Id} would start as {incarnation}, on {node.Identity}");
-        var log = new WriteAheadLog(copy, (options ?? node.LogOptionsForCopy()) with { Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
+        var log =
+            new WriteAheadLog(copy, (options ?? node.LogOptionsForCopy()) with { Incarnation = incarnation.Incarnation.Starts, LifeKnown = incarnation.InLog });
         var pages = new SimulatedPages(node.Id, copy, new PageOptions { Fill = plan.TreeFill }, hit: []);
         var snapshots = new PagedSnapshots(new SnapshotFiles(copy), pages.Files, pages.Store);
         NodeRecovery found = NodeRecovery.Read(log, snapshots, new OnceOnlyStore(node.Id, plan.TreeFill, pages), plan.Node.Sessions);

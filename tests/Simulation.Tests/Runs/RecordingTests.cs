@@ -26,7 +26,7 @@ public sealed class RecordingTests
     public void A_run_with_an_empty_script_has_no_faults_and_a_different_trace_and_passes()
     {
         RunPlan generatedPlan = RunPlan.Draw(5);
-        RunPlan plan = generatedPlan with { Aftermath = new Aftermath[generatedPlan.NodeCount] };
+        RunPlan plan = generatedPlan with { FinalState = new FinalState[generatedPlan.NodeCount] };
         RunResult generated = Simulator.Run(plan);
         RunResult undisturbed = Simulator.Run(plan, new RunOptions { Script = new RunScript() });
         Assert.Equal(RunVerdict.Passed, undisturbed.Verdict);

@@ -60,7 +60,7 @@ public sealed class SimulatorTests
         Assert.Contains(plans, p => p.NodeCount - p.Spares == 1 && p.Faults.WeightOf(FaultKind.Membership) > 0);
         Assert.Equal([1, 2, 3], plans.Select(p => p.Faults.VotersMin).Distinct().Order());
         foreach (LastingFault fault in Enum.GetValues<LastingFault>()) Assert.Contains(plans, p => p.LastingFault.HasFlag(fault));
-        foreach (Aftermath aftermath in Enum.GetValues<Aftermath>()) Assert.Contains(plans, p => p.Aftermath.Contains(aftermath));
+        foreach (FinalState aftermath in Enum.GetValues<FinalState>()) Assert.Contains(plans, p => p.FinalState.Contains(aftermath));
         foreach (FaultKind kind in Enum.GetValues<FaultKind>())
         {
             Assert.Contains(plans, p => p.Faults.WeightOf(kind) == 0);

@@ -143,7 +143,7 @@ public sealed class ShrinkerTests
     [InlineData("cut n1>n2 n3<>n5")]
     public void A_cut_is_written_in_the_form_that_matches_its_shape(string words)
     {
-        RunPlan plan = PlainPlan.Create() with { NodeCount = 5, Aftermath = new Aftermath[5] };
+        RunPlan plan = PlainPlan.Create() with { NodeCount = 5, FinalState = new FinalState[5] };
         Step step = new StepParser(plan).TryRead(new Words("test", 1, words))!;
         Assert.Equal(words, StepWriter.Write(step, 5));
     }

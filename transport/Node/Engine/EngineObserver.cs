@@ -27,7 +27,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
     private readonly ILogger _transport = loggers.CreateLogger(EngineLog.TransportCategory);
     private readonly MonotonicClock _clock = new();
     private readonly Throttle<NodeId> _undecodable = new(TimeSpan.FromMinutes(1));
-    private readonly Throttle<(NodeId, ImpossibleWord)> _rejected = new(TimeSpan.FromMinutes(1));
+    private readonly Throttle<(NodeId, ImpossibleMessage)> _rejected = new(TimeSpan.FromMinutes(1));
     private readonly Throttle<Type> _unreadable = new(TimeSpan.FromMinutes(1));
     private readonly ConcurrentDictionary<uint, string> _rejections = [];
     private volatile string? _missing;
@@ -68,7 +68,7 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case MembersCommitted committed:
                 board.Set(committed.Membership);
                 break;
-            case RefusedWord rejected:
+            case RejectedMessage rejected:
                 OnRejected(rejected);
                 break;
             case UndecodableFrame { From: var from, Reason: var reason }:
@@ -105,10 +105,10 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
             case PagesCorrupted:
                 EngineLog.PagesMended(_engine, node);
                 break;
-            case LogRoomChange { IsFull: true }:
+            case LogSpaceChange { IsFull: true }:
                 EngineLog.StorageFull(_engine, node, dataDirectory);
                 break;
-            case LogRoomChange:
+            case LogSpaceChange:
                 EngineLog.StorageHasRoom(_engine, node);
                 break;
             case SnapshotResult result:
@@ -137,17 +137,17 @@ internal sealed class EngineObserver(uint node, ILoggerFactory loggers, ClusterB
         board.Set(change.Leader, change.Term);
     }
 
-    private void OnRejected(RefusedWord rejected)
+    private void OnRejected(RejectedMessage rejected)
     {
         if (!_rejected.IsDue((rejected.From, rejected.Word), _clock.Now, out int more)) return;
         string word = rejected.Word switch
         {
-            ImpossibleWord.SecondLeader => $"it claims to be the leader of term {rejected.Said}, but node {rejected.Known} is the leader of that term",
-            ImpossibleWord.ChangedEntry => $"as the leader, it changed entry {rejected.Said}, which it had already sent in the same term",
-            ImpossibleWord.UnreadableMembers => $"entry {rejected.Said} should contain the cluster membership, but cannot be decoded",
-            ImpossibleWord.UnstartedRound => $"it acknowledges round {rejected.Said}, but this leader has only started round {rejected.Known}",
-            ImpossibleWord.UnmadeEntry => $"it claims to have received entry {rejected.Said} from this leader, whose log ends at entry {rejected.Known}",
-            ImpossibleWord.StolenAnswer => $"it responded to a request that was sent to node {rejected.Known}",
+            ImpossibleMessage.SecondLeader => $"it claims to be the leader of term {rejected.Said}, but node {rejected.Known} is the leader of that term",
+            ImpossibleMessage.ChangedEntry => $"as the leader, it changed entry {rejected.Said}, which it had already sent in the same term",
+            ImpossibleMessage.UnreadableMembers => $"entry {rejected.Said} should contain the cluster membership, but cannot be decoded",
+            ImpossibleMessage.UnstartedRound => $"it acknowledges round {rejected.Said}, but this leader has only started round {rejected.Known}",
+            ImpossibleMessage.UnmadeEntry => $"it claims to have received entry {rejected.Said} from this leader, whose log ends at entry {rejected.Known}",
+            ImpossibleMessage.StolenAnswer => $"it responded to a request that was sent to node {rejected.Known}",
             _ => throw new InvariantViolationException($"unknown kind of rejection {rejected.Word}"),
         };
         EngineLog.Refused(_engine, node, rejected.From.Value, word, more);

@@ -44,7 +44,7 @@ internal sealed class LeaderTenures(NodeContext context, NodeLoop loop, ClusterV
     public async Task StepDownAsync(CancellationToken cancellationToken)
     {
         if (!view.IsLeader) return;
-        Task transfer = admin.ExecuteAsync(by: null, MemberOrder.StepDown(new(context.NodeId)), cancellationToken);
+        Task transfer = admin.ExecuteAsync(by: null, AdminRequest.StepDown(new(context.NodeId)), cancellationToken);
         await transfer.WaitAsync(context.Services.HandOverTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -130,7 +130,7 @@ internal sealed class NodeCondition(
     private string? DescribeProblem(NodeHealth health) => health.Advice switch
     {
         Advice.StartAllNodes => DescribeDigestMismatch(counters[NodeNumber.DoubtIndex]),
-        Advice.FreeDiskSpace when health.Standing != DirectoryStanding.Member =>
+        Advice.FreeDiskSpace when health.Standing != DirectoryStatus.Member =>
             health.LacksSpaceForState ? NoSpaceForState : DescribeDirectoryStatus(health.Standing),
         Advice.Replace or Advice.ResetAndReplace or Advice.Join => DescribeDirectoryStatus(health.Standing),
         Advice.RestoreMajority => MajorityLost,
@@ -227,32 +227,32 @@ internal sealed class NodeCondition(
         $"This node's state at entry {index} differs from another node's, and no majority has decided yet which is correct. The node serves no requests until "
         + "then. Make sure that all nodes are running.";
 
-    private string? DescribeDirectoryStatus(DirectoryStanding standing) => standing switch
+    private string? DescribeDirectoryStatus(DirectoryStatus standing) => standing switch
     {
-        DirectoryStanding.Member => null,
+        DirectoryStatus.Member => null,
 
         // The node learns that it is a member only from the snapshot or the entry that it is about to receive.
-        DirectoryStanding.Replaced or DirectoryStanding.Removed when LagProblem is { } lag =>
+        DirectoryStatus.Replaced or DirectoryStatus.Removed when LagProblem is { } lag =>
             $"The leader is adding node {node} as a member with its current data directory. Use another node in the meantime. {lag}",
-        DirectoryStanding.Replaced when ReplaceEmptyAfterSeconds > 0 && counters.Members.History.IsNone =>
+        DirectoryStatus.Replaced when ReplaceEmptyAfterSeconds > 0 && counters.Members.History.IsNone =>
             $"The data directory of node {node} is empty, and is not the one that the cluster knows. The leader replaces the member automatically after "
             + $"{ReplaceEmptyAfterSeconds} s (replace_empty_after_secs), and logs what it is waiting for. To replace it immediately, run "
             + $"`dengine replace {node}`. Both require a leader: if a majority of the data directories is lost, do not reset any other node, and see "
             + "`dengine recover`",
-        DirectoryStanding.Replaced =>
+        DirectoryStatus.Replaced =>
             $"The data directory of node {node} is not the one that the cluster knows: its disk was wiped or swapped, or it was started with a different "
             + $"directory. Put the old directory back or, if it is lost, run `dengine replace {node}`. That requires a leader: if a majority of the data "
             + "directories is lost, do not reset any other node, and see `dengine recover`. To recreate the whole cluster from scratch, stop all of its nodes, "
             + "and start them with empty data directories",
-        DirectoryStanding.OlderImage =>
+        DirectoryStatus.OlderImage =>
             $"Node {node} is running on an older image of its data directory, or another process is running on a copy of it: the cluster has seen a later "
             + $"startup of this directory. Stop the copy, and put the newest directory back. If that is lost, {ReplacementAdvice}",
-        DirectoryStanding.Abandoned =>
+        DirectoryStatus.Abandoned =>
             $"Node {node} has entries that the cluster discarded when a data loss was accepted. Keep a copy of its data directory, then {ReplacementAdvice}",
-        DirectoryStanding.Removed =>
+        DirectoryStatus.Removed =>
             $"Node {node} is not a member: it was removed, or it never joined. Use another node, or add this one with "
             + $"`dengine join {node} --address HOST:PORT`.",
-        DirectoryStanding.OtherCluster =>
+        DirectoryStatus.OtherCluster =>
             $"Node {node} has formed a cluster of its own, but nodes that list it as a peer belong to a different cluster. If this node has the correct data, "
             + $"reset those nodes. Otherwise, keep a copy of its data directory, list those nodes in its initial_cluster, {ReplacementAdvice}",
         _ => throw new InvariantViolationException($"unknown standing {standing}"),

@@ -43,10 +43,10 @@ internal sealed partial class LeaderEventLog(NodeId self, ILoggerFactory loggers
                 _whyStalled = null;
                 Resumed(_roles, self.Value);
                 break;
-            case LeaderGivesWay { Successor.IsNone: true, Trouble: var trouble }:
+            case LeaderYields { Successor.IsNone: true, Trouble: var trouble }:
                 StepsDown(_roles, self.Value, Describe(trouble));
                 break;
-            case LeaderGivesWay { Successor: var successor, Trouble: var trouble } when _handOvers.IsDue((trouble, _term), _clock.Now, out _):
+            case LeaderYields { Successor: var successor, Trouble: var trouble } when _handOvers.IsDue((trouble, _term), _clock.Now, out _):
                 HandsOver(_roles, self.Value, successor.Value, Describe(trouble));
                 break;
             case MovingToPreferredLeader moving:

@@ -13,7 +13,7 @@ internal sealed class DataLossAdmin(NodeContext context, LoopCalls loop, NodeCon
     public async Task<LossAcceptance> AcceptAsync(Administrator? by, PendingLossAcceptance request, CancellationToken cancellationToken)
     {
         NodeId[] givenUp = [.. (request.GiveUp ?? []).Select(node => new NodeId(node))];
-        (LossAnswer response, LossCost cost) = await loop.AskAsync(by, Submit, cancellationToken).ConfigureAwait(false);
+        (LossDecision response, LossCost cost) = await loop.AskAsync(by, Submit, cancellationToken).ConfigureAwait(false);
         return response.Outcome switch
         {
             LossOutcome.Accepted when !request.Allows(cost) && !request.IsDryRun =>
@@ -33,9 +33,9 @@ internal sealed class DataLossAdmin(NodeContext context, LoopCalls loop, NodeCon
             _ => throw new InvariantViolationException($"unknown outcome {response.Outcome}"),
         };
 
-        (LossAnswer, LossCost) Submit(Node node, TimeSpan now)
+        (LossDecision, LossCost) Submit(Node node, TimeSpan now)
         {
-            (LossAnswer expected, LossCost price) = node.PreviewLoss(givenUp);
+            (LossDecision expected, LossCost price) = node.PreviewLoss(givenUp);
             return (request.Allows(price) ? node.AcceptLoss(now, givenUp) : expected, price);
         }
     }

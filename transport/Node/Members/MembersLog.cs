@@ -24,7 +24,7 @@ internal sealed partial class MembersLog(NodeId self, NodeIdentity directory, Me
     private readonly ILogger _roles = loggers.CreateLogger(EngineLog.RolesCategory);
     private readonly ILogger _engine = loggers.CreateLogger(EngineLog.EngineCategory);
     private readonly MonotonicClock _clock = new();
-    private readonly Throttle<(NodeId, OrderStatus)> _failures = new(TimeSpan.FromMinutes(1));
+    private readonly Throttle<(NodeId, AdminStatus)> _failures = new(TimeSpan.FromMinutes(1));
     private readonly Throttle<WitnessStage> _witnessed = new(TimeSpan.FromMinutes(1));
     private readonly Throttle<NodeId> _empty = new(TimeSpan.FromMinutes(1));
     private readonly LevelLog _levels = new(self, loggers);

@@ -17,17 +17,17 @@ namespace DEngine.Engine;
 internal sealed class MembershipAdmin(
     NodeContext context, LoopCalls loop, StoreService service, ClusterView view, EngineObserver observer, HostedLeaderServices leaderServices)
 {
-    public static MemberOrder CreateJoinRequest(uint node, string? address) =>
-        MemberOrder.Join(new NodeId(node), address is null ? null : EngineSettings.ToAddress(address)
+    public static AdminRequest CreateJoinRequest(uint node, string? address) =>
+        AdminRequest.Join(new NodeId(node), address is null ? null : EngineSettings.ToAddress(address)
             ?? throw new InvalidRequestException("The address must have the form HOST:PORT."));
 
-    public static MemberOrder CreateChangeRequest(IEnumerable<uint> promote, IEnumerable<uint> remove) =>
-        MemberOrder.Change(promote.Select(node => new NodeId(node)), remove.Select(node => new NodeId(node)));
+    public static AdminRequest CreateChangeRequest(IEnumerable<uint> promote, IEnumerable<uint> remove) =>
+        AdminRequest.Change(promote.Select(node => new NodeId(node)), remove.Select(node => new NodeId(node)));
 
-    public static MemberOrder CreateTransferRequest(uint? target) =>
-        target is { } node ? MemberOrder.Transfer(new NodeId(node)) : MemberOrder.StepDown(default);
+    public static AdminRequest CreateTransferRequest(uint? target) =>
+        target is { } node ? AdminRequest.Transfer(new NodeId(node)) : AdminRequest.StepDown(default);
 
-    public Task<bool> ExecuteAsync(Administrator? by, MemberOrder request, CancellationToken cancellationToken) =>
+    public Task<bool> ExecuteAsync(Administrator? by, AdminRequest request, CancellationToken cancellationToken) =>
         ExecuteAsync(by, request, context.Services.RequestTimeout, errorOf: null, cancellationToken);
 
     /// <param name="by">The administrator, or null if the application is the caller.</param>
@@ -36,28 +36,28 @@ internal sealed class MembershipAdmin(
     /// <param name="errorOf">Creates another API's exception from the status and the message of a rejection that changed nothing.</param>
     /// <param name="cancellationToken">Cancels the wait, but not the request.</param>
     public async Task<bool> ExecuteAsync(
-        Administrator? by, MemberOrder request, TimeSpan timeout, Func<OrderStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
+        Administrator? by, AdminRequest request, TimeSpan timeout, Func<AdminStatus, string, Exception>? errorOf, CancellationToken cancellationToken)
     {
-        if (!request.IsWellFormed) throw new InvalidRequestException($"Specify 1 to {MemberOrder.NodesMax} distinct node IDs, each greater than 0.");
+        if (!request.IsWellFormed) throw new InvalidRequestException($"Specify 1 to {AdminRequest.NodesMax} distinct node IDs, each greater than 0.");
         cancellationToken.ThrowIfCancellationRequested();
-        (OrderAnswer adminResponse, bool mayHaveActed) = await SubmitAsync(by, request, timeout, cancellationToken).ConfigureAwait(false);
+        (AdminResponse adminResponse, bool mayHaveActed) = await SubmitAsync(by, request, timeout, cancellationToken).ConfigureAwait(false);
 
         // The leader may be waiting for its leader services to stop. It runs the same application, so this node knows how long that can take.
-        if (adminResponse.Status == OrderStatus.Busy && !mayHaveActed && leaderServices.StopTimeout is { Ticks: > 0 } longer)
+        if (adminResponse.Status == AdminStatus.Busy && !mayHaveActed && leaderServices.StopTimeout is { Ticks: > 0 } longer)
             (adminResponse, mayHaveActed) = await SubmitAsync(by, request, longer, cancellationToken).ConfigureAwait(false);
-        if (adminResponse.Status == OrderStatus.Done) return mayHaveActed;
+        if (adminResponse.Status == AdminStatus.Done) return mayHaveActed;
 
         // A node that is not a member may find no leader although the cluster has one, so it must not give the advice for a lost quorum.
-        bool hasFoundNoLeader = adminResponse.Status is OrderStatus.NoLeader or OrderStatus.Confirming or OrderStatus.Expired;
+        bool hasFoundNoLeader = adminResponse.Status is AdminStatus.NoLeader or AdminStatus.Confirming or AdminStatus.Expired;
         string reason = hasFoundNoLeader && view.Standing != EngineStatus.MemberStanding && service.Errors.Rejection() is { } outside
             ? $"{outside.Message.TrimEnd('.')}."
             : context.Advise(AdminRequestText.Of(request, adminResponse));
         if (mayHaveActed)
             throw new UnknownOutcomeException($"The outcome is unknown: the operation may have taken effect, or still may. Retry it. Last response: {reason}");
-        if (by is not null && adminResponse.Status is OrderStatus.Unauthenticated or OrderStatus.Denied)
-            throw service.Access.Reject(by.Caller, adminResponse.Status == OrderStatus.Denied ? AccessCheckResult.Denied : AccessCheckResult.Unauthenticated,
+        if (by is not null && adminResponse.Status is AdminStatus.Unauthenticated or AdminStatus.Denied)
+            throw service.Access.Reject(by.Caller, adminResponse.Status == AdminStatus.Denied ? AccessCheckResult.Denied : AccessCheckResult.Unauthenticated,
                 StoreRequest.OfRoot(by.Operation));
-        throw adminResponse.Status is OrderStatus.NoLeader or OrderStatus.Confirming
+        throw adminResponse.Status is AdminStatus.NoLeader or AdminStatus.Confirming
             ? new NoLeaderException($"{reason} Nothing was changed.", null)
             : errorOf?.Invoke(adminResponse.Status, $"{reason} Nothing was changed.") ?? new InvalidRequestException($"{reason} Nothing was changed.");
     }
@@ -122,12 +122,12 @@ internal sealed class MembershipAdmin(
     private Task<(MembershipStatus Status, UpgradeOutcome Outcome)> RaiseFeatureLevelAsync(Administrator? by, CancellationToken cancellationToken) =>
         loop.AskAsync(by, static (node, now) => (node.Raft.RaiseFeatureLevel(now, out _), UpgradeOutcome.Of(node.Raft)), cancellationToken);
 
-    private async Task<OrderResult> SubmitAsync(Administrator? by, MemberOrder request, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<AdminResult> SubmitAsync(Administrator? by, AdminRequest request, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        PendingOrder pending = await loop.AskAsync(
+        PendingAdminRequest pending = await loop.AskAsync(
             by,
             (running, now) => by is not null ? running.SubmitOrder(request, now + timeout, AccessGate.MarkOf(by, running), by.HasCaughtUp)
-                : leaderServices.IsClosed && request == MemberOrder.StepDown(running.Id) ? running.StepDownBeforeStop(now + timeout)
+                : leaderServices.IsClosed && request == AdminRequest.StepDown(running.Id) ? running.StepDownBeforeStop(now + timeout)
                 : running.SubmitOrder(request, now + timeout),
             cancellationToken).ConfigureAwait(false);
         try

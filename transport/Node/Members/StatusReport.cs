@@ -15,14 +15,14 @@ namespace DEngine.Engine;
 /// <summary>Describes the node and its cluster's members as the event loop sees them. Use it only on the event loop.</summary>
 internal sealed class StatusReport(NodeContext context, PeerNetwork network, MemberAddresses addresses)
 {
-    public static string NameOf(DirectoryStanding standing) => standing switch
+    public static string NameOf(DirectoryStatus standing) => standing switch
     {
-        DirectoryStanding.Member => EngineStatus.MemberStanding,
-        DirectoryStanding.Replaced => "replaced",
-        DirectoryStanding.OlderImage => "older_image",
-        DirectoryStanding.Abandoned => "abandoned",
-        DirectoryStanding.Removed => "removed",
-        DirectoryStanding.OtherCluster => "other_cluster",
+        DirectoryStatus.Member => EngineStatus.MemberStanding,
+        DirectoryStatus.Replaced => "replaced",
+        DirectoryStatus.OlderImage => "older_image",
+        DirectoryStatus.Abandoned => "abandoned",
+        DirectoryStatus.Removed => "removed",
+        DirectoryStatus.OtherCluster => "other_cluster",
         _ => throw new InvariantViolationException($"unknown standing {standing}"),
     };
 

@@ -121,7 +121,7 @@ internal sealed partial class ClusterClient : IDisposable
         string rejection = "";
         NodeAddress? hint = null;
         bool isLeaderKnown = false;
-        var tries = new RequestTries(_endpoints.Count, changes: !mayRetry, first: 0, deadline: _timeout);
+        var tries = new RequestAttempts(_endpoints.Count, changes: !mayRetry, first: 0, deadline: _timeout);
         ClusterSurvey survey = Survey = BeginSurvey(tries.PatienceWith(TimeSpan.Zero), cancellationToken);
         while (true)
         {
@@ -134,18 +134,18 @@ internal sealed partial class ClusterClient : IDisposable
                 throw await FailureAsync(survey,
                     $"the request timed out after {_timeout.TotalSeconds:0.###} s{(rejection.Length == 0 ? "" : $": {rejection}")}").ConfigureAwait(false);
 
-            (ClusterReply? reply, string failure, TryEnd end) = timeout == TimeSpan.Zero
-                ? new Attempt(null, "", TryEnd.NotSent)
+            (ClusterReply? reply, string failure, AttemptEnd end) = timeout == TimeSpan.Zero
+                ? new Attempt(null, "", AttemptEnd.NotSent)
                 : await TryAsync(endpoint, method, path, json, Min(timeout, _timeout - now), receive, cancellationToken).ConfigureAwait(false);
-            MayHaveChanged |= json is not null && path != LoginPath && (end == TryEnd.Broken || reply?.Status == HttpStatusCode.GatewayTimeout);
-            if (end == TryEnd.Broken && timeout == _timeout && rejection.Length == 0)
+            MayHaveChanged |= json is not null && path != LoginPath && (end == AttemptEnd.Broken || reply?.Status == HttpStatusCode.GatewayTimeout);
+            if (end == AttemptEnd.Broken && timeout == _timeout && rejection.Length == 0)
                 rejection = failure;
             if (isHinted && reply is null)
                 rejection = $"only the leader can handle this request, and the leader at {failure}. "
                     + "Use --endpoints to specify an address at which it is reachable";
             if (reply is { } received && IsRetryable(received, path, method == HttpMethod.Post && mayRetry, ref hint, ref failure))
             {
-                end = TryEnd.Refused;
+                end = AttemptEnd.Refused;
                 isLeaderKnown |= hint is not null;
                 if (ProgressText is not null && failure.Contains(ProgressText, StringComparison.Ordinal))
                     start = Stopwatch.GetTimestamp();
@@ -166,12 +166,12 @@ internal sealed partial class ClusterClient : IDisposable
 
             switch (tries.After(end, namesAnother: hint is not null))
             {
-                case TryStep.Done:
+                case AttemptStep.Done:
                     return reply!.Value;
-                case TryStep.Unknown:
+                case AttemptStep.Unknown:
                     throw new UnreachableException(
                         $"{failure}. The outcome is unknown: the request may or may not have been applied. Check its effect before you retry");
-                case TryStep.AgainLater:
+                case AttemptStep.AgainLater:
                     await ThrowIfWaitingIsPointlessAsync(survey, Stopwatch.GetElapsedTime(start)).ConfigureAwait(false);
                     await WarnOfSilenceAsync(survey).ConfigureAwait(false);
                     await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
@@ -180,7 +180,7 @@ internal sealed partial class ClusterClient : IDisposable
                     if (_timeout - Stopwatch.GetElapsedTime(start) is var left && left > Pause * 2)
                         survey = Survey = BeginSurvey(tries.PatienceWith(_timeout - left), cancellationToken);
                     break;
-                case TryStep.Again:
+                case AttemptStep.Again:
                     break;
                 default:
                     Invariant.Broken("an attempt is completed, has an unknown outcome, or is retried");
@@ -283,11 +283,11 @@ internal sealed partial class ClusterClient : IDisposable
                 if (response.Headers.TryGetValues(WatchApi.HistoryHeader, out IEnumerable<string>? history))
                     WatchedHistory = history.First();
                 await ReceiveAsync(endpoint, response, receive, timeout, cancellationToken).ConfigureAwait(false);
-                return new(new ClusterReply(response.StatusCode, []), "", TryEnd.Answered);
+                return new(new ClusterReply(response.StatusCode, []), "", AttemptEnd.Answered);
             }
 
             byte[] body = await response.Content.ReadAsByteArrayAsync(timeout.Token).ConfigureAwait(false);
-            return new(new ClusterReply(response.StatusCode, body), "", TryEnd.Answered);
+            return new(new ClusterReply(response.StatusCode, body), "", AttemptEnd.Answered);
         }
         catch (HttpRequestException e) when (e.HttpRequestError is HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError)
         {
@@ -296,19 +296,19 @@ internal sealed partial class ClusterClient : IDisposable
                 : e.InnerException is TlsException tls
                     ? $"cannot be reached over TLS: {tls.Message}{(tls.HasNoCertificate ? "" : " (check --cacert and --endpoints)")}"
                 : $"cannot be reached: {e.InnerException?.Message}";
-            return new(null, $"{endpoint} {reason}", content is { IsSent: true } ? TryEnd.Broken : TryEnd.NotSent);
+            return new(null, $"{endpoint} {reason}", content is { IsSent: true } ? AttemptEnd.Broken : AttemptEnd.NotSent);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested && content is { IsSent: false })
         {
-            return new(null, SlowLookupOf(endpoint) ?? $"{endpoint} did not accept the connection in time", TryEnd.NotSent);
+            return new(null, SlowLookupOf(endpoint) ?? $"{endpoint} did not accept the connection in time", AttemptEnd.NotSent);
         }
         catch (HttpRequestException)
         {
-            return new(null, $"{endpoint} closed the connection unexpectedly", content is { IsSent: false } ? TryEnd.NotSent : TryEnd.Broken);
+            return new(null, $"{endpoint} closed the connection unexpectedly", content is { IsSent: false } ? AttemptEnd.NotSent : AttemptEnd.Broken);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new(null, SlowLookupOf(endpoint) ?? $"{endpoint} did not respond in time", TryEnd.Broken);
+            return new(null, SlowLookupOf(endpoint) ?? $"{endpoint} did not respond in time", AttemptEnd.Broken);
         }
         catch (OperationCanceledException) when (content is { IsSent: true } && path != LoginPath)
         {

@@ -9,7 +9,7 @@ namespace DEngine.Server.CommandLine;
 /// <param name="Reply">The response, or null if there was none.</param>
 /// <param name="Failure">Why there was no response, including the endpoint.</param>
 /// <param name="End">How the attempt ended, which says whether the request may have been executed.</param>
-internal readonly record struct Attempt(ClusterReply? Reply, string Failure, TryEnd End);
+internal readonly record struct Attempt(ClusterReply? Reply, string Failure, AttemptEnd End);
 
 /// <summary>
 /// Asks all endpoints in parallel whether they are ready. A survey changes nothing, so a command that ends after it has certainly had no effect.
@@ -44,13 +44,13 @@ internal sealed class ClusterSurvey
         && (view.Leader is null || DescribeMissingVoters(view, await AllAsync().ConfigureAwait(false)) is not null);
 
     /// <summary>Returns whether no process accepts a connection at any endpoint.</summary>
-    public async Task<bool> AreAllUnreachableAsync() => (await AllAsync().ConfigureAwait(false)).All(probe => probe.Attempt.End == TryEnd.NotSent);
+    public async Task<bool> AreAllUnreachableAsync() => (await AllAsync().ConfigureAwait(false)).All(probe => probe.Attempt.End == AttemptEnd.NotSent);
 
     public async Task<bool> IsSilentAsync() => (await AllAsync().ConfigureAwait(false)).All(probe => probe.Attempt.Reply is null);
 
     /// <summary>Returns whether every endpoint that accepts a connection reports that it does not count as a member.</summary>
     public async Task<bool> HasNoMemberAsync() =>
-        (await AllAsync().ConfigureAwait(false)).All(probe => probe.IsNonMember || probe.Attempt.End == TryEnd.NotSent);
+        (await AllAsync().ConfigureAwait(false)).All(probe => probe.IsNonMember || probe.Attempt.End == AttemptEnd.NotSent);
 
     /// <summary>Returns the machine-readable error code that says why a request was not served.</summary>
     public async Task<string> ErrorCodeAsync() =>
@@ -107,7 +107,7 @@ internal sealed class ClusterSurvey
                     : $"node {voter.Id} at {voter.Address}"))
                 + $". {advice}; if they are permanently lost, see `dengine recover`{ifRunning}";
 
-        bool IsDown(MemberResponseBody voter) => voter.Problem == EngineMember.Unreachable || ProbeOf(voter)?.Attempt.End == TryEnd.Broken;
+        bool IsDown(MemberResponseBody voter) => voter.Problem == EngineMember.Unreachable || ProbeOf(voter)?.Attempt.End == AttemptEnd.Broken;
 
         bool LacksDirectory(MemberResponseBody voter) => voter.Problem == EngineMember.Replaced || ProbeOf(voter) is { IsNonMember: true };
 

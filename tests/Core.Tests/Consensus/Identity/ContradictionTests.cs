@@ -42,7 +42,7 @@ public sealed class ContradictionTests
         n1.Append(3, new LogPosition(1, 3), 0, Noop(3, 4));
         n1.Receive(2, Contradiction(3, new LogPosition(2, 2)));
         Assert.Equal([RecoveryStep.Abandoned, RecoveryStep.Abandoned], n1.Take<RecoveryNotice>().Select(sent => sent.Message.Step));
-        Assert.Equal((3, DirectoryStanding.Abandoned), (n1.Raft.Log.LastIndex, n1.Raft.Standing));
+        Assert.Equal((3, DirectoryStatus.Abandoned), (n1.Raft.Log.LastIndex, n1.Raft.Standing));
         Assert.Empty(n1.EventsOf<RecoveryEvent>());
         Assert.Empty(n1.EventsOf<MembershipEvent>());
     }
@@ -70,7 +70,7 @@ public sealed class ContradictionTests
         n1.Append(3, Committed, 0);
         n1.Receive(2, Contradiction(3, new LogPosition(1, 1)));
         Assert.False(n1.Raft.IsAbandoned);
-        Assert.Equal([new RefusedWord(N2, ImpossibleWord.ChangedEntry, 1, 2)], n1.EventsOf<RefusedWord>());
+        Assert.Equal([new RejectedMessage(N2, ImpossibleMessage.ChangedEntry, 1, 2)], n1.EventsOf<RejectedMessage>());
     }
 
     [Theory]
@@ -130,7 +130,7 @@ public sealed class ContradictionTests
         var n1 = new ScriptedRaft("1 2 3");
         n1.Append(3, default, 0, Noop(1, 1), Noop(1, 2));
         n1.Append(3, new LogPosition(previousTerm, previousIndex), 0, [.. terms.Select((term, i) => Noop(term, previousIndex + 1 + i))]);
-        Assert.Equal([new RefusedWord(N2, ImpossibleWord.ChangedEntry, 2, 2)], n1.EventsOf<RefusedWord>());
+        Assert.Equal([new RejectedMessage(N2, ImpossibleMessage.ChangedEntry, 2, 2)], n1.EventsOf<RejectedMessage>());
         Assert.Equal(new LogPosition(1, 2), n1.Raft.Log.Last);
         Assert.Empty(n1.Take<AppendRejected>());
     }
@@ -140,7 +140,7 @@ public sealed class ContradictionTests
     {
         var n1 = new ScriptedRaft("1 2 3");
         n1.Append(3, default, 0, Noop(1, 1), MembershipEntry(1, 2, "1 2"), Noop(1, 3) with { Kind = EntryKind.Membership });
-        Assert.Equal([new RefusedWord(N2, ImpossibleWord.UnreadableMembers, 3, 0)], n1.EventsOf<RefusedWord>());
+        Assert.Equal([new RejectedMessage(N2, ImpossibleMessage.UnreadableMembers, 3, 0)], n1.EventsOf<RejectedMessage>());
         Assert.Equal(0, n1.Raft.Log.LastIndex);
     }
 
@@ -152,8 +152,8 @@ public sealed class ContradictionTests
         n1.Receive(2, new HeartbeatResponse(2, round + 1, DirectoryOf(2)));
         n1.Receive(2, new AppendAccepted(2, new LogPosition(2, 2), round, 0, DirectoryOf(2)));
         n1.Receive(2, new AppendRejected(2, 1, default, round, DirectoryOf(2)));
-        RefusedWord[] rejected = [new(N2, ImpossibleWord.UnstartedRound, round + 1, round), new(N2, ImpossibleWord.UnmadeEntry, 2, 1)];
-        Assert.Equal(rejected, n1.EventsOf<RefusedWord>());
+        RejectedMessage[] rejected = [new(N2, ImpossibleMessage.UnstartedRound, round + 1, round), new(N2, ImpossibleMessage.UnmadeEntry, 2, 1)];
+        Assert.Equal(rejected, n1.EventsOf<RejectedMessage>());
         Assert.Equal((round, 1), (n1.Raft.ProgressOf(N2)!.ConfirmedRound, n1.Raft.ProgressOf(N2)!.CountedMatch));
     }
 

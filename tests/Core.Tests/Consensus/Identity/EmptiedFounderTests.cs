@@ -24,10 +24,10 @@ public sealed class EmptiedFounderTests
         ScriptedRaft n1 = new ScriptedRaft(members, listed).Elect();
         n1.Raft.OnGreeting(N2, OfFormerCluster, n1.Now);
         n1.Pump();
-        Assert.Equal((stops ? DirectoryStanding.OtherCluster : DirectoryStanding.Member, !stops), (n1.Raft.Standing, n1.Raft.IsLeader));
+        Assert.Equal((stops ? DirectoryStatus.OtherCluster : DirectoryStatus.Member, !stops), (n1.Raft.Standing, n1.Raft.IsLeader));
 
         n1.Raft.OnGreeting(N2, Wiped, n1.Now);
-        Assert.Equal(DirectoryStanding.Member, n1.Raft.Standing);
+        Assert.Equal(DirectoryStatus.Member, n1.Raft.Standing);
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class EmptiedFounderTests
         TimeSpan now = Run(node);
         foreach (NodeId stray in (NodeId[])[N2, N3]) node.OnGreeting(stray, OfFormerCluster, now);
         node.FinishPass(now);
-        Assert.Equal((true, DirectoryStanding.Member), (node.IsLeader, node.Standing));
+        Assert.Equal((true, DirectoryStatus.Member), (node.IsLeader, node.Standing));
     }
 
     [Theory]

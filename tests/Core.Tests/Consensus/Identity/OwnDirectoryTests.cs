@@ -56,19 +56,19 @@ public sealed class OwnDirectoryTests
     }
 
     [Theory]
-    [InlineData("2 3 1!", 0, DirectoryStanding.Member)]
-    [InlineData("2 3 1!", 1, DirectoryStanding.Removed)]
-    [InlineData("2 3", 1, DirectoryStanding.Member)]
-    [InlineData("1x 2 3", 0, DirectoryStanding.Replaced)]
-    [InlineData("1? 2 3", 1, DirectoryStanding.Member)]
+    [InlineData("2 3 1!", 0, DirectoryStatus.Member)]
+    [InlineData("2 3 1!", 1, DirectoryStatus.Removed)]
+    [InlineData("2 3", 1, DirectoryStatus.Member)]
+    [InlineData("1x 2 3", 0, DirectoryStatus.Replaced)]
+    [InlineData("1? 2 3", 1, DirectoryStatus.Member)]
     internal void A_replacement_in_the_log_takes_effect_immediately_and_a_removal_when_it_is_committed(
-        string members, long commitIndex, DirectoryStanding standing)
+        string members, long commitIndex, DirectoryStatus standing)
     {
         var n1 = new ScriptedRaft("1 2 3");
         n1.Append(2, default, commitIndex, MembershipEntry(2, 1, members));
         Assert.Equal(standing, n1.Raft.Standing);
-        Assert.Equal((standing == DirectoryStanding.Member, standing == DirectoryStanding.Replaced), (n1.Raft.IsMember, n1.Raft.IsReplaced));
-        string[] reported = standing == DirectoryStanding.Member ? [] : [standing.ToString()];
+        Assert.Equal((standing == DirectoryStatus.Member, standing == DirectoryStatus.Replaced), (n1.Raft.IsMember, n1.Raft.IsReplaced));
+        string[] reported = standing == DirectoryStatus.Member ? [] : [standing.ToString()];
         Assert.Equal(reported, Stages(n1).Where(stage => stage != MembershipStage.InEffect).Select(stage => stage.ToString()));
     }
 
@@ -77,7 +77,7 @@ public sealed class OwnDirectoryTests
     {
         var n1 = new ScriptedRaft("1 2 3", directory: default(DirectoryStamp));
         n1.Receive(2, new IdentityNotice(1, OtherDirectory, default, new LogPosition(1, 9)));
-        Assert.Equal(DirectoryStanding.Member, n1.Raft.Standing);
+        Assert.Equal(DirectoryStatus.Member, n1.Raft.Standing);
     }
 
     [Theory]
@@ -88,7 +88,7 @@ public sealed class OwnDirectoryTests
     {
         var n1 = new ScriptedRaft(members, listed);
         foreach (NodeId from in (NodeId[])[N2, N3]) n1.Raft.OnGreeting(from, Wiped with { History = Foreign }, n1.Now);
-        Assert.Equal(yields ? DirectoryStanding.OtherCluster : DirectoryStanding.Member, n1.Raft.Standing);
+        Assert.Equal(yields ? DirectoryStatus.OtherCluster : DirectoryStatus.Member, n1.Raft.Standing);
         Assert.Equal(yields ? [MembershipStage.OtherCluster] : [], Stages(n1));
         Assert.Equal(!yields, n1.Campaigns());
         Assert.Equal(1, n1.Raft.Term);
@@ -124,18 +124,18 @@ public sealed class OwnDirectoryTests
     }
 
     [Theory]
-    [InlineData("1 2 3", 999, 2, DirectoryStanding.Replaced)]
-    [InlineData("1 2 3", 0, 2, DirectoryStanding.Removed)]
-    [InlineData("1 2 3", 999, 1, DirectoryStanding.Member)]
-    [InlineData("2 3", 0, 1, DirectoryStanding.Removed)]
+    [InlineData("1 2 3", 999, 2, DirectoryStatus.Replaced)]
+    [InlineData("1 2 3", 0, 2, DirectoryStatus.Removed)]
+    [InlineData("1 2 3", 999, 1, DirectoryStatus.Member)]
+    [InlineData("2 3", 0, 1, DirectoryStatus.Removed)]
     internal void A_notice_excludes_a_node_if_it_is_newer_than_the_log_or_the_log_does_not_list_the_node(
-        string members, ulong known, long at, DirectoryStanding standing)
+        string members, ulong known, long at, DirectoryStatus standing)
     {
         var n1 = new ScriptedRaft(members, log: [Noop(1, 1)]);
         n1.Raft.OnIdentityNotice(N2, new IdentityNotice(1, new NodeIdentity(known), default, new LogPosition(1, at)), n1.Now);
         Assert.Equal(standing, n1.Raft.Standing);
-        Assert.Equal(standing == DirectoryStanding.Member ? [] : [known], n1.EventsOf<MembershipEvent>().Select(reported => reported.Known.Value));
-        Assert.Equal(standing == DirectoryStanding.Member, n1.Campaigns());
+        Assert.Equal(standing == DirectoryStatus.Member ? [] : [known], n1.EventsOf<MembershipEvent>().Select(reported => reported.Known.Value));
+        Assert.Equal(standing == DirectoryStatus.Member, n1.Campaigns());
     }
 
     [Fact]
@@ -178,7 +178,7 @@ public sealed class OwnDirectoryTests
         var notice = new IdentityNotice(2, DirectoryOf(1), IncarnationOf(3), new LogPosition(2, 1));
         n1.Raft.OnIdentityNotice(N2, notice, n1.Now);
         n1.Raft.OnIdentityNotice(N2, notice, n1.Now);
-        Assert.Equal((Role.Follower, DirectoryStanding.OlderImage, null), (n1.Raft.Role, n1.Raft.Standing, n1.Raft.Effects.Persist.Recovery));
+        Assert.Equal((Role.Follower, DirectoryStatus.OlderImage, null), (n1.Raft.Role, n1.Raft.Standing, n1.Raft.Effects.Persist.Recovery));
         Assert.Equal([new MembershipEvent(MembershipStage.OlderImage, n1.Raft.Membership, 0, DirectoryOf(1))], n1.EventsOf<MembershipEvent>());
         n1.Raft.OnIdentityNotice(N3, notice, n1.Now);
         Assert.Equal(RecoveryReason.Superseded, n1.Raft.Effects.Persist.Recovery);
@@ -189,7 +189,7 @@ public sealed class OwnDirectoryTests
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Follow(term: 2);
         n1.Receive(3, new IdentityNotice(2, DirectoryOf(1), IncarnationOf(3), default));
-        Assert.Equal((N2, DirectoryStanding.OlderImage), (n1.Raft.Leader, n1.Raft.Standing));
+        Assert.Equal((N2, DirectoryStatus.OlderImage), (n1.Raft.Leader, n1.Raft.Standing));
     }
 
     [Theory]

@@ -45,7 +45,7 @@ public sealed class PeerDirectoryTests
         Assert.Equal([new MembershipEvent(MembershipStage.PeerReplaced, n1.Raft.Membership, 0, DirectoryOf(2), N2)], n1.EventsOf<MembershipEvent>());
         var notice = new IdentityNotice(2, DirectoryOf(2), Incarnation.None, new LogPosition(2, 1));
         Assert.Equal([(N2, notice), (N2, notice)], n1.Take<IdentityNotice>());
-        Assert.Equal(DirectoryStanding.Replaced, n1.Raft.StandingOf(peer, n1.Now));
+        Assert.Equal(DirectoryStatus.Replaced, n1.Raft.StandingOf(peer, n1.Now));
     }
 
     [Fact]
@@ -174,17 +174,17 @@ public sealed class PeerDirectoryTests
         n1.Admits(2, StampOf(2), MessageKind.PreVoteRequest);
         n1.Admits(2, Fork, MessageKind.PreVoteRequest);
         Assert.Empty(n1.EventsOf<MembershipEvent>());
-        Assert.Equal((DirectoryStanding.Member, -1), (n1.Raft.StandingOf(peer, since), peer.ForkedInRound));
+        Assert.Equal((DirectoryStatus.Member, -1), (n1.Raft.StandingOf(peer, since), peer.ForkedInRound));
         n1.Pass(ScriptedRaft.Options.ElectionTimeoutMax);
         n1.Admits(2, Fork, MessageKind.PreVoteRequest);
         Assert.Equal([new MembershipEvent(MembershipStage.PeerOlderImage, n1.Raft.Membership, 0, DirectoryOf(2), N2)], n1.EventsOf<MembershipEvent>());
-        Assert.Equal(DirectoryStanding.OlderImage, n1.Raft.StandingOf(peer, since));
+        Assert.Equal(DirectoryStatus.OlderImage, n1.Raft.StandingOf(peer, since));
     }
 
     [Theory]
-    [InlineData(RecoveryReason.Superseded, DirectoryStanding.OlderImage)]
-    [InlineData(RecoveryReason.Damaged, DirectoryStanding.Member)]
-    internal void A_peer_is_a_stale_copy_if_it_reports_that_it_is_superseded(RecoveryReason reason, DirectoryStanding standing)
+    [InlineData(RecoveryReason.Superseded, DirectoryStatus.OlderImage)]
+    [InlineData(RecoveryReason.Damaged, DirectoryStatus.Member)]
+    internal void A_peer_is_a_stale_copy_if_it_reports_that_it_is_superseded(RecoveryReason reason, DirectoryStatus standing)
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.ReceiveRecoveryNotice(2, reason);
@@ -196,8 +196,8 @@ public sealed class PeerDirectoryTests
     {
         ScriptedRaft n1 = new ScriptedRaft("1 2 3").Lead();
         n1.Receive(2, new RecoveryNotice(2, RecoveryStep.Abandoned, 0, default, default, true, false, DirectoryOf(2)));
-        Assert.Equal(DirectoryStanding.Abandoned, n1.Raft.StandingOf(n1.Raft.ProgressOf(N2)!, n1.Now - Ms(1)));
-        Assert.Equal(DirectoryStanding.Member, n1.Raft.StandingOf(n1.Raft.ProgressOf(N2)!, n1.Now));
+        Assert.Equal(DirectoryStatus.Abandoned, n1.Raft.StandingOf(n1.Raft.ProgressOf(N2)!, n1.Now - Ms(1)));
+        Assert.Equal(DirectoryStatus.Member, n1.Raft.StandingOf(n1.Raft.ProgressOf(N2)!, n1.Now));
     }
 
     [Theory]

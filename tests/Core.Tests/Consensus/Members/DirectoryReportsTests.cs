@@ -44,9 +44,9 @@ public sealed class DirectoryReportsTests
     [Fact]
     public void A_standing_is_reported_only_when_it_changes()
     {
-        Assert.False(_reports.TryMarkReported(DirectoryStanding.Member));
-        Assert.True(_reports.TryMarkReported(DirectoryStanding.Replaced));
-        Assert.False(_reports.TryMarkReported(DirectoryStanding.Replaced));
-        Assert.True(_reports.TryMarkReported(DirectoryStanding.Member));
+        Assert.False(_reports.TryMarkReported(DirectoryStatus.Member));
+        Assert.True(_reports.TryMarkReported(DirectoryStatus.Replaced));
+        Assert.False(_reports.TryMarkReported(DirectoryStatus.Replaced));
+        Assert.True(_reports.TryMarkReported(DirectoryStatus.Member));
     }
 }

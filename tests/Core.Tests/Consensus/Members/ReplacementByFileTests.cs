@@ -54,7 +54,7 @@ public sealed class ReplacementByFileTests
     public void A_node_that_an_operator_has_removed_does_not_come_back_by_a_replacement()
     {
         var cluster = new AddressedCluster(3);
-        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 1, MemberOrder.Change([], [N3])).Answer.Status);
+        Assert.Equal(AdminStatus.Done, cluster.SubmitAdminRequest(at: 1, AdminRequest.Change([], [N3])).Answer.Status);
         Assert.Equal(ReplacementReason.WasRemoved, Replace(cluster, N3).Reason);
     }
 

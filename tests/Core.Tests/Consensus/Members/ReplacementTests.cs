@@ -174,12 +174,12 @@ public sealed class ReplacementTests
         cluster[3].Rollback();
         cluster.Deliver(3, 1, new StaleTerm(0));
         ReplacementStep end = Drive(cluster, 1, new Replacement(N3, isListed: true));
-        Assert.Equal((ReplacementReason.WrongDirectory, DirectoryStanding.OlderImage), (end.Reason, end.Standing));
+        Assert.Equal((ReplacementReason.WrongDirectory, DirectoryStatus.OlderImage), (end.Reason, end.Standing));
         Assert.True(cluster[1].Raft.Membership.IsVoter(N3));
 
         cluster[3].Wipe();
         Assert.Equal(ReplacementStage.Done, Drive(cluster, 1, new Replacement(N3, isListed: true)).Stage);
-        Assert.Equal(DirectoryStanding.Member, cluster[3].Raft.Standing);
+        Assert.Equal(DirectoryStatus.Member, cluster[3].Raft.Standing);
     }
 
     /// <summary>Advances the replacement until it is done or rejected.</summary>

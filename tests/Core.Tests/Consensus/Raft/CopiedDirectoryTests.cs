@@ -36,7 +36,7 @@ public sealed class CopiedDirectoryTests
         _cluster.Run();
         for (uint id = 1; id <= 3; id++)
         {
-            Assert.Equal(DirectoryStanding.Member, _cluster[id].Raft.Standing);
+            Assert.Equal(DirectoryStatus.Member, _cluster[id].Raft.Standing);
             Assert.Equal(leader.Raft.Log.LastIndex, _cluster[id].Raft.CommitIndex);
         }
     }
@@ -142,7 +142,7 @@ public sealed class CopiedDirectoryTests
         }
 
         Assert.Contains(ids, id => _cluster[id].Raft.IsLeader);
-        Assert.All(ids, id => Assert.Equal(DirectoryStanding.Member, _cluster[id].Raft.Standing));
+        Assert.All(ids, id => Assert.Equal(DirectoryStatus.Member, _cluster[id].Raft.Standing));
     }
 
     private DirectoryStamp NextIncarnationOf(uint id)

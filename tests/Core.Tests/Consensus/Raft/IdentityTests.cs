@@ -83,7 +83,7 @@ public sealed class IdentityTests
         }
 
         Assert.All((uint[])[1, 2, 3], id => Assert.Equal(LogPosition.Origin, cluster[id].Raft.Log.Last));
-        Assert.Equal(DirectoryStanding.Replaced, cluster[1].Raft.Standing);
+        Assert.Equal(DirectoryStatus.Replaced, cluster[1].Raft.Standing);
     }
 
     [Fact]

@@ -13,33 +13,34 @@ namespace DEngine.Core.Tests.Raft;
 public sealed class ImpossiblePairsTests
 {
     /// <summary>Rows give n1's role in term 5, the sender, the message and the reason. A follower follows n2 and has two committed entries.</summary>
-    public static IEnumerable<object[]> Impossible => new TheoryData<Role, uint, object, ImpossibleWord>
+    public static IEnumerable<object[]> Impossible => new TheoryData<Role, uint, object, ImpossibleMessage>
     {
-        { Role.Leader, 3, new AppendRequest(5, default, 0, 0, 0), ImpossibleWord.SecondLeader },
-        { Role.Leader, 3, new Heartbeat(5, 0, 1), ImpossibleWord.SecondLeader },
-        { Role.Leader, 2, new AppendAccepted(5, new LogPosition(1, 1), 99), ImpossibleWord.UnstartedRound },
-        { Role.Leader, 2, new AppendRejected(5, 1, default, 99), ImpossibleWord.UnstartedRound },
-        { Role.Leader, 2, new HeartbeatResponse(5, 99), ImpossibleWord.UnstartedRound },
-        { Role.Leader, 2, new AppendAccepted(5, new LogPosition(5, 4), 0), ImpossibleWord.UnmadeEntry },
-        { Role.Leader, 2, new AppendRejected(5, 4, default, 0), ImpossibleWord.UnmadeEntry },
-        { Role.Follower, 3, new AppendRequest(5, default, 0, 0, 0), ImpossibleWord.SecondLeader },
-        { Role.Follower, 3, new Heartbeat(5, 0, 1), ImpossibleWord.SecondLeader },
-        { Role.Follower, 3, new TimeoutNow(5), ImpossibleWord.SecondLeader },
-        { Role.Follower, 2, new AppendRequest(5, new LogPosition(4, 2), 0, 0, 0), ImpossibleWord.ChangedEntry },
-        { Role.Follower, 2, new RecoveryNotice(5, RecoveryStep.Contradiction, 0, default, default, true, true), ImpossibleWord.ChangedEntry },
+        { Role.Leader, 3, new AppendRequest(5, default, 0, 0, 0), ImpossibleMessage.SecondLeader },
+        { Role.Leader, 3, new Heartbeat(5, 0, 1), ImpossibleMessage.SecondLeader },
+        { Role.Leader, 2, new AppendAccepted(5, new LogPosition(1, 1), 99), ImpossibleMessage.UnstartedRound },
+        { Role.Leader, 2, new AppendRejected(5, 1, default, 99), ImpossibleMessage.UnstartedRound },
+        { Role.Leader, 2, new HeartbeatResponse(5, 99), ImpossibleMessage.UnstartedRound },
+        { Role.Leader, 2, new AppendAccepted(5, new LogPosition(5, 4), 0), ImpossibleMessage.UnmadeEntry },
+        { Role.Leader, 2, new AppendRejected(5, 4, default, 0), ImpossibleMessage.UnmadeEntry },
+        { Role.Follower, 3, new AppendRequest(5, default, 0, 0, 0), ImpossibleMessage.SecondLeader },
+        { Role.Follower, 3, new Heartbeat(5, 0, 1), ImpossibleMessage.SecondLeader },
+        { Role.Follower, 3, new TimeoutNow(5), ImpossibleMessage.SecondLeader },
+        { Role.Follower, 2, new AppendRequest(5, new LogPosition(4, 2), 0, 0, 0), ImpossibleMessage.ChangedEntry },
+        { Role.Follower, 2, new RecoveryNotice(5, RecoveryStep.Contradiction, 0, default, default, true, true), ImpossibleMessage.ChangedEntry },
     };
 
     public static IEnumerable<object[]> Roles => (TheoryData<Role>)[Role.Follower, Role.PreCandidate, Role.Candidate, Role.Leader];
 
     [Theory]
     [MemberData(nameof(Impossible))]
-    internal void A_message_that_no_correct_node_sends_is_rejected_and_reported_and_changes_nothing(Role role, uint from, object message, ImpossibleWord expected)
+    internal void A_message_that_no_correct_node_sends_is_rejected_and_reported_and_changes_nothing(
+        Role role, uint from, object message, ImpossibleMessage expected)
     {
         Cluster cluster = InTermFive(role);
         RaftNode node = cluster[1].Raft;
         (HardState, long, long, bool) before = (node.HardState, node.CommitIndex, node.Log.LastIndex, node.IsLeader);
         cluster.Deliver(from, 1, message);
-        RefusedWord rejected = Assert.Single(cluster[1].Rejected);
+        RejectedMessage rejected = Assert.Single(cluster[1].Rejected);
         Assert.Equal((new NodeId(from), expected), (rejected.From, rejected.Word));
         Assert.Equal(before, (node.HardState, node.CommitIndex, node.Log.LastIndex, node.IsLeader));
         Assert.Equal((true, 0L), (node.Counts, node.ConfirmedRound));
@@ -52,7 +53,7 @@ public sealed class ImpossiblePairsTests
         Cluster cluster = InTermFive(Role.Follower);
         var entry = new Entry(new LogPosition(5, 3), EntryKind.Membership, new byte[] { 9 });
         cluster.Deliver(2, 1, new AppendRequest(5, new LogPosition(1, 2), 3, 0, 1), entry);
-        Assert.Equal(ImpossibleWord.UnreadableMembers, Assert.Single(cluster[1].Rejected).Word);
+        Assert.Equal(ImpossibleMessage.UnreadableMembers, Assert.Single(cluster[1].Rejected).Word);
         Assert.Equal(2, cluster[1].Raft.Log.LastIndex);
     }
 

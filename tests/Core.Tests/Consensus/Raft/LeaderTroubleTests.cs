@@ -22,7 +22,7 @@ public sealed class LeaderTroubleTests
         Assert.Equal(_n1.Raft.Log.LastIndex, stalled.Index);
         Assert.Equal([N2, N3], stalled.Lacking);
         RunHeartbeat(15);
-        Assert.Equal([new LeaderGivesWay(LeaderTrouble.NoCommit, NodeId.None)], _n1.EventsOf<LeaderGivesWay>());
+        Assert.Equal([new LeaderYields(LeaderTrouble.NoCommit, NodeId.None)], _n1.EventsOf<LeaderYields>());
         Assert.Equal([false, false, true], [_n1.Campaigns(), _n1.Campaigns(), _n1.Campaigns()]);
     }
 
@@ -128,7 +128,7 @@ public sealed class LeaderTroubleTests
         _n1.Propose();
         _n1.Acknowledge(2);
         RunHeartbeat(25);
-        Assert.Equal([new LeaderGivesWay(LeaderTrouble.LogHangs, N2)], _n1.EventsOf<LeaderGivesWay>());
+        Assert.Equal([new LeaderYields(LeaderTrouble.LogHangs, N2)], _n1.EventsOf<LeaderYields>());
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class LeaderTroubleTests
         Write(node, () => node.Follow(term: 3), () => node.Pass(TimeSpan.FromSeconds(3)));
         node.Lead();
         for (int i = 0; i < 40; i++) Write(node, () => ProposeAndCommit(node), () => RunHeartbeat(node, 60));
-        Assert.Empty(node.EventsOf<LeaderGivesWay>());
+        Assert.Empty(node.EventsOf<LeaderYields>());
 
         Write(node, () => ProposeAndCommit(node), () => RunHeartbeat(node, 250));
         Assert.False(node.Raft.IsLeader);
@@ -156,7 +156,7 @@ public sealed class LeaderTroubleTests
         }
 
         Write(_n1, () => ProposeAndCommit(_n1), () => RunHeartbeat(25));
-        Assert.Equal([new LeaderGivesWay(LeaderTrouble.LogHangs, N2)], _n1.EventsOf<LeaderGivesWay>());
+        Assert.Equal([new LeaderYields(LeaderTrouble.LogHangs, N2)], _n1.EventsOf<LeaderYields>());
     }
 
     private static void ProposeAndCommit(ScriptedRaft node)

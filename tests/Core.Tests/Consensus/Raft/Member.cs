@@ -56,7 +56,7 @@ internal sealed partial class Member
     public List<RecoveryStage> Recovery { get; } = [];
 
     /// <summary>The messages that the node rejected because no correct node sends them.</summary>
-    public List<RefusedWord> Rejected { get; } = [];
+    public List<RejectedMessage> Rejected { get; } = [];
 
     public List<RoleChange> RoleChanges { get; } = [];
 
@@ -204,7 +204,7 @@ internal sealed partial class Member
         RoleChanges.AddRange(effects.Events.OfType<RoleChange>());
         Recovery.AddRange(effects.Events.OfType<RecoveryEvent>().Select(happened => happened.Stage));
         Membership.AddRange(effects.Events.OfType<MembershipEvent>().Select(happened => happened.Stage));
-        Rejected.AddRange(effects.Events.OfType<RefusedWord>());
+        Rejected.AddRange(effects.Events.OfType<RejectedMessage>());
         effects.Events.Clear();
         while (Raft.TryTakeRead(out ReadBatch read, out long index)) Reads.Add(read.RemoteId, index);
         SnapshotRequest[] requests = [.. effects.Snapshots];

@@ -89,9 +89,9 @@ internal sealed class AddressedCluster
     /// <summary>Runs a node again that another one had replaced.</summary>
     public void PutBack(Host host) => _hosts[host.Node.Id] = host;
 
-    public OrderResult SubmitAdminRequest(uint at, MemberOrder request)
+    public AdminResult SubmitAdminRequest(uint at, AdminRequest request)
     {
-        PendingOrder pending = this[at].Node.SubmitOrder(request, Now + TimeSpan.FromSeconds(5));
+        PendingAdminRequest pending = this[at].Node.SubmitOrder(request, Now + TimeSpan.FromSeconds(5));
         for (int i = 0; i < 70 && pending.Result is null; i++) Run(seconds: 0.1);
         return Assert.NotNull(pending.Result);
     }

@@ -16,8 +16,8 @@ public sealed class AdminRequestClientTests
     public void A_request_that_removes_the_leader_is_finished_by_the_next_leader()
     {
         var cluster = new AddressedCluster(3);
-        OrderResult result = cluster.SubmitAdminRequest(at: 3, MemberOrder.Change([], [N1]));
-        Assert.Equal((OrderStatus.Done, true), (result.Answer.Status, result.MayHaveActed));
+        AdminResult result = cluster.SubmitAdminRequest(at: 3, AdminRequest.Change([], [N1]));
+        Assert.Equal((AdminStatus.Done, true), (result.Answer.Status, result.MayHaveActed));
         Assert.NotEqual(N1, result.Answer.Node);
         Assert.Equal("n2 n3", cluster[3].Raft.Membership.ToString());
         Assert.Empty(cluster[1].Events.OfType<ChangeProposed>());
@@ -28,7 +28,7 @@ public sealed class AdminRequestClientTests
     {
         var cluster = new AddressedCluster(3);
         long term = cluster[1].Raft.Term;
-        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 2, MemberOrder.StepDown(NodeId.None)).Answer.Status);
+        Assert.Equal(AdminStatus.Done, cluster.SubmitAdminRequest(at: 2, AdminRequest.StepDown(NodeId.None)).Answer.Status);
         Assert.Equal((false, term + 1), (cluster[1].Raft.IsLeader, cluster[1].Raft.Term));
     }
 
@@ -39,10 +39,10 @@ public sealed class AdminRequestClientTests
         cluster.StartLearner(4, MemberAttributes.ReadOnly);
         cluster.StartLearner(5);
         cluster.Run(seconds: 5);
-        OrderResult rejected = cluster.SubmitAdminRequest(at: 2, MemberOrder.Change([new(5), new(4)], []));
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.ReadOnly, new NodeId(4)), MayHaveActed: false), rejected);
+        AdminResult rejected = cluster.SubmitAdminRequest(at: 2, AdminRequest.Change([new(5), new(4)], []));
+        Assert.Equal(new AdminResult(new AdminResponse(AdminStatus.ReadOnly, new NodeId(4)), MayHaveActed: false), rejected);
         Assert.Equal("n1 n2 n3 (n4) (n5)", cluster[1].Raft.Membership.ToString());
-        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 2, MemberOrder.Change([new(5)], [new(3)])).Answer.Status);
+        Assert.Equal(AdminStatus.Done, cluster.SubmitAdminRequest(at: 2, AdminRequest.Change([new(5)], [new(3)])).Answer.Status);
         Assert.Equal("n1 n2 (n4) n5", cluster[1].Raft.Membership.ToString());
     }
 
@@ -52,7 +52,7 @@ public sealed class AdminRequestClientTests
         Node node = new LoneNode().Start(voters: 3);
         node.Pump(TimeSpan.Zero);
         TimeSpan deadline = TimeSpan.FromMilliseconds(500);
-        PendingOrder request = node.SubmitOrder(MemberOrder.Transfer(N1), deadline);
+        PendingAdminRequest request = node.SubmitOrder(AdminRequest.Transfer(N1), deadline);
         Assert.Equal(TimeSpan.Zero, node.NextDeadline);
         TimeSpan now = TimeSpan.Zero;
         for (int passes = 0; passes < 100 && request.Result is null; passes++)
@@ -63,7 +63,7 @@ public sealed class AdminRequestClientTests
             node.Pump(now);
         }
 
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.NoLeader), MayHaveActed: false), request.Result);
+        Assert.Equal(new AdminResult(new AdminResponse(AdminStatus.NoLeader), MayHaveActed: false), request.Result);
         Assert.InRange(now, deadline, deadline + AddressedCluster.Options.ElectionTimeoutMin);
     }
 
@@ -71,8 +71,8 @@ public sealed class AdminRequestClientTests
     public void A_node_handles_sixteen_admin_requests_at_a_time_and_rejects_the_next()
     {
         Node node = new LoneNode().Start(voters: 3);
-        for (int i = 0; i < 16; i++) Assert.Null(node.SubmitOrder(MemberOrder.Transfer(N1), TimeSpan.MaxValue).Result);
-        PendingOrder rejected = node.SubmitOrder(MemberOrder.Transfer(N1), TimeSpan.MaxValue);
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false), rejected.Result);
+        for (int i = 0; i < 16; i++) Assert.Null(node.SubmitOrder(AdminRequest.Transfer(N1), TimeSpan.MaxValue).Result);
+        PendingAdminRequest rejected = node.SubmitOrder(AdminRequest.Transfer(N1), TimeSpan.MaxValue);
+        Assert.Equal(new AdminResult(new AdminResponse(AdminStatus.Busy), MayHaveActed: false), rejected.Result);
     }
 }

@@ -15,7 +15,7 @@ namespace DEngine.Core.Tests.AdminRequests;
 /// </summary>
 public sealed class AdminRequestMessageTests
 {
-    private static readonly MemberOrder AdminRequest = MemberOrder.Transfer(N3);
+    private static readonly AdminRequest AdminRequest = AdminRequest.Transfer(N3);
 
     [Fact]
     public void A_request_without_a_token_is_retried_each_heartbeat_and_given_up_after_an_election_timeout()
@@ -37,35 +37,35 @@ public sealed class AdminRequestMessageTests
     public void A_request_with_a_token_is_sent_once_and_may_have_acted_if_no_response_arrives()
     {
         var carrier = Carrier.Following();
-        PendingOrder request = carrier.Add(deadlineMs: 2050);
+        PendingAdminRequest request = carrier.Add(deadlineMs: 2050);
         carrier.Tick(0);
-        carrier.Respond(N2, 50, OrderStatus.Confirming, token: 9);
+        carrier.Respond(N2, 50, AdminStatus.Confirming, token: 9);
         Assert.Equal(Ms(50), carrier.Wait);
         Assert.Equal([(N2, new OrderRequest(51, 9, AdminRequest))], carrier.Tick(50));
         Assert.Empty(carrier.Tick(999));
         carrier.Own.Receive(3, new Heartbeat(3, 0, 0));
         Assert.Equal([(N3, new OrderRequest(52, 0, AdminRequest))], carrier.Tick(1));
         Assert.Empty(carrier.Tick(1000));
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Confirming), MayHaveActed: true), request.Result);
+        Assert.Equal(new AdminResult(new AdminResponse(AdminStatus.Confirming), MayHaveActed: true), request.Result);
         Assert.Null(carrier.Wait);
     }
 
     [Theory]
-    [InlineData(9, OrderStatus.Begun, true)]
-    [InlineData(9, OrderStatus.Expired, true)]
-    [InlineData(9, OrderStatus.NoLeader, true)]
-    [InlineData(9, OrderStatus.Busy, false)]
-    [InlineData(0, OrderStatus.NoLeader, false)]
-    internal void An_admin_request_may_have_acted_if_a_token_was_used_or_was_not_checked(ulong token, OrderStatus status, bool mayHaveActed)
+    [InlineData(9, AdminStatus.Begun, true)]
+    [InlineData(9, AdminStatus.Expired, true)]
+    [InlineData(9, AdminStatus.NoLeader, true)]
+    [InlineData(9, AdminStatus.Busy, false)]
+    [InlineData(0, AdminStatus.NoLeader, false)]
+    internal void An_admin_request_may_have_acted_if_a_token_was_used_or_was_not_checked(ulong token, AdminStatus status, bool mayHaveActed)
     {
         var carrier = Carrier.Following();
-        PendingOrder request = carrier.Add(deadlineMs: 100);
+        PendingAdminRequest request = carrier.Add(deadlineMs: 100);
         carrier.Tick(0);
-        carrier.Respond(N2, 50, OrderStatus.Confirming, token);
+        carrier.Respond(N2, 50, AdminStatus.Confirming, token);
         carrier.Tick(50);
         carrier.Respond(N2, 51, status, token: 10);
         carrier.Tick(50);
-        Assert.Equal(new OrderResult(new OrderAnswer(status), mayHaveActed), request.Result);
+        Assert.Equal(new AdminResult(new AdminResponse(status), mayHaveActed), request.Result);
     }
 
     [Theory]
@@ -75,9 +75,9 @@ public sealed class AdminRequestMessageTests
     public void Only_the_addressed_nodes_response_to_the_current_request_counts(uint from, ulong id, bool counts)
     {
         var carrier = Carrier.Following();
-        PendingOrder request = carrier.Add(deadlineMs: 9000);
+        PendingAdminRequest request = carrier.Add(deadlineMs: 9000);
         carrier.Tick(0);
-        carrier.Respond(new NodeId(from), id, OrderStatus.Done);
+        carrier.Respond(new NodeId(from), id, AdminStatus.Done);
         Assert.Equal(counts, request.Result is not null);
     }
 
@@ -87,11 +87,11 @@ public sealed class AdminRequestMessageTests
         var carrier = Carrier.Following();
         carrier.Add(deadlineMs: 9000);
         carrier.Tick(0);
-        carrier.Client.OnResponse(N2, new OrderResponse(50, 0, new OrderAnswer(OrderStatus.NoLeader, N4, "hint:1")), carrier.Own.Now);
+        carrier.Client.OnResponse(N2, new OrderResponse(50, 0, new AdminResponse(AdminStatus.NoLeader, N4, "hint:1")), carrier.Own.Now);
         Assert.Equal(["hint:1"], carrier.Own.Routes.Single(route => route.Peer == N4).Addresses);
         Assert.Equal(N4, Assert.Single(carrier.Tick(50)).To);
         int changes = carrier.Own.RouteChanges;
-        carrier.Respond(N4, 51, OrderStatus.NoLeader);
+        carrier.Respond(N4, 51, AdminStatus.NoLeader);
         Assert.Equal(changes, carrier.Own.RouteChanges);
     }
 
@@ -124,13 +124,13 @@ public sealed class AdminRequestMessageTests
         if (hasLeader) carrier.Own.Follow(term: 2);
         Assert.Equal(asks, carrier.Wait is not null);
         carrier.Tick(0);
-        Assert.Equal(asks ? [MemberOrder.JoinSelf(N1, "n1:1")] : [], carrier.Tick(50).Select(sent => sent.Message.Order));
+        Assert.Equal(asks ? [AdminRequest.JoinSelf(N1, "n1:1")] : [], carrier.Tick(50).Select(sent => sent.Message.Order));
     }
 
     [Theory]
-    [InlineData(OrderStatus.Done, 0)]
-    [InlineData(OrderStatus.WasRemoved, 1)]
-    internal void After_a_final_response_a_node_waits_four_election_timeouts_to_ask_again_and_reports_a_rejection(OrderStatus status, int reports)
+    [InlineData(AdminStatus.Done, 0)]
+    [InlineData(AdminStatus.WasRemoved, 1)]
+    internal void After_a_final_response_a_node_waits_four_election_timeouts_to_ask_again_and_reports_a_rejection(AdminStatus status, int reports)
     {
         var carrier = new Carrier(new ScriptedRaft("new 1l 2"));
         carrier.Tick(0);
@@ -164,7 +164,7 @@ public sealed class AdminRequestMessageTests
         var carrier = Carrier.Following();
         carrier.Add(deadlineMs: 9000);
         carrier.Tick(0);
-        carrier.Respond(N2, 50, OrderStatus.NotMember);
+        carrier.Respond(N2, 50, AdminStatus.NotMember);
         Assert.Empty(carrier.Own.EventsOf<JoinFailed>());
     }
 
@@ -172,10 +172,10 @@ public sealed class AdminRequestMessageTests
     public void A_response_after_the_deadline_does_not_keep_the_admin_request_pending()
     {
         var carrier = Carrier.Following();
-        PendingOrder request = carrier.Add(deadlineMs: 500);
+        PendingAdminRequest request = carrier.Add(deadlineMs: 500);
         carrier.Tick(0);
         carrier.Own.Pass(Ms(600));
-        carrier.Respond(N2, 50, OrderStatus.Confirming, token: 9);
+        carrier.Respond(N2, 50, AdminStatus.Confirming, token: 9);
         carrier.Tick(0);
         Assert.NotNull(request.Result);
     }
@@ -199,7 +199,7 @@ public sealed class AdminRequestMessageTests
 
         public static Carrier Following() => new(new ScriptedRaft("1 2 3").Follow(term: 2));
 
-        public PendingOrder Add(int deadlineMs) => Client.Add(new PendingOrder(AdminRequest, Own.Now + Ms(deadlineMs)));
+        public PendingAdminRequest Add(int deadlineMs) => Client.Add(new PendingAdminRequest(AdminRequest, Own.Now + Ms(deadlineMs)));
 
         public List<(NodeId To, OrderRequest Message)> Tick(int afterMs)
         {
@@ -208,7 +208,7 @@ public sealed class AdminRequestMessageTests
             return Own.Take<OrderRequest>();
         }
 
-        public void Respond(NodeId from, ulong id, OrderStatus status, ulong token = 0) =>
-            Client.OnResponse(from, new OrderResponse(id, token, new OrderAnswer(status)), Own.Now);
+        public void Respond(NodeId from, ulong id, AdminStatus status, ulong token = 0) =>
+            Client.OnResponse(from, new OrderResponse(id, token, new AdminResponse(status)), Own.Now);
     }
 }

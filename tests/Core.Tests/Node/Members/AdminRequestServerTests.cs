@@ -25,10 +25,10 @@ public sealed class AdminRequestServerTests
     {
         var desk = new Desk(3);
         desk.Cluster.Cut(1);
-        Assert.Equal(OrderStatus.Confirming, desk.AskAroundOneRound(MemberOrder.Transfer(N1)));
+        Assert.Equal(AdminStatus.Confirming, desk.AskAroundOneRound(AdminRequest.Transfer(N1)));
         desk.Cluster.Heal();
         desk.RunHeartbeatRound();
-        Assert.Equal(OrderStatus.Done, desk.Ask(MemberOrder.Transfer(N1)));
+        Assert.Equal(AdminStatus.Done, desk.Ask(AdminRequest.Transfer(N1)));
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public sealed class AdminRequestServerTests
     {
         var desk = new Desk(3);
         desk.Cluster.Cut(2);
-        Assert.Equal(OrderStatus.NotHeard, desk.AskAroundOneRound(MemberOrder.Transfer(N2)));
+        Assert.Equal(AdminStatus.NotHeard, desk.AskAroundOneRound(AdminRequest.Transfer(N2)));
         Assert.True(desk.Raft.TransferTarget.IsNone);
     }
 
@@ -44,7 +44,7 @@ public sealed class AdminRequestServerTests
     public void A_response_to_one_round_after_the_request_is_enough_to_show_that_a_node_is_alive()
     {
         var desk = new Desk(3);
-        Assert.Equal(OrderStatus.Begun, desk.AskAroundOneRound(MemberOrder.Transfer(N2)));
+        Assert.Equal(AdminStatus.Begun, desk.AskAroundOneRound(AdminRequest.Transfer(N2)));
         Assert.Equal(N2, desk.Raft.TransferTarget);
     }
 
@@ -54,13 +54,13 @@ public sealed class AdminRequestServerTests
     public void A_voter_is_not_removed_until_a_quorum_of_the_remaining_voters_has_responded_since_the_request(uint removed)
     {
         var desk = new Desk(3);
-        MemberOrder request = MemberOrder.Change([], [new NodeId(removed)]);
+        AdminRequest request = AdminRequest.Change([], [new NodeId(removed)]);
         desk.Cluster.Cut(3);
-        Assert.Equal(OrderStatus.NoQuorum, desk.AskAroundOneRound(request));
+        Assert.Equal(AdminStatus.NoQuorum, desk.AskAroundOneRound(request));
         Assert.Equal(("n1 n2 n3", NodeId.None), (desk.Raft.Membership.ToString(), desk.Raft.TransferTarget));
         desk.Cluster.Heal();
         desk.RunHeartbeatRound();
-        Assert.Equal(OrderStatus.Begun, desk.Ask(request));
+        Assert.Equal(AdminStatus.Begun, desk.Ask(request));
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class AdminRequestServerTests
     {
         var desk = new Desk(3, learners: 1);
         desk.Cluster.Cut(3);
-        Assert.Equal(OrderStatus.NotHeard, desk.AskAroundOneRound(MemberOrder.Change([N3], [])));
+        Assert.Equal(AdminStatus.NotHeard, desk.AskAroundOneRound(AdminRequest.Change([N3], [])));
         Assert.False(desk.Raft.Membership.IsVoter(N3));
     }
 
@@ -76,8 +76,8 @@ public sealed class AdminRequestServerTests
     public void The_only_voter_neither_steps_down_nor_leaves()
     {
         var desk = new Desk(2, learners: 1);
-        Assert.Equal(OrderStatus.LastVoter, desk.AskAroundOneRound(MemberOrder.StepDown(N1)));
-        Assert.Equal(OrderStatus.LastVoter, desk.AskAroundOneRound(MemberOrder.Change([], [N1])));
+        Assert.Equal(AdminStatus.LastVoter, desk.AskAroundOneRound(AdminRequest.StepDown(N1)));
+        Assert.Equal(AdminStatus.LastVoter, desk.AskAroundOneRound(AdminRequest.Change([], [N1])));
     }
 
     [Fact]
@@ -85,34 +85,34 @@ public sealed class AdminRequestServerTests
     {
         var desk = new Desk(3, learners: 1);
         var nonMember = new NodeId(9);
-        Assert.Equal(OrderStatus.NotVoter, desk.AskAroundOneRound(MemberOrder.Transfer(N3)));
-        Assert.Equal(OrderStatus.NotMember, desk.AskAroundOneRound(MemberOrder.Transfer(nonMember)));
-        Assert.Equal(OrderStatus.NotMember, desk.AskAroundOneRound(MemberOrder.Change([], [nonMember])));
-        Assert.Equal(OrderStatus.NotJoined, desk.AskAroundOneRound(MemberOrder.Change([nonMember], [])));
+        Assert.Equal(AdminStatus.NotVoter, desk.AskAroundOneRound(AdminRequest.Transfer(N3)));
+        Assert.Equal(AdminStatus.NotMember, desk.AskAroundOneRound(AdminRequest.Transfer(nonMember)));
+        Assert.Equal(AdminStatus.NotMember, desk.AskAroundOneRound(AdminRequest.Change([], [nonMember])));
+        Assert.Equal(AdminStatus.NotJoined, desk.AskAroundOneRound(AdminRequest.Change([nonMember], [])));
     }
 
     [Fact]
     public void A_token_is_valid_only_once()
     {
         var desk = new Desk(3);
-        desk.Ask(MemberOrder.Transfer(N1));
+        desk.Ask(AdminRequest.Transfer(N1));
         ulong token = desk.Token;
         desk.RunHeartbeatRound();
-        Assert.Equal(OrderStatus.Done, desk.Ask(MemberOrder.Transfer(N1)));
+        Assert.Equal(AdminStatus.Done, desk.Ask(AdminRequest.Transfer(N1)));
         desk.Token = token;
-        Assert.Equal(OrderStatus.Expired, desk.Ask(MemberOrder.Transfer(N1)));
+        Assert.Equal(AdminStatus.Expired, desk.Ask(AdminRequest.Transfer(N1)));
     }
 
     [Fact]
     public void A_token_from_before_a_change_of_the_members_undoes_nothing()
     {
         var desk = new Desk(3);
-        MemberOrder promotion = MemberOrder.Change([N3], []);
+        AdminRequest promotion = AdminRequest.Change([N3], []);
         desk.Ask(promotion);
         Assert.Equal(MembershipStatus.Proposed, desk.Raft.ChangeMembership([new(N3, MembershipTarget.Learner)], desk.Cluster.Now));
         desk.RunHeartbeatRound();
         Assert.Equal(desk.Raft.MembershipIndex, desk.Raft.CommitIndex);
-        Assert.Equal(OrderStatus.Busy, desk.Ask(promotion));
+        Assert.Equal(AdminStatus.Busy, desk.Ask(promotion));
         Assert.False(desk.Raft.Membership.IsVoter(N3));
     }
 
@@ -120,29 +120,29 @@ public sealed class AdminRequestServerTests
     public void A_token_ends_with_its_term()
     {
         var desk = new Desk(3);
-        desk.Ask(MemberOrder.Transfer(N2));
+        desk.Ask(AdminRequest.Transfer(N2));
         desk.Cluster.Deliver(2, 1, new StaleTerm(desk.Raft.Term + 1));
         desk.Cluster.Elect(1);
         desk.RunHeartbeatRound();
-        Assert.Equal(OrderStatus.Expired, desk.Ask(MemberOrder.Transfer(N2)));
+        Assert.Equal(AdminStatus.Expired, desk.Ask(AdminRequest.Transfer(N2)));
     }
 
     [Theory]
-    [InlineData(255, OrderStatus.Confirming)]
-    [InlineData(256, OrderStatus.Expired)]
-    internal void The_oldest_token_is_forgotten_when_too_many_are_outstanding(int later, OrderStatus expected)
+    [InlineData(255, AdminStatus.Confirming)]
+    [InlineData(256, AdminStatus.Expired)]
+    internal void The_oldest_token_is_forgotten_when_too_many_are_outstanding(int later, AdminStatus expected)
     {
         var desk = new Desk(3);
-        desk.Ask(MemberOrder.Transfer(N1));
+        desk.Ask(AdminRequest.Transfer(N1));
         ulong oldest = desk.Token;
         for (int i = 0; i < later; i++)
         {
             desk.Token = 0;
-            desk.Ask(MemberOrder.Transfer(N1));
+            desk.Ask(AdminRequest.Transfer(N1));
         }
 
         desk.Token = oldest;
-        Assert.Equal(expected, desk.Ask(MemberOrder.Transfer(N1)));
+        Assert.Equal(expected, desk.Ask(AdminRequest.Transfer(N1)));
     }
 
     [Theory]
@@ -151,7 +151,7 @@ public sealed class AdminRequestServerTests
     public void A_join_with_a_members_id_is_rejected_and_is_reported_unless_the_id_is_the_leaders(uint number, int reports)
     {
         var desk = new Desk(3);
-        Assert.Equal(OrderStatus.NumberTaken, desk.AskAroundOneRound(MemberOrder.JoinSelf(new NodeId(number), "other:1")));
+        Assert.Equal(AdminStatus.NumberTaken, desk.AskAroundOneRound(AdminRequest.JoinSelf(new NodeId(number), "other:1")));
         Assert.Equal(reports, desk.Events.OfType<JoinFailed>().Count());
     }
 
@@ -179,7 +179,7 @@ public sealed class AdminRequestServerTests
 
         public List<NodeEvent> Events { get; } = [];
 
-        public OrderStatus Ask(MemberOrder request)
+        public AdminStatus Ask(AdminRequest request)
         {
             OrderResponse response = _server.Serve(new OrderRequest(1, Token, request), Cluster.Now);
             Token = response.Token;
@@ -188,9 +188,9 @@ public sealed class AdminRequestServerTests
             return response.Answer.Status;
         }
 
-        public OrderStatus AskAroundOneRound(MemberOrder request)
+        public AdminStatus AskAroundOneRound(AdminRequest request)
         {
-            Assert.Equal(OrderStatus.Confirming, Ask(request));
+            Assert.Equal(AdminStatus.Confirming, Ask(request));
             RunHeartbeatRound();
             return Ask(request);
         }

@@ -19,11 +19,11 @@ public sealed class CallerTests
     public CallerTests() => AddAdministrator();
 
     [Theory]
-    [InlineData("nothing", OrderStatus.Done)]
-    [InlineData("role", OrderStatus.Denied)]
-    [InlineData("user", OrderStatus.Unauthenticated)]
-    [InlineData("password", OrderStatus.Unauthenticated)]
-    internal void An_admin_request_is_authorized_with_the_permissions_that_its_caller_has_at_the_leader(string withdrawn, OrderStatus expected)
+    [InlineData("nothing", AdminStatus.Done)]
+    [InlineData("role", AdminStatus.Denied)]
+    [InlineData("user", AdminStatus.Unauthenticated)]
+    [InlineData("password", AdminStatus.Unauthenticated)]
+    internal void An_admin_request_is_authorized_with_the_permissions_that_its_caller_has_at_the_leader(string withdrawn, AdminStatus expected)
     {
         CallerMark admin = MarkOf("admin");
         Apply(withdrawn switch
@@ -34,36 +34,37 @@ public sealed class CallerTests
             _ => [],
         });
 
-        PendingOrder request = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), admin);
+        PendingAdminRequest request = _cluster[2].Node.SubmitOrder(AdminRequest.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), admin);
         _cluster.Run(seconds: 3);
 
         Assert.Equal(expected, request.Result?.Answer.Status);
-        Assert.Equal(expected != OrderStatus.Done, _cluster[1].Raft.Membership.IsMember(new NodeId(3)));
+        Assert.Equal(expected != AdminStatus.Done, _cluster[1].Raft.Membership.IsMember(new NodeId(3)));
     }
 
     [Fact]
     public void An_administrator_who_removes_the_node_that_forwards_the_request_is_told_that_it_is_done()
     {
-        PendingOrder request = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(2)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"));
+        PendingAdminRequest request =
+            _cluster[2].Node.SubmitOrder(AdminRequest.Change([], [new NodeId(2)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"));
         _cluster.Run(seconds: 3);
 
         Assert.False(_cluster[1].Raft.Membership.IsMember(new NodeId(2)));
-        Assert.Equal(OrderStatus.Done, request.Result?.Answer.Status);
+        Assert.Equal(AdminStatus.Done, request.Result?.Answer.Status);
     }
 
     [Fact]
     public void A_removed_node_cannot_change_the_membership()
     {
         _cluster[2].IsCutOff = true;
-        _cluster[3].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(2)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"));
+        _cluster[3].Node.SubmitOrder(AdminRequest.Change([], [new NodeId(2)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"));
         _cluster.Run(seconds: 1);
         _cluster[2].IsCutOff = false;
 
-        PendingOrder request = _cluster[2].Node.SubmitOrder(
-            MemberOrder.Change([], [new NodeId(2), new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"));
+        PendingAdminRequest request = _cluster[2].Node.SubmitOrder(
+            AdminRequest.Change([], [new NodeId(2), new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"));
         _cluster.Run(seconds: 3);
 
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Unchecked, new NodeId(2)), MayHaveActed: false), request.Result);
+        Assert.Equal(new AdminResult(new AdminResponse(AdminStatus.Unchecked, new NodeId(2)), MayHaveActed: false), request.Result);
         Assert.True(_cluster[1].Raft.Membership.IsMember(new NodeId(3)));
     }
 
@@ -78,11 +79,11 @@ public sealed class CallerTests
         _cluster.Run(seconds: 5);
         Assert.True(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isReauthorizedByLeader: true)?.PermissionsOf(admin)?.IsRoot);
 
-        PendingOrder request = _cluster[2].Node.SubmitOrder(MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(10), admin);
+        PendingAdminRequest request = _cluster[2].Node.SubmitOrder(AdminRequest.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(10), admin);
         _cluster[2].IsCutOff = false;
         _cluster.Run(seconds: 8);
 
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Unchecked, new NodeId(2)), MayHaveActed: false), request.Result);
+        Assert.Equal(new AdminResult(new AdminResponse(AdminStatus.Unchecked, new NodeId(2)), MayHaveActed: false), request.Result);
         Assert.True(_cluster[1].Raft.Membership.IsMember(new NodeId(3)));
     }
 
@@ -92,11 +93,11 @@ public sealed class CallerTests
         _cluster = new AddressedCluster(voters: 3, levelOfFirst: FeatureLevel.Second);
         AddAdministrator();
 
-        PendingOrder request = _cluster[2].Node.SubmitOrder(
-            MemberOrder.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"), hasCaughtUp: true);
+        PendingAdminRequest request = _cluster[2].Node.SubmitOrder(
+            AdminRequest.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"), hasCaughtUp: true);
         _cluster.Run(seconds: 3);
 
-        Assert.Equal(OrderStatus.Done, request.Result?.Answer.Status);
+        Assert.Equal(AdminStatus.Done, request.Result?.Answer.Status);
     }
 
     [Fact]

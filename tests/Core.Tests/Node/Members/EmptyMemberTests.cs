@@ -22,7 +22,7 @@ public sealed class EmptyMemberTests
         {
             AddressedCluster.Host empty = cluster.Wipe(3);
             cluster.Run(seconds: 4.9);
-            Assert.Equal((DirectoryStanding.Replaced, 0), (empty.Raft.Standing, empty.Raft.Log.LastIndex));
+            Assert.Equal((DirectoryStatus.Replaced, 0), (empty.Raft.Standing, empty.Raft.Log.LastIndex));
             cluster.Run(seconds: 2);
             AssertVotes(cluster, 3);
         }
@@ -44,7 +44,7 @@ public sealed class EmptyMemberTests
         var cluster = new AddressedCluster(voters: 3);
         AddressedCluster.Host empty = cluster.Wipe(3, Healing);
         cluster.Run(seconds: 30);
-        Assert.Equal(DirectoryStanding.Replaced, empty.Raft.Standing);
+        Assert.Equal(DirectoryStatus.Replaced, empty.Raft.Standing);
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class EmptyMemberTests
         cluster.Run(seconds: 7);
         cluster.PutBack(old);
         cluster.Run(seconds: 30);
-        Assert.Equal((DirectoryStanding.Replaced, held), (old.Raft.Standing, old.Raft.Log.Last));
+        Assert.Equal((DirectoryStatus.Replaced, held), (old.Raft.Standing, old.Raft.Log.Last));
         Assert.Equal(replaced.Raft.Identity, cluster[1].Raft.Membership.IdentityOf(Third));
     }
 
@@ -122,7 +122,7 @@ public sealed class EmptyMemberTests
     {
         var cluster = new AddressedCluster(voters: 3, Healing);
         AddressedCluster.Host empty = BeginReplacement(cluster);
-        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(1, MemberOrder.Transfer(new NodeId(2))).Answer.Status);
+        Assert.Equal(AdminStatus.Done, cluster.SubmitAdminRequest(1, AdminRequest.Transfer(new NodeId(2))).Answer.Status);
         cluster.Run(AddressedCluster.Options.StaleLearnerTimeout.TotalSeconds * 3);
         empty.IsCutOff = false;
         cluster.Run(seconds: 2);

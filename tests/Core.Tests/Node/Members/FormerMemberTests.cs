@@ -10,10 +10,10 @@ public sealed class FormerMemberTests
     {
         var cluster = new AddressedCluster(voters: 3);
         var third = new NodeId(3);
-        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(1, MemberOrder.Change([], [third])).Answer.Status);
+        Assert.Equal(AdminStatus.Done, cluster.SubmitAdminRequest(1, AdminRequest.Change([], [third])).Answer.Status);
         cluster.Run(seconds: 60);
 
         Assert.Equal((false, false), (cluster[1].IsConnected(third), cluster[2].IsConnected(third)));
-        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(1, MemberOrder.Join(third, null)).Answer.Status);
+        Assert.Equal(AdminStatus.Done, cluster.SubmitAdminRequest(1, AdminRequest.Join(third, null)).Answer.Status);
     }
 }

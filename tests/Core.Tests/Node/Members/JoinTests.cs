@@ -69,13 +69,13 @@ public sealed class JoinTests
         cluster.Run(seconds: 60);
         AddressedCluster.Host removed = cluster.StartLearner(4);
         cluster.Run(seconds: 5);
-        Assert.Equal(OrderStatus.WasRemoved, Assert.Single(cluster[1].Events.OfType<JoinFailed>()).Answer.Status);
-        Assert.Equal(OrderStatus.WasRemoved, Assert.Single(removed.Events.OfType<JoinFailed>()).Answer.Status);
-        Assert.Equal(DirectoryStanding.Removed, removed.Raft.Standing);
+        Assert.Equal(AdminStatus.WasRemoved, Assert.Single(cluster[1].Events.OfType<JoinFailed>()).Answer.Status);
+        Assert.Equal(AdminStatus.WasRemoved, Assert.Single(removed.Events.OfType<JoinFailed>()).Answer.Status);
+        Assert.Equal(DirectoryStatus.Removed, removed.Raft.Standing);
 
-        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 2, MemberOrder.Join(N4, "n4:1")).Answer.Status);
+        Assert.Equal(AdminStatus.Done, cluster.SubmitAdminRequest(at: 2, AdminRequest.Join(N4, "n4:1")).Answer.Status);
         cluster.Run(seconds: 1);
-        Assert.Equal(DirectoryStanding.Member, removed.Raft.Standing);
+        Assert.Equal(DirectoryStatus.Member, removed.Raft.Standing);
     }
 
     [Fact]
@@ -92,12 +92,12 @@ public sealed class JoinTests
     }
 
     [Theory]
-    [InlineData("n2:1", OrderStatus.AddressTaken)]
-    [InlineData("n4:1", OrderStatus.NotHeard)]
-    internal void No_node_is_added_at_a_members_address_or_at_one_where_it_does_not_respond(string address, OrderStatus expected)
+    [InlineData("n2:1", AdminStatus.AddressTaken)]
+    [InlineData("n4:1", AdminStatus.NotHeard)]
+    internal void No_node_is_added_at_a_members_address_or_at_one_where_it_does_not_respond(string address, AdminStatus expected)
     {
         var cluster = new AddressedCluster(3);
-        Assert.Equal(expected, cluster.SubmitAdminRequest(at: 1, MemberOrder.Join(N4, address)).Answer.Status);
+        Assert.Equal(expected, cluster.SubmitAdminRequest(at: 1, AdminRequest.Join(N4, address)).Answer.Status);
         Assert.False(cluster[1].Raft.Membership.IsMember(N4));
     }
 
@@ -109,7 +109,7 @@ public sealed class JoinTests
     {
         var node = new NodeId(moved);
         var cluster = new AddressedCluster(voters, new Member(node, MembershipRole.Voter, Address: "new:1"));
-        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 1, MemberOrder.Join(node, "new:1")).Answer.Status);
+        Assert.Equal(AdminStatus.Done, cluster.SubmitAdminRequest(at: 1, AdminRequest.Join(node, "new:1")).Answer.Status);
         Member member = Assert.NotNull(cluster[1].Raft.Membership.Find(node));
         Assert.Equal((MembershipRole.Voter, "new:1"), (member.Role, member.Address));
     }

@@ -94,9 +94,9 @@ public sealed class PreferredLeaderTests
     {
         var cluster =
             AddressedCluster.With(voters: 3, (_, options) => options with { PreferredLeaders = [N1], PreferenceSuspension = TimeSpan.FromMinutes(1) });
-        if (target == 1) Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 1, MemberOrder.Transfer(N2)).Answer.Status);
-        MemberOrder request = target == 0 ? MemberOrder.StepDown(NodeId.None) : MemberOrder.Transfer(new NodeId(target));
-        Assert.Equal(OrderStatus.Done, cluster.SubmitAdminRequest(at: 2, request).Answer.Status);
+        if (target == 1) Assert.Equal(AdminStatus.Done, cluster.SubmitAdminRequest(at: 1, AdminRequest.Transfer(N2)).Answer.Status);
+        AdminRequest request = target == 0 ? AdminRequest.StepDown(NodeId.None) : AdminRequest.Transfer(new NodeId(target));
+        Assert.Equal(AdminStatus.Done, cluster.SubmitAdminRequest(at: 2, request).Answer.Status);
         cluster.Run(seconds: 58);
         Assert.Equal(target == 1 ? PreferenceStatus.Preferred : PreferenceStatus.Suspended, StatusOf(cluster, N1));
         cluster.Run(seconds: 3);
@@ -107,9 +107,9 @@ public sealed class PreferredLeaderTests
     public void A_node_that_steps_down_before_it_stops_neither_suspends_the_preference_nor_gets_leadership_back()
     {
         AddressedCluster cluster = Preferring(1);
-        PendingOrder request = cluster[1].Node.StepDownBeforeStop(cluster.Now + TimeSpan.FromSeconds(5));
+        PendingAdminRequest request = cluster[1].Node.StepDownBeforeStop(cluster.Now + TimeSpan.FromSeconds(5));
         cluster.Run(seconds: 1);
-        Assert.Equal((OrderStatus.Done, false), (request.Result?.Answer.Status, cluster[1].Raft.IsLeader));
+        Assert.Equal((AdminStatus.Done, false), (request.Result?.Answer.Status, cluster[1].Raft.IsLeader));
         cluster.Run(seconds: 30);
         Assert.Equal(0, Attempts(cluster));
         Assert.DoesNotContain(cluster[2].Events.Concat(cluster[3].Events), happened => happened is PreferenceSuspended);

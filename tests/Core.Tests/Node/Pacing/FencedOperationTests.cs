@@ -62,13 +62,13 @@ public sealed class FencedOperationTests
     {
         (Host leader, Host asked, object service) = (_cluster.Leader, _cluster.Follower, new object());
         _cluster.RunUntil(() => leader.Node.LeaderServices.Renew(service, _cluster.Now) is not null);
-        MemberOrder request = verb switch
+        AdminRequest request = verb switch
         {
-            "transfer" => MemberOrder.Transfer(asked.Node.Id),
-            "step down" => MemberOrder.StepDown(NodeId.None),
-            _ => MemberOrder.Change([], [leader.Node.Id]),
+            "transfer" => AdminRequest.Transfer(asked.Node.Id),
+            "step down" => AdminRequest.StepDown(NodeId.None),
+            _ => AdminRequest.Change([], [leader.Node.Id]),
         };
-        PendingOrder pending = asked.Node.SubmitOrder(request, _cluster.Now + RequestTimeout);
+        PendingAdminRequest pending = asked.Node.SubmitOrder(request, _cluster.Now + RequestTimeout);
         _cluster.Run(seconds: 3);
         Assert.True(leader.Node.Raft.IsLeader);
         Assert.Null(leader.Node.LeaderServices.Renew(service, _cluster.Now));
@@ -76,7 +76,7 @@ public sealed class FencedOperationTests
 
         leader.Node.LeaderServices.OnEnded(service);
         _cluster.RunUntil(() => pending.Result is not null);
-        Assert.Equal(OrderStatus.Done, pending.Result!.Value.Answer.Status);
+        Assert.Equal(AdminStatus.Done, pending.Result!.Value.Answer.Status);
         Assert.False(leader.Node.Raft.IsLeader);
     }
 
@@ -85,9 +85,9 @@ public sealed class FencedOperationTests
     {
         (Host leader, object service) = (_cluster.Leader, new object());
         _cluster.RunUntil(() => leader.Node.LeaderServices.Renew(service, _cluster.Now) is not null);
-        PendingOrder pending = leader.Node.SubmitOrder(MemberOrder.StepDown(NodeId.None), _cluster.Now + TimeSpan.FromSeconds(1));
+        PendingAdminRequest pending = leader.Node.SubmitOrder(AdminRequest.StepDown(NodeId.None), _cluster.Now + TimeSpan.FromSeconds(1));
         _cluster.RunUntil(() => pending.Result is not null);
-        Assert.Equal(new OrderResult(new OrderAnswer(OrderStatus.Busy), MayHaveActed: false), pending.Result);
+        Assert.Equal(new AdminResult(new AdminResponse(AdminStatus.Busy), MayHaveActed: false), pending.Result);
 
         _cluster.Run(seconds: 3);
         Assert.NotNull(leader.Node.LeaderServices.Renew(service, _cluster.Now));

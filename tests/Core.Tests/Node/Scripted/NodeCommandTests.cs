@@ -120,10 +120,10 @@ public sealed class NodeCommandTests
         leader.Submit(2);
         leader.Now += DefaultOptions.Raft.ElectionTimeoutMin - Instant;
         leader.Submit(3);
-        Assert.Equal([new CommandRefused(CommandStatus.Overloaded, 1, 30)], leader.Events.OfType<CommandRefused>());
+        Assert.Equal([new CommandRejected(CommandStatus.Overloaded, 1, 30)], leader.Events.OfType<CommandRejected>());
         leader.Now += Instant;
         leader.Submit(4);
-        Assert.Equal((2, 3L), (leader.Events.OfType<CommandRefused>().Count(), leader.Node.RefusedWrites));
+        Assert.Equal((2, 3L), (leader.Events.OfType<CommandRejected>().Count(), leader.Node.RefusedWrites));
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class NodeForwardingTests
         Assert.Equal([(7, CommandStatus.Applied)], follower.Commands);
         Assert.Equal("reply"u8, follower.Replies[7]);
         Assert.Equal((0, 0L), (follower.Node.PendingWrites, follower.Node.PendingWriteBytes));
-        Assert.Empty(follower.Events.OfType<RefusedWord>());
+        Assert.Empty(follower.Events.OfType<RejectedMessage>());
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class NodeForwardingTests
         follower.Receive(2, new ForwardedResult(id, CommandStatus.Applied));
         follower.Pump();
         Assert.Equal([(7, CommandStatus.Applied)], follower.Commands);
-        Assert.Equal([new RefusedWord(new NodeId(3), ImpossibleWord.StolenAnswer, 3, 2)], follower.Events.OfType<RefusedWord>());
+        Assert.Equal([new RejectedMessage(new NodeId(3), ImpossibleMessage.StolenAnswer, 3, 2)], follower.Events.OfType<RejectedMessage>());
     }
 
     /// <summary>Three entries were committed when the command left, so no copy of it is before entry 4.</summary>

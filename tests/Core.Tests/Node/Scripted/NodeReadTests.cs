@@ -127,7 +127,7 @@ public sealed class NodeReadTests
         follower.Receive(2, new ReadIndexResponse(id + 1, 1));
         follower.Pump();
         Assert.Empty(follower.Reads);
-        Assert.Equal(ImpossibleWord.StolenAnswer, Assert.Single(follower.Events.OfType<RefusedWord>()).Word);
+        Assert.Equal(ImpossibleMessage.StolenAnswer, Assert.Single(follower.Events.OfType<RejectedMessage>()).Word);
     }
 
     [Fact]

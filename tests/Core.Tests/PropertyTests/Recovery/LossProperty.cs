@@ -242,7 +242,7 @@ internal sealed class LossProperty
         bool isOpen = _reason != RecoveryReason.None && IsNeitherAbandonedNorStale;
         if (IsNeitherAbandonedNorStale && _dice.Chance(0.3))
             Same("whether an order would be followed", isOpen && atRisk.Length == 0, Raft.WouldAcceptLoss(named));
-        LossAnswer response = default;
+        LossDecision response = default;
         _node.Pass(() => response = Raft.AcceptLoss(_node.Now, named));
         LossOutcome due = !isOpen ? LossOutcome.NothingToAccept : atRisk.Length > 0 ? LossOutcome.WouldGiveUpMore : LossOutcome.Accepted;
         Same("the outcome of an order", due, response.Outcome);

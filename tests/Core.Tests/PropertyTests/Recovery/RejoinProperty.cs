@@ -210,7 +210,7 @@ internal sealed class RejoinProperty
     {
         if (Deliver(RecoveryStep.Contradiction, id: 0) is not { } reported) return;
         if (!_isAbandoned && _leaderTerm.Matched >= _committed)
-            _expectedEvents.Add(new RefusedWord(_leaderTerm.Leader, ImpossibleWord.ChangedEntry, reported.Index, _leaderTerm.Matched));
+            _expectedEvents.Add(new RejectedMessage(_leaderTerm.Leader, ImpossibleMessage.ChangedEntry, reported.Index, _leaderTerm.Matched));
         else if (!_isAbandoned && (Contradicts(reported) || (reported.Index < _committed && Committed.Term < _leaderTerm.Term))) Abandon(Committed, reported);
         if (_isAbandoned) ExpectNotice(RecoveryStep.Abandoned, Committed);
     }
@@ -280,7 +280,7 @@ internal sealed class RejoinProperty
     private void Compare()
     {
         NodeOutput output = _node.Output;
-        SameList("what is told", _expectedEvents, output.Events.Where(happened => happened is RecoveryEvent or WitnessEvent or RefusedWord));
+        SameList("what is told", _expectedEvents, output.Events.Where(happened => happened is RecoveryEvent or WitnessEvent or RejectedMessage));
         SameList("the notices", _expectedNotices, output.Sent<RecoveryNotice>().Select(sent => (sent.To, sent.Message.Step, sent.Message.Last)));
         _expectedEvents.Clear();
         _expectedNotices.Clear();

@@ -54,8 +54,8 @@ public sealed class GoldenFramesTests
         Sample.Of(new FillRequest(Last, 30)),
         Sample.Of(
             new FillAnswer(new LogPosition(7, 44), new LogPosition(5, 42), 1), [new Entry(new LogPosition(6, 43), EntryKind.Command, new byte[] { 1, 2 })], 1),
-        Sample.Of(new OrderRequest(0xFEDCBA9876543210, 9, MemberOrder.Change([new NodeId(4), new NodeId(5)], [new NodeId(1)]))),
-        Sample.Of(new OrderResponse(0xFEDCBA9876543210, 10, new OrderAnswer(OrderStatus.NumberTaken, new NodeId(2), "two:9081"))),
+        Sample.Of(new OrderRequest(0xFEDCBA9876543210, 9, AdminRequest.Change([new NodeId(4), new NodeId(5)], [new NodeId(1)]))),
+        Sample.Of(new OrderResponse(0xFEDCBA9876543210, 10, new AdminResponse(AdminStatus.NumberTaken, new NodeId(2), "two:9081"))),
         Sample.Of(new JoinProbe(11, "four:9081", IsReadOnly: false, IsPromotable: true)),
         Sample.Of(new StateRequest("till", 30, 40, 2, 512)),
         Sample.Of(new StateChunk("till", new LogPosition(3, 40), 0xFEDCBA9876543210, 7, 5, 2, 512, EndsPiece: true), [1, 2, 3]),

@@ -179,14 +179,14 @@ internal static class SampleGenerators
             from id in Id
             from token in Id
             from adminRequest in Gen.Elements(
-                MemberOrder.Join(new NodeId(4), null), MemberOrder.JoinSelf(new NodeId(4), "four:9081"), MemberOrder.StepDown(NodeId.None),
-                MemberOrder.Change([new NodeId(4), new NodeId(5)], [new NodeId(1)]))
+                AdminRequest.Join(new NodeId(4), null), AdminRequest.JoinSelf(new NodeId(4), "four:9081"), AdminRequest.StepDown(NodeId.None),
+                AdminRequest.Change([new NodeId(4), new NodeId(5)], [new NodeId(1)]))
             select Sample.Of(new OrderRequest(id, token, adminRequest)),
         [MessageKind.OrderResponse] =
             from id in Id
-            from status in Gen.Elements(Enum.GetValues<OrderStatus>())
+            from status in Gen.Elements(Enum.GetValues<AdminStatus>())
             from address in Gen.Elements<string?>(null, "[::1]:9081")
-            select Sample.Of(new OrderResponse(id, ~id, new OrderAnswer(status, new NodeId((uint)id), address))),
+            select Sample.Of(new OrderResponse(id, ~id, new AdminResponse(status, new NodeId((uint)id), address))),
         [MessageKind.JoinProbe] =
             from id in Id
             from address in Gen.Elements<string?>(null, "four:9081")

@@ -68,7 +68,8 @@ public abstract class SnapshotDirectory : IDiskFaults, IDisposable
 
     protected static string Name(long index) => SnapshotName.Of(At(index));
 
-    private protected static SnapshotRestore Restore(IStateMachine? machine = null) => new Applier(machine ?? new PieceCounter(), new SessionOptions()).BeginRestore();
+    private protected static SnapshotRestore Restore(IStateMachine? machine = null) =>
+        new Applier(machine ?? new PieceCounter(), new SessionOptions()).BeginRestore();
 
     protected SnapshotId Save(long index, int chunks = 3)
     {

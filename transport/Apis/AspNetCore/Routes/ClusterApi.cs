@@ -156,10 +156,10 @@ internal sealed class ClusterApi(NodeHandle node, HttpRequestLimits limits)
         return body;
     }
 
-    private Task<bool> ExecuteAdminRequestAsync(HttpContext context, MemberOrder request) =>
+    private Task<bool> ExecuteAdminRequestAsync(HttpContext context, AdminRequest request) =>
         node.Require().Members.ExecuteAsync(Callers.AdministratorOf(context), request, context.RequestAborted);
 
-    private async Task WriteChangedAsync(HttpContext context, MemberOrder request)
+    private async Task WriteChangedAsync(HttpContext context, AdminRequest request)
     {
         bool changed = await ExecuteAdminRequestAsync(context, request).ConfigureAwait(false);
         await ApiResponse.WriteAsync(context, changed, static (json, changed) => json.WriteBoolean("changed"u8, changed)).ConfigureAwait(false);

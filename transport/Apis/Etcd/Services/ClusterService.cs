@@ -36,11 +36,11 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         EngineMember? added = members.FirstOrDefault(member => member.Address == address.ToString());
         if (added is { IsVoter: true }) throw UrlTaken();
         uint id = added?.Id ?? await FindNewNodeAsync(call, address, members, context.CancellationToken).ConfigureAwait(false);
-        _ = await SubmitAsync(call, MemberOrder.Join(new NodeId(id), address.ToString()), context).ConfigureAwait(false);
+        _ = await SubmitAsync(call, AdminRequest.Join(new NodeId(id), address.ToString()), context).ConfigureAwait(false);
         if (!request.IsLearner)
         {
             _ = await call.Members.ExecuteAsync(
-                Callers.AdministratorOf(context.GetHttpContext()), MemberOrder.Change([new NodeId(id)], []), AdminRequestTimeout,
+                Callers.AdministratorOf(context.GetHttpContext()), AdminRequest.Change([new NodeId(id)], []), AdminRequestTimeout,
                 (_, reason) => Rejected($"node {id} has joined as a learner, but its promotion was rejected; try 'member promote {id:x}' later. {reason}"),
                 context.CancellationToken).ConfigureAwait(false);
         }
@@ -55,7 +55,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
     {
         EtcdCall call = node.Enter(context);
         (EngineMember removed, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
-        _ = await SubmitAsync(call, MemberOrder.Change([], [new NodeId(removed.Id)]), context).ConfigureAwait(false);
+        _ = await SubmitAsync(call, AdminRequest.Change([], [new NodeId(removed.Id)]), context).ConfigureAwait(false);
         return new MemberRemoveResponse { Header = call.Header(), Members = { await DescribeAsync(call, others, context).ConfigureAwait(false) } };
     }
 
@@ -64,7 +64,7 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         EtcdCall call = node.Enter(context);
         string address = AddressOf(request.PeerURLs).ToString();
         (EngineMember moved, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
-        if (address != moved.Address) _ = await SubmitAsync(call, MemberOrder.Join(new NodeId(moved.Id), address), context).ConfigureAwait(false);
+        if (address != moved.Address) _ = await SubmitAsync(call, AdminRequest.Join(new NodeId(moved.Id), address), context).ConfigureAwait(false);
         Member[] all = await DescribeAsync(call, others.Append(moved with { Address = address }), context).ConfigureAwait(false);
         return new MemberUpdateResponse { Header = call.Header(), Members = { all } };
     }
@@ -74,22 +74,22 @@ internal sealed class ClusterService(EtcdNode node) : Cluster.ClusterBase
         EtcdCall call = node.Enter(context);
         (EngineMember learner, IEnumerable<EngineMember> others) = await FindAsync(call, request.ID, context).ConfigureAwait(false);
         if (learner.IsVoter) throw EtcdErrors.Of(StatusCode.FailedPrecondition, "can only promote a learner member");
-        _ = await SubmitAsync(call, MemberOrder.Change([new NodeId(learner.Id)], []), context).ConfigureAwait(false);
+        _ = await SubmitAsync(call, AdminRequest.Change([new NodeId(learner.Id)], []), context).ConfigureAwait(false);
         Member[] all = await DescribeAsync(call, others.Append(learner with { IsVoter = true }), context).ConfigureAwait(false);
         return new MemberPromoteResponse { Header = call.Header(), Members = { all } };
     }
 
     /// <summary>Submits an admin request. A rejection uses etcd's text if etcd has one for its cause.</summary>
-    public static Task<bool> SubmitAsync(EtcdCall call, MemberOrder adminRequest, ServerCallContext context) =>
+    public static Task<bool> SubmitAsync(EtcdCall call, AdminRequest adminRequest, ServerCallContext context) =>
         call.Members.ExecuteAsync(Callers.AdministratorOf(context.GetHttpContext()), adminRequest,
             AdminRequestTimeout, (status, reason) => (adminRequest.Kind, status) switch
         {
-            (OrderKind.Transfer, OrderStatus.NotMember or OrderStatus.NotVoter or OrderStatus.Witness) => BadTransferee(),
-            (OrderKind.Change, OrderStatus.NotCaughtUp or OrderStatus.NotHeard) when !adminRequest.Promoted.IsEmpty =>
+            (AdminRequestKind.Transfer, AdminStatus.NotMember or AdminStatus.NotVoter or AdminStatus.Witness) => BadTransferee(),
+            (AdminRequestKind.Change, AdminStatus.NotCaughtUp or AdminStatus.NotHeard) when !adminRequest.Promoted.IsEmpty =>
                 EtcdErrors.Of(StatusCode.FailedPrecondition, "can only promote a learner member which is in sync with leader"),
-            (_, OrderStatus.NotMember or OrderStatus.NotJoined) => NotFound(),
-            (_, OrderStatus.AddressTaken) => UrlTaken(),
-            (_, OrderStatus.NoQuorum) => EtcdErrors.Of(StatusCode.FailedPrecondition, "re-configuration failed due to not enough started members"),
+            (_, AdminStatus.NotMember or AdminStatus.NotJoined) => NotFound(),
+            (_, AdminStatus.AddressTaken) => UrlTaken(),
+            (_, AdminStatus.NoQuorum) => EtcdErrors.Of(StatusCode.FailedPrecondition, "re-configuration failed due to not enough started members"),
             _ => Rejected(reason),
         }, context.CancellationToken);
 

@@ -118,7 +118,7 @@ internal sealed partial class MaintenanceService(EtcdNode node) : Maintenance.Ma
         EtcdCall call = node.Enter(context);
         if (!call.View.IsLeader) throw EtcdErrors.Of(StatusCode.FailedPrecondition, "not leader");
         if (request.TargetID is 0 or > uint.MaxValue) throw ClusterService.BadTransferee();
-        _ = await ClusterService.SubmitAsync(call, MemberOrder.Transfer(new NodeId((uint)request.TargetID)), context).ConfigureAwait(false);
+        _ = await ClusterService.SubmitAsync(call, AdminRequest.Transfer(new NodeId((uint)request.TargetID)), context).ConfigureAwait(false);
         return new MoveLeaderResponse { Header = call.Header() };
     }
 

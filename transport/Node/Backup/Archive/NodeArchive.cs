@@ -55,7 +55,7 @@ internal sealed partial class NodeArchive : IDisposable
 
     /// <summary>The ID of the lineage whose newer state keeps this node from forming a cluster. Null once a running cluster has contacted the node.</summary>
     public string? LeftBehind =>
-        _loop?.Counters is { Members.IsInitial: true, Standing: DirectoryStanding.Member, Leader.IsNone: true } ? FormingObstacle?.Lineage : null;
+        _loop?.Counters is { Members.IsInitial: true, Standing: DirectoryStatus.Member, Leader.IsNone: true } ? FormingObstacle?.Lineage : null;
 
     /// <summary>The reason why a restore would not work as planned, or null if it would.</summary>
     public string? Problem => _health?.FindProblem(Obstacle) ?? (_loop?.Counters.Role == Role.Leader ? _guard.RejectionReason : null);

@@ -11,15 +11,16 @@ internal static class DebugText
     {
         RoleChange { To: Role.PreCandidate, Term: var term } =>
             $"Election timeout expired without a message from a leader: requesting pre-votes for term {term + 1}",
-        VoteAnswered { Refusal: null } vote => $"Granted {Asked(vote)}",
-        VoteAnswered vote => $"Denied {Asked(vote)}: {vote.Refusal}",
+        VoteDecided { Refusal: null } vote => $"Granted {Asked(vote)}",
+        VoteDecided vote => $"Denied {Asked(vote)}: {vote.Refusal}",
         SteppedDown { Reason: var reason } => $"Stepping down: {reason}",
         AppendRetried retry => $"Node {retry.Peer.Value} is missing entry {retry.Refused}: retrying append_entries from entry {retry.Next}",
-        CommandRefused rejected => $"Rejected a write attempt ({rejected.Status}); {rejected.PendingWrites} writes ({rejected.PendingBytes} bytes) are pending",
-        OrderAnswered { Answer.Status: OrderStatus.Done, Order: var request } => $"Membership request {request}: done",
-        OrderAnswered { Answer: var response, Order: var request } => $"Membership request {request}: {AdminRequestText.Of(request, response)}",
+        CommandRejected rejected =>
+            $"Rejected a write attempt ({rejected.Status}); {rejected.PendingWrites} writes ({rejected.PendingBytes} bytes) are pending",
+        AdminRequestHandled { Answer.Status: AdminStatus.Done, Order: var request } => $"Membership request {request}: done",
+        AdminRequestHandled { Answer: var response, Order: var request } => $"Membership request {request}: {AdminRequestText.Of(request, response)}",
         _ => null,
     };
 
-    private static string Asked(VoteAnswered vote) => $"node {vote.Candidate.Value} a {(vote.IsPreVote ? "pre-vote" : "vote")} for term {vote.Term}";
+    private static string Asked(VoteDecided vote) => $"node {vote.Candidate.Value} a {(vote.IsPreVote ? "pre-vote" : "vote")} for term {vote.Term}";
 }

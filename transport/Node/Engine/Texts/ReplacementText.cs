@@ -50,10 +50,10 @@ internal static class ReplacementText
         _ => throw new InvariantViolationException($"{reason} is not a reason to wait"),
     };
 
-    private static string NameOf(DirectoryStanding standing) => standing switch
+    private static string NameOf(DirectoryStatus standing) => standing switch
     {
-        DirectoryStanding.OlderImage => "an older image of a member's data directory, or a copy of it",
-        DirectoryStanding.Abandoned => "a data directory with entries that the cluster discarded when a data loss was accepted",
+        DirectoryStatus.OlderImage => "an older image of a member's data directory, or a copy of it",
+        DirectoryStatus.Abandoned => "a data directory with entries that the cluster discarded when a data loss was accepted",
         _ => throw new InvariantViolationException($"{standing} is not a reason to reject a directory"),
     };
 }

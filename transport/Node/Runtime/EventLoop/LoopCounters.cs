@@ -40,7 +40,7 @@ internal sealed class LoopCounters
     /// <summary>
     /// The membership state of this node's data directory. Unless the directory is a member's, all requests except eventual reads are rejected.
     /// </summary>
-    public DirectoryStanding Standing => (DirectoryStanding)Volatile.Read(ref _standing);
+    public DirectoryStatus Standing => (DirectoryStatus)Volatile.Read(ref _standing);
 
     /// <summary>The reason why this node may be missing data that it has acknowledged, or none if it is missing nothing.</summary>
     public RecoveryReason Recovery => (RecoveryReason)Volatile.Read(ref _recovery);

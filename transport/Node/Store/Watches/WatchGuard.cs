@@ -57,7 +57,7 @@ internal sealed class WatchGuard(NodeLoop loop, NodeCondition condition, Monoton
     public void ThrowIfEnded(OpenWatch watch)
     {
         if (watch.Branch == 0) watch.Branch = Branch;
-        else if (watch.Branch != Branch || loop.Counters.Standing == DirectoryStanding.Abandoned) throw StoreErrors.HistoryChanged();
+        else if (watch.Branch != Branch || loop.Counters.Standing == DirectoryStatus.Abandoned) throw StoreErrors.HistoryChanged();
         ThrowIfRejected();
         if (IsHidden)
             throw new NotReadyException(

@@ -157,7 +157,7 @@ public sealed class ReplacementStepTests
         Assert.Equal(Rejected(ReplacementReason.NotLeader), Advance(n1, Replacement.Of(N3, n1.Raft)));
         Assert.Equal(Rejected(ReplacementReason.IsLeader), Advance(n1.Lead(), Replacement.Of(N1, n1.Raft)));
         n1.ReceiveRecoveryNotice(3, RecoveryReason.Superseded);
-        Assert.Equal(Rejected(ReplacementReason.WrongDirectory) with { Standing = DirectoryStanding.OlderImage }, Advance(n1, Replacement.Of(N3, n1.Raft)));
+        Assert.Equal(Rejected(ReplacementReason.WrongDirectory) with { Standing = DirectoryStatus.OlderImage }, Advance(n1, Replacement.Of(N3, n1.Raft)));
     }
 
     private static ReplacementStep Advance(ScriptedRaft n1, Replacement replacement)

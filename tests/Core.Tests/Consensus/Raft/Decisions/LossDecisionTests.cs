@@ -123,7 +123,7 @@ public sealed class LossDecisionTests
     [InlineData(RecoveryReason.None)]
     [InlineData(RecoveryReason.Superseded)]
     public void An_intact_node_or_a_stale_copy_has_no_loss_to_accept(RecoveryReason reason) =>
-        Assert.Equal(new LossAnswer(LossOutcome.NothingToAccept), RequestAcceptLoss(Start(new() { Recovery = reason })));
+        Assert.Equal(new LossDecision(LossOutcome.NothingToAccept), RequestAcceptLoss(Start(new() { Recovery = reason })));
 
     [Fact]
     public void A_recovering_node_would_accept_a_loss_if_the_admin_request_names_the_silent_peers()
@@ -145,7 +145,7 @@ public sealed class LossDecisionTests
         ScriptedRaft node = Start(Lost with { Members = members });
         node.From(2, Ask(node) with { Last = At(2, reported) });
         for (int i = 0; i < unanswered; i++) node.TimeOut();
-        Assert.Equal(new LossAnswer(LossOutcome.Accepted, new NodeId(longest), At(2, last)), RequestAcceptLoss(node));
+        Assert.Equal(new LossDecision(LossOutcome.Accepted, new NodeId(longest), At(2, last)), RequestAcceptLoss(node));
         Assert.Equal([new RecoveryEvent(RecoveryStage.LossOrdered, Lost.Recovery, At(2, 3), At(2, last))], node.Events);
     }
 
@@ -157,7 +157,7 @@ public sealed class LossDecisionTests
     {
         ScriptedRaft node = Start(Lost with { Members = members });
         node.From(2, Ask(node) with { Last = At(2, reported) });
-        Assert.Equal(new LossAnswer(LossOutcome.Accepted, N2, At(2, reported)), RequestAcceptLoss(node));
+        Assert.Equal(new LossDecision(LossOutcome.Accepted, N2, At(2, reported)), RequestAcceptLoss(node));
     }
 
     [Fact]
@@ -246,9 +246,9 @@ public sealed class LossDecisionTests
     private static RecoveryNotice ReportOf(ScriptedRaft node) =>
         Assert.Single(node.From(3, new RecoveryNotice(2, RecoveryStep.Report, 7, default, default, false, false)).SentTo<RecoveryNotice>(3));
 
-    private static LossAnswer RequestAcceptLoss(ScriptedRaft node)
+    private static LossDecision RequestAcceptLoss(ScriptedRaft node)
     {
-        LossAnswer response = node.Raft.AcceptLoss(node.Now, N1, N2, N3, N4);
+        LossDecision response = node.Raft.AcceptLoss(node.Now, N1, N2, N3, N4);
         node.Pass();
         return response;
     }

@@ -108,7 +108,7 @@ public sealed class TimerTests
         ScriptedRaft node = Leading().Propose().TickWithContact(3999);
         Assert.Single(node.SentTo<Heartbeat>(2));
         Assert.Equal(node.Now + Ms(1), node.Raft.NextDeadline);
-        Assert.Equal(SteppingDown("this node's disk is not responding"), node.TickWithContact(1).Events.Where(reported => reported is not LeaderGivesWay));
+        Assert.Equal(SteppingDown("this node's disk is not responding"), node.TickWithContact(1).Events.Where(reported => reported is not LeaderYields));
     }
 
     [Fact]

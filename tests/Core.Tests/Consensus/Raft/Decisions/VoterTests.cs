@@ -33,7 +33,7 @@ public sealed class VoterTests
         TimeSpan deadline = node.Raft.NextDeadline;
         node.From(2, new PreVoteRequest(term, At(2, last)));
         Assert.Equal([new PreVoteResponse(rejection is null ? term : 5, rejection is null)], node.SentTo<object>(2));
-        Assert.Equal([new VoteAnswered(N2, term, IsPreVote: true, rejection)], node.Events);
+        Assert.Equal([new VoteDecided(N2, term, IsPreVote: true, rejection)], node.Events);
         Assert.Equal((new HardState(5, new NodeId(votedFor)), deadline), (node.Raft.HardState, node.Raft.NextDeadline));
     }
 
@@ -50,7 +50,7 @@ public sealed class VoterTests
         bool isGranted = rejection is null;
         Assert.Equal([new VoteResponse(Math.Max(term, 5), isGranted)], isGranted ? node.PromisedTo<object>(2) : node.SentTo<object>(2));
         Assert.Empty(isGranted ? node.Sent : node.Promised);
-        Assert.Equal(new VoteAnswered(N2, term, IsPreVote: false, rejection), node.Events[^1]);
+        Assert.Equal(new VoteDecided(N2, term, IsPreVote: false, rejection), node.Events[^1]);
         Assert.Equal(isGranted, node.Raft.NextDeadline > node.Now);
         Assert.Equal(isGranted, node.Raft.HardState.VotedFor == N2);
     }
@@ -185,5 +185,5 @@ public sealed class VoterTests
         Assert.Equal(Role.Follower, node.TimeOut().Raft.Role);
     }
 
-    private static string? RejectionReason(ScriptedRaft node) => Assert.Single(node.Events.OfType<VoteAnswered>()).Refusal;
+    private static string? RejectionReason(ScriptedRaft node) => Assert.Single(node.Events.OfType<VoteDecided>()).Refusal;
 }

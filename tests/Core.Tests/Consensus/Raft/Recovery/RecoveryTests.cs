@@ -260,7 +260,7 @@ public sealed class RecoveryTests
         Assert.DoesNotContain(Enumerable.Range(1, 2), id => cluster[(uint)id].Raft.IsLeader);
 
         // n3 may only be frozen, so its log is not given up until the admin request names it.
-        var rejected = new LossAnswer(LossOutcome.WouldGiveUpMore, new NodeId(3), cluster[3].Raft.Log.Last);
+        var rejected = new LossDecision(LossOutcome.WouldGiveUpMore, new NodeId(3), cluster[3].Raft.Log.Last);
         Assert.Equal(rejected, cluster[1].Raft.AcceptLoss(cluster.Now));
         Assert.Equal(rejected, cluster[2].Raft.AcceptLoss(cluster.Now, new NodeId(1)));
         ExpireVoterTimers(cluster, 6);
@@ -284,13 +284,13 @@ public sealed class RecoveryTests
         cluster.Mail.Clear();
         cluster.Campaign(1);
         cluster.Run();
-        var response = new LossAnswer(LossOutcome.Accepted, new NodeId(3), cluster[3].Raft.Log.Last);
+        var response = new LossDecision(LossOutcome.Accepted, new NodeId(3), cluster[3].Raft.Log.Last);
         Assert.Equal(response, cluster[1].Raft.AcceptLoss(cluster.Now));
         Assert.Equal(response, cluster[1].Raft.AcceptLoss(cluster.Now, new NodeId(3)));
 
         // n2 does not know of any other log yet.
-        Assert.Equal(new LossAnswer(LossOutcome.WouldGiveUpMore, new NodeId(1)), cluster[2].Raft.AcceptLoss(cluster.Now));
-        var alone = new LossAnswer(LossOutcome.Accepted, new NodeId(2), cluster[2].Raft.Log.Last);
+        Assert.Equal(new LossDecision(LossOutcome.WouldGiveUpMore, new NodeId(1)), cluster[2].Raft.AcceptLoss(cluster.Now));
+        var alone = new LossDecision(LossOutcome.Accepted, new NodeId(2), cluster[2].Raft.Log.Last);
         Assert.Equal(alone, cluster[2].Raft.AcceptLoss(cluster.Now, new NodeId(1), new NodeId(3)));
     }
 

@@ -21,7 +21,7 @@ public sealed class StaleCopyTests
         Cluster cluster = WithForgottenEntry(starts);
         cluster.Campaign(2);
         cluster.Run();
-        Assert.Equal(DirectoryStanding.OlderImage, cluster[3].Raft.Standing);
+        Assert.Equal(DirectoryStatus.OlderImage, cluster[3].Raft.Standing);
         Assert.Contains(MembershipStage.OlderImage, cluster[3].Membership);
         for (int i = 0; i < 3; i++)
         {
@@ -43,7 +43,7 @@ public sealed class StaleCopyTests
         cluster.Run();
         Assert.Equal(LossOutcome.NothingToAccept, cluster[3].Raft.AcceptLoss(cluster.Now).Outcome);
         cluster[3].Restart();
-        Assert.Equal(DirectoryStanding.Member, cluster[3].Raft.Standing);
+        Assert.Equal(DirectoryStatus.Member, cluster[3].Raft.Standing);
 
         cluster.Heal();
         for (uint other = 1; other <= 2; other++)
@@ -53,7 +53,7 @@ public sealed class StaleCopyTests
         }
 
         cluster[3].Restart();
-        Assert.Equal(DirectoryStanding.OlderImage, cluster[3].Raft.Standing);
+        Assert.Equal(DirectoryStatus.OlderImage, cluster[3].Raft.Standing);
         cluster.Campaign(1);
         cluster.Run();
         cluster.Elect(1);
@@ -72,7 +72,7 @@ public sealed class StaleCopyTests
         cluster.Deliver(3, 2, new Heartbeat(cluster[2].Raft.Term + 1, 0, 1));
         Assert.NotEqual(new NodeId(3), cluster[2].Raft.Leader);
         cluster.Run();
-        Assert.Equal(DirectoryStanding.OlderImage, cluster[3].Raft.Standing);
+        Assert.Equal(DirectoryStatus.OlderImage, cluster[3].Raft.Standing);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class StaleCopyTests
         cluster.Run();
         cluster.RunHeartbeat(1);
         cluster.Run();
-        Assert.Equal(DirectoryStanding.Member, cluster[3].Raft.Standing);
+        Assert.Equal(DirectoryStatus.Member, cluster[3].Raft.Standing);
         Assert.Equal(cluster[3].Raft.Incarnation, cluster[2].Raft.Membership.Find(new NodeId(3))!.Value.Incarnation);
         Assert.True(cluster[1].Raft.HoldsLeaseAt(cluster.Now), "the same voters decide: the lease goes on");
     }
@@ -120,7 +120,7 @@ public sealed class StaleCopyTests
         cluster.Heal();
         cluster.Campaign(3);
         cluster.Run();
-        Assert.Equal(DirectoryStanding.Removed, cluster[3].Raft.Standing);
+        Assert.Equal(DirectoryStatus.Removed, cluster[3].Raft.Standing);
         Assert.Contains(MembershipStage.Removed, cluster[3].Membership);
         cluster.Campaign(3);
         Assert.Empty(cluster.Take<PreVoteRequest>(3));

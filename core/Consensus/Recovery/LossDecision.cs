@@ -22,4 +22,4 @@ internal enum LossOutcome : byte
 /// be given up.
 /// </param>
 /// <param name="Last">The last position of that node's log.</param>
-internal readonly record struct LossAnswer(LossOutcome Outcome, NodeId Longest = default, LogPosition Last = default);
+internal readonly record struct LossDecision(LossOutcome Outcome, NodeId Longest = default, LogPosition Last = default);

@@ -5,7 +5,7 @@ namespace DEngine.Core.Identity;
 /// campaign, is not counted by nodes that know its status, and serves only eventual reads. With <see cref="Abandoned"/>, it serves no reads at all. The process
 /// keeps running.
 /// </summary>
-internal enum DirectoryStanding : byte
+internal enum DirectoryStatus : byte
 {
     /// <summary>No problem with the data directory is known. It may be a member's, or belong to a cluster that does not know it yet.</summary>
     Member = 0,

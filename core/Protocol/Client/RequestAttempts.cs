@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Client;
 
 /// <summary>Specifies how one attempt of a request ended.</summary>
-internal enum TryEnd : byte
+internal enum AttemptEnd : byte
 {
     /// <summary>The attempt got a final response, which may be a success or an error.</summary>
     Answered = 0,
@@ -19,7 +19,7 @@ internal enum TryEnd : byte
 }
 
 /// <summary>Specifies what to do after an attempt.</summary>
-internal enum TryStep : byte
+internal enum AttemptStep : byte
 {
     /// <summary>The response is the result.</summary>
     Done = 0,
@@ -38,7 +38,7 @@ internal enum TryStep : byte
 /// Decides which endpoint to use, and whether to retry, for one request without a session, such as the CLI sends over HTTP. A request that changes something is
 /// retried only while it is certain that it has not been executed, because only a session can distinguish a retry from a second request. The class is pure.
 /// </summary>
-internal sealed class RequestTries
+internal sealed class RequestAttempts
 {
     private const int DoublingsMax = 4;
 
@@ -53,7 +53,7 @@ internal sealed class RequestTries
     /// <param name="changes">Whether the request changes anything.</param>
     /// <param name="first">The index of the endpoint to try first.</param>
     /// <param name="deadline">The time from which no further attempt begins.</param>
-    public RequestTries(int endpoints, bool changes, int first, TimeSpan deadline)
+    public RequestAttempts(int endpoints, bool changes, int first, TimeSpan deadline)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(endpoints, 1);
         _endpoints = endpoints;
@@ -85,18 +85,18 @@ internal sealed class RequestTries
     /// <summary>Returns what to do after an attempt.</summary>
     /// <param name="end">How the attempt ended.</param>
     /// <param name="namesAnother">True if the response redirected to another node, which is then tried without a pause.</param>
-    public TryStep After(TryEnd end, bool namesAnother = false)
+    public AttemptStep After(AttemptEnd end, bool namesAnother = false)
     {
         switch (end)
         {
-            case TryEnd.Answered:
-                return TryStep.Done;
-            case TryEnd.Broken when _changes:
-                return TryStep.Unknown;
-            case TryEnd.Refused or TryEnd.NotSent or TryEnd.Broken:
+            case AttemptEnd.Answered:
+                return AttemptStep.Done;
+            case AttemptEnd.Broken when _changes:
+                return AttemptStep.Unknown;
+            case AttemptEnd.Refused or AttemptEnd.NotSent or AttemptEnd.Broken:
                 _turn++;
                 bool isRoundOver = (_turn - First) % _endpoints == 0;
-                return isRoundOver && !namesAnother ? TryStep.AgainLater : TryStep.Again;
+                return isRoundOver && !namesAnother ? AttemptStep.AgainLater : AttemptStep.Again;
             default:
                 throw new InvariantViolationException($"unknown outcome of an attempt {end}");
         }

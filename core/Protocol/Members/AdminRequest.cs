@@ -4,7 +4,7 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Members;
 
 /// <summary>The kind of an admin request. The values are sent on the wire, and must never change.</summary>
-internal enum OrderKind : byte
+internal enum AdminRequestKind : byte
 {
     /// <summary>An operator adds a node as a learner, or gives a member its new address.</summary>
     Join = 1,
@@ -25,7 +25,7 @@ internal enum OrderKind : byte
 /// <summary>
 /// An admin request to change the membership or the leader. It describes the desired state instead of a step, so it is safe to retry. Immutable.
 /// </summary>
-internal sealed record MemberOrder
+internal sealed record AdminRequest
 {
     /// <summary>The maximum number of nodes that one request may promote, and also the maximum number that it may remove.</summary>
     public const int NodesMax = 16;
@@ -35,11 +35,11 @@ internal sealed record MemberOrder
     private readonly NodeId[] _promoted;
     private readonly NodeId[] _removed;
 
-    private MemberOrder(OrderKind kind, NodeId node, string? address, NodeId[] promoted, NodeId[] removed) =>
+    private AdminRequest(AdminRequestKind kind, NodeId node, string? address, NodeId[] promoted, NodeId[] removed) =>
         (Kind, Node, Address, _promoted, _removed) = (kind, node, address, promoted, removed);
 
     /// <summary>The kind of change that is requested.</summary>
-    public OrderKind Kind { get; }
+    public AdminRequestKind Kind { get; }
 
     /// <summary>The node that should join, become the leader or step down.</summary>
     public NodeId Node { get; }
@@ -59,42 +59,42 @@ internal sealed record MemberOrder
         get
         {
             NodeId[] named = [.. _promoted, .. _removed];
-            if (Kind != OrderKind.Change) return named.Length == 0 && (!Node.IsNone || Kind == OrderKind.StepDown);
+            if (Kind != AdminRequestKind.Change) return named.Length == 0 && (!Node.IsNone || Kind == AdminRequestKind.StepDown);
             return Math.Max(_promoted.Length, _removed.Length) is > 0 and <= NodesMax && !named.Contains(NodeId.None)
                 && named.Distinct().Count() == named.Length;
         }
     }
 
-    /// <inheritdoc cref="OrderKind.Join"/>
-    public static MemberOrder Join(NodeId node, string? address) => new(OrderKind.Join, node, address, [], []);
+    /// <inheritdoc cref="AdminRequestKind.Join"/>
+    public static AdminRequest Join(NodeId node, string? address) => new(AdminRequestKind.Join, node, address, [], []);
 
-    /// <inheritdoc cref="OrderKind.JoinSelf"/>
-    public static MemberOrder JoinSelf(NodeId node, string address) => new(OrderKind.JoinSelf, node, address, [], []);
+    /// <inheritdoc cref="AdminRequestKind.JoinSelf"/>
+    public static AdminRequest JoinSelf(NodeId node, string address) => new(AdminRequestKind.JoinSelf, node, address, [], []);
 
-    /// <inheritdoc cref="OrderKind.Change"/>
-    public static MemberOrder Change(IEnumerable<NodeId> promoted, IEnumerable<NodeId> removed) =>
-        new(OrderKind.Change, NodeId.None, null, [.. promoted], [.. removed]);
+    /// <inheritdoc cref="AdminRequestKind.Change"/>
+    public static AdminRequest Change(IEnumerable<NodeId> promoted, IEnumerable<NodeId> removed) =>
+        new(AdminRequestKind.Change, NodeId.None, null, [.. promoted], [.. removed]);
 
-    /// <inheritdoc cref="OrderKind.Transfer"/>
-    public static MemberOrder Transfer(NodeId node) => new(OrderKind.Transfer, node, null, [], []);
+    /// <inheritdoc cref="AdminRequestKind.Transfer"/>
+    public static AdminRequest Transfer(NodeId node) => new(AdminRequestKind.Transfer, node, null, [], []);
 
-    /// <inheritdoc cref="OrderKind.StepDown"/>
+    /// <inheritdoc cref="AdminRequestKind.StepDown"/>
     /// <param name="leader">The leader that should step down, or None for the first leader that responds.</param>
-    public static MemberOrder StepDown(NodeId leader) => new(OrderKind.StepDown, leader, null, [], []);
+    public static AdminRequest StepDown(NodeId leader) => new(AdminRequestKind.StepDown, leader, null, [], []);
 
-    public bool Equals(MemberOrder? other) =>
+    public bool Equals(AdminRequest? other) =>
         other is not null && (Kind, Node, Address) == (other.Kind, other.Node, other.Address) && Promoted.SequenceEqual(other.Promoted)
         && Removed.SequenceEqual(other.Removed);
 
     public override int GetHashCode() => ((int)Node.Value * 31) + (int)Kind;
 
-    public override string ToString() => Kind == OrderKind.Change
+    public override string ToString() => Kind == AdminRequestKind.Change
         ? string.Join(' ', _promoted.Select(node => $"+{node}").Concat(_removed.Select(node => $"-{node}")))
         : $"{Kind} {Node} {Address}".TrimEnd();
 
-    internal static MemberOrder Read(ref BodyReader body)
+    internal static AdminRequest Read(ref BodyReader body)
     {
-        var adminRequest = new MemberOrder(body.Enum<OrderKind>(), new NodeId(body.UInt32()), body.Address(), body.Nodes(), body.Nodes());
+        var adminRequest = new AdminRequest(body.Enum<AdminRequestKind>(), new NodeId(body.UInt32()), body.Address(), body.Nodes(), body.Nodes());
         body.Require(adminRequest.IsWellFormed);
         return adminRequest;
     }

@@ -9,17 +9,17 @@ namespace DEngine.Core.Orders;
 /// <param name="MayHaveActed">
 /// Whether a leader has acted on the request, may have acted, or may still act. If false, the request has changed nothing, and never will (Z12).
 /// </param>
-internal readonly record struct OrderResult(OrderAnswer Answer, bool MayHaveActed);
+internal readonly record struct AdminResult(AdminResponse Answer, bool MayHaveActed);
 
 /// <summary>An admin request on the node that it was submitted to. Use it only on the event loop.</summary>
 /// <param name="order">The request, which must be well-formed.</param>
 /// <param name="deadline">The time from which no more messages are sent for the request.</param>
-internal sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
+internal sealed class PendingAdminRequest(AdminRequest order, TimeSpan deadline)
 {
     /// <summary>The outcome, or null while the request is in progress.</summary>
-    public OrderResult? Result { get; internal set; }
+    public AdminResult? Result { get; internal set; }
 
-    internal MemberOrder Request { get; set; } = order;
+    internal AdminRequest Request { get; set; } = order;
 
     /// <summary>The caller who submitted the request, or <c>default</c> if authentication is not enabled as far as this node knows.</summary>
     internal CallerMark Caller { get; init; }
@@ -46,7 +46,7 @@ internal sealed class PendingOrder(MemberOrder order, TimeSpan deadline)
     /// <summary>The time until which a message without a token is retried. A leader acts only on a message with a token, so such a retry is harmless.</summary>
     internal TimeSpan RetryUntil { get; set; }
 
-    internal OrderAnswer Response { get; set; }
+    internal AdminResponse Response { get; set; }
 
     internal bool MayHaveActed { get; set; }
 }

@@ -1,7 +1,7 @@
 namespace DEngine.Simulation.Plans;
 
 /// <summary>The state in which a node is left when the safety phase ends. A quorum of the nodes is healthy, but the others need not be.</summary>
-internal enum Aftermath : byte
+internal enum FinalState : byte
 {
     /// <summary>The node is up, and connected to every other healthy node.</summary>
     Whole,

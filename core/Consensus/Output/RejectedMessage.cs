@@ -3,7 +3,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Core.Output;
 
 /// <summary>The kinds of message that no correct node sends, as far as the receiver can tell from its own state.</summary>
-internal enum ImpossibleWord : byte
+internal enum ImpossibleMessage : byte
 {
     /// <summary>The peer acts as the leader of a term that another node leads. The known value is that other node.</summary>
     SecondLeader = 0,
@@ -31,4 +31,4 @@ internal enum ImpossibleWord : byte
 /// <param name="Word">The kind of violation.</param>
 /// <param name="Said">The claimed value: the term, index, round or node that the peer has named.</param>
 /// <param name="Known">The known value: what this node knows instead.</param>
-internal sealed record RefusedWord(NodeId From, ImpossibleWord Word, long Said, long Known) : NodeEvent;
+internal sealed record RejectedMessage(NodeId From, ImpossibleMessage Word, long Said, long Known) : NodeEvent;

@@ -4,7 +4,7 @@ using DEngine.Protocol.Primitives;
 namespace DEngine.Protocol.Members;
 
 /// <summary>The status of an admin request. The values are sent on the wire, and must never change.</summary>
-internal enum OrderStatus : byte
+internal enum AdminStatus : byte
 {
     /// <summary>The request is pending because the node that received it is not the leader. The response names the leader, if it is known.</summary>
     NoLeader = 0,
@@ -88,11 +88,11 @@ internal enum OrderStatus : byte
 /// <param name="Status">The status of the request.</param>
 /// <param name="Node">The node that the status refers to, or None if it refers to no particular node.</param>
 /// <param name="Address">That node's address, if the status includes one.</param>
-internal readonly record struct OrderAnswer(OrderStatus Status, NodeId Node = default, string? Address = null)
+internal readonly record struct AdminResponse(AdminStatus Status, NodeId Node = default, string? Address = null)
 {
-    /// <summary>The cluster's feature level, where the status is <see cref="OrderStatus.Outdated"/>.</summary>
+    /// <summary>The cluster's feature level, where the status is <see cref="AdminStatus.Outdated"/>.</summary>
     public FeatureLevel Level { get; init; }
 
     /// <summary>Whether the request has completed or been rejected, so that a retry would change nothing.</summary>
-    public bool IsFinal => Status >= OrderStatus.Done;
+    public bool IsFinal => Status >= AdminStatus.Done;
 }

@@ -14,7 +14,7 @@ using Cluster = DEngine.Core.Tests.Raft.Cluster;
 namespace DEngine.Core.Tests.Members;
 
 /// <summary>Covers how a node reacts to information about its own directory or a peer's (Z4, Z6).</summary>
-public sealed class DirectoryStandingTests
+public sealed class DirectoryStatusTests
 {
     private static readonly NodeId N1 = new(1);
     private static readonly NodeId N2 = new(2);
@@ -30,7 +30,7 @@ public sealed class DirectoryStandingTests
         RaftNode node = cluster[id].Raft;
         Assert.NotEqual(Role.Follower, node.Role);
         cluster.Deliver(3, id, new IdentityNotice(node.Term, node.Identity, new Incarnation(9, 9), node.Log.Last));
-        Assert.Equal((Role.Follower, DirectoryStanding.OlderImage), (node.Role, node.Standing));
+        Assert.Equal((Role.Follower, DirectoryStatus.OlderImage), (node.Role, node.Standing));
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class DirectoryStandingTests
         for (uint id = 8; id <= 9; id++) node.OnGreeting(new NodeId(id), own with { History = new HistoryId(0, 2, 2) }, TimeSpan.Zero);
         node.OnHeartbeat(N2, new Heartbeat(1, 0, 1), TimeSpan.Zero);
         node.FinishPass(TimeSpan.Zero);
-        Assert.Equal((DirectoryStanding.OtherCluster, N2), (node.Standing, node.Leader));
+        Assert.Equal((DirectoryStatus.OtherCluster, N2), (node.Standing, node.Leader));
     }
 
     /// <summary>Has n1, the leader, admit a frame from a peer without processing its message.</summary>
