@@ -464,11 +464,11 @@ internal sealed partial class Node
 
     /// <summary>Sends an admin request to the leader. The request has a result no later than one election timeout after its deadline.</summary>
     public PendingAdminRequest SubmitOrder(AdminRequest order, TimeSpan deadline) =>
-        SubmitOrder(order, deadline, Access.Published.IsEnabled ? CallerMark.Trusted : default, hasCaughtUp: true);
+        SubmitOrder(order, deadline, Access.Published.IsEnabled ? CallerMark.Trusted : default);
 
-    /// <summary>Sends an admin request to the leader on behalf of a remote caller. See <see cref="PendingAdminRequest.HasCaughtUp"/>.</summary>
-    internal PendingAdminRequest SubmitOrder(AdminRequest adminRequest, TimeSpan deadline, CallerMark caller, bool hasCaughtUp = false) =>
-        _adminClient.Add(new PendingAdminRequest(adminRequest, deadline) { Caller = caller, HasCaughtUp = hasCaughtUp });
+    /// <summary>Sends an admin request to the leader on behalf of a remote caller.</summary>
+    internal PendingAdminRequest SubmitOrder(AdminRequest adminRequest, TimeSpan deadline, CallerMark caller) =>
+        _adminClient.Add(new PendingAdminRequest(adminRequest, deadline) { Caller = caller });
 
     /// <summary>
     /// Hands leadership to any voter because this node's host is shutting down. Unlike an operator's transfer, it does not suspend the preference. The shutdown

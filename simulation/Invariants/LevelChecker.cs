@@ -40,8 +40,6 @@ internal sealed class LevelChecker(SafetyChecker checker)
 
     public bool HasRunBelow(NodeId node, FeatureLevel level) => _releases.Any(program => program.Key.Node == node && program.Value < level);
 
-    public bool HasAnyRunBelow(FeatureLevel level) => _releases.Values.Any(known => known < level);
-
     public void OnStarted(NodeId node, Incarnation incarnation, FeatureLevel known)
     {
         _releases[(node, incarnation)] = known;

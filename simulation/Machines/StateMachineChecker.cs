@@ -259,9 +259,9 @@ internal sealed class StateMachineChecker(MachineDefinition own, CommittedBranch
             RejectionCause.VersionNotRaised or RejectionCause.LeaderOutdated => own.CreateOld is not null,
             RejectionCause.Unreadable => own.CreateOld is not null || !ReplicaOf(branches.Current).Machine.CanApply(NamePrefix.After(named)),
             RejectionCause.LevelTooLow => isBatch,
-            RejectionCause.MemberOutdated => isBatch || own.CreateOld is not null,
+            RejectionCause.MemberOutdated => own.CreateOld is not null,
             RejectionCause.VersionNotDeclared => own.CreateOld is not null,
-            _ => !rejection.IsStated,
+            _ => false,
         };
     }
 

@@ -87,12 +87,6 @@ internal sealed record RunPlan
     internal FeatureLevel OldLevel { get; init; } = FeatureLevel.First;
 
     /// <summary>
-    /// The number of nodes, the first ones, that alternate between release 0.5.0 and the current release at each startup. Both releases have the same feature
-    /// level.
-    /// </summary>
-    internal int Release5Nodes { get; init; }
-
-    /// <summary>
     /// The nodes' preferred leaders. They apply only until the faults end, because the later phases expect leadership to move only when they request it.
     /// </summary>
     internal PreferencePlan Preference { get; init; }

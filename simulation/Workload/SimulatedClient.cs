@@ -425,7 +425,7 @@ internal sealed class SimulatedClient : ISessionPort
         }
 
         if (RejectionCodec.Read(outcome, reply) is { IsQuotaOrShare: true } ofQuota) _tracker.RejectedByQuota(operation, ofQuota);
-        if (RejectionCodec.Read(outcome, reply) is { Status: CommandStatus.StorageFull, IsStated: false } && !_world.Levels.HasAnyRunBelow(FeatureLevel.Fifth))
+        if (RejectionCodec.Read(outcome, reply) is { Status: CommandStatus.StorageFull, Cause: RejectionCause.Unstated })
             throw new ViolationException($"ANS client {Index} was rejected with StorageFull, but without a cause");
         switch (outcome)
         {

@@ -157,7 +157,10 @@ public sealed class RawNode : IDisposable
         : TimeSpan.FromTicks(Math.Max(0, Math.Min(_node.NextDeadline.Ticks, _logWork.NextAt?.Ticks ?? long.MaxValue)));
 
     /// <summary>Delivers the bytes of one <see cref="RawMessage"/> to this node. The bytes need to remain valid only during the call.</summary>
-    /// <returns>True if the message was accepted. False if it was dropped because it is corrupted, or is addressed to another node or cluster.</returns>
+    /// <returns>
+    /// True if the message was accepted. False if it was dropped because it is corrupted, is addressed to another node or cluster, or comes from a release
+    /// older than the previous one.
+    /// </returns>
     public bool Receive(ReadOnlySpan<byte> message, TimeSpan now)
     {
         ThrowIfEnded();
@@ -373,7 +376,7 @@ public sealed class RawNode : IDisposable
     /// </summary>
     private bool IsForThisNode(ClientHello hello) =>
         hello.ClusterId == _options.ClusterId && hello.Target == _node.Id && hello.Sender != _node.Id && !hello.Sender.IsNone
-        && hello.VersionMin <= Handshake.WireVersion && hello.VersionMax >= Handshake.WireVersion;
+        && hello.VersionMin <= Handshake.WireVersion && hello.VersionMax >= Handshake.WireVersion && !HandshakePolicy.IsTooOld(hello);
 
     private void ThrowIfEnded()
     {

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using DEngine.Connection;
@@ -36,7 +35,6 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
     /// <summary>The loop is not started, so tasks read its sockets, and frames stay in its inbox until that is full.</summary>
     private readonly LoopAlone _alone = new(new MemoryLog(), new NodeLoopOptions { InboxBytesMax = 1 << 20, PollsSockets = false }, isStarted: false);
     private readonly PeerNetworkTests.Observer _observer = new();
-    private readonly ConcurrentQueue<MessageKind> _received = new();
     private readonly TcpPort _port;
     private readonly int _number;
 
@@ -51,7 +49,6 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
             Observer = new PeerNetworkTests.Observer(),
             OnFatal = _alone.Fatal.Enqueue,
             OnPeerSeen = (_, _) => { },
-            OnPeerMessage = (_, kind) => _received.Enqueue(kind),
         }, Quick);
         _port.Start();
     }
@@ -106,24 +103,18 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
     }
 
     [Fact]
-    public async Task Receipts_count_the_bytes_and_a_peer_of_wire_version_1_gets_none()
+    public async Task Receipts_count_the_bytes()
     {
-        using Socket old = await HandshakeAsync(new NodeId(3), version: 1);
-        using Socket current = await HandshakeAsync(Dialler, Receipt.WireVersion);
-        await old.SendAsync(Frame);
+        using Socket current = await HandshakeAsync();
         await current.SendAsync(Frame);
 
         await UntilReceiptAsync(current, receipt => receipt == new Receipt(Frame.Length, IsHeldUp: false));
-        await TestWait.UntilAsync(() => !_received.IsEmpty);
-        await UntilReceiptAsync(current, _ => true);
-        Assert.False(old.Poll(0, SelectMode.SelectRead));
-        Assert.Equal([MessageKind.Heartbeat], _received);
     }
 
     [Fact]
     public async Task A_node_whose_inbox_is_full_reports_it_in_its_receipts()
     {
-        using Socket socket = await HandshakeAsync(Dialler, Receipt.WireVersion);
+        using Socket socket = await HandshakeAsync();
         byte[] frame = Frame;
         Task flood = socket.SendAsync(Enumerable.Repeat(frame, 50_000).SelectMany(bytes => bytes).ToArray());
         await UntilReceiptAsync(socket, receipt => receipt.IsHeldUp);
@@ -156,20 +147,20 @@ public sealed class SilentConnectionTests : IAsyncLifetime, IAsyncDisposable
         return network;
     }
 
-    private async Task<Socket> HandshakeAsync(NodeId sender, ushort version)
+    private async Task<Socket> HandshakeAsync()
     {
         var hello = new ClientHello
         {
             VersionMin = 1,
-            VersionMax = version,
+            VersionMax = Handshake.PeerVersion,
             Role = ConnectionRole.Peer,
             ClusterId = "test",
-            Sender = sender,
+            Sender = Dialler,
             Target = Target,
             FrameBytesMax = FrameFormat.PeerFrameBytesMax,
         };
         (Socket socket, ServerHello response) = await TcpSockets.ConnectAsync("127.0.0.1", _number, hello, Quick, CancellationToken.None);
-        Assert.Equal((HandshakeStatus.Ok, version), (response.Status, response.Version));
+        Assert.Equal((HandshakeStatus.Ok, Handshake.PeerVersion), (response.Status, response.Version));
         return socket;
     }
 }

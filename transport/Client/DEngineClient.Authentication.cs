@@ -112,7 +112,7 @@ public sealed partial class DEngineClient
         /// </summary>
         public bool WasLoginOverloaded { get; private set; }
 
-        /// <summary>Sends the credentials, unless an attempt is pending. A node of an older release neither supports nor needs authentication.</summary>
+        /// <summary>Sends the credentials, unless an attempt is pending. A node without a store neither supports nor needs authentication.</summary>
         public void LogIn()
         {
             if (_pendingLogins == 0) SendCredentials();

@@ -328,11 +328,8 @@ public sealed partial class DEngineClient
         private static bool TrySendQuery(NativeConnection connection, ReadAttempt attempt)
         {
             RemoteRead read = attempt.Read;
-            DEngineException? rejection = read.OfService is not null && !connection.HasServices ? ServiceErrors.UpgradeRequired()
-                : read.IsTimeQuery && !connection.HasServices ? StoreErrors.TimesNeedUpgrade()
-                : connection.CheckRequest(read.Query.Length);
-            ReadOnlyMemory<byte> query = connection.HasServices || read.QueryBeforeServices.IsEmpty ? read.Query : read.QueryBeforeServices;
-            if (rejection is null) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), query.Span);
+            DEngineException? rejection = connection.CheckRequest(read.Query.Length);
+            if (rejection is null) return connection.TrySend(new ClientQuery(attempt.Id, read.Consistency), read.Query.Span);
             attempt.End(rejection);
             return false;
         }

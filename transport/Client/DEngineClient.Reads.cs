@@ -68,14 +68,6 @@ public sealed partial class DEngineClient
         /// <summary>An encoded <see cref="StoreQuery"/>; empty for a get or a scan.</summary>
         public ReadOnlyMemory<byte> Query { get; init; }
 
-        /// <summary>The query to send instead to a node of a release before 0.4, or empty to send the same query.</summary>
-        public ReadOnlyMemory<byte> QueryBeforeServices { get; init; }
-
-        /// <summary>
-        /// Whether the query converts between revisions and times. A node of a release before 0.4 would close the connection on such a query.
-        /// </summary>
-        public bool IsTimeQuery { get; init; }
-
         /// <summary>The response to a query, once it has arrived.</summary>
         public StoreResponse? Response { get; set; }
 

@@ -25,12 +25,6 @@ public sealed partial class DEngineClient
 
     private sealed class ServiceChannel(DEngineClient client, string name) : IServiceChannel
     {
-        /// <summary>
-        /// How long a caller waits for the node to explain a "no leader" rejection. That caller has already used up its request timeout, so the wait
-        /// is short.
-        /// </summary>
-        private static readonly TimeSpan LateCauseTimeout = TimeSpan.FromSeconds(1);
-
         private readonly byte[] _prefix = NamePrefix.Of(name);
 
         public string Name => name;
@@ -53,11 +47,7 @@ public sealed partial class DEngineClient
             CommandBuffer command = new ServiceCommand.Call(message, idempotencyKey, json, IsRemote: true).Encode(_prefix);
             WriteResult written = await client.SubmitAsync(command, static (_, written) => written, cancellationToken);
             if (written.Outcome == OperationOutcome.Applied) return ServiceErrors.ReplyIn(written.OtherReply, message);
-            if (written.Cause is not { } rejection) throw client.ErrorOf(written);
-            Exception rejected = client.ErrorOf(written with { Cause = rejection with { Machine = name } });
-            var question = new ServiceRead.Rejection(name, message, idempotencyKey.Length > 0, json, written.Outcome);
-            bool mustAsk = !rejection.IsStated && question.MayHaveCause && client.ConnectedNode is not null;
-            throw (mustAsk ? await CauseOfAsync(question, cancellationToken) : null) ?? rejected;
+            throw client.ErrorOf(written.Cause is { } rejection ? written with { Cause = rejection with { Machine = name } } : written);
         }
 
         public async Task<ServiceResponse> ReadAsync(ServiceRead read, ReadConsistency? consistency, CancellationToken cancellationToken)
@@ -81,28 +71,8 @@ public sealed partial class DEngineClient
 
             // The time that a reader waits for an event says nothing about the cluster's speed, so it is neither measured nor traced.
             _ = await (read is ServiceRead.Events events ? client.ReadUntracedAsync(remote, client._options.RequestTimeout + events.Wait, cancellationToken)
-                : read is ServiceRead.Rejection { Outcome: OperationOutcome.NoLeader } ? client.ReadUntracedAsync(remote, LateCauseTimeout, cancellationToken)
                 : client.ReadAsync(remote, cancellationToken));
             return remote.ServiceResponse!;
-        }
-
-        /// <summary>
-        /// Asks the node for the cause that a release before 0.5 omits from a rejection. Returns null if the node does not know the cause, or does not report
-        /// it.
-        /// </summary>
-        private async Call<Exception?> CauseOfAsync(ServiceRead.Rejection question, CancellationToken cancellationToken)
-        {
-            try
-            {
-                return await AskAsync(question, consistency: null, cancellationToken) is ServiceResponse.Failure failure
-                    ? ServiceErrors.Of(failure, question)
-                    : null;
-            }
-            catch (Exception error) when (error is DEngineException or ObjectDisposedException)
-            {
-                // If the node cannot accept this request, because the node is too old or the command is too long, it rejected the command for the same reason.
-                return question.Outcome == OperationOutcome.Malformed ? error as InvalidRequestException : null;
-            }
         }
     }
 
@@ -111,7 +81,7 @@ public sealed partial class DEngineClient
         lock (_gate) return _endpoints.Count;
     }
 
-    /// <content>Handles service responses, which exist from wire version 4 on.</content>
+    /// <content>Handles service responses.</content>
     private sealed partial class Wire
     {
         private bool OnServiceResponse(ulong id, ReadOnlySpan<byte> bytes)

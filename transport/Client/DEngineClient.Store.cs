@@ -77,8 +77,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
 
     Call<byte[]?> IStoreChannel.ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken) => SubmitAsync(
         command,
-        static (client, written) => written is { Outcome: OperationOutcome.Applied } or { Outcome: OperationOutcome.Malformed, Cause.IsStated: false }
-            ? written.OtherReply : throw client.ErrorOf(written),
+        static (client, written) => written.Outcome == OperationOutcome.Applied ? written.OtherReply : throw client.ErrorOf(written),
         cancellationToken);
 
     void IStoreChannel.LeaveSilentNode(TimeSpan silence)
@@ -91,8 +90,6 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
         var read = new RemoteRead
         {
             Query = StoreCodec.Encode(query),
-            QueryBeforeServices = query is StoreQuery.Users users ? StoreCodec.Encode(users with { Question = users.Question.WithoutServices() }) : default,
-            IsTimeQuery = query is StoreQuery.RevisionAt or StoreQuery.TimeOf,
             Consistency = consistency ?? _options.DefaultConsistency,
         };
         await ReadAsync(read, cancellationToken);
@@ -104,7 +101,7 @@ public sealed partial class DEngineClient : IStoreClient, IStoreChannel
     private static InvalidRequestException BeyondLimits() => new(
         "The request is too large: a key, a value or the transaction's length exceeds the node's limits (raft.limits).", ErrorCodes.TooLarge);
 
-    /// <content>Handles the read responses of wire version 3 and later.</content>
+    /// <content>Handles the responses to queries.</content>
     private sealed partial class Wire
     {
         public void OnEntry(in ClientEntry message, ReadOnlySpan<byte> value)

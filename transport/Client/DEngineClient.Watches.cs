@@ -265,12 +265,7 @@ public sealed partial class DEngineClient
         }
 
         /// <inheritdoc cref="WatchHandle.RequestProgress"/>
-        public bool RequestProgress()
-        {
-            if (Connection is { SupportsProgressRequests: false }) return false;
-            Connection?.Send(new ClientWatchCredit(id, WatchWindow.ProgressRequest));
-            return true;
-        }
+        public void RequestProgress() => Connection?.Send(new ClientWatchCredit(id, WatchWindow.ProgressRequest));
 
         /// <summary>Grants the node more flow-control credit.</summary>
         public void GiveCredit(int weight) => Connection?.Send(new ClientWatchCredit(id, weight));

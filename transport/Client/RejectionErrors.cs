@@ -63,12 +63,9 @@ internal static class RejectionErrors
                 + "faster, and try again.",
             RejectionCause.MemoryInUse =>
                 $"Too many writes are waiting for memory, which a snapshot, a compaction or a deletion is about to free. {NothingWritten}; try again.",
-            RejectionCause.MemoryBudget when rejection.IsStated =>
+            RejectionCause.MemoryBudget =>
                 $"The memory budget of node {node} is exhausted: nothing was written. Reads, deletions and lease renewals still work. The leader's log "
                 + "shows whether keys or a state machine use the memory. Free some of it, or give the node more memory.",
-            RejectionCause.MemoryBudget =>
-                "A voter's memory budget is exhausted: nothing was written. Reads, deletions and lease renewals still work. The leader's log names the "
-                + "node, and shows whether keys or a state machine use its memory. Free some of it, or give the node more memory.",
             RejectionCause.LargeDeletion =>
                 "The request deletes too many keys: one request can delete only as many keys as fit in one eighth of each voter's memory budget, and at "
                 + $"most {StoreLimits.KeysPerRevisionMax}. Nothing was done. Delete in batches: read keys with a limit, and delete up to the last key "
@@ -148,7 +145,7 @@ internal static class RejectionErrors
         };
     }
 
-    /// <summary>Returns a message that covers everything that a release before 0.5 may mean by a status.</summary>
+    /// <summary>Returns a message that covers every cause that a status can have.</summary>
     private static string TextOf(CommandStatus status, string target) => status switch
     {
         CommandStatus.Overloaded =>

@@ -76,7 +76,7 @@ internal sealed class LeaderReads(RaftState state, LeaderLog log, ProgressTracke
     /// <remarks>An endorsement can be of any age, so it proves nothing about another read, the lease or the tenure.</remarks>
     public bool IsEndorsed(NodeId from, in ReadIndexRequest request)
     {
-        if (!state.Options.KnowsEndorsements || request.Endorsement is not { } endorsement) return false;
+        if (request.Endorsement is not { } endorsement) return false;
         if (endorsement.Term != log.Term || !log.HasCommittedInTerm) return false;
         bool counts = followers.Find(from) is { Counts: true } follower && follower.Identity == endorsement.Directory && !state.IsOutdated(from);
         return counts && followers.IsQuorumWith(from, state.Membership);

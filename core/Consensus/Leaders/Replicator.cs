@@ -221,7 +221,7 @@ internal sealed class Replicator(
     {
         long commit = CommitFor(follower);
         follower.CommitSent = Math.Max(follower.CommitSent, commit);
-        state.Effects.Outbox.Send(follower.Id, new Heartbeat(log.Term, commit, round) { Time = time.StampHeartbeat(follower.Id, log.Term) });
+        state.Effects.Outbox.Send(follower.Id, new Heartbeat(log.Term, commit, round) { Time = time.StampHeartbeat(log.Term) });
         if (round == 0) return;
         follower.Rounds.IsHeld = false;
         follower.Rounds.Lag.OnSent(round, state.Now);

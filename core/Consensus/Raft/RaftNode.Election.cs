@@ -47,7 +47,7 @@ internal sealed partial class RaftNode
         ReportVote(from, request.Term, isPreVote: true, decision);
         bool isShorter = request.LastLog < Log.Last && !ProtectsLeader();
         if (isShorter && request.LastLog >= MembershipPosition && IsAddressed(request.Voter)) _election.OnShorterCandidate();
-        Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate) { Clocks = _time.ClocksFor(from) });
+        Effects.Outbox.Send(from, new PreVoteResponse(granted ? request.Term : Term, granted, request.Candidate) { Clocks = _time.Clocks });
         if (isShorter && IsWitness) RespondToShorterCandidate(from, request.LastLog);
         if (granted) YieldIfSuspecting(from, request.LastLog);
         else NotifyIfNotMember(from, request.Candidate);
@@ -91,7 +91,7 @@ internal sealed partial class RaftNode
 
         SetHardState(new HardState(Term, from));
         ResetElectionTimer();
-        var vote = new VoteResponse(Term, Granted: true, request.Candidate, Identity, _recovery.GivenUpTerm) { Clocks = _time.ClocksFor(from) };
+        var vote = new VoteResponse(Term, Granted: true, request.Candidate, Identity, _recovery.GivenUpTerm) { Clocks = _time.Clocks };
         Effects.AfterPersist.Send(from, vote);
     }
 

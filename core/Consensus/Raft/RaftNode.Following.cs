@@ -89,7 +89,7 @@ internal sealed partial class RaftNode
         RequestRecovery();
         EndRecoveryIfDone();
         if (heartbeat.Round == 0) return;
-        Confirmations.Send(from, new HeartbeatResponse(Term, RoundForResponse(heartbeat.Round), Identity) { DateMs = _time.DateMsFor(from) });
+        Confirmations.Send(from, new HeartbeatResponse(Term, RoundForResponse(heartbeat.Round), Identity) { DateMs = _time.DateMs });
     }
 
     /// <summary>Reports that a peer has sent something that no correct node sends (M2). The message has no other effect.</summary>
@@ -116,8 +116,7 @@ internal sealed partial class RaftNode
     internal ReadIndexRequest NewReadRequest(ulong id, ReadConsistency consistency)
     {
         Invariant.Holds(Role == Role.Follower && !Leader.IsNone, "only a follower that knows its term's leader requests a read index (R9)", Role, Leader);
-        bool isUnderstood = Options.KnowsEndorsements && StampOf(Leader).TakesEndorsements;
-        return new ReadIndexRequest(id, consistency) { Endorsement = isUnderstood && Counts && IsMember ? new Endorsement(Term, Identity) : null };
+        return new ReadIndexRequest(id, consistency) { Endorsement = Counts && IsMember ? new Endorsement(Term, Identity) : null };
     }
 
     /// <summary>

@@ -63,8 +63,6 @@ internal sealed partial class RaftNode
                     logged ?? Listed.FindOrDefault(Id).Address)
                 {
                     AuthenticationRule = AuthRequirement,
-                    TakesEndorsements = Options.KnowsEndorsements,
-                    AppliesBatches = Options.KnowsBatches,
                 };
             }
 

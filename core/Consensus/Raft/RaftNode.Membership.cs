@@ -67,15 +67,6 @@ internal sealed partial class RaftNode
     /// <inheritdoc cref="RaftState.IsOutdated"/>
     internal bool IsOutdated(NodeId peer) => _state.IsOutdated(peer);
 
-    /// <summary>
-    /// Whether both this node and another run a release whose admin requests identify their caller. That depends only on the two releases, and not on
-    /// the cluster's feature level in the log.
-    /// </summary>
-    internal bool KnowsCallers(NodeId node) => Options.KnownLevel >= FeatureLevel.Third && (node == Id || _state.LevelOf(node) >= FeatureLevel.Third);
-
-    /// <summary>Whether both this node and another run a release that knows the causes of rejections.</summary>
-    internal bool KnowsCauses(NodeId node) => Options.KnownLevel >= FeatureLevel.Fifth && (node == Id || _state.LevelOf(node) >= FeatureLevel.Fifth);
-
     /// <summary>Called after an entry has been appended to the log, whether this node created it or received it.</summary>
     private void OnAppended(in Entry entry)
     {

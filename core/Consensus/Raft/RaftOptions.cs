@@ -61,17 +61,9 @@ internal sealed record RaftOptions
 
     /// <summary>
     /// The newest feature level that this node announces and can read, from <see cref="FeatureLevel.First"/> to <see cref="FeatureLevel.Newest"/>. Tests lower
-    /// it to run the node as an older release.
+    /// it to write the data of an older release.
     /// </summary>
     public FeatureLevel KnownLevel { get; init; } = FeatureLevel.Newest;
-
-    /// <summary>Whether the node acts as release 0.5.0, which has the newest feature level but no endorsements. Only tests set it.</summary>
-    internal bool IsRelease5 { get; init; }
-
-    internal bool KnowsEndorsements => KnownLevel >= FeatureLevel.Fifth && !IsRelease5;
-
-    /// <summary>Every older release that a test can imitate lacks both endorsements and batches.</summary>
-    internal bool KnowsBatches => KnowsEndorsements;
 
     /// <summary>
     /// How long a member must have responded from an empty data directory before the leader replaces it (Z15). This is the setting

@@ -83,22 +83,23 @@ internal sealed class Timekeeper(RaftState state, Func<TimeSpan, long?> dateMsAt
         if (state.Log.Last.Term == heartbeat.Term) _clock.Follow(heartbeat.Term, heartbeat.Time, state.Now);
     }
 
-    /// <summary>Returns the time for a heartbeat, or zero if the peer cannot read one, and remembers it for the next leader.</summary>
-    public TimeSpan StampHeartbeat(NodeId peer, long term)
+    /// <summary>Returns the time for a heartbeat, or zero if the cluster keeps none, and remembers it for the next leader.</summary>
+    public TimeSpan StampHeartbeat(long term)
     {
-        // An older release drops a heartbeat that has a time, and may then never send a message. So if the peer has been downgraded, only the feature
-        // level in its handshake shows that, and that level is checked too.
-        if (state.Membership.Level < FeatureLevel.Fourth || !KnowsTimes(peer) || state.Gate.LevelOf(peer) < FeatureLevel.Fourth) return TimeSpan.Zero;
+        if (!HasClusterTime) return TimeSpan.Zero;
         _clock.Follow(term, ClusterTime, state.Now);
         return ClusterTime;
     }
 
-    /// <summary>This node's date for a response to a peer, or 0 if the peer cannot read one.</summary>
-    public long DateMsFor(NodeId peer) => KnowsTimes(peer) ? OwnDateMs ?? 0 : 0;
+    /// <summary>
+    /// This node's date for a response to a peer, or 0 if it has none. Nodes exchange dates at every feature level, so that the first entry with a date can
+    /// record the median.
+    /// </summary>
+    public long DateMs => OwnDateMs ?? 0;
 
-    public VoterClocks ClocksFor(NodeId candidate) => state.Membership.Level >= FeatureLevel.Fourth && KnowsTimes(candidate)
-        ? new VoterClocks(DateMsFor(candidate), _clock.Term, _clock.Newest)
-        : new VoterClocks(DateMsFor(candidate), 0, TimeSpan.Zero);
+    public VoterClocks Clocks => HasClusterTime ? new VoterClocks(DateMs, _clock.Term, _clock.Newest) : new VoterClocks(DateMs, 0, TimeSpan.Zero);
+
+    private bool HasClusterTime => EntryRules.Of(state.Membership.Level).HasDates;
 
     public void OnVotesRequested() => _votesRequestedAt = state.Now;
 
@@ -110,9 +111,4 @@ internal sealed class Timekeeper(RaftState state, Func<TimeSpan, long?> dateMsAt
 
     /// <summary>Records a date that a member read after <paramref name="askedAt"/>, and returns whether it is the first from that member.</summary>
     public bool RecordDate(NodeId member, long dateMs, TimeSpan askedAt) => dateMs != 0 && _voterDates.OnDateReceived(member, dateMs, askedAt, state.Now);
-
-    /// <summary>
-    /// Nodes that know feature level 0.4 exchange dates before the cluster reaches that level, so that its first entry can record the median.
-    /// </summary>
-    private bool KnowsTimes(NodeId peer) => state.Options.KnownLevel >= FeatureLevel.Fourth && state.LevelOf(peer) >= FeatureLevel.Fourth;
 }

@@ -70,7 +70,7 @@ internal sealed class AuthenticationTracker(RaftNode raft, Applier applier)
         // Authentication may have been enabled after the end of this log, and a backup of this node would then disclose root's password hash.
         if (!required.IsEnabled && !isReauthorizedByLeader && RootAccount.IsIn(newest)) required = Presumed(newest);
         bool lags = !raft.IsLeader && !raft.Leader.IsNone && raft.ProtectsLeader();
-        return required.IsEnabled && lags && !(isReauthorizedByLeader && raft.KnowsCallers(raft.Leader)) ? null : Access.WithTokenKeys(required);
+        return required.IsEnabled && lags && !isReauthorizedByLeader ? null : Access.WithTokenKeys(required);
     }
 
     private AccessState Presumed(AccessState state) => (_presumed = _presumed.From == state ? _presumed : (state, RootAccount.Presume(state))).State!;

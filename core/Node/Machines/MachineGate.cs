@@ -15,9 +15,6 @@ namespace DEngine.Core.Nodes.Machines;
 /// <summary>Keeps a command out of the log unless every member can apply it (U7).</summary>
 internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceFeeds feeds, RaftNode raft, INetwork network, NodeOptions options)
 {
-    /// <summary>What an error message calls the feature that a member lacks.</summary>
-    private const string BatchFeature = "ProposeBatchAsync";
-
     /// <summary>
     /// The words (names of commands and of their members) that this application's code has, but the cluster's version or a member lacks. Each maps to the
     /// rejection for a command that uses it.
@@ -96,24 +93,9 @@ internal sealed class MachineGate(StateMachineSet set, Replica replica, ServiceF
         };
     }
 
-    /// <summary>
-    /// An older release halts on a batch (U17), so the leader accepts none while it is connected to such a member. A member that is down does not prevent
-    /// batches: if it returns with an older release, it copies the state from a peer.
-    /// </summary>
     private Rejection? RejectionOfBatch(NamedStateMachine code, ReadOnlySpan<byte> body)
     {
         if (raft.Membership.Level < FeatureLevel.Fifth) return Rejection.BatchesNeedUpgrade;
-        foreach (ref readonly Member member in raft.Membership.Members)
-        {
-            if (member.IsWitness || member.Id == raft.Id) continue;
-            ref readonly DirectoryStamp stamp = ref raft.StampOf(member.Id);
-            if (stamp.AppliesBatches || stamp.Incarnation.IsNone) continue;
-
-            // The stamp is what a member reported in its handshake. One from before the member's last restart says nothing about its current release.
-            if (stamp.Continues(member.Incarnation) && network.IsConnected(member.Id))
-                return Reject(RejectionCause.MemberOutdated) with { Subject = BatchFeature, Node = member.Id };
-        }
-
         return code.Version > _version ? RejectionOfVersion(BatchChecks.VersionOf(code, body)) : null;
     }
 

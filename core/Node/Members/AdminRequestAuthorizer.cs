@@ -20,7 +20,7 @@ internal sealed class AdminRequestAuthorizer(RaftNode raft, Applier applier, Adm
         // A witness, or a node that has not caught up, knows no users and has accepted any caller.
         bool isUnchecked = applier.Access.Published.IsEnabled && (!request.IsChecked || !MayForward(from, request.Order));
         AdminResponse? rejection = isUnchecked ? new AdminResponse(AdminStatus.Unchecked, from)
-            : RejectionOf(from, request) is { } status ? new AdminResponse(status) : null;
+            : RejectionOf(request) is { } status ? new AdminResponse(status) : null;
         return server.Serve(request, now, rejection);
     }
 
@@ -36,15 +36,15 @@ internal sealed class AdminRequestAuthorizer(RaftNode raft, Applier applier, Adm
     /// Returns the status that blocks the next step of an admin request, or null if the step may be taken. Each step is authorized again, so a request ends
     /// when its caller loses the permission.
     /// </summary>
-    private AdminStatus? RejectionOf(NodeId from, in OrderRequest request)
+    private AdminStatus? RejectionOf(in OrderRequest request)
     {
         // A new leader may not have applied a permission change that the previous leader acknowledged.
         if (applier.Applied.Term != raft.Term) return AdminStatus.Busy;
         AccessState accessState = applier.Access.Published;
         if (!accessState.IsEnabled) return null;
 
-        // Release 0.2 only states that it has checked the caller. A newer release names the caller once it has learned that this node's release is as new.
-        if (request.Caller == default) return raft.KnowsCallers(from) ? AdminStatus.Busy : null;
+        // Release 0.8 names the caller only once it has received this node's handshake, and then retries.
+        if (request.Caller == default) return AdminStatus.Busy;
         return accessState.PermissionsOf(request.Caller) is not { } given ? AdminStatus.Unauthenticated : given.IsRoot ? null : AdminStatus.Denied;
     }
 }

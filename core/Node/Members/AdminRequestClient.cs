@@ -121,20 +121,8 @@ internal sealed class AdminRequestClient(
         else sender.Send(adminRequest.Target, request);
     }
 
-    /// <summary>
-    /// Builds the next message for an admin request. A leader of release 0.2 executes any request whose IsChecked flag says that the caller was authorized, so
-    /// for such a leader, only a node that has caught up sets the flag (A1). A message without a token may always have the flag, because it changes nothing,
-    /// and its response reveals which release the leader runs.
-    /// </summary>
-    private OrderRequest RequestFor(PendingAdminRequest adminRequest, ulong id)
-    {
-        bool isReauthorizedByLeader = raft.KnowsCallers(adminRequest.Target);
-        return new(id, adminRequest.Token, adminRequest.Request)
-        {
-            IsChecked = adminRequest.Caller != default && (isReauthorizedByLeader || adminRequest.HasCaughtUp || adminRequest.Token == 0),
-            Caller = isReauthorizedByLeader ? adminRequest.Caller : default,
-        };
-    }
+    private static OrderRequest RequestFor(PendingAdminRequest adminRequest, ulong id) =>
+        new(id, adminRequest.Token, adminRequest.Request) { IsChecked = adminRequest.Caller != default, Caller = adminRequest.Caller };
 
     /// <summary>Returns the next node to ask, rotating through the nodes in the log and in the configuration file. Any of them may know the leader.</summary>
     private NodeId NextToAsk()

@@ -24,9 +24,6 @@ internal sealed class PendingAdminRequest(AdminRequest order, TimeSpan deadline)
     /// <summary>The caller who submitted the request, or <c>default</c> if authentication is not enabled as far as this node knows.</summary>
     internal CallerMark Caller { get; init; }
 
-    /// <summary>Whether this node has caught up since the request was submitted, and has therefore authorized the caller against the current users.</summary>
-    internal bool HasCaughtUp { get; init; }
-
     /// <summary>Whether the request is for this node to step down, and is done once another node leads. The new leader is never notified of it.</summary>
     internal bool IsLocal { get; set; }
 

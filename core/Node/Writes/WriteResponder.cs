@@ -40,13 +40,7 @@ internal sealed class WriteResponder(RaftNode raft, IReplySink replies, MessageS
         RejectWithoutCounting(target, rejection, now);
     }
 
-    /// <summary>
-    /// Rejects a write without counting the rejection, which is meant for a caller's own error. A release before 0.5 gets the status without the cause.
-    /// </summary>
-    public void RejectWithoutCounting(ReplyTarget target, Rejection rejection, TimeSpan now)
-    {
-        ReadOnlySpan<byte> reply = rejection.At(raft.Id).Encode();
-        bool knowsCauses = raft.KnowsCauses(target.Route == ReplyRoute.Peer ? target.Peer : raft.Id);
-        Respond(target, rejection.Status, knowsCauses ? reply : RejectionCodec.ForLegacyRelease(rejection.Status, reply), now);
-    }
+    /// <summary>Rejects a write without counting the rejection, which is meant for a caller's own error.</summary>
+    public void RejectWithoutCounting(ReplyTarget target, Rejection rejection, TimeSpan now) =>
+        Respond(target, rejection.Status, rejection.At(raft.Id).Encode(), now);
 }

@@ -7,24 +7,9 @@ internal enum AccessQueryKind : byte
 {
     AuthStatus = 0,
     ListUsers = 1,
-    ListRoles = 2,
     GetUser = 3,
-    GetRole = 4,
-
-    /// <summary>Nodes support this query and the next one from release 0.4 on. The two role queries above omit permissions on services.</summary>
-    ListRolesWithServices = 5,
-    GetRoleWithServices = 6,
-}
-
-internal static class AccessQueryKindExtensions
-{
-    /// <summary>Returns the equivalent query for a node that does not support services.</summary>
-    public static AccessQueryKind WithoutServices(this AccessQueryKind question) => question switch
-    {
-        AccessQueryKind.ListRolesWithServices => AccessQueryKind.ListRoles,
-        AccessQueryKind.GetRoleWithServices => AccessQueryKind.GetRole,
-        _ => question,
-    };
+    ListRoles = 5,
+    GetRole = 6,
 }
 
 /// <summary>The users and roles that one caller may see. It contains no password data.</summary>
@@ -35,12 +20,6 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
     /// status.
     /// </summary>
     public required AccessCheckResult FullAccess { get; init; }
-
-    /// <summary>
-    /// Whether service permissions were omitted from the roles, because clients before 0.4 cannot parse them. Only clients of 0.4 read this, as the response's
-    /// <see cref="StoreResponse.More"/> flag, and then repeat the query.
-    /// </summary>
-    public bool OmitsServices { get; init; }
 
     public static AccessView Read(FieldReader fields) => new(
         new StoreAuthStatus(fields.Flags(1)[0], fields.Number(min: 0)),
@@ -53,7 +32,7 @@ internal sealed record AccessView(StoreAuthStatus Status, IReadOnlyList<StoreUse
     {
         AccessQueryKind.AuthStatus => AccessCheckResult.Allowed,
         AccessQueryKind.GetUser when Users.Any(user => user.Name == query.Name) => AccessCheckResult.Allowed,
-        AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices when Roles.Any(role => role.Name == query.Name) => AccessCheckResult.Allowed,
+        AccessQueryKind.GetRole when Roles.Any(role => role.Name == query.Name) => AccessCheckResult.Allowed,
         _ => FullAccess,
     };
 

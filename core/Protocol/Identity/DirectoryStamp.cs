@@ -27,15 +27,6 @@ public readonly record struct DirectoryStamp(
     internal AuthRequirement AuthenticationRule { get; init; }
 
     /// <summary>
-    /// Whether the node's release can read an <see cref="Messages.Endorsement"/>. Release 0.5.0 has the same feature level, but drops a request that contains
-    /// one.
-    /// </summary>
-    internal bool TakesEndorsements { get; init; }
-
-    /// <summary>Whether the node's release can apply a batch of commands. Releases 0.5.0 and 0.6.0 have the same feature level, and halt on one.</summary>
-    internal bool AppliesBatches { get; init; }
-
-    /// <summary>
     /// Returns whether <paramref name="known"/> is the node's current run (incarnation) on this directory, or one of its earlier runs. If not, the directory is
     /// a stale copy, or this <see cref="DirectoryStamp"/> was created before the <paramref name="known"/> run began.
     /// </summary>

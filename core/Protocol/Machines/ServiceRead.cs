@@ -94,21 +94,10 @@ internal abstract record ServiceRead(string Service)
         protected override void Write(FieldWriter fields) => fields.Byte(NewestKind);
     }
 
-    /// <summary>
-    /// Asks why a command was rejected, because releases before 0.5 do not report a cause. The response is the failure, or an empty result if the node knows no
-    /// cause.
-    /// </summary>
+    /// <summary>Asks why a command was rejected. A client of 0.8 sends this if no node has stated a cause. The response is an empty result.</summary>
     internal sealed record Rejection(string Service, string Message, bool HasKey, ReadOnlyMemory<byte> Json, OperationOutcome Outcome) : ServiceRead(Service)
     {
         public override ReadConsistency? Confirmation => ReadConsistency.Eventual;
-
-        /// <summary>
-        /// Whether it is worth asking for the cause. A service itself reports an overload only because of idempotency keys, and under any other overload, this
-        /// request would only add to the load.
-        /// </summary>
-        public bool MayHaveCause =>
-            Outcome is OperationOutcome.Malformed or OperationOutcome.NoLeader or OperationOutcome.StorageFull
-                || (Outcome == OperationOutcome.Overloaded && HasKey);
 
         protected override void Write(FieldWriter fields) => WriteName(fields.Byte(RejectionKind), Message).Flags(HasKey).Bytes(Json.Span).Byte((byte)Outcome);
     }

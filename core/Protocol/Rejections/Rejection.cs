@@ -55,9 +55,6 @@ internal sealed record Rejection(CommandStatus Status, RejectionCause Cause)
 
     public long Limit { get; init; }
 
-    /// <summary>False if the rejection came from a release before 0.5, so that the cause is missing or imprecise.</summary>
-    public bool IsStated { get; init; } = true;
-
     /// <summary>
     /// Returns whether the cause is a quota that an administrator has set, which means that the cluster itself is healthy. An owner's share is not such a
     /// quota, because a share runs out only when the cluster is short of capacity.

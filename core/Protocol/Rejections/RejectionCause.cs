@@ -6,7 +6,7 @@ namespace DEngine.Protocol.Messages;
 /// </summary>
 internal enum RejectionCause : byte
 {
-    /// <summary>The rejection came from a release before 0.5, so only the status is known.</summary>
+    /// <summary>Only the status is known, because no node has responded, or the cause did not fit in the response.</summary>
     Unstated = 0,
 
     /// <summary>The node is stopping, knows no leader, or is a leader that cannot reach a majority or is transferring leadership.</summary>

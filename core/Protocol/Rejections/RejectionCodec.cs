@@ -7,8 +7,8 @@ using DEngine.Protocol.Wire.Bodies;
 namespace DEngine.Protocol.Messages;
 
 /// <summary>
-/// Encodes a <see cref="Rejection"/> as the reply that accompanies a rejection status: <c>[FE][u8 cause]</c> followed by <see cref="TaggedFields"/>. Releases
-/// before 0.5 know only two causes, which they encode as the plain text "memory" or "deletion". Decoding never throws.
+/// Encodes a <see cref="Rejection"/> as the reply that accompanies a rejection status: <c>[FE][u8 cause]</c> followed by <see cref="TaggedFields"/>.
+/// Decoding never throws.
 /// </summary>
 internal static class RejectionCodec
 {
@@ -19,10 +19,6 @@ internal static class RejectionCodec
 
     // These values are sent on the wire, and must never change.
     private const byte NodeTag = 1, MachineTag = 2, SubjectTag = 3, AmountTag = 4, LimitTag = 5;
-
-    private static ReadOnlySpan<byte> LegacyMemoryCause => "memory"u8;
-
-    private static ReadOnlySpan<byte> LegacyDeletionCause => "deletion"u8;
 
     public static byte[] Encode(this Rejection rejection)
     {
@@ -52,39 +48,16 @@ internal static class RejectionCodec
     };
 
     /// <summary>Returns only the cause, without allocating. The reply to an applied command has no cause, whatever its bytes are.</summary>
-    public static RejectionCause CauseIn(CommandStatus status, ReadOnlySpan<byte> reply) => status switch
-    {
-        _ when IsStated(status, reply) => (RejectionCause)reply[1],
-        CommandStatus.Overloaded when reply.SequenceEqual(LegacyMemoryCause) => RejectionCause.MemoryInUse,
-        CommandStatus.StorageFull when reply.SequenceEqual(LegacyMemoryCause) => RejectionCause.MemoryBudget,
-        CommandStatus.StorageFull when reply.SequenceEqual(LegacyDeletionCause) => RejectionCause.LargeDeletion,
-        _ => RejectionCause.Unstated,
-    };
-
-    /// <summary>
-    /// Converts a reply for a node or a client of a release before 0.5. Only a rejection with an explicit cause is converted, and any other reply is returned
-    /// unchanged.
-    /// </summary>
-    public static ReadOnlySpan<byte> ForLegacyRelease(CommandStatus status, ReadOnlySpan<byte> reply) =>
-        !IsStated(status, reply) ? reply : (RejectionCause)reply[1] switch
-        {
-            RejectionCause.MemoryInUse or RejectionCause.MemoryBudget or RejectionCause.HeapFull
-                or RejectionCause.EventBound or RejectionCause.FedMachineFull =>
-                LegacyMemoryCause,
-            RejectionCause.LargeDeletion => LegacyDeletionCause,
-
-            // The text "memory" makes an earlier release's session back off after "overloaded", and keeps it from blaming the disk after "storage full".
-            >= RejectionCause.LeaseShare and <= RejectionCause.QuotaUndecided => LegacyMemoryCause,
-            _ => default,
-        };
+    public static RejectionCause CauseIn(CommandStatus status, ReadOnlySpan<byte> reply) =>
+        IsStated(status, reply) ? (RejectionCause)reply[1] : RejectionCause.Unstated;
 
     private static bool IsStated(CommandStatus status, ReadOnlySpan<byte> reply) =>
         status is CommandStatus.NoLeader or CommandStatus.Overloaded or CommandStatus.Malformed or CommandStatus.StorageFull && reply is [Mark, _, ..];
 
     private static Rejection Read(CommandStatus status, ReadOnlySpan<byte> reply)
     {
-        var rejection = new Rejection(status, CauseIn(status, reply)) { IsStated = IsStated(status, reply) };
-        for (var fields = new TaggedFields(rejection.IsStated ? reply[2..] : default); fields.TryNext(out byte tag, out ReadOnlySpan<byte> value);)
+        var rejection = new Rejection(status, CauseIn(status, reply));
+        for (var fields = new TaggedFields(IsStated(status, reply) ? reply[2..] : default); fields.TryNext(out byte tag, out ReadOnlySpan<byte> value);)
         {
             rejection = tag switch
             {

@@ -116,22 +116,13 @@ internal sealed class AccessState
     /// <param name="query">The query that limits root's view to the users and roles that it asks about, or null to include all of them.</param>
     public AccessView ViewOf(CallerMark caller, StoreQuery.Users? query = null)
     {
-        AccessView view = FullViewOf(caller, query);
-        bool knowsServices = query?.Question is null or AccessQueryKind.ListRolesWithServices or AccessQueryKind.GetRoleWithServices;
-        return knowsServices || view.Roles.All(static role => role.ServicePermissions.Count == 0) ? view
-            : view with { Roles = [.. view.Roles.Select(static role => role with { ServicePermissions = [] })], OmitsServices = true };
-    }
-
-    private AccessView FullViewOf(CallerMark caller, StoreQuery.Users? query)
-    {
         if (PermissionsOf(caller) is not { } permissions) return View([], [], AccessCheckResult.Unauthenticated);
         if (!permissions.IsRoot && FindUserByLoginId(caller.LoginId) is { } own) return View([own], _tables.RolesOf(own), AccessCheckResult.Denied);
         return query?.Question switch
         {
             AccessQueryKind.AuthStatus => View([], [], AccessCheckResult.Allowed),
             AccessQueryKind.GetUser => View(FindUser(query.Name) is { } user ? [user] : [], [], AccessCheckResult.Allowed),
-            AccessQueryKind.GetRole or AccessQueryKind.GetRoleWithServices =>
-                View([], _tables.FindRole(query.Name) is { } role ? [role] : [], AccessCheckResult.Allowed),
+            AccessQueryKind.GetRole => View([], _tables.FindRole(query.Name) is { } role ? [role] : [], AccessCheckResult.Allowed),
             _ => View(_tables.Users.Values, _tables.Roles.Values, AccessCheckResult.Allowed),
         };
     }

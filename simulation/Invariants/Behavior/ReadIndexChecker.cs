@@ -41,9 +41,6 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     /// <summary>For each peer, the number of arrivals that preceded the latest round to which it has responded.</summary>
     private readonly Dictionary<NodeId, long> _respondedRounds = [];
 
-    /// <summary>The peers that have announced that they support endorsements.</summary>
-    private readonly HashSet<NodeId> _takeEndorsements = [];
-
     /// <summary>The request that the node is processing, if its endorsement completes a quorum.</summary>
     private (NodeId Follower, ulong Id)? _endorsed;
     private Membership _members = node.Raft.Membership;
@@ -66,7 +63,6 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
     public void BeforeFrame(in ReceivedFrame received)
     {
         _endorsed = null;
-        if (received.Sender.TakesEndorsements) _takeEndorsements.Add(received.From);
         if (received.Kind == MessageKind.ReadIndexRequest)
         {
             ReadIndexRequest request = received.As<ReadIndexRequest>();
@@ -176,7 +172,6 @@ internal sealed class ReadIndexChecker(Node node, Func<LogPosition> lastCommitte
 
     private void CheckEndorsement(NodeId leader, Endorsement endorsement)
     {
-        if (!_takeEndorsements.Contains(leader)) throw Violation($"endorses {leader}, whose release drops such a request");
         if (!_raft.Counts) throw Violation($"endorses {leader}, although it may have forgotten a vote");
         if (endorsement != new Endorsement(_raft.Term, _raft.Identity))
             throw Violation($"endorses {leader} with {endorsement}, which is not its own term and identity");

@@ -14,17 +14,11 @@ internal static class FeatureLevelGenerator
     /// </summary>
     private const double OlderShare = 0.25;
 
-    /// <summary>The fraction of the seeds that form a new cluster in which some nodes also run release 0.5.0.</summary>
-    private const double Release5Share = 0.2;
-
     public static RunPlan Generate(RunPlan plan)
     {
         DeterministicRandom random = new RandomStreams(plan.Seed).Of(Concern.Programs);
         if (!random.Chance(OlderShare) || !plan.Profile.IsNone)
-        {
-            int release5Nodes = random.Chance(Release5Share) ? (int)random.Between(1, plan.NodeCount) : 0;
-            return plan with { IsForming = true, Release5Nodes = release5Nodes, Faults = plan.Faults with { SparesForming = !plan.IsForming } };
-        }
+            return plan with { IsForming = true, Faults = plan.Faults with { SparesForming = !plan.IsForming } };
 
         if (random.Chance(0.75) && !plan.Faults.SparesProcesses)
         {

@@ -116,7 +116,6 @@ internal sealed record PlanSetting(string Name, Func<RunPlan, string> Write, Fun
         Count("archive-months", p => p.Node.Archive.Monthly.Months, (p, n) => WithMonthly(p, p.Node.Archive.Monthly with { Months = n }), min: 0),
         Time("archive-month", p => p.Node.Archive.Monthly.MonthLength, (p, t) => WithMonthly(p, p.Node.Archive.Monthly with { MonthLength = t })),
         Period("archive-pause", p => p.Node.Archive.Pause, (p, t) => WithArchive(p, p.Node.Archive with { Pause = t })),
-        Count("release5-nodes", p => p.Release5Nodes, (p, n) => p with { Release5Nodes = n }, 0, 9),
         new("old-minor", p => $"{p.OldLevel.Minor}", ReadOldMinor),
         Count("budget", p => (int)(p.Node.Memory?.Bytes ?? 0), (p, n) => WithMemory(p, n, p.Node.Memory?.DataBytes ?? n), 0),
         Count("budget-data", p => (int)(p.Node.Memory?.DataBytes ?? 0), (p, n) => WithMemory(p, p.Node.Memory?.Bytes ?? n, n), 0),

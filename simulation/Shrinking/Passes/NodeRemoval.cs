@@ -28,7 +28,6 @@ internal sealed class NodeRemoval
             NodeCount = kept.Length,
             Spares = Math.Min(kept.Count(node => node >= before.NodeCount - before.Spares), kept.Length - 1),
             OldNodes = kept.Count(node => node < before.OldNodes),
-            Release5Nodes = kept.Count(node => node < before.Release5Nodes),
             FinalState = [.. kept.Select(node => before.FinalState[node])],
             Faults = before.Faults with { RottingNode = 0 },
         };

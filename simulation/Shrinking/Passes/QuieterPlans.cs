@@ -31,7 +31,6 @@ internal static class QuieterPlans
         if (plan.Application.FileFaultPercent > 0) yield return plan with { Application = plan.Application with { FileFaultPercent = 0 } };
         if (plan.Application.BatchPercent > 0) yield return plan with { Application = plan.Application with { BatchPercent = 0 } };
         if (plan.Application.HostsFollowTenure) yield return plan with { Application = plan.Application with { HostsFollowTenure = false } };
-        if (plan.Release5Nodes > 0) yield return plan with { Release5Nodes = 0 };
         if (faults.Updates != Updates.None) yield return plan with { OldNodes = 0, Faults = faults with { Updates = Updates.None } };
         foreach (FaultKind kind in Enum.GetValues<FaultKind>())
         {

@@ -19,12 +19,12 @@ internal sealed partial class SimulatedNode
     /// <summary>The node's preferred leaders. Every incarnation reads this same list, so clearing it ends the preference without a restart.</summary>
     public List<NodeId> PreferredLeaders => field ??= [.. _plan.Preference.ListOf(Position, _plan.NodeCount)];
 
-    private NodeOptions OptionsOfRelease(uint starts)
+    private NodeOptions OptionsOfRelease()
     {
         NodeOptions options = _plan.OptionsOf(Position);
         return options with
         {
-            Raft = options.Raft with { KnownLevel = Release.Level, IsRelease5 = Position < _plan.Release5Nodes && starts % 2 == 1 },
+            Raft = options.Raft with { KnownLevel = Release.Level },
             Memory = options.Memory is { } budget ? budget with { HasPages = Pages is not null, CountsValues = Pages is null } : null,
             Store = _plan.StoreBounds,
             Requests = InputPlan.NodeLimitsOf(_plan.Workload),

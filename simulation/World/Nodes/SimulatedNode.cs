@@ -258,7 +258,7 @@ internal sealed partial class SimulatedNode
         _world.Passes.OnStarted(Position);
         _world.Dials.OnStarted(Position);
         _world.Levels.OnStarted(Id, incarnation.Incarnation, Release.Level);
-        NodeStart start = recovery.Begin(Id, membership, OptionsOfRelease(incarnation.Incarnation.Starts), machine,
+        NodeStart start = recovery.Begin(Id, membership, OptionsOfRelease(), machine,
             incarnation.Stamp with { AuthenticationRule = _world.Administrators.RememberedBy(incarnation.Directory) }) with
         { Listed = _world.FileOf(this) };
 

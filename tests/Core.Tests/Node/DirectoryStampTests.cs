@@ -22,8 +22,6 @@ public sealed class DirectoryStampTests
         uint protects = (uint)new RaftOptions().ElectionTimeoutMin.TotalMilliseconds;
         var own = new DirectoryStamp(new NodeIdentity(1), new Incarnation(1, 1), default, ProtectsMs: protects)
         {
-            TakesEndorsements = true,
-            AppliesBatches = true,
         };
         var world = new LoneNode();
         Node follower = world.Start(voters: 3, start => start with { Directory = own });

@@ -30,22 +30,7 @@ public sealed class RejectionTests
         Assert.Equal(Bound, RejectionCodec.Read(OperationOutcome.StorageFull, [.. Bound.Encode(), 99, 2, 0, 1, 2]));
 
     [Fact]
-    public void An_application_reply_is_never_mistaken_for_a_rejection()
-    {
-        Assert.Null(RejectionCodec.Read(OperationOutcome.Applied, Bound.Encode()));
-        Assert.Equal(Bound.Encode(), RejectionCodec.ForLegacyRelease(CommandStatus.Applied, Bound.Encode()).ToArray());
-    }
-
-    [Theory]
-    [InlineData(CommandStatus.Overloaded, (byte)RejectionCause.MemoryInUse, "memory")]
-    [InlineData(CommandStatus.StorageFull, (byte)RejectionCause.MemoryBudget, "memory")]
-    [InlineData(CommandStatus.StorageFull, (byte)RejectionCause.LargeDeletion, "deletion")]
-    internal void Releases_that_predate_rejection_causes_still_get_their_original_reply_text(CommandStatus status, byte cause, string word)
-    {
-        ReadOnlySpan<byte> reply = RejectionCodec.ForLegacyRelease(status, new Rejection(status, (RejectionCause)cause).Encode());
-        Assert.Equal(word, System.Text.Encoding.ASCII.GetString(reply));
-        Assert.Equal((RejectionCause)cause, RejectionCodec.CauseIn(status, reply));
-    }
+    public void An_application_reply_is_never_mistaken_for_a_rejection() => Assert.Null(RejectionCodec.Read(OperationOutcome.Applied, Bound.Encode()));
 
     [Fact]
     public void A_long_error_message_does_not_produce_a_long_rejection() =>

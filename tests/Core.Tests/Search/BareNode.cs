@@ -44,9 +44,8 @@ internal sealed class BareNode : INetwork
         if (disk.HardState.Term < _applied.Term) disk.HardState = new HardState(_applied.Term, NodeId.None);
         SearchPlan plan = cluster.Plan;
         DirectoryStamp directory = disk.BeginIncarnation() with { ProtectsMs = (uint)plan.Options.ElectionTimeoutMin.TotalMilliseconds };
-        RaftOptions options = plan.Options with { IsRelease5 = plan.HasRelease5 && cluster.Starts % 3 == 0 };
         Raft = new RaftNode(
-            id, snapshot?.Members ?? plan.Founders, options, disk.HardState, log, DeterministicRandom.For(plan.Seed, 1 + (ulong)++cluster.Starts), now,
+            id, snapshot?.Members ?? plan.Founders, plan.Options, disk.HardState, log, DeterministicRandom.For(plan.Seed, 1 + (ulong)++cluster.Starts), now,
             snapshot?.Id ?? default, plan.Snapshots, disk.Recovery, directory, plan.Founders, Math.Min(disk.Committed, log.LastIndex));
         Raft.OnStateOpened(isCheckpoint: false, lacksData: snapshot is { LacksData: true });
         _sender = new MessageSender(Raft, this);

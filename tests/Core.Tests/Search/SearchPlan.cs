@@ -41,7 +41,6 @@ internal sealed class SearchPlan
             StepKind.Wait => HasOneClock ? Pick(2, 4, 8) : 0,
             _ => Pick(0, 1, 2, 4),
         })];
-        HasRelease5 = random.Chance(0.2);
         InstallSteps = Pick(0, 0, 10, 30);
     }
 
@@ -60,9 +59,6 @@ internal sealed class SearchPlan
 
     /// <summary>Whether all clocks move together, so that leases must hold. Otherwise each clock moves only when the adversary advances it.</summary>
     public bool HasOneClock { get; }
-
-    /// <summary>Whether every third startup behaves like release 0.5.0, in which a follower's read request does not confirm (endorse) its leader.</summary>
-    public bool HasRelease5 { get; }
 
     /// <summary>The node that is a witness whenever it is a member, or none.</summary>
     public NodeId Witness { get; }

@@ -34,7 +34,7 @@ internal sealed record RequestSummary(string Operation, params IReadOnlyList<Key
         StoreQuery.Ranges ranges => new("range", [.. ranges.Queries.Select(static range => range.Keys)]),
         StoreQuery.Scan scan => new("scan", KeyRange.Prefix(scan.Prefix)),
         StoreQuery.Evaluate evaluate => new("txn", [.. KeysOf(evaluate.Transaction)]),
-        StoreQuery.Users users => new(NameOf(users.Question.WithoutServices())),
+        StoreQuery.Users users => new(NameOf(users.Question)),
         StoreQuery.Leases => new("list_leases", KeyRange.All),
         StoreQuery.Lease => new("lease"),
         StoreQuery.RevisionAt => new("revision_at"),

@@ -105,7 +105,7 @@ public sealed class StoreAuth
 
     /// <summary>Lists all roles, in ascending order of name.</summary>
     public Task<IReadOnlyList<StoreRole>> ListRolesAsync(CancellationToken cancellationToken = default) =>
-        AskAsync(AccessQueryKind.ListRolesWithServices, "", static view => view.Roles, cancellationToken).AsTask();
+        AskAsync(AccessQueryKind.ListRoles, "", static view => view.Roles, cancellationToken).AsTask();
 
     /// <summary>Gets a user by name, or returns null if the user does not exist. Every user may get its own record.</summary>
     public Task<StoreUser?> GetUserAsync(string name, CancellationToken cancellationToken = default) =>
@@ -113,7 +113,7 @@ public sealed class StoreAuth
 
     /// <summary>Gets a role by name, or returns null if the role does not exist. Every user may get its own roles.</summary>
     public Task<StoreRole?> GetRoleAsync(string name, CancellationToken cancellationToken = default) =>
-        AskAsync(AccessQueryKind.GetRoleWithServices, name, view => view.Roles.FirstOrDefault(role => role.Name == name), cancellationToken).AsTask();
+        AskAsync(AccessQueryKind.GetRole, name, view => view.Roles.FirstOrDefault(role => role.Name == name), cancellationToken).AsTask();
 
     /// <summary>
     /// Creates a service permission. It rejects an empty message name, such as one from an unset variable, which would widen the permission to the whole

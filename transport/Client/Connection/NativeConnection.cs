@@ -59,8 +59,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     {
         _stream = stream;
         _receiver = receiver;
-        _store = serverHello.Version >= Handshake.StoreVersion ? receiver as IStoreResponseHandler : null;
-        HasServices = SupportsProgressRequests = serverHello.Version >= Handshake.CurrentWatchesVersion;
+        _store = serverHello.Version >= Handshake.ClientVersion ? receiver as IStoreResponseHandler : null;
         _options = options;
         Node = serverHello.Node;
         Directory = serverHello.Directory.Directory;
@@ -68,11 +67,6 @@ internal sealed class NativeConnection : IAsyncDisposable
         FrameBytesMax = Math.Min(serverHello.FrameBytesMax, options.ClientFrameBytesMax);
         _sender = new RequestSender(wire, stream, FrameBytesMax);
     }
-
-    public bool SupportsProgressRequests { get; }
-
-    /// <summary>Whether the node supports requests about services. An older node would close the connection on receiving one.</summary>
-    public bool HasServices { get; }
 
     /// <summary>The node at the other end.</summary>
     public NodeId Node { get; }
@@ -91,8 +85,7 @@ internal sealed class NativeConnection : IAsyncDisposable
     /// <param name="port">The node's port.</param>
     /// <param name="clusterId">The ID of the expected cluster, or empty for any cluster.</param>
     /// <param name="receiver">
-    /// Receives the responses. If it is also an <see cref="IStoreResponseHandler"/>, the node is offered the wire versions that support the store (3 and
-    /// later).
+    /// Receives the responses. If it is also an <see cref="IStoreResponseHandler"/>, the node is offered the wire version that has the store.
     /// </param>
     /// <param name="options">The connection's limits, including the maximum frame size.</param>
     /// <param name="cancellationToken">Cancels the attempt.</param>
@@ -104,7 +97,7 @@ internal sealed class NativeConnection : IAsyncDisposable
         var hello = new ClientHello
         {
             VersionMin = Handshake.WireVersion,
-            VersionMax = receiver is IStoreResponseHandler ? Handshake.CausesVersion : Handshake.WireVersion,
+            VersionMax = receiver is IStoreResponseHandler ? Handshake.ClientVersion : Handshake.WireVersion,
             Role = ConnectionRole.Client,
             ClusterId = clusterId,
             Sender = NodeId.None,
@@ -112,10 +105,16 @@ internal sealed class NativeConnection : IAsyncDisposable
             FrameBytesMax = options.ClientFrameBytesMax,
         };
         (DirectStream wire, Stream stream, ServerHello serverHello) = await DirectDialer.ConnectAsync(host, port, hello, options, cancellationToken);
+        serverHello = HandshakePolicy.Review(serverHello, hello);
         if (serverHello.Status != HandshakeStatus.Ok)
         {
             stream.Dispose();
-            string reason = serverHello.Status == HandshakeStatus.Full ? "it has reached its limit on connections" : $"{serverHello.Status}";
+            string reason = serverHello.Status switch
+            {
+                HandshakeStatus.Full => "it has reached its limit on connections",
+                HandshakeStatus.UnsupportedVersion => serverHello.Release.DescribeMismatch(),
+                var status => $"{status}",
+            };
             throw new IOException($"node {serverHello.Node.Value} of cluster \"{serverHello.ClusterId}\" rejected the client: {reason}");
         }
 
@@ -167,7 +166,7 @@ internal sealed class NativeConnection : IAsyncDisposable
 
     /// <summary>
     /// Queues the span of the request that the caller sends next, which has the given size. The span is sent together with that request. Nothing is sent to a
-    /// node of release 0.1.
+    /// node without a store.
     /// </summary>
     public void QueueTraceSpan(in ClientTrace span, int payloadBytes)
     {

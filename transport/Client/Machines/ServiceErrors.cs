@@ -36,7 +36,7 @@ internal static class ServiceErrors
             $"This idempotency key has been used for another command, and that first command was applied. This {message} command differs from it, "
             + "and has not run. Resend the first command with this key to get its reply, or query the service to see what it did."),
 
-        // A leader of an older release passed the command to its store, which rejected it.
+        // The entry has a feature level without services, so the store has rejected it.
         null => throw UpgradeRequired(),
     };
 

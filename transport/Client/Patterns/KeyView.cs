@@ -79,7 +79,7 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     private long _readingSince;
 
     /// <summary>The progress request that all waiting callers share. It is guarded by the lock.</summary>
-    private Task<Published?>? _progressRequest;
+    private Task? _progressRequest;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     internal KeyView(IKeyValueClient client, string prefix, Func<KeyValueEntry, T> read, Action<Exception>? onError)
@@ -133,17 +133,12 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
     public async ValueTask<KeyViewState<T>> WaitForAsync(long revision, CancellationToken cancellationToken = default)
     {
         WatchHandle? watchAtCall = _published?.Watch is { IsInCurrentLineage: true } present ? present : null;
-        (Task? delay, Task<Published?>? progressRequest) = (null, null);
+        (Task? delay, Task? progressRequest) = (null, null);
         while (true)
         {
             Task changed = Volatile.Read(ref _changed).Task;
             Published? newest = _published;
-            if (progressRequest is { IsCompleted: true })
-            {
-                if (await progressRequest.ConfigureAwait(false) is { } confirmed && confirmed.State.Revision >= revision) newest = confirmed;
-                (delay, progressRequest) = (null, null);
-            }
-
+            if (progressRequest is { IsCompleted: true }) (delay, progressRequest) = (null, null);
             bool isReached = newest?.State.Revision >= revision && newest.Watch.IsInCurrentLineage;
             if (watchAtCall is { HasHistoryChanged: true }) throw RestoredDuringWait(revision);
             if (isReached) return newest!.State;
@@ -189,41 +184,17 @@ public sealed class KeyView<T> : IAsyncDisposable, IDisposable
         }
     }
 
-    private Task<Published?> JoinProgressRequest()
+    private Task JoinProgressRequest()
     {
         lock (_gate) return _progressRequest is { IsCompleted: false } ? _progressRequest : _progressRequest = Task.Run(RequestProgressAsync);
     }
 
     /// <summary>Requests a progress notification from the watch, which is published like any other batch.</summary>
-    /// <returns>The state at a later revision, if the watch does not support the request and a read has confirmed the state instead. Otherwise, null.</returns>
-    private async Task<Published?> RequestProgressAsync()
+    private async Task RequestProgressAsync()
     {
         Task changed = Volatile.Read(ref _changed).Task;
-        Published? last = _published;
-        if (last?.Watch.RequestProgress?.Invoke() != true && _error is null && last is { Watch.IsInCurrentLineage: true })
-            return await ConfirmByScanAsync(last).ConfigureAwait(false);
+        _published?.Watch.RequestProgress?.Invoke();
         await changed.WaitAsync(ProgressRetryInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return null;
-    }
-
-    /// <summary>
-    /// Confirms the state with a scan, for nodes of release 0.3 and older. The state is still current if no key is newer than it and no key has been deleted.
-    /// The node scans the whole prefix to determine that.
-    /// </summary>
-    private async Task<Published?> ConfirmByScanAsync(Published last)
-    {
-        KeyViewState<T> state = last.State;
-        var newer = new RangeOptions { MinRevision = state.Revision + 1, Limit = 1, KeysOnly = true, WithCount = true };
-        try
-        {
-            RangeResult page = await _client.GetRangeAsync(_keys, newer, CancellationToken.None).ConfigureAwait(false);
-            bool isUnchanged = page.Revision > state.Revision && page.Entries.Count == 0 && page.Count == state.Count + state.Unreadable.Count;
-            return isUnchanged ? last with { State = Apply(state, [], page.Revision) } : null;
-        }
-        catch (Exception error) when (error is DEngineException or ObjectDisposedException)
-        {
-            return null;
-        }
     }
 
     private KeyViewState<T> Apply(KeyViewState<T> state, IEnumerable<KeyEvent> changes, long revision) =>

@@ -26,7 +26,7 @@ internal interface IStoreChannel
     }
 
     /// <summary>Executes a <see cref="StoreCommand"/> through a session.</summary>
-    /// <returns>The store's reply, or null if the node or its leader did not accept the command.</returns>
+    /// <returns>The store's reply, or null if it is empty.</returns>
     /// <exception cref="DEngineException">The write failed, with the same exceptions as any other write.</exception>
     Call<byte[]?> ExecuteAsync(CommandBuffer command, CancellationToken cancellationToken);
 

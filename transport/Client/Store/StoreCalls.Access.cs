@@ -20,11 +20,6 @@ internal sealed partial class StoreCalls
     public async Call<AccessStatus> ChangeAsync(AccessCommand command, CancellationToken cancellationToken)
     {
         if (command.NamesKeys) ThrowIf(rules.Validate(command.Keys));
-        if (!command.NamesService) return (AccessStatus)(await ExecuteAsync(command.Encode(), cancellationToken)).Detail;
-
-        // Below the required feature level, a release before 0.5 rejects the command as malformed, or its store replies that the command is invalid.
-        return await channel.ExecuteAsync(command.Encode(), cancellationToken) is { } bytes && StoreReply.TryRead(bytes) is { } reply
-            ? (AccessStatus)reply.Detail
-            : throw Rejection.ServicePermissionsNeedUpgrade.ToException();
+        return (AccessStatus)(await ExecuteAsync(command.Encode(), cancellationToken)).Detail;
     }
 }

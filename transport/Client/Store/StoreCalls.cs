@@ -149,17 +149,8 @@ internal sealed partial class StoreCalls(IStoreChannel channel, TxnRules rules)
     }
 
     /// <summary>Executes a command and returns its reply, even if the store has rejected the command.</summary>
-    private async Call<StoreReply> TryExecuteAsync(CommandBuffer command, CancellationToken cancellationToken)
-    {
-        byte[]? bytes = await channel.ExecuteAsync(command, cancellationToken);
-        if (bytes is not null && StoreReply.TryRead(bytes) is { } reply) return reply;
-
-        // A release before 0.5 does not say why it rejects a command.
-        bool isUpgraded = bytes is null && (await QueryAsync(EmptyQuery, ReadConsistency.Linearizable, cancellationToken)).CompactRevision > 0;
-        throw isUpgraded
-            ? new InvalidRequestException(
-                "The cluster rejected this request: a key or value exceeds its limits (raft.limits), or the request arrived just before "
-                + "`dengine upgrade` changed the cluster's data format.")
-            : StoreErrors.UpgradeRequired();
-    }
+    private async Call<StoreReply> TryExecuteAsync(CommandBuffer command, CancellationToken cancellationToken) =>
+        await channel.ExecuteAsync(command, cancellationToken) is { } bytes && StoreReply.TryRead(bytes) is { } reply
+            ? reply
+            : throw StoreErrors.UpgradeRequired();
 }

@@ -117,10 +117,9 @@ internal sealed class NodeBuilder
         var members = new MembershipAdmin(_context, calls, service, view, observer, _leaderServices);
         var tenures = new LeaderTenures(_context, loop, view, members, _leaderServices);
         var reader = new MachineReader(_context, calls);
-        var released = new LegacyRejectionCauses(service, calls);
         var migrations = new MigrationWait(service, () => condition.ReachesMajority);
         var machineAdmin = new MachineAdmin(service, calls, _storage.Machines, reader, migrations);
-        var gateway = new ServiceGateway(_context, service, _storage.Machines, reader, machineAdmin, released);
+        var gateway = new ServiceGateway(_context, service, _storage.Machines, reader, machineAdmin);
         var sql = new SqlGateway(service.Access, _storage.Machines);
 
         new RequestLog(_context.Log, _context.NodeId, Options.Monitoring, authentication.UserOf).ListenTo(Metrics.Requests);
@@ -143,7 +142,7 @@ internal sealed class NodeBuilder
             Gateway = gateway,
             Sql = sql,
             Machines = new MachineClients(
-                service, _storage.Machines, reader, released, migrations, identity.Node, Options.Limits.MaxValueBytes,
+                service, _storage.Machines, reader, migrations, identity.Node, Options.Limits.MaxValueBytes,
                 TimeSpan.FromMilliseconds(Options.Election.ElectionTimeoutMaxMs)),
             MachineAdmin = machineAdmin,
             Inspector = new MachineInspector(calls, authentication, handlers, _storage.Machines.Databases),
@@ -272,7 +271,6 @@ internal sealed class NodeBuilder
             Observer = observer,
             OnFatal = _fatal.Report,
             OnPeerSeen = _network.Value.OnPeerSeen,
-            OnPeerMessage = _network.Value.OnPeerMessage,
             HttpConnections = Services.HttpConnections,
             HttpsConnections = Services.HttpsConnections,
             ServesHttp2 = Services.ServesHttp2,

@@ -20,28 +20,13 @@ internal sealed class BatchProposer(StoreService service, HostedMachine hosted, 
         int count = commands.Count;
         CommandBuffer batch = CommandBatch.Encode(hosted.Prefix, commands);
         ReplyForm<byte[]> form = HandlerFlow.Machine is { } sender ? _reply with { Sender = sender } : _reply;
-        byte[] kept;
-        try
-        {
-            kept = await service.ExecuteAsync(context, batch, form, cancellationToken).ConfigureAwait(false);
-        }
-        catch (InvalidRequestException rejected) when (rejected.Code == ErrorCodes.NotFound)
-        {
-            // Only a leader that runs an earlier release mistakes a batch for a call to a service that it does not have.
-            throw new InvalidRequestException(
-                "The batch was rejected, because the leader runs a release of DEngine that does not support batches. Nothing was written. "
-                + "Upgrade every member, or send the commands one by one.");
-        }
-
+        byte[] kept = await service.ExecuteAsync(context, batch, form, cancellationToken).ConfigureAwait(false);
         return NamedStateMachine.TryReadReply(kept, out ReadOnlyMemory<byte> replies) ? BatchReplies.Split(replies, count) : throw ErrorIn(kept);
     }
 
     private static DEngineException ErrorIn(byte[] kept)
     {
         if (ServiceReply.TryRead(kept) is { Status: ServiceStatus.Deferred } deferred) return new UnknownOutcomeException(deferred.Text);
-
-        // A leader of release 0.3 or older accepts the entry as a command of the key-value store, which reports it as invalid on every node.
-        if (KeyValueReply.TryRead(kept, out _)) return Rejection.BatchesNeedUpgrade.ToException();
         return new UnknownOutcomeException(
             $"The batch was applied, but its replies were discarded because together they were larger than {NamedStateMachine.ReplyBytesMax} bytes, "
             + $"counting {BatchReplies.OverheadBytes} extra bytes for each. Send smaller batches, or return smaller replies and read the rest with a query.");

@@ -6,7 +6,7 @@ namespace DEngine.StateMachines;
 
 /// <summary>Creates the clients through which the application proposes commands to its state machines, and reads them. Thread-safe.</summary>
 internal sealed class MachineClients(
-    StoreService service, HostedMachines machines, MachineReader reader, LegacyRejectionCauses legacyCauses, MigrationWait migrations, NodeId node,
+    StoreService service, HostedMachines machines, MachineReader reader, MigrationWait migrations, NodeId node,
     int commandBytesMax, TimeSpan electionTimeout)
 {
     /// <param name="name">The state machine's name, or null for the only state machine of that type.</param>
@@ -16,7 +16,7 @@ internal sealed class MachineClients(
     {
         HostedMachine machine = machines.Find<TMachine>(name);
         return new Replicated<TMachine>(
-            service, reader, legacyCauses, migrations, machine, RequestContext.Embedded with { Fence = fence },
+            service, reader, migrations, machine, RequestContext.Embedded with { Fence = fence },
             new LockSenderSettings(machine.Name, node, commandBytesMax, electionTimeout, fence));
     }
 }

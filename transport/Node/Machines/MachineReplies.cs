@@ -9,7 +9,7 @@ using DEngine.Threads;
 namespace DEngine.StateMachines;
 
 /// <summary>Interprets the outcomes of the commands that are proposed to one state machine as bytes.</summary>
-internal sealed class MachineReplies(HostedMachine machine, LegacyRejectionCauses legacyCauses) : IReplyInterpreter<ReadOnlyMemory<byte>>
+internal sealed class MachineReplies(HostedMachine machine) : IReplyInterpreter<ReadOnlyMemory<byte>>
 {
     public ReplyForm<ReadOnlyMemory<byte>> Form => field ??= new(static reply => reply.ToArray()) { Machine = machine.Name, Interpreter = this };
 
@@ -29,12 +29,5 @@ internal sealed class MachineReplies(HostedMachine machine, LegacyRejectionCause
             ? !database.TryReadResult(own.Span, out _) && !own.Span.StartsWith(CommitCommand.BusyReply)
             : machine.Service is not null && own.Span is [(byte)'!', ..];
         return hasFailed ? RequestOutcome.InvalidRequest : RequestOutcome.Ok;
-    }
-
-    public async Call<bool> ThrowCauseAsync(RequestContext context, CommandBuffer command, OperationOutcome outcome, CancellationToken cancellationToken)
-    {
-        if (outcome == OperationOutcome.Overloaded) return false;
-        DEngineException? cause = await legacyCauses.FindCauseAsync(machine, command.Span.ToArray(), outcome, cancellationToken).ConfigureAwait(false);
-        return cause is null ? false : throw cause;
     }
 }

@@ -13,11 +13,11 @@ using DEngine.Threads;
 namespace DEngine.StateMachines;
 
 internal sealed class Replicated<TMachine>(
-    StoreService service, MachineReader reader, LegacyRejectionCauses released, MigrationWait migrations, HostedMachine hosted, RequestContext context,
+    StoreService service, MachineReader reader, MigrationWait migrations, HostedMachine hosted, RequestContext context,
     LockSenderSettings settings) : IReplicated<TMachine>, IBlockingReads<TMachine>, IWriteLockSender
     where TMachine : class, IStateMachine
 {
-    private readonly ReplyForm<ReadOnlyMemory<byte>> _reply = new MachineReplies(hosted, released).Form;
+    private readonly ReplyForm<ReadOnlyMemory<byte>> _reply = new MachineReplies(hosted).Form;
     private readonly BatchProposer _batches = new(service, hosted, context, settings.CommandBytesMax);
     private readonly Action? _onCall = hosted.Machine is IDatabaseStateMachine ? service.Loop.Databases.OnCallOf(hosted.Name) : null;
 

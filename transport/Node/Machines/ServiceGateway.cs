@@ -25,7 +25,7 @@ namespace DEngine.StateMachines;
 [SuppressMessage("Design", "CA1031", Justification = "The application's handlers, constructors and converters may throw anything, "
     + "and that harms only their caller.")]
 internal sealed class ServiceGateway(
-    NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineAdmin admin, LegacyRejectionCauses legacyCauses)
+    NodeContext node, StoreService store, HostedMachines machines, MachineReader reader, MachineAdmin admin)
 {
     private const int ThrownLengthMax = 1000;
 
@@ -42,7 +42,7 @@ internal sealed class ServiceGateway(
     private AccessGate Access => store.Access;
 
     private Dictionary<HostedMachine, ServiceReplies> Replies =>
-        field ??= machines.All.ToDictionary(static machine => machine, machine => new ServiceReplies(this, machine.Name));
+        field ??= machines.All.ToDictionary(static machine => machine, machine => new ServiceReplies(machine.Name));
 
     /// <summary>Returns the service with this name, or null if this node has none.</summary>
     public ServiceCore? TryFind(string service) => machines.TryFind(service)?.Service;
@@ -130,7 +130,7 @@ internal sealed class ServiceGateway(
         {
             return new ServiceResponse.Failure(ServiceResponse.Failure.HandlerThrew, $"{thrown.ExceptionType}: {thrown.ExceptionMessage}");
         }
-        catch (StateMachineHaltedException halted) when (read is not ServiceRead.Rejection)
+        catch (StateMachineHaltedException halted)
         {
             IReadOnlyList<StateMachineStatus> all = await admin.GetStateMachinesAsync(cancellationToken).ConfigureAwait(false);
             IReadOnlyList<StateMachineMember> members = all.First(status => status.Name == read.Service).Members;
@@ -217,7 +217,7 @@ internal sealed class ServiceGateway(
             response = read switch
             {
                 ServiceRead.Query query => await QueryAsync(context, query, cancellationToken).ConfigureAwait(false),
-                ServiceRead.Rejection rejection => await ThrowCauseAsync(context, rejection, cancellationToken).ConfigureAwait(false),
+                ServiceRead.Rejection => new ServiceResponse.Result(default),
                 _ => new ServiceResponse.Events(await ReadEventsAsync(context, read, cancellationToken).ConfigureAwait(false)),
             };
         }
@@ -261,29 +261,5 @@ internal sealed class ServiceGateway(
 
         bool IsVisible(string name) =>
             messages.Find(name) is { Role: MessageRole.Event, IsExposed: true } && Allows(context, read.Service, ServiceAccess.Events, name);
-    }
-
-    /// <summary>Throws an exception that explains why a command was rejected, for a leader or a client of a release before 0.5.</summary>
-    /// <returns>An empty result if this node knows no cause.</returns>
-    public async Task<ServiceResponse> ThrowCauseAsync(RequestContext context, ServiceRead.Rejection rejected, CancellationToken cancellationToken)
-    {
-        if (rejected.Outcome == OperationOutcome.Malformed && store.Loop.Counters.Members.Level < FeatureLevel.Fourth)
-        {
-            // A lagging node may not know about the upgrade yet.
-            _ = await Access.CatchUpAsync(cancellationToken).ConfigureAwait(false);
-            if (store.Loop.Counters.Members.Level < FeatureLevel.Fourth) throw ServiceErrors.UpgradeRequired();
-        }
-
-        HostedMachine machine = Find(rejected.Service, context);
-        var call = new ServiceCommand.Call(rejected.Message, rejected.HasKey ? "any" : "", rejected.Json, context.IsRemote);
-        if (rejected.Outcome == OperationOutcome.Malformed)
-        {
-            ServiceErrors.CheckLength(call.Message, call.Json.Length, node.Options.Limits.MaxValueBytes);
-            if ((machine.Service!.RejectionOfName(call) ?? machine.Service.RejectionOfJson(call)) is { } error) throw error.ToException();
-        }
-
-        DEngineException? cause = await legacyCauses
-            .FindCauseAsync(machine, call.Encode(machine.Prefix).Span.ToArray(), rejected.Outcome, cancellationToken).ConfigureAwait(false);
-        return cause is null ? new ServiceResponse.Result(default) : throw cause;
     }
 }

@@ -7,22 +7,12 @@ using DEngine.Threads;
 namespace DEngine.StateMachines;
 
 /// <summary>Interprets the outcomes of the commands that a <see cref="ServiceGateway"/> sends to one service.</summary>
-internal sealed class ServiceReplies(ServiceGateway gateway, string service) : IReplyInterpreter<ReadOnlyMemory<byte>>
+internal sealed class ServiceReplies(string service) : IReplyInterpreter<ReadOnlyMemory<byte>>
 {
     public ReplyForm<ReadOnlyMemory<byte>> Form => field ??= new(static reply => reply.ToArray()) { Machine = service, Interpreter = this };
 
     public ReadOnlyMemory<byte> Unwrap(ReadOnlyMemory<byte> reply, CommandBuffer command) =>
         ServiceReply.TryRead(reply) is { Status: ServiceStatus.Ok } applied ? applied.Body : ServiceErrors.ReplyIn(reply, Decode(command).Message);
-
-    public async Call<bool> ThrowCauseAsync(RequestContext context, CommandBuffer command, OperationOutcome outcome, CancellationToken cancellationToken)
-    {
-        ServiceCommand.Call call = Decode(command);
-        var question = new ServiceRead.Rejection(service, call.Message, call.IdempotencyKey.Length > 0, call.Json, outcome);
-
-        // Finding the cause runs the application's constructors, so it moves to the thread pool.
-        if (question.MayHaveCause) _ = await Call.Of(Task.Run(() => gateway.ThrowCauseAsync(context, question, cancellationToken), CancellationToken.None));
-        return false;
-    }
 
     /// <summary>Only an error needs the parts of a command, so they are decoded again and not kept alive while it is in flight.</summary>
     private static ServiceCommand.Call Decode(CommandBuffer command)

@@ -126,7 +126,7 @@ internal sealed class MembershipAdmin(
     {
         PendingAdminRequest pending = await loop.AskAsync(
             by,
-            (running, now) => by is not null ? running.SubmitOrder(request, now + timeout, AccessGate.MarkOf(by, running), by.HasCaughtUp)
+            (running, now) => by is not null ? running.SubmitOrder(request, now + timeout, AccessGate.MarkOf(by, running))
                 : leaderServices.IsClosed && request == AdminRequest.StepDown(running.Id) ? running.StepDownBeforeStop(now + timeout)
                 : running.SubmitOrder(request, now + timeout),
             cancellationToken).ConfigureAwait(false);

@@ -83,7 +83,7 @@ internal sealed partial class TcpPort : IAsyncDisposable
         _memory = new ByteBudget(options.ClientBytesMax);
         _readMemory = new ByteBudget(options.ClientBytesMax / 2) { Heap = heap };
         _responsePool = new ResponseMemoryPool(options.ClientBytesMax) { Heap = heap };
-        ushort version = services.Clients?.StoreService is null ? Receipt.WireVersion : Handshake.CausesVersion;
+        ushort version = services.Clients?.StoreService is null ? Handshake.PeerVersion : Handshake.ClientVersion;
         _identity = services.Identity with { VersionMax = Math.Max(services.Identity.VersionMax, version) };
     }
 
@@ -352,7 +352,7 @@ internal sealed partial class TcpPort : IAsyncDisposable
         bool readable = status == HelloStatus.Ok && hello is not null;
         ServerHello serverHello = readable ? HandshakePolicy.Answer(hello!, identity) : HandshakePolicy.AnswerInvalid(identity);
         string? name = tls?.Certificate is { } certificate ? CertificateChecks.CommonNameOf(certificate) : null;
-        if (serverHello.Status == HandshakeStatus.Ok && !TryFindSlot(socket, hello!, isForClient, name, serverHello.Version))
+        if (serverHello.Status == HandshakeStatus.Ok && !TryFindSlot(socket, hello!, isForClient, name))
             serverHello = serverHello with { Status = HandshakeStatus.Full, Version = 0 };
         byte[] responseBytes = new byte[Handshake.HelloBytesMax];
         int responseLength = Handshake.Write(responseBytes, serverHello);
@@ -382,16 +382,13 @@ internal sealed partial class TcpPort : IAsyncDisposable
 
     private static bool TryKeepConnection(Socket socket) => ConnectionAuthentication.Of(socket)?.TryKeepConnection() == true;
 
-    private bool TryFindSlot(Socket socket, ClientHello hello, bool isForClient, string? certificateName, ushort version)
+    private bool TryFindSlot(Socket socket, ClientHello hello, bool isForClient, string? certificateName)
     {
         ConnectionAuthentication? authentication = ConnectionAuthentication.Of(socket);
         if (!hello.IsFromNode)
         {
             if (!isForClient && !TryKeepConnection(socket)) return false;
-
-            // An older client can be rejected reliably only during the handshake.
-            if (certificateName is not null)
-                authentication?.OnRequest(Caller.From(authentication.Origin, certificateName: certificateName), mayLogIn: version >= Handshake.CausesVersion);
+            if (certificateName is not null) authentication?.OnRequest(Caller.From(authentication.Origin, certificateName: certificateName), mayLogIn: true);
             return authentication is not { IsRejected: true };
         }
 
@@ -407,9 +404,7 @@ internal sealed partial class TcpPort : IAsyncDisposable
             ? RunPeerAsync(socket, stream, source, hello, received)
             : new ClientConnection(stream, _clients!, _options, _memory, _readMemory, hello.FrameBytesMax)
             {
-                SupportsStore = hello.VersionMax >= Handshake.StoreVersion && _services.Clients.StoreService is not null,
-                SupportsRejectionCauses = serverHello.Version >= Handshake.CausesVersion,
-                KeepsWatches = hello.VersionMax < Handshake.CurrentWatchesVersion,
+                SupportsStore = serverHello.Version >= Handshake.ClientVersion,
                 ResponsePool = _responsePool,
                 Node = _identity.Node,
                 Origin = source.ToString(),
@@ -433,7 +428,7 @@ internal sealed partial class TcpPort : IAsyncDisposable
             if (!_identity.Directory.History.IsRelatedTo(hello.Directory.History)) return null;
             if (!isOnly && _duplicatePeerWarnings.IsDue(peer, _clock.Now, out _)) _services.Observer.OnPeerTwice(peer, source.ToString());
             _services.OnPeerSeen(peer, hello.Directory);
-            var connection = new PeerConnection(stream, hello, _services.Clients.Loop, _options, _services.OnPeerMessage);
+            var connection = new PeerConnection(stream, hello, _services.Clients.Loop, _options);
             return await connection.RunAsync(received).ConfigureAwait(false);
         }
         finally
@@ -461,9 +456,7 @@ internal sealed partial class TcpPort : IAsyncDisposable
             $"{Sender(hello)} has a log from a different cluster history ({hello?.Directory.History}) than this node ({_identity.Directory.History}): "
             + "one of the two was restored from a backup, or formed a new cluster; stop the node with the wrong data, empty its data directory, "
             + "and run `dengine replace` for it",
-        HandshakeStatus.UnsupportedVersion =>
-            $"it supports wire protocol versions {hello?.VersionMin} to {hello?.VersionMax}, "
-            + $"but this node supports {_identity.VersionMin} to {_identity.VersionMax}",
+        HandshakeStatus.UnsupportedVersion => $"{Sender(hello)} is rejected: {hello?.Release.DescribeMismatch()}",
         HandshakeStatus.BadHello or HandshakeStatus.Ok or HandshakeStatus.Stopping => "its handshake was corrupted, or came from release 0.1.0-preview",
         _ => $"its handshake was rejected with status {status}",
     };
@@ -493,11 +486,6 @@ internal sealed record TcpPortServices
 
     /// <summary>Gets the callback that is invoked for every peer that connects.</summary>
     public required Action<NodeId, DirectoryStamp> OnPeerSeen { get; init; }
-
-    /// <summary>
-    /// Invoked for each frame from a peer that is too old to report how many bytes it has received. It may be called on any thread.
-    /// </summary>
-    internal Action<NodeId, MessageKind>? OnPeerMessage { get; init; }
 
     /// <summary>
     /// Gets the callback that takes over HTTP sockets, from which nothing has been read yet. It returns false to decline a socket. If it is null, HTTP is

@@ -11,7 +11,7 @@ namespace DEngine.RemoteSql;
 internal static class SqlCodec
 {
     /// <summary>The version that a client offers in its handshake.</summary>
-    public const ushort WireVersion = Handshake.CausesVersion;
+    public const ushort WireVersion = Handshake.ClientVersion;
 
     private enum RequestKind : byte
     {

@@ -14,9 +14,6 @@ public abstract class DEngineException : Exception
     /// <summary>Gets the machine-readable error code, which is one of the <see cref="ErrorCodes"/>. The HTTP API uses the same codes.</summary>
     public string Code { get; }
 
-    /// <summary>The outcome of a command that was rejected without a cause, as releases before 0.5 do. Null in all other cases.</summary>
-    internal OperationOutcome? UnexplainedOutcome { get; set; }
-
     /// <inheritdoc cref="Protocol.Messages.Rejection.IsQuotaOrShare"/>
     internal bool IsQuotaOrShare { get; init; }
 

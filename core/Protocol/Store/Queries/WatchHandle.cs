@@ -12,10 +12,10 @@ internal sealed class WatchHandle
     private HistoryId _firstHistory;
 
     /// <summary>
-    /// A thread-safe callback that makes the watch deliver a batch soon, with events if it has any, and otherwise with progress. It returns false if the node
-    /// does not support the request. It is set by whatever currently serves the watch.
+    /// A thread-safe callback that makes the watch deliver a batch soon, with events if it has any, and otherwise with progress. It is set by whatever
+    /// currently serves the watch.
     /// </summary>
-    public Func<bool>? RequestProgress { get; set; }
+    public Action? RequestProgress { get; set; }
 
     /// <summary>
     /// Whether the client is using the lineage in which the watch began. Also false while the client is not connected to a node, and so cannot tell.

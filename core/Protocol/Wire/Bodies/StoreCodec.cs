@@ -62,7 +62,7 @@ internal static class StoreCodec
             LeasesKind => new StoreQuery.Leases(fields.Number()),
             RevisionAtKind => new StoreQuery.RevisionAt(fields.Number(0, EntryDate.MsMax)),
             TimeOfKind => new StoreQuery.TimeOf(fields.Number(min: 1)),
-            _ => new StoreQuery.Users((AccessQueryKind)fields.Byte((byte)AccessQueryKind.GetRoleWithServices), fields.Name()),
+            _ => new StoreQuery.Users((AccessQueryKind)fields.Byte((byte)AccessQueryKind.GetRole), fields.Name()),
         };
         return fields.IsComplete && query is not StoreQuery.Evaluate { Transaction.IsReadOnly: false } ? query : null;
     }
@@ -70,7 +70,7 @@ internal static class StoreCodec
     public static void Write(FieldWriter fields, StoreResponse response)
     {
         fields.Byte((byte)response.Status).Number(response.AppliedIndex).Number(response.StoreRevision).Number(response.CompactRevision)
-            .Flags(response.More || response.Access is { OmitsServices: true },
+            .Flags(response.More,
                 response.Reply is not null, response.Access is not null, response.Time is not null);
         response.Reply?.Write(fields);
         response.Access?.Write(fields);

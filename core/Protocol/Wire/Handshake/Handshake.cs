@@ -48,17 +48,11 @@ internal static class Handshake
     /// <summary>Longest cluster id, in bytes of UTF-8.</summary>
     public const int ClusterIdBytesMax = 255;
 
-    /// <summary>The first wire version in which clients have queries and watches.</summary>
-    internal const ushort StoreVersion = 3;
+    /// <summary>The wire version between nodes, and of a node without a store.</summary>
+    internal const ushort PeerVersion = 2;
 
-    /// <summary>
-    /// The first wire version in which a client notices that its watch was evicted in favor of another client's, and in which a node responds to progress
-    /// requests.
-    /// </summary>
-    internal const ushort CurrentWatchesVersion = 4;
-
-    /// <summary>The first wire version in which a client receives the cause of a rejection.</summary>
-    internal const ushort CausesVersion = 5;
+    /// <summary>The wire version between a client and a node that has a store.</summary>
+    internal const ushort ClientVersion = 5;
 
     private const int PrefixBytes = 6;
     private const int ChecksumBytes = 4;
@@ -90,6 +84,7 @@ internal static class Handshake
         fields.Int32(hello.FrameBytesMax);
         ClusterId(ref fields, hello.ClusterId);
         Directory(ref fields, hello.Directory);
+        Release(ref fields, hello.Release);
         return End(destination, fields);
     }
 
@@ -104,6 +99,7 @@ internal static class Handshake
         fields.Int32(hello.FrameBytesMax);
         ClusterId(ref fields, hello.ClusterId);
         Directory(ref fields, hello.Directory);
+        Release(ref fields, hello.Release);
         return End(destination, fields);
     }
 
@@ -126,6 +122,7 @@ internal static class Handshake
             FrameBytesMax = fields.Int32(min: FrameFormat.MessageOverheadBytesMax),
             ClusterId = ClusterId(ref fields),
             Directory = Directory(ref fields),
+            Release = Release(ref fields),
         };
         if (fields.Failed) return Reject(out length);
         hello = parsed;
@@ -147,6 +144,7 @@ internal static class Handshake
             FrameBytesMax = fields.Int32(min: FrameFormat.MessageOverheadBytesMax),
             ClusterId = ClusterId(ref fields),
             Directory = Directory(ref fields),
+            Release = Release(ref fields),
         };
         if (fields.Failed) return Reject(out length);
         hello = parsed;
@@ -183,13 +181,15 @@ internal static class Handshake
         fields.Bytes(past);
         stamp.Losses.Write(ref fields);
         fields.UInt32(stamp.ProtectsMs);
+        fields.Address(stamp.Address);
+        stamp.AuthenticationRule.Write(ref fields);
+    }
 
-        // Trailing fields that have their default values are omitted.
-        bool hasFlags = stamp.TakesEndorsements || stamp.AppliesBatches, hasAuthRequirement = stamp.AuthenticationRule != default || hasFlags;
-        if (stamp.Address is not null || hasAuthRequirement) fields.Address(stamp.Address);
-        if (hasAuthRequirement) stamp.AuthenticationRule.Write(ref fields);
-        if (hasFlags) fields.Boolean(stamp.TakesEndorsements);
-        if (stamp.AppliesBatches) fields.Boolean(true);
+    private static void Release(ref BodyWriter fields, ReleaseNumber release)
+    {
+        // Release 0.8 sends endorsements and batches only to a peer that sets these two flags.
+        fields.Boolean(true).Boolean(true);
+        if (release != ReleaseNumber.None) fields.Byte(release.Major).Byte(release.Minor);
     }
 
     private static int End(Span<byte> destination, BodyWriter fields)
@@ -233,14 +233,11 @@ internal static class Handshake
         var stamp = new DirectoryStamp(
             fields.Identity(), fields.Incarnation(), new HistoryId(fields.UInt64(), fields.UInt64(), fields.UInt64()),
             PastLives.Read(fields.Bytes(PastLives.Bytes)), AcceptedLosses.Read(ref fields), fields.UInt32(), fields.Remaining > 0 ? fields.Address() : null);
-        if (fields.Remaining < AuthRequirement.Bytes) return stamp;
-        return stamp with
-        {
-            AuthenticationRule = AuthRequirement.Read(ref fields),
-            TakesEndorsements = fields.Remaining > 0 && fields.Boolean(),
-            AppliesBatches = fields.Remaining > 0 && fields.Boolean(),
-        };
+        return fields.Remaining < AuthRequirement.Bytes ? stamp : stamp with { AuthenticationRule = AuthRequirement.Read(ref fields) };
     }
+
+    private static ReleaseNumber Release(ref BodyReader fields) =>
+        fields.Remaining >= 4 && fields.Bytes(4) is [_, _, var major, var minor] ? new ReleaseNumber(major, minor) : ReleaseNumber.None;
 
     private static HelloStatus Reject(out int length)
     {

@@ -28,7 +28,7 @@ internal enum HandshakeStatus : byte
     /// <summary>Frames may follow.</summary>
     Ok = 0,
 
-    /// <summary>The two sides have no wire version in common.</summary>
+    /// <summary>The two sides run releases that are not adjacent, or have no wire version in common.</summary>
     UnsupportedVersion = 1,
 
     /// <summary>This node belongs to a different cluster, which the response names.</summary>
@@ -83,6 +83,9 @@ internal sealed record ClientHello
     /// <summary>The directory that the sender runs on, if a peer; default if a client.</summary>
     public DirectoryStamp Directory { get; init; }
 
+    /// <summary>The sender's release.</summary>
+    public ReleaseNumber Release { get; init; } = ReleaseNumber.Current;
+
     /// <summary>Whether the sender claims to be a node.</summary>
     internal bool IsFromNode => Role is not (ConnectionRole.Client or ConnectionRole.Sql);
 }
@@ -107,4 +110,7 @@ internal sealed record ServerHello
 
     /// <summary>Describes the responding node's data directory. A client receives only the directory's identity and lineage.</summary>
     public DirectoryStamp Directory { get; init; }
+
+    /// <summary>The responding node's release.</summary>
+    public ReleaseNumber Release { get; init; } = ReleaseNumber.Current;
 }

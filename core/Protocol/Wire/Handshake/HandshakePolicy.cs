@@ -70,11 +70,31 @@ internal static class HandshakePolicy
         FrameBytesMax = own.ClientFrameBytesMax,
     };
 
+    /// <summary>Returns a response as the opening side must treat it. An older node accepts a newer release, so the opening side has to reject it.</summary>
+    public static ServerHello Review(ServerHello response, ClientHello sent)
+    {
+        // A client does not learn a node's feature level. Release 0.8 gives it one of these two wire versions.
+        bool isOld = response.Release != ReleaseNumber.None ? response.Release.IsBefore(ReleaseNumber.Previous)
+            : sent.IsFromNode ? HasOldLevel(response.Directory)
+            : response.Version is not (Handshake.ClientVersion or Handshake.PeerVersion);
+        return isOld && response.Status == HandshakeStatus.Ok ? response with { Status = HandshakeStatus.UnsupportedVersion, Version = 0 } : response;
+    }
+
+    /// <summary>
+    /// Returns whether a hello comes from a release that is too old. Clients of 0.5 to 0.7 cannot be told from those of 0.8, and use the same protocol.
+    /// </summary>
+    public static bool IsTooOld(ClientHello hello) => hello.Release != ReleaseNumber.None ? hello.Release.IsBefore(ReleaseNumber.Previous)
+        : hello.IsFromNode ? HasOldLevel(hello.Directory)
+        : hello.VersionMax < Handshake.ClientVersion;
+
+    /// <summary>Release 0.8 is the only one without a release number that supports feature level 0.8.</summary>
+    private static bool HasOldLevel(in DirectoryStamp node) => node.Incarnation.Level is var level && level != FeatureLevel.None && level < FeatureLevel.Sixth;
+
     private static HandshakeStatus Validate(ClientHello hello, HandshakeIdentity own)
     {
         bool peer = hello.IsFromNode;
         if (hello.VersionMin == 0 || hello.VersionMin > hello.VersionMax || peer == hello.Sender.IsNone) return HandshakeStatus.BadHello;
-        if (hello.VersionMin > own.VersionMax || hello.VersionMax < own.VersionMin) return HandshakeStatus.UnsupportedVersion;
+        if (IsTooOld(hello) || hello.VersionMin > own.VersionMax || hello.VersionMax < own.VersionMin) return HandshakeStatus.UnsupportedVersion;
 
         bool anyCluster = !peer && hello.ClusterId.Length == 0;
         if (!anyCluster && !string.Equals(hello.ClusterId, own.ClusterId, StringComparison.Ordinal)) return HandshakeStatus.WrongCluster;

@@ -22,7 +22,7 @@ public sealed class OwnDirectoryTests
     [InlineData("1x 2 3", "1a 2 3", null)]
     [InlineData("1a 2 3", "1 2 3", "n1:1")]
     public void A_node_announces_its_logged_address_only_if_it_runs_on_the_directory_that_the_log_records(string members, string listed, string? address) =>
-        Assert.Equal(StampOf(1) with { Address = address, TakesEndorsements = true, AppliesBatches = true }, new ScriptedRaft(members, listed).Raft.Stamp);
+        Assert.Equal(StampOf(1) with { Address = address }, new ScriptedRaft(members, listed).Raft.Stamp);
 
     [Fact]
     public void The_lineage_in_a_nodes_stamp_follows_the_membership()

@@ -69,38 +69,6 @@ public sealed class CallerTests
     }
 
     [Fact]
-    public void A_leader_of_0_2_does_not_obey_a_former_administrator_whom_a_node_without_a_leader_has_admitted()
-    {
-        _cluster = new AddressedCluster(voters: 3, levelOfFirst: FeatureLevel.Second);
-        AddAdministrator();
-        CallerMark admin = MarkOf("admin");
-        _cluster[2].IsCutOff = true;
-        Apply([new(AccessAction.RevokeRole, "admin", "root")]);
-        _cluster.Run(seconds: 5);
-        Assert.True(_cluster[2].Node.Authentication.GetAuthoritativeUsers(hasCaughtUp: false, isReauthorizedByLeader: true)?.PermissionsOf(admin)?.IsRoot);
-
-        PendingAdminRequest request = _cluster[2].Node.SubmitOrder(AdminRequest.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(10), admin);
-        _cluster[2].IsCutOff = false;
-        _cluster.Run(seconds: 8);
-
-        Assert.Equal(new AdminResult(new AdminResponse(AdminStatus.Unchecked, new NodeId(2)), MayHaveActed: false), request.Result);
-        Assert.True(_cluster[1].Raft.Membership.IsMember(new NodeId(3)));
-    }
-
-    [Fact]
-    public void A_leader_of_0_2_obeys_an_administrator_whom_a_node_has_admitted_after_catching_up()
-    {
-        _cluster = new AddressedCluster(voters: 3, levelOfFirst: FeatureLevel.Second);
-        AddAdministrator();
-
-        PendingAdminRequest request = _cluster[2].Node.SubmitOrder(
-            AdminRequest.Change([], [new NodeId(3)]), _cluster.Now + TimeSpan.FromSeconds(5), MarkOf("admin"), hasCaughtUp: true);
-        _cluster.Run(seconds: 3);
-
-        Assert.Equal(AdminStatus.Done, request.Result?.Answer.Status);
-    }
-
-    [Fact]
     public void A_session_is_opened_for_a_user_and_for_a_node_but_not_for_an_unauthenticated_client()
     {
         int before = _cluster[1].Node.Sessions;

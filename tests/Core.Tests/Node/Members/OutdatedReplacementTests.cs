@@ -13,7 +13,7 @@ public sealed class OutdatedReplacementTests
     {
         var cluster = new AddressedCluster(voters: 3);
         var n3 = new NodeId(3);
-        AddressedCluster.Host old = cluster.Wipe(3, AddressedCluster.Options with { KnownLevel = FeatureLevel.Third, Bootstrap = false });
+        AddressedCluster.Host old = cluster.Wipe(3, AddressedCluster.Options with { KnownLevel = FeatureLevel.Sixth, Bootstrap = false });
         cluster[1].Node.OnGreeting(n3, old.Raft.Stamp, cluster.Now);
         cluster.Run(seconds: 1);
 

@@ -233,7 +233,7 @@ public sealed class HandshakeTests
     [Fact]
     public void Fields_of_later_versions_after_the_known_ones_are_skipped()
     {
-        ClientHello whole = PeerHello with { Directory = PeerHello.Directory with { Address = "two:9081", TakesEndorsements = true, AppliesBatches = true } };
+        ClientHello whole = PeerHello with { Directory = PeerHello.Directory with { Address = "two:9081" } };
         byte[] bytes = Sealed([.. Bytes(whole)[..^4], 1, 2, 3, 4, 5]);
         Assert.Equal(HelloStatus.Ok, Handshake.Parse(bytes, out ClientHello? hello, out int length));
         Assert.Equal(whole, hello);
@@ -246,7 +246,7 @@ public sealed class HandshakeTests
         byte[] fields = Bytes(PeerHello)[..^4];
         byte[] name = [.. fields];
         name[25] = 0xFF;
-        Assert.Equal(HelloStatus.Invalid, Handshake.Parse(Sealed(fields.AsSpan(0, fields.Length - 1)), out ClientHello? _, out int _));
+        Assert.Equal(HelloStatus.Invalid, Handshake.Parse(Sealed(fields.AsSpan(0, 40)), out ClientHello? _, out int _));
         Assert.Equal(HelloStatus.Invalid, Handshake.Parse(Sealed(name), out ClientHello? _, out int _));
         byte[] role = [.. fields];
         role[11] = 5;

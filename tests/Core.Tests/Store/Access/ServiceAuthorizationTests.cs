@@ -175,17 +175,6 @@ public sealed class ServiceAuthorizationTests
         Assert.Equal((AccessStatus.Ok, AccessStatus.Full), (first, second));
     }
 
-    [Fact]
-    public void Responses_to_the_queries_of_released_clients_omit_permissions_on_services()
-    {
-        Grant(ServiceAccess.All);
-        foreach (AccessQueryKind question in Enum.GetValues<AccessQueryKind>())
-        {
-            StoreRole role = Assert.Single(State.ViewOf(_ada, new StoreQuery.Users(question, Guest)).Roles);
-            Assert.Equal(question > AccessQueryKind.GetRole ? 1 : 0, role.ServicePermissions.Count);
-        }
-    }
-
     private static (Applier, GuestBook) NewReplica()
     {
         var service = new GuestBook();

@@ -101,8 +101,6 @@ internal sealed partial class ClientConnection
         catch (DEngineException error)
         {
             if (error.Code != ErrorCodes.AuthNotEnabled) (Caller, failure, outcome) = (Caller.From(Origin), error.Message, RequestOutcomes.Of(error));
-
-            // A client of 0.2.0 reads only the text.
             if (error is OverloadedException) status = CommandStatus.Overloaded;
         }
         finally
@@ -130,13 +128,12 @@ internal sealed partial class ClientConnection
 
     /// <summary>
     /// Tells a client that there is no slot for it, in the last response on its connection. <see cref="CommandStatus.NoLeader"/> tells the client that none of
-    /// its later requests was read. A client before 0.5 learns only that the node is overloaded.
+    /// its later requests was read.
     /// </summary>
     private async Task RejectConnectionAsync(PendingCommand login)
     {
         while (_responses.InFlight > 1 && !_responses.IsClosed) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
-        RespondLocally(login, SupportsRejectionCauses ? CommandStatus.NoLeader : CommandStatus.Overloaded,
-            Encoding.UTF8.GetBytes(PortConnectionSlots.RejectionMessage), RequestOutcome.Overloaded);
+        RespondLocally(login, CommandStatus.NoLeader, Encoding.UTF8.GetBytes(PortConnectionSlots.RejectionMessage), RequestOutcome.Overloaded);
         while (_responses.InFlight > 0 && !_responses.IsClosed) await _responses.WaitForCapacityAsync().ConfigureAwait(false);
         await Task.Delay(RejectionLinger).ConfigureAwait(false);
         _responses.Close();
@@ -204,10 +201,9 @@ internal sealed partial class ClientConnection
     }
 
     /// <summary>Handles the log's rejection of a command. Called on the event loop.</summary>
-    private CommandStatus OnRejectedByLog(AccessCheckResult accessResult, CommandStatus status)
+    private void OnRejectedByLog(AccessCheckResult accessResult)
     {
         _wasRejectedByLog = true;
         _ = _service.Access.Reject(Caller, accessResult, StoreRequest.Command(default));
-        return SupportsStore ? status : CommandStatus.Malformed;
     }
 }

@@ -212,8 +212,7 @@ internal sealed partial class ClientConnection
 
     private void WriteFailure(FrameBuffer frames, ReadForm read, ReadStatus status)
     {
-        if (!SupportsStore && status is ReadStatus.Unauthenticated or ReadStatus.PermissionDenied) status = ReadStatus.NoStore;
-        if (SupportsRejectionCauses && read.Rejection?.Encode() is { } cause && cause.Length <= _frameBytesMax - ResultOverheadBytes)
+        if (read.Rejection?.Encode() is { } cause && cause.Length <= _frameBytesMax - ResultOverheadBytes)
             MessageEncoder.Write(frames, new ClientAnswer(read.Id, status), new(cause));
         else if (read.IsQuery) MessageEncoder.Write(frames, new ClientAnswer(read.Id, status));
         else if (read.IsScan) MessageEncoder.BeginScanResult(frames, read.Id).End(status, more: false, revision: 0);

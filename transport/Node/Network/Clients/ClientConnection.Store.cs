@@ -48,14 +48,8 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
     /// <summary>The pool for responses that do not fit in the clients' memory budget. If it is null, such responses are rejected.</summary>
     public ResponseMemoryPool? ResponsePool { get; init; }
 
-    /// <summary>Whether the client supports queries and watches. False if it uses an older wire version.</summary>
+    /// <summary>Whether the connection has queries and watches, which need a node with a store.</summary>
     public bool SupportsStore { get; init; }
-
-    /// <summary>Whether the client reads the cause of a rejection, which it does from wire version 5 on.</summary>
-    public bool SupportsRejectionCauses { get; init; }
-
-    /// <inheritdoc cref="RequestContext.KeepsWatches"/>
-    public bool KeepsWatches { get; init; }
 
     /// <summary>Returns the node's current lineage.</summary>
     public Func<HistoryId> History { get; init; } = static () => HistoryId.None;
@@ -86,7 +80,7 @@ internal sealed partial class ClientConnection : IStoreRequestHandler
         if (StoreCodec.TryReadWatch(request.ToArray()) is not { } asked) return false;
         RequestError? error = _service.Limits.Rules.Validate(asked.Keys);
         _responses.OnRequest();
-        var context = new RequestContext(Caller) { IsRemote = true, Connection = this, KeepsWatches = KeepsWatches, CountedAs = RequestFrontEnd.Native };
+        var context = new RequestContext(Caller) { IsRemote = true, Connection = this, CountedAs = RequestFrontEnd.Native };
         if (error is not null) CountRejection(StoreMethods.Native.Watch, RequestOutcomes.Of(error.ToException()));
         var handle = new WatchHandle();
         asked = asked with { Options = asked.Options with { LeavesLongUnread = true, Handle = handle } };

@@ -273,7 +273,7 @@ internal sealed partial class ClientConnection : IFlushable
         ulong id = command.Id;
         if (!_isDirty) _decidedAt = _service.Now;
         EndCommand(command, OutcomeOf(command, status, reply), _decidedAt, reply.Length);
-        if (AccessRejection.In(reply) is not AccessCheckResult.Allowed and var accessResult) status = OnRejectedByLog(accessResult, status);
+        if (AccessRejection.In(reply) is not AccessCheckResult.Allowed and var accessResult) OnRejectedByLog(accessResult);
         _spans?.EndWrite(id, status, leader, reply);
         reply = ForClient(status, reply);
 
@@ -317,12 +317,9 @@ internal sealed partial class ClientConnection : IFlushable
 
     private void Reject(PendingCommand command, Rejection rejection) => RespondLocally(command, rejection.Status, rejection.At(Node).Encode());
 
-    /// <summary>
-    /// Returns the reply in a form that the client can read. A rejection is still definite without its cause, so a cause that exceeds the client's frame limit
-    /// is omitted too.
-    /// </summary>
+    /// <summary>Omits a rejection's cause if it exceeds the client's frame limit. The rejection is still definite without it.</summary>
     private ReadOnlySpan<byte> ForClient(CommandStatus status, ReadOnlySpan<byte> reply) =>
-        SupportsRejectionCauses && reply.Length <= _frameBytesMax - ResultOverheadBytes ? reply : RejectionCodec.ForLegacyRelease(status, reply);
+        reply.Length <= _frameBytesMax - ResultOverheadBytes || RejectionCodec.CauseIn(status, reply) == RejectionCause.Unstated ? reply : default;
 
     private readonly struct RequestHandler(ClientConnection connection) : IClientRequestHandler
     {

@@ -14,9 +14,8 @@ namespace DEngine.Network.Peers;
 /// An accepted connection from a peer. Verified frames are passed to the event loop, in batches of as many as have arrived. This node sends only
 /// receipts on the connection, which periodically tell the peer how many bytes have been received.
 /// </summary>
-internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop loop, TransportOptions options, Action<NodeId, MessageKind>? onReceived)
+internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop loop, TransportOptions options)
 {
-    private readonly bool _sendsReceipts = hello.VersionMax >= Receipt.WireVersion;
     private readonly byte[] _receipt = new byte[Receipt.Bytes];
     private long _receivedBytes;
     private long _receiptAt = Stopwatch.GetTimestamp();
@@ -30,8 +29,8 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
     public async Task<string?> RunAsync(ReadOnlyMemory<byte> received)
     {
         // Both the thread pool and the event loop send receipts, because either may be blocked while the connection is healthy.
-        using Timer? timer = _sendsReceipts ? new Timer(_ => SendReceiptIfDue(), null, options.ReceiptInterval, options.ReceiptInterval) : null;
-        if (_sendsReceipts && PolledStream.Under(stream) is { } polled) polled.Poller.AddTicks(polled, SendReceiptIfDue);
+        using var timer = new Timer(_ => SendReceiptIfDue(), null, options.ReceiptInterval, options.ReceiptInterval);
+        if (PolledStream.Under(stream) is { } polled) polled.Poller.AddTicks(polled, SendReceiptIfDue);
         try
         {
             return await ReceiveAsync(received).ConfigureAwait(false);
@@ -58,21 +57,11 @@ internal sealed class PeerConnection(Stream stream, ClientHello hello, NodeLoop 
         {
             Volatile.Write(ref _receivedBytes, reader.ReceivedBytes);
             FrameError error = reader.Scan(out int verified);
-            if (!_sendsReceipts) ReportKinds(reader.Buffer, verified);
             if (verified > 0 && !await DeliverAsync(reader.Detach(verified), verified).ConfigureAwait(false)) return null;
             if (error != FrameError.None) return $"a frame from peer {hello.Sender} is corrupted ({error})";
         }
         while (await reader.ReceiveAsync().ConfigureAwait(false));
         return null;
-    }
-
-    /// <summary>
-    /// Reports the kind of each received frame. A peer that accepts no receipts sends none either, so only its responses show that this node's own connection
-    /// to it works.
-    /// </summary>
-    private void ReportKinds(byte[] frames, int length)
-    {
-        for (int at = 0; at < length; at += FrameWalk.LengthAt(frames, at)) onReceived?.Invoke(hello.Sender, SilenceDetector.KindOf(frames.AsSpan(at)));
     }
 
     /// <summary>Sends a receipt if it is time for one, and none is being sent. Thread-safe.</summary>

@@ -28,7 +28,7 @@ internal sealed class PeerLink
     private readonly ITransportObserver? _observer;
     private readonly Action<NodeId, DirectoryStamp>? _onHandshake;
     private readonly FrameExchange<RealThreads> _frames;
-    private readonly SilenceDetector _silenceDetector;
+    private readonly SilenceDetector _silenceDetector = new();
     private readonly SemaphoreSlim _nudge = new(0, 1);
     private readonly HashSet<HandshakeStatus> _rejections = [];
     private readonly Dictionary<string, int> _tlsFailures = [];
@@ -52,7 +52,6 @@ internal sealed class PeerLink
         _observer = observer;
         _onHandshake = onHandshake;
         _frames = new FrameExchange<RealThreads>(options.PeerPendingBytesMax, options.PeerPendingFramesMax);
-        _silenceDetector = new SilenceDetector(hello.Role == ConnectionRole.Heartbeats);
     }
 
     public NodeId Peer { get; }
@@ -110,12 +109,8 @@ internal sealed class PeerLink
     /// <summary>Copies a frame for sending, or drops it. Call it only on the event loop.</summary>
     public void Append(ReadOnlySpan<byte> frame)
     {
-        _silenceDetector.OnFrame(frame);
         _frames.Append(frame);
     }
-
-    /// <inheritdoc cref="SilenceDetector.OnMessageReceived"/>
-    public void OnMessageReceived(MessageKind kind) => _silenceDetector.OnMessageReceived(kind);
 
     /// <summary>Makes the sending task send the appended frames. Call it only on the event loop.</summary>
     public void Flush() => _frames.Flush();
@@ -215,10 +210,11 @@ internal sealed class PeerLink
         {
             EstablishedConnection established =
                 await TcpSockets.ConnectAsync(address.Host, address.Port, _hello, _options, cancellationToken).ConfigureAwait(false);
-            ServerHello serverHello = established.ServerHello;
+            ServerHello serverHello = HandshakePolicy.Review(established.ServerHello, _hello);
             using (established.Stream)
             {
-                if (serverHello.Node == Peer && serverHello.ClusterId == _hello.ClusterId) _onHandshake?.Invoke(Peer, serverHello.Directory);
+                if (serverHello.Node == Peer && serverHello.ClusterId == _hello.ClusterId && serverHello.Status != HandshakeStatus.UnsupportedVersion)
+                    _onHandshake?.Invoke(Peer, serverHello.Directory);
                 accepted = serverHello.Status == HandshakeStatus.Ok;
                 if (!accepted)
                 {
@@ -229,7 +225,7 @@ internal sealed class PeerLink
                 _serverHello = serverHello;
                 _connectedAddress = _address;
                 using Stream stream = Adopt(established.Stream);
-                await SendUntilLostAsync(stream, handshakeNumber, serverHello.Version >= Receipt.WireVersion, cancellationToken).ConfigureAwait(false);
+                await SendUntilLostAsync(stream, handshakeNumber, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (TlsException error)
@@ -251,11 +247,11 @@ internal sealed class PeerLink
         return accepted;
     }
 
-    private async Task SendUntilLostAsync(Stream stream, int handshakeNumber, bool hasReceipts, CancellationToken cancellationToken)
+    private async Task SendUntilLostAsync(Stream stream, int handshakeNumber, CancellationToken cancellationToken)
     {
         using var sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         _sending = sending;
-        _silenceDetector.Begin(hasReceipts);
+        _silenceDetector.Begin();
         if (!_frames.TryOpen(handshakeNumber)) return;
         _observer?.OnPeerConnected(Peer, _address);
         _wasReported = _wasLookupReported = false;
@@ -263,7 +259,7 @@ internal sealed class PeerLink
         _tlsFailures.Clear();
         using CancellationTokenRegistration stop = cancellationToken.Register(static state => ((PeerLink)state!)._frames.Wake(), this);
         using var ticks = new PeriodicTimer(_options.PeerSilenceTimeout / SilenceDetector.TicksPerTimeout);
-        Task closed = ReceiveUntilClosedAsync(stream, hasReceipts);
+        Task closed = ReceiveUntilClosedAsync(stream);
         Task watching = CloseIfSilentAsync(stream, ticks);
         try
         {
@@ -307,16 +303,15 @@ internal sealed class PeerLink
     }
 
     /// <summary>
-    /// Reads receipts, the periodic reports of how many bytes the peer has received. They are all that the peer sends on this connection. If the peer's
-    /// version has no receipts, any data that arrives ends the connection.
+    /// Reads receipts, the periodic reports of how many bytes the peer has received. They are all that the peer sends on this connection.
     /// </summary>
-    private async Task ReceiveUntilClosedAsync(Stream stream, bool hasReceipts)
+    private async Task ReceiveUntilClosedAsync(Stream stream)
     {
         byte[] bytes = new byte[Receipt.Bytes];
         int length = 0;
         try
         {
-            while (await stream.ReadAsync(bytes.AsMemory(length)).ConfigureAwait(false) is > 0 and var count && hasReceipts)
+            while (await stream.ReadAsync(bytes.AsMemory(length)).ConfigureAwait(false) is > 0 and var count)
             {
                 length = (length + count) % bytes.Length;
                 if (length == 0) _silenceDetector.OnReceipt(Receipt.Read(bytes));

@@ -98,13 +98,6 @@ internal sealed class PeerNetwork(
         Find(_heartbeatLinks, peer)?.OnInboundConnection(said);
     }
 
-    /// <inheritdoc cref="TcpPortServices.OnPeerMessage"/>
-    internal void OnPeerMessage(NodeId peer, MessageKind kind)
-    {
-        Find(peer)?.OnMessageReceived(kind);
-        Find(_heartbeatLinks, peer)?.OnMessageReceived(kind);
-    }
-
     /// <summary>Returns the first address at which a peer is dialed, or null if there is no route to it. Thread-safe.</summary>
     public string? AddressOf(NodeId peer) => Find(peer)?.Addresses[0];
 
@@ -159,7 +152,7 @@ internal sealed class PeerNetwork(
     private ClientHello HelloTo(NodeId peer) => new()
     {
         VersionMin = own.VersionMin,
-        VersionMax = Math.Max(own.VersionMax, Receipt.WireVersion),
+        VersionMax = Math.Max(own.VersionMax, Handshake.PeerVersion),
         Role = ConnectionRole.Peer,
         ClusterId = own.ClusterId,
         Sender = own.Node,

@@ -10,9 +10,6 @@ namespace DEngine.Network.Peers;
 /// <param name="IsHeldUp">Whether the node has paused reading, for example because its inbox is full. If so, the connection is not at fault.</param>
 internal readonly record struct Receipt(long ReceivedBytes, bool IsHeldUp)
 {
-    /// <summary>The first wire version in which receipts are sent. A node of version 1 treats any byte as the end of the connection.</summary>
-    public const ushort WireVersion = 2;
-
     public const int Bytes = sizeof(long);
 
     public static Receipt Read(ReadOnlySpan<byte> bytes)

@@ -16,7 +16,4 @@ internal interface IReplyInterpreter<T>
 
     /// <summary>Returns how the metrics count a state machine's command, given the reply that <see cref="Unwrap"/> receives.</summary>
     RequestOutcome OutcomeOf(T reply) => RequestOutcome.Ok;
-
-    /// <summary>Looks for the cause of a rejection that names none, and throws it. Completes normally if there is no better error than the rejection.</summary>
-    Call<bool> ThrowCauseAsync(RequestContext context, CommandBuffer command, OperationOutcome outcome, CancellationToken cancellationToken);
 }

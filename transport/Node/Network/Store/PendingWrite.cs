@@ -53,9 +53,6 @@ internal sealed class PendingWrite<T>(
     private static readonly TimeSpan CancellationTimeout = TimeSpan.FromSeconds(1);
 
     private readonly TimeSpan _startedAt = service.Now;
-
-    /// <summary>The search for the cause of a rejection runs in this context, so that its reads belong to the caller's trace.</summary>
-    private readonly ExecutionContext? _callerContext = form.Interpreter is null ? null : ExecutionContext.Capture();
     private OperationOutcome _outcome;
     private RequestOutcome _replied;
     private Rejection? _rejection;
@@ -117,8 +114,7 @@ internal sealed class PendingWrite<T>(
     void IDecidedResponse.Run()
     {
         End();
-        bool isDone = form.IsRaw ? _outcome == OperationOutcome.Applied || _rejection is { Status: CommandStatus.Malformed, IsStated: false }
-            : _outcome == OperationOutcome.Applied && (form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
+        bool isDone = _outcome == OperationOutcome.Applied && (form.IsRaw || form.Machine is not null || _simple.Status == KeyValueStatus.Ok);
         if (_isUnapplied) Finish(CancellationToken.IsCancellationRequested ? ErrorOf(rejection: null) : service.Errors.NotApplied());
         else if (_outcome != OperationOutcome.Unknown && AccessRejection.In(_simple) is not AccessCheckResult.Allowed and var accessResult)
             _ = RetryAsync(accessResult);
@@ -163,8 +159,6 @@ internal sealed class PendingWrite<T>(
         }
 
         if (error is null) Succeed();
-        else if (form.Interpreter is { } interpreter && error is DEngineException { UnexplainedOutcome: { } outcome })
-            _ = ExplainAsync(interpreter, outcome, error);
         else Fail(error);
     }
 
@@ -183,23 +177,6 @@ internal sealed class PendingWrite<T>(
         Complete(_result);
     }
 
-    private async Call<bool> ExplainAsync(IReplyInterpreter<T> interpreter, OperationOutcome outcome, Exception error)
-    {
-        // Restoring the context is safe, because an async method restores its thread's previous context when it returns or waits.
-        if (_callerContext is not null) ExecutionContext.Restore(_callerContext);
-        try
-        {
-            _ = await interpreter.ThrowCauseAsync(context, command, outcome, CancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception cause)
-        {
-            error = cause;
-        }
-
-        Fail(error);
-        return true;
-    }
-
     private void GiveUp()
     {
         if (!Task.IsCompleted) Fail(ErrorOf(rejection: null));
@@ -209,9 +186,7 @@ internal sealed class PendingWrite<T>(
     private Exception ErrorOf(Rejection? rejection)
     {
         if (rejection is null) return RequestErrors.UnknownOutcome(context.Fence, CancellationToken);
-        Exception error = service.Errors.Of(form.Machine is { } machine ? rejection with { Machine = machine } : rejection, context.Fence, CancellationToken);
-        if (!rejection.IsStated && error is DEngineException rejected) rejected.UnexplainedOutcome = _outcome;
-        return error;
+        return service.Errors.Of(form.Machine is { } machine ? rejection with { Machine = machine } : rejection, context.Fence, CancellationToken);
     }
 
     private async Call<bool> RetryAsync(AccessCheckResult accessResult)

@@ -37,12 +37,6 @@ internal readonly record struct RequestContext(Caller Caller)
     /// </summary>
     public object? Connection { get; init; }
 
-    /// <summary>
-    /// Whether the caller's watches are never evicted. A native client of 0.3 or older would not notice an eviction, and would rely on a stale view or a lost
-    /// lock.
-    /// </summary>
-    public bool KeepsWatches { get; init; }
-
     /// <summary>Whether reads get the consistency that they request, regardless of <c>allow_client_override</c>.</summary>
     public bool InsistsOnConsistency { get; init; }
 

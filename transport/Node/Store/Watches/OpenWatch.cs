@@ -36,9 +36,6 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     /// <summary>The caller's address, for the log.</summary>
     public string Origin { get; init; } = "";
 
-    /// <summary>Whether the watch may be evicted in favor of another. It is the same for all watches of a connection.</summary>
-    public bool IsEvictable { get; init; } = true;
-
     /// <summary>The owner at the time when the watch was opened.</summary>
     public Owner Owner { get; init; }
 
@@ -74,11 +71,10 @@ internal sealed class OpenWatch(WatchRequest request, bool isRemote, TimeSpan op
     public ValueTask WaitAsync() => _signal.WaitAsync();
 
     /// <inheritdoc cref="WatchHandle.RequestProgress"/>
-    public bool RequestProgress()
+    public void RequestProgress()
     {
         Volatile.Write(ref _isProgressRequested, true);
         Wake();
-        return true;
     }
 
     /// <summary>Whether progress has been requested since the last call.</summary>

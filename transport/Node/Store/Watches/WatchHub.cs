@@ -63,7 +63,6 @@ internal sealed class WatchHub : IDisposable
         var watch = new OpenWatch(request, context.IsRemote, Guard.Now)
         {
             Connection = context.Connection ?? OpenWatch.EmbeddedConnection,
-            IsEvictable = !context.KeepsWatches,
             Origin = context.Caller.Origin,
             Owner = Owner.Of(context.Caller, Guard.AccessState),
         };

@@ -13,9 +13,9 @@ internal sealed class WatchShares
 
     public void Add(OpenWatch watch)
     {
-        _byOwner.Add(watch.Owner, watch, watch.IsEvictable);
+        _byOwner.Add(watch.Owner, watch);
         if (!_byConnection.TryGetValue(watch.Owner, out Shares<object, OpenWatch>? connections)) _byConnection.Add(watch.Owner, connections = new());
-        connections.Add(watch.Connection, watch, watch.IsEvictable);
+        connections.Add(watch.Connection, watch);
     }
 
     public void Remove(OpenWatch watch)

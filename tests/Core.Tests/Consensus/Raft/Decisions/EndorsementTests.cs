@@ -72,13 +72,8 @@ public sealed class EndorsementTests
     }
 
     [Fact]
-    public void A_follower_endorses_its_leader_only_while_the_leaders_release_supports_endorsements()
-    {
-        ScriptedRaft follower = Following(Named);
-        Assert.Equal(new Endorsement(2, DirectoryOf(1)), EndorsementOf(follower));
-        follower.ReceiveHandshake(2, new DirectoryStamp(DirectoryOf(2), FirstIncarnation with { Starts = 2 }, Formed));
-        Assert.Null(EndorsementOf(follower));
-    }
+    public void A_follower_endorses_its_leader_with_its_term_and_directory() =>
+        Assert.Equal(new Endorsement(2, DirectoryOf(1)), EndorsementOf(Following(Named)));
 
     [Fact]
     public void A_follower_that_may_have_forgotten_a_vote_endorses_nobody()
@@ -88,7 +83,7 @@ public sealed class EndorsementTests
     }
 
     private static ScriptedRaft Following(RaftSetup setup) =>
-        Start(setup).ReceiveHandshake(2, new DirectoryStamp(DirectoryOf(2), FirstIncarnation, Formed) { TakesEndorsements = true }).ReceiveFromLeader();
+        Start(setup).ReceiveHandshake(2, new DirectoryStamp(DirectoryOf(2), FirstIncarnation, Formed)).ReceiveFromLeader();
 
     private static Endorsement? EndorsementOf(ScriptedRaft follower) => follower.Raft.NewReadRequest(9, ReadConsistency.Linearizable).Endorsement;
 
