@@ -47,6 +47,10 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     /// <summary>Replaces the kind of a <see cref="HaltKind.Command"/> fault whose <see cref="Digest"/> follows its cause.</summary>
     private const byte DigestMark = byte.MaxValue;
 
+    /// <summary>The start of a stored <see cref="Cause"/>, from which <see cref="Read"/> recovers the <see cref="Detail"/>. Never reword it.</summary>
+    private const string FilesCausePrefix = "its files cannot be used at entry ",
+        RestoreCausePrefix = "its restored state may not be the old cluster's, because ";
+
     private const string FilesAdvice =
         "If the disk is full, free some space, and the node continues automatically. Otherwise, the node copies the state from a healthy replica. "
         + "If there is none, see \"Recovery\" in docs/guides/durable-state-machines.md.";
@@ -66,20 +70,18 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         + "For another value, set the member in your code, such as in OnVersionRaised.";
 
     /// <summary>
-    /// The prefix of the cause of a halt after a restore. Such a halt has no kind of its own, because a cluster below feature level 0.5 could not report one.
-    /// </summary>
-    public const string RestoreCausePrefix = "its restored state may not be the old cluster's, because ";
-
-    /// <summary>
-    /// The prefix of the cause of a halt that is due to the files of a durable state machine. Older releases could not read a new kind of halt.
-    /// </summary>
-    public const string FilesCausePrefix = "its files cannot be used at entry ";
-
-    /// <summary>
     /// The <see cref="Replicas.FailureDigest"/> before the command that has failed. If a majority reports the same one, it confirms the earlier commands for
     /// the build that fixes the failure (U18). It is null for any other kind of halt, for an unconfirmed state, and below feature level 0.9.
     /// </summary>
     public ulong? Digest { get; init; }
+
+    public HaltDetail Detail { get; init; }
+
+    public static MachineFault OfFiles(HaltKind kind, long index, string suffix) =>
+        new(kind, index, $"{FilesCausePrefix}{index}{suffix}") { Detail = HaltDetail.Files };
+
+    public static MachineFault OfRestoredArchive(long index, string reason) =>
+        new(HaltKind.Differs, index, RestoreCausePrefix + reason) { Detail = HaltDetail.RestoredArchive };
 
     public static MachineFault UnconfirmedAt(long index) => new(
         HaltKind.Unconfirmed, index,
@@ -88,8 +90,17 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     public static MachineFault Read(BinaryReader reader)
     {
         byte first = reader.ReadByte();
-        if (first == DigestMark) return new(HaltKind.Command, reader.ReadInt64(), reader.ReadString()) { Digest = reader.ReadUInt64() };
-        return Enum.IsDefined((HaltKind)first) ? new((HaltKind)first, reader.ReadInt64(), reader.ReadString()) : throw Fields.Unreadable();
+        HaltKind kind = first == DigestMark ? HaltKind.Command : (HaltKind)first;
+        if (!Enum.IsDefined(kind)) throw Fields.Unreadable();
+        (long index, string cause) = (reader.ReadInt64(), reader.ReadString());
+        return new MachineFault(kind, index, cause)
+        {
+            Digest = first == DigestMark ? reader.ReadUInt64() : null,
+            Detail = cause.StartsWith(FilesCausePrefix, StringComparison.Ordinal) ? HaltDetail.Files
+                : cause.StartsWith(RestoreCausePrefix, StringComparison.Ordinal) ? HaltDetail.RestoredArchive
+                : kind == HaltKind.Command && cause.Contains($"({nameof(InvalidDataException)}:", StringComparison.Ordinal) ? HaltDetail.UnreadableCommand
+                : HaltDetail.None,
+        };
     }
 
     /// <summary>
@@ -111,15 +122,20 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
         if (Digest is { } digest) writer.Write(digest);
     }
 
+    /// <summary>Compares only what is stored, because a node reports its fault again until the one in the log equals it.</summary>
+    public bool Equals(MachineFault? other) => other is not null && (Kind, Index, Cause, Digest) == (other.Kind, other.Index, other.Cause, other.Digest);
+
+    public override int GetHashCode() => Index.GetHashCode();
+
     /// <summary>Returns a message that says what has happened and what to do.</summary>
     /// <remarks>The first sentence and the advice for a changed default can become a reply that replicas compare, so they must never be reworded.</remarks>
     public string Describe(string name, NodeId node) => $"The state machine \"{name}\" has halted on node {node.Value}: {Cause}. " + Kind switch
     {
-        HaltKind.Command when Cause.StartsWith(FilesCausePrefix, StringComparison.Ordinal) =>
+        HaltKind.Command when Detail == HaltDetail.Files =>
             $"{FilesAdvice} Only if this command fails on all nodes, skip it: `dengine machine skip {name} {Index}` (SkipCommandAsync).",
         HaltKind.Command =>
             $"Fix the application's code and restart it, or skip the command on all nodes: `dengine machine skip {name} {Index}` (SkipCommandAsync).",
-        HaltKind.Differs when Cause.StartsWith(RestoreCausePrefix, StringComparison.Ordinal) =>
+        HaltKind.Differs when Detail == HaltDetail.RestoredArchive =>
             "No data is lost. Restore to a point after the next full backup. "
             + "Or, unless the cause is a version upgrade or an adoption, run the first release of the "
             + "application that had that version. To continue with the state that this code computes from the restored commands, and verify it yourself: "
@@ -130,7 +146,7 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
             + "Only if no replica is healthy and this code is correct, copy its state to all nodes: "
             + $"`dengine machine adopt {name} {node.Value}` (AdoptStateAsync).",
         HaltKind.Save => "Its commands are kept. Fix the application's code and restart it.",
-        HaltKind.Restore when Cause.StartsWith(FilesCausePrefix, StringComparison.Ordinal) => FilesAdvice,
+        HaltKind.Restore when Detail == HaltDetail.Files => FilesAdvice,
         HaltKind.Restore => "No data is lost. Run a version of the application that can read the state. A new member of a JSON state needs a default value.",
         HaltKind.Outdated => "No data is lost. Run a version of the application that has it.",
         HaltKind.Overruled => "The node copies the state from a healthy replica. If there is none, start the members that are down. Only if they are lost, "
@@ -159,13 +175,9 @@ internal sealed record MachineFault(HaltKind Kind, long Index, string Cause)
     /// <param name="directory">The node's data directory.</param>
     public string DescribeForDeveloper(string name, NodeId node, string directory)
     {
-        if (Cause.StartsWith(FilesCausePrefix, StringComparison.Ordinal) || Cause.StartsWith(RestoreCausePrefix, StringComparison.Ordinal))
-            return Describe(name, node);
+        if (Detail is HaltDetail.Files or HaltDetail.RestoredArchive) return Describe(name, node);
         string delete = $"you can instead delete the data directory {directory}, and lose all of its data.";
-
-        // The code cannot read a command or a timer if its type or one of its members has been renamed.
-        bool isUnreadable = Kind is HaltKind.Restore or HaltKind.ChangedDefault
-            || (Kind == HaltKind.Command && Cause.Contains($"({nameof(InvalidDataException)}:", StringComparison.Ordinal));
+        bool isUnreadable = Kind is HaltKind.Restore or HaltKind.ChangedDefault || Detail == HaltDetail.UnreadableCommand;
         return Kind switch
         {
             HaltKind.Differs =>

@@ -38,7 +38,7 @@ internal sealed class ArchivedCommands
     /// <param name="index">The index of the entry.</param>
     /// <param name="reason">A clause that gives the reason, and names the entry.</param>
     public MachineFault FaultAt(long index, string reason) =>
-        new(HaltKind.Differs, index, $"{MachineFault.RestoreCausePrefix}{reason}. The restored point needs version {_newestVersion} of its code");
+        MachineFault.OfRestoredArchive(index, $"{reason}. The restored point needs version {_newestVersion} of its code");
 
     public void OnExecuting(in MachineStep step, int codeVersion)
     {

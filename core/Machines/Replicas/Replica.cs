@@ -609,8 +609,7 @@ internal sealed class Replica
     }
 
     public void HaltMismatched(in RecordedStep next, long index) => Halt(
-        HaltKind.Restore, index,
-        $"{MachineFault.FilesCausePrefix}{index}, because they do not match the log: their next entry is {next.Index} of term {next.Term}");
+        MachineFault.OfFiles(HaltKind.Restore, index, $", because they do not match the log: their next entry is {next.Index} of term {next.Term}"));
 
     public void HaltOnFiles(bool isPublishing, long index, Exception failure) => Halt(
         HaltKind.Save, index, $"its {(isPublishing ? "Publish" : "CheckHealth or SizeInBytes")} has failed at entry {index} ({MachineFault.Quote(failure)})",
@@ -634,7 +633,7 @@ internal sealed class Replica
             isCodeFault = false;
             HaltKind kind = fault.Kind == HaltKind.Command && local is not StorageDamagedException ? HaltKind.Command : HaltKind.Restore;
             string during = step is { } failed && CommandNameOf(failed) is { Length: > 0 } command ? $", the command{command}" : "";
-            fault = new MachineFault(kind, fault.Index, $"{MachineFault.FilesCausePrefix}{fault.Index}{during} ({MachineFault.Quote(local)})");
+            fault = MachineFault.OfFiles(kind, fault.Index, $"{during} ({MachineFault.Quote(local)})");
             if (local is StorageDamagedException corruption) durable.Directories.Current?.Corruption = corruption;
             else transientFailure = local;
         }

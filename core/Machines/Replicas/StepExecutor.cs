@@ -168,7 +168,10 @@ internal sealed class StepExecutor(Replica replica, NamedStateMachine code, Repl
             StepKind.Begin => (HaltKind.Restore, "the application's code cannot read the initial state"),
             _ => (HaltKind.Save, "the application's code cannot capture the state"),
         };
-        var fault = new MachineFault(kind, step.Index, $"{what} at entry {step.Index} ({MachineFault.Quote(failure)})");
+        var fault = new MachineFault(kind, step.Index, $"{what} at entry {step.Index} ({MachineFault.Quote(failure)})")
+        {
+            Detail = kind == HaltKind.Command && failure is InvalidDataException ? HaltDetail.UnreadableCommand : HaltDetail.None,
+        };
         bool hasDigest = kind == HaltKind.Command && step.Build != 0 && !replica.IsProvisional;
         replica.Halt(hasDigest ? fault with { Digest = FailureDigest.Of(replica) } : fault, failure, step);
     }

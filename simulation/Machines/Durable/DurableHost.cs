@@ -36,7 +36,7 @@ internal sealed class DurableHost(SimulatedWorld world, RunPlan plan, SimulatedN
     public static int WithDeferredWrites(int formsSeed) => (formsSeed / 3 * 3) + 2;
 
     /// <summary>Whether a replica has halted because of its files.</summary>
-    public static bool IsFileFault(MachineFault? fault) => fault?.Cause.StartsWith(MachineFault.FilesCausePrefix, StringComparison.Ordinal) == true;
+    public static bool IsFileFault(MachineFault? fault) => fault?.Detail == HaltDetail.Files;
 
     /// <summary>Called when the process starts, before its state machines are created.</summary>
     public void OnStarting()
