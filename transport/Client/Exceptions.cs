@@ -4,7 +4,11 @@ namespace DEngine;
 /// The exception that is thrown when the client or the cluster is overloaded, or a rate limit is exceeded. The request had no effect. Reduce the load, and
 /// retry later.
 /// </summary>
-public sealed class OverloadedException(string message) : DEngineException(ErrorCodes.Overloaded, message);
+public sealed class OverloadedException(string message) : DEngineException(ErrorCodes.Overloaded, message)
+{
+    /// <summary>Whether the cause is the node's limit on open watches. It is set only in the node's own process.</summary>
+    internal bool IsWatchLimit { get; init; }
+}
 
 /// <summary>
 /// The exception that is thrown when no leader was found within the request timeout. The request had no effect. Retry, or check the cluster's health.

@@ -68,7 +68,7 @@ internal sealed class WatchHub : IDisposable
         };
         bool isOpen = _dispatcher.TryOpen(watch, _countMax)
             || (context.Caller.IsAdministratorIn(Guard.AccessState) && _dispatcher.TryOpen(watch, _countMax + WatchShares.Reserve));
-        return isOpen ? watch : throw new OverloadedException(
+        return isOpen ? watch : throw LimitError(
             $"This node has reached its limit of {_countMax} open watches. Close some watches, watch on another node, or increase "
             + "raft.watch.max_watcher_count.");
     }
@@ -83,7 +83,7 @@ internal sealed class WatchHub : IDisposable
         bool isBehind = _dispatcher.Read(watch, cursor, output);
 
         // Check for eviction after the read, because a read that is concurrent with the eviction may have skipped changes.
-        return !watch.IsEvicted ? isBehind : throw new OverloadedException(
+        return !watch.IsEvicted ? isBehind : throw LimitError(
             $"This watch was canceled to make room for another client's watch: the node has reached its limit of {_countMax} open watches, and this caller has "
             + "the most. Resume from the last revision on another node, use fewer watches, or increase raft.watch.max_watcher_count.");
     }
@@ -163,4 +163,6 @@ internal sealed class WatchHub : IDisposable
 
         _handledCompactRevision = header.CompactRevision;
     }
+
+    private static OverloadedException LimitError(string message) => new(message) { IsWatchLimit = true };
 }

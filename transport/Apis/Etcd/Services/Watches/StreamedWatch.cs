@@ -57,7 +57,7 @@ internal sealed class StreamedWatch(long id, WatchCreateRequest request, EtcdCal
     public static bool EndsOneWatch(DEngineException error) => error switch
     {
         // Any overload except the limit on watches is transient, and a client never resumes a canceled watch.
-        OverloadedException => error.Message.Contains("raft.watch.max_watcher_count", StringComparison.Ordinal),
+        OverloadedException overload => overload.IsWatchLimit,
         _ => !TransientErrors.IsTransientForRead(error),
     };
 
