@@ -114,7 +114,7 @@ internal sealed class MachineAdmin(StoreService service, LoopCalls loop, HostedM
                 NodeId = id.Value,
                 Version = id == node.Id ? replica.Code?.Version : registry.CodeOf(id, replica.Name)?.Version,
                 HaltedAt = fault?.Index,
-                Problem = id == node.Id && fault is not null ? node.Machines.Set.Describe(replica.Name, fault) : fault?.Describe(replica.Name, id),
+                Problem = id == node.Id && fault is not null && !replica.IsRunning ? node.Machines.ProblemOf(replica) : fault?.Describe(replica.Name, id),
             };
         }
     }

@@ -51,33 +51,24 @@ internal static class MachineCommand
     {
         string state = machine.Problem is null ? "" : "; not serving requests on the queried node";
         string schema = machine.SchemaVersion is { } schemaVersion ? $", schema version {schemaVersion}" : "";
-        output.WriteLine($"{machine.Name}: {DescribeHalt(machine)}version {machine.Version}{schema}, compared up to entry {machine.ComparedIndex}{state}");
+        output.WriteLine($"{machine.Name}: {DescribeHalts(machine)}version {machine.Version}{schema}, compared up to entry {machine.ComparedIndex}{state}");
         foreach (MachineMemberResponseBody member in machine.Members)
         {
             string code = member.Version is { } version ? $"has version {version}" : "has not announced a version";
             output.WriteLine($"  node {member.Id} {code}{(member.HaltedAt is { } index ? $", halted at entry {index}" : "")}");
         }
-        IEnumerable<string?> otherProblems = machine.Members.Where(member => !IsQueriedNodesHalt(machine, member)).Select(member => member.Problem);
-        foreach (string problem in otherProblems.Prepend(machine.Problem).OfType<string>().Distinct())
+        foreach (string problem in machine.Members.Select(member => member.Problem).Prepend(machine.Problem).OfType<string>().Distinct())
             output.WriteLine($"  {problem}");
         if (machine.MigrationProblem is { } failure) output.WriteLine($"  {Shown(failure)}");
     }
 
-    /// <summary>Names the entry that an operator would skip: the queried node's, or else the one at which most members have halted.</summary>
-    private static string DescribeHalt(MachineResponseBody machine)
-    {
-        IGrouping<long?, MachineMemberResponseBody>? halted = machine.Members.Where(member => member.HaltedAt is not null).GroupBy(member => member.HaltedAt)
-            .MaxBy(members => (members.Any(member => IsQueriedNodesHalt(machine, member)), members.Count()));
-        return halted is null ? ""
-            : $"halted at entry {halted.Key} on {(halted.Count() == 1 ? "node" : "nodes")} {string.Join(", ", halted.Select(member => member.Id))}; ";
-    }
-
-    /// <summary>
-    /// Returns whether the member's halt is the one that the queried node reports. The state machine's problem is the queried node's halt message,
-    /// which may be followed by the progress of its repair.
-    /// </summary>
-    private static bool IsQueriedNodesHalt(MachineResponseBody machine, MachineMemberResponseBody member) =>
-        member.Problem is { } halt && machine.Problem?.StartsWith(halt, StringComparison.Ordinal) == true;
+    /// <summary>Names the entries that an operator could skip, starting with the one at which most members have halted.</summary>
+    private static string DescribeHalts(MachineResponseBody machine) => string.Concat(
+        from member in machine.Members
+        where member.HaltedAt is not null
+        group member.Id by member.HaltedAt into nodes
+        orderby nodes.Count() descending
+        select $"halted at entry {nodes.Key} on {(nodes.Count() == 1 ? "node" : "nodes")} {string.Join(", ", nodes)}; ");
 
     /// <summary>Escapes text for display, because the message of a failed migration can quote the application's data.</summary>
     private static string Shown(string text) => ScreenText.Show(Encoding.UTF8.GetBytes(text));
